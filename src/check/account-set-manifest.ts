@@ -4,7 +4,7 @@ import { type Json, textAt } from '../core/json.ts'
 import { teamCredential } from '../credentials/team/names.ts'
 import type { Sentence } from '../engines/engine.ts'
 import { read, type Shaped } from '../engines/shape.ts'
-import { findRefusals } from '../manifests/crd/validate.ts'
+import { findRejections } from '../manifests/crd/validate.ts'
 import { hasPlaceholder } from '../manifests/placeholder.ts'
 import { distinct, quote } from '../manifests/sentences.ts'
 import { listCredentials } from '../operator/account-set.ts'
@@ -87,7 +87,7 @@ export function readAccountSet(object: Json, { known, isPatch } = asFinished(obj
     accountSet: name,
   }))
   const problems = distinct([
-    ...findRefusals('AccountSet', known, isPatch),
+    ...findRejections('AccountSet', known, isPatch),
     ...findPrivilegeProblems(spec.server.engine, 'spec.accounts', spec.accounts),
     ...findPrivilegeProblems(spec.server.engine, 'spec.teams', spec.teams),
     ...findDuplicates(users, 'credential', 'choose another name'),

@@ -11,7 +11,7 @@ import { warnOfAccessScope } from './access-scope.ts'
 import { type AccountSetManifest, type DeclaredUser, holdsAdoptedPassword } from './account-set-manifest.ts'
 import type { Input } from './input.ts'
 import { fullName, isNamedBy, type LoginManifest } from './login-manifest.ts'
-import { warnOfManagedLogin } from './managed-admin-user.ts'
+import { warnOfManagedAdminUser } from './managed-admin-user.ts'
 import { mayBeSame } from './namespaces.ts'
 import { failed, type Outcome } from './outcome.ts'
 
@@ -37,19 +37,19 @@ export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome 
           `account ${name} has two users and no role, so PostgreSQL denies each the tables that the other creates: set role to the owner of the tables, or use access`,
       ),
       ...accounts.map(warnOfAdoptedPair),
-      ...teams.map(warnOfNoRights),
+      ...teams.map(warnOfNoPrivileges),
       ...(server.engine === 'postgresql'
         ? accounts.flatMap((each) => warnOfBroadRoles('account', each))
         : []),
       ...(server.engine === 'postgresql' ? teams.flatMap((each) => warnOfBroadRoles('team', each)) : []),
-      // In a cluster, such a user may have got its rights by hand.
-      ...(input.isLive ? [] : accounts.map(warnOfAccountWithoutRights)),
+      // In a cluster, such a user may have been granted its privileges manually.
+      ...(input.isLive ? [] : accounts.map(warnOfAccountWithoutPrivileges)),
       warnOfDatabaseName(server.database, 'spec.server.database'),
       ...server.additionalDatabases.map((name) =>
         warnOfDatabaseName(name, 'spec.server.additionalDatabases'),
       ),
       ...warnOfAccessScope(set),
-      warnOfManagedLogin(set, input),
+      warnOfManagedAdminUser(set, input),
       warnOfRotatedAdminSecret(set, input),
       ...set.users.map((user) => findUnlisted(user, input)),
     ]),
@@ -66,17 +66,17 @@ const ownsItsTables = ({ role, access }: DeclaredUser['account']): boolean => ro
 
 type Team = AccountSetManifest['spec']['teams'][number]
 
-const hasRights = ({ access, role, memberOf, privileges }: Team | DeclaredUser['account']): boolean =>
+const hasPrivileges = ({ access, role, memberOf, privileges }: Team | DeclaredUser['account']): boolean =>
   [access, role, memberOf, privileges].some(({ length }) => length > 0)
 
-const warnOfNoRights = (team: Team): Sentence =>
-  !hasRights(team) &&
+const warnOfNoPrivileges = (team: Team): Sentence =>
+  !hasPrivileges(team) &&
   `team ${team.name} has no rights, so its members can read no table: set access, such as access: read`
 
-/** An adopted user keeps the rights that it has. */
-const warnOfAccountWithoutRights = (account: DeclaredUser['account']): Sentence =>
+/** An adopted user keeps its privileges. */
+const warnOfAccountWithoutPrivileges = (account: DeclaredUser['account']): Sentence =>
   !account.adopt &&
-  !hasRights(account) &&
+  !hasPrivileges(account) &&
   `account ${account.name} has no rights, so it can read no table until you grant some by hand: set access, such as access: read`
 
 /** The Login controller cannot read AccountSets, so nothing would stop this rotation. */

@@ -24,7 +24,7 @@ export interface Entry {
   readonly isWorkload: boolean
   readonly references: readonly Located[]
   /** For a workload: how it reads each Secret, by the Secret's name. */
-  readonly readers: ReadonlyMap<string, Consumer>
+  readonly consumers: ReadonlyMap<string, Consumer>
   readonly containerInputs: ContainerInputs | undefined
   readonly login: LoginManifest | undefined
   readonly accountSet: AccountSetManifest | undefined
@@ -62,7 +62,7 @@ export function toEntry(object: Json, draft = asFinished(object)): Entry {
     operator,
     isWorkload,
     references,
-    readers: isWorkload && !isSpokenFor(object) ? toConsumers(kind, object) : new Map(),
+    consumers: isWorkload && !isSpokenFor(object) ? toConsumers(kind, object) : new Map(),
     containerInputs: isWorkload ? readContainerInputs(kind, object) : undefined,
     login: isLogin(object) ? readLogin(object, draft) : undefined,
     accountSet: isAccountSet(object) ? readAccountSet(object, draft) : undefined,

@@ -43,7 +43,7 @@ export function indexInput(entries: readonly Entry[], origin: Origin) {
 
     // By the name of a Secret:
     references: indexBy(references, ({ name }) => [name]),
-    workloads: indexBy(entries, ({ readers }) => readers.keys()),
+    workloads: indexBy(entries, ({ consumers }) => consumers.keys()),
     unknownReaders: indexBy(entries, ({ mentions }) => mentions),
     writers: indexBy(entries, ({ object }) => findTargets(object).map(({ name }) => name)),
 

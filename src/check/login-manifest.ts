@@ -3,7 +3,7 @@ import { type Json, textAt } from '../core/json.ts'
 import { read } from '../engines/shape.ts'
 import { findScheduleProblem } from '../logins/login.ts'
 import { findLabelProblems } from '../manifests/crd/metadata.ts'
-import { findRefusals } from '../manifests/crd/validate.ts'
+import { findRejections } from '../manifests/crd/validate.ts'
 import { hasPlaceholder, mayEqual } from '../manifests/placeholder.ts'
 import { distinct } from '../manifests/sentences.ts'
 import { asFinished } from './draft/draft.ts'
@@ -31,7 +31,7 @@ export const isLogin = (object: Json): boolean =>
 export function readLogin(object: Json, { known, placeholders, isPatch } = asFinished(object)) {
   const { metadata, spec } = read({ metadata: METADATA, spec: SPEC }, object)
   const namespace = readNamespace(object)
-  const refused = findRefusals('Login', known, isPatch)
+  const rejections = findRejections('Login', known, isPatch)
   // The API server drops a key whose value is null.
   const templates = Object.entries(spec.secret.data).filter(([, text]) => text !== null)
   return {
@@ -44,12 +44,12 @@ export function readLogin(object: Json, { known, placeholders, isPatch } = asFin
     secretName: spec.secret.name || metadata.name,
     data: Object.fromEntries(templates.map(([key, text]) => [key, read(String, text)])),
     placeholders,
-    problems: refused.length > 0 ? refused : findUnworkable(known),
+    problems: rejections.length > 0 ? rejections : findUnworkable(known),
   }
 }
 export type LoginManifest = ReturnType<typeof readLogin>
 
-/** What the API server accepts, and the helper cannot use. */
+/** What the API server accepts, but the Login controller cannot use. */
 function findUnworkable(login: Json): readonly string[] {
   const { secret, rotation } = read(SPEC, login.spec)
   const { schedule, timeZone } = rotation
@@ -66,8 +66,8 @@ export function isNamedBy(login: LoginManifest, deliverTo: string): boolean {
 export const fullName = ({ namespace, name }: LoginManifest, fallback?: string): string =>
   [namespace ?? fallback, name].filter(Boolean).join('/')
 
-/** For a Login that was read from a cluster: it has rotated, and the helper only warns about the next rotation. */
-export function isClearedByHelper({ object }: LoginManifest): boolean {
+/** For a Login that was read from a cluster: it has rotated, and the Login controller only warns about the next rotation. */
+export function isClearedByController({ object }: LoginManifest): boolean {
   const { metadata, status } = read({ metadata: { generation: Number }, status: STATUS }, object)
   const rotatable = status.conditions.find(({ type }) => type === 'Rotatable')
   const hasRotated = (status.active.revision ?? 0) > 1

@@ -17,7 +17,7 @@ import { FEW, type Input } from './input.ts'
 import { type Account, findAccounts } from './login-accounts.ts'
 import { warnOfContainers } from './login-containers.ts'
 import { warnOfEngines } from './login-engines.ts'
-import { fullName, isClearedByHelper, type LoginManifest } from './login-manifest.ts'
+import { fullName, isClearedByController, type LoginManifest } from './login-manifest.ts'
 import { mayBeSame } from './namespaces.ts'
 import { failed, type Outcome } from './outcome.ts'
 import { checkTableOwner } from './table-owner.ts'
@@ -31,7 +31,7 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
   const tableOwner = checkTableOwner(login, accounts, input)
   const obstacles = findRotationObstacles(login, accounts, input)
   const isScheduled = spec.rotation.schedule !== '' && !spec.rotation.suspend
-  const blocksFail = isScheduled && !isClearedByHelper(login) && !mayClearObstacles(login)
+  const blocksFail = isScheduled && !isClearedByController(login) && !mayClearObstacles(login)
 
   const problems = distinct([
     ...names.map((account) => findConsentProblem(login, account, input)),
@@ -67,7 +67,7 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
 const mayClearObstacles = ({ placeholders }: LoginManifest): boolean =>
   placeholders.some((path) => /^spec\.(restart|rotation\.(suspend|skipChecks)|secret\.data)/.test(path))
 
-/** The helper reads the number from JSON, where JavaScript rounds it. */
+/** The Login controller reads the number from JSON, where JavaScript rounds it. */
 function warnOfLargeRequest({ object }: LoginManifest): Sentence {
   const request = at(object, 'spec', 'rotation', 'request')
   return (
@@ -156,7 +156,7 @@ function findOtherSources({ namespace, secretName }: LoginManifest, input: Input
 const warnOfOneAccount = (login: LoginManifest, accounts: readonly Account[], input: Input): string =>
   `it has a schedule and only one account, so logins fail during each rotation: ${adviseOnOneAccount(login, accounts, input)}`
 
-/** A second user does not help an application with a fixed user name. */
+/** A second user does not help an application with a fixed username. */
 function adviseOnOneAccount(login: LoginManifest, accounts: readonly Account[], input: Input): string {
   const second = accounts.map((account) => ({ ...account, username: `${account.username}-b` }))
   const obstacles = findRotationObstacles(login, [...accounts, ...second], input)
@@ -166,7 +166,7 @@ function adviseOnOneAccount(login: LoginManifest, accounts: readonly Account[], 
   return 'choose a quiet time for it, because an application with a fixed user name cannot use two accounts'
 }
 
-/** Asks the helper's own question: can a rotation finish? */
+/** Checks whether a rotation can finish, with the Login controller's own code. */
 function findRotationObstacles(
   { namespace, secretName, spec, data }: LoginManifest,
   accounts: readonly Account[],
@@ -174,7 +174,7 @@ function findRotationObstacles(
 ): readonly Obstacle[] {
   const consumers = input
     .workloads(secretName, namespace)
-    .flatMap((entry) => entry.readers.get(secretName) ?? [])
+    .flatMap((entry) => entry.consumers.get(secretName) ?? [])
   const obstacles = findObstacles({
     namespace,
     secretName,

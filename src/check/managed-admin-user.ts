@@ -1,5 +1,5 @@
 /**
- * From PostgreSQL 16 on, the operator's right to change a user is a membership in that user. CloudNativePG removes the
+ * From PostgreSQL 16 on, the admin user's privilege to change a user is a membership in that user. CloudNativePG removes the
  * memberships that a managed role does not list.
  */
 import { SECRET_SUFFIX } from '../credentials/naming.ts'
@@ -10,7 +10,7 @@ import { quote } from '../manifests/sentences.ts'
 import type { AccountSetManifest } from './account-set-manifest.ts'
 import { FEW, type Input } from './input.ts'
 
-export function warnOfManagedLogin(set: AccountSetManifest, input: Input): Sentence {
+export function warnOfManagedAdminUser(set: AccountSetManifest, input: Input): Sentence {
   for (const { role, clusterName } of findPasswordSources(set, input)) {
     // A superuser needs no membership.
     if (!role || role.superuser) continue

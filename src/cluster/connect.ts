@@ -17,7 +17,7 @@ export const openCluster = (cluster: ClusterOptions & { readonly idleMs?: number
   openKubeconfig({ ...cluster, onLoginFailure: (message) => process.stderr.write(`mintonce: ${message}\n`) })
 
 /** Connects with a kubeconfig, or else with the pod's ServiceAccount. */
-export async function reach(config: Config, cluster: ClusterOptions | undefined): Promise<Send> {
+export async function connect(config: Config, cluster: ClusterOptions | undefined): Promise<Send> {
   if (cluster !== undefined) return (await openCluster(cluster)).send
   const { kubeUrl: url, kubeCaFile: caFile, kubeTokenFile: tokenFile } = config
   return inClusterSend({ url, caFile, tokenFile, now: () => Date.now() })
@@ -26,7 +26,10 @@ export async function reach(config: Config, cluster: ClusterOptions | undefined)
 type Settings = Pick<Config, 'kubeUrl' | 'kubeCaFile' | 'kubeTokenFile'>
 
 /** Like `reach`, but for WebSockets. Credentials are read for each connection. */
-export async function reachForExec(config: Settings, cluster: ClusterOptions | undefined): Promise<ExecWay> {
+export async function connectForExec(
+  config: Settings,
+  cluster: ClusterOptions | undefined,
+): Promise<ExecWay> {
   if (cluster !== undefined) return openCluster(cluster)
   const { kubeUrl: server, kubeCaFile, kubeTokenFile } = config
   return {

@@ -1,4 +1,4 @@
-/** All calls that `doctor` makes: GETs and access reviews. */
+/** Read-only access to a cluster for `doctor` and `import`: GETs and access reviews. */
 import type * as k8s from '@kubernetes/client-node'
 import { CallError, describeError } from '../controller/call-error.ts'
 import { METADATA_LIST, readPages, readPath } from '../controller/responses.ts'
@@ -39,44 +39,44 @@ interface Kinds {
 }
 type Kind<K> = K extends keyof Kinds ? Kinds[K] : k8s.KubernetesObject
 
-/** A call failed. `right` is what the user lacks, if that was the reason. */
-export class Unread extends Error {
+/** A call failed. `permission` is what the user lacks, if that was the reason. */
+export class ReadError extends Error {
   readonly status: number | undefined
-  readonly right: string | undefined
-  constructor(message: string, status?: number, right?: string) {
+  readonly permission: string | undefined
+  constructor(message: string, status?: number, permission?: string) {
     super(message)
     this.status = status
-    this.right = status === 403 ? right : undefined
+    this.permission = status === 403 ? permission : undefined
   }
 }
 
 export const age = (time: Date | string | undefined): number => Date.now() - new Date(time ?? 0).getTime()
 
-/** Undefined for what does not exist. `right` says what the call does. */
-async function orUnread<T>(right: string, work: Promise<T>): Promise<T | undefined> {
+/** Undefined for what does not exist. `permission` describes the call. */
+async function orReadError<T>(permission: string, work: Promise<T>): Promise<T | undefined> {
   try {
     return await work
   } catch (error) {
     if (!(error instanceof CallError))
-      throw new Unread(`cannot ${right}: no answer (${describeError(error)})`)
+      throw new ReadError(`cannot ${permission}: no answer (${describeError(error)})`)
     const { status, message } = error
     if (status === 404) return undefined
-    throw new Unread(`cannot ${right}: ${status ? `${status}, ` : ''}${message}`, status, right)
+    throw new ReadError(`cannot ${permission}: ${status ? `${status}, ` : ''}${message}`, status, permission)
   }
 }
 
-export type Reader = ReturnType<typeof createReader>
+export type ClusterReader = ReturnType<typeof createClusterReader>
 
 /** A `resource` is GROUP/VERSION/PLURAL. What does not exist is undefined, or an empty list. Other failures throw. */
-export function createReader(fetch: Fetch) {
-  const call = (path: string, right: string, accept = 'application/json', body?: object) =>
-    orUnread(right, readPath(fetch, path, accept, body))
+export function createClusterReader(fetch: Fetch) {
+  const call = (path: string, permission: string, accept = 'application/json', body?: object) =>
+    orReadError(permission, readPath(fetch, path, accept, body))
 
   async function json<T>(...request: Parameters<typeof call>): Promise<T | undefined> {
     const text = await call(...request)
     // The message of JSON.parse would quote the text.
     const parsed = text === undefined ? undefined : parseJson(text)
-    if (text !== undefined && !parsed) throw new Unread(`cannot ${request[1]}: the answer is not JSON`)
+    if (text !== undefined && !parsed) throw new ReadError(`cannot ${request[1]}: the answer is not JSON`)
     return parsed as T | undefined
   }
 
@@ -89,7 +89,7 @@ export function createReader(fetch: Fetch) {
         joinPath(...root, version, ...toScopeSegments(namespace), plural),
         ...name.map(encodeURIComponent),
       ].join('/'),
-      right: `${verb} ${[group ? `${plural}.${group}` : plural, ...name].join('/')} ${scope}`,
+      permission: `${verb} ${[group ? `${plural}.${group}` : plural, ...name].join('/')} ${scope}`,
     }
   }
 
@@ -100,14 +100,14 @@ export function createReader(fetch: Fetch) {
     { isMetadataOnly = false, ...selectors }: ListOptions,
     keep: (item: Kind<K>) => Kept | undefined,
   ): Promise<readonly Kept[]> {
-    const { path, right } = locate('list', resource, namespace)
+    const { path, permission } = locate('list', resource, namespace)
     const kept: Kept[] = []
     const onItem = (item: Kind<K>) => {
       const value = keep(item)
       if (value !== undefined) kept.push(value)
     }
     const request = { path, query: selectors, onItem, ...(isMetadataOnly && { accept: METADATA_LIST }) }
-    await orUnread(right, readPages(fetch, request))
+    await orReadError(permission, readPages(fetch, request))
     return kept
   }
 
@@ -115,8 +115,8 @@ export function createReader(fetch: Fetch) {
     path: <T>(path: string) => json<T>(path, `get ${path.split('?')[0]}`),
 
     get<K extends string>(resource: K, name: string, namespace?: string) {
-      const { path, right } = locate('get', resource, namespace, name)
-      return json<Kind<K>>(path, right)
+      const { path, permission } = locate('get', resource, namespace, name)
+      return json<Kind<K>>(path, permission)
     },
 
     collect,
@@ -130,13 +130,15 @@ export function createReader(fetch: Fetch) {
       return (await call(`${path}?${query}`, `get pods/log in namespace ${namespace}`, '*/*')) ?? ''
     },
 
-    /** Whether a ServiceAccount has a right. */
+    /** Whether a ServiceAccount has a permission. */
     async allows(namespace: string, name: string, resourceAttributes: k8s.V1ResourceAttributes) {
       const groups = ['system:authenticated', 'system:serviceaccounts', `system:serviceaccounts:${namespace}`]
       const spec = { user: `system:serviceaccount:${namespace}:${name}`, groups, resourceAttributes }
-      const { path, right } = locate('create', 'authorization.k8s.io/v1/subjectaccessreviews', undefined)
+      const { path, permission } = locate('create', 'authorization.k8s.io/v1/subjectaccessreviews', undefined)
       const body = { apiVersion: 'authorization.k8s.io/v1', kind: 'SubjectAccessReview', spec }
-      return (await json<k8s.V1SubjectAccessReview>(path, right, undefined, body))?.status?.allowed === true
+      return (
+        (await json<k8s.V1SubjectAccessReview>(path, permission, undefined, body))?.status?.allowed === true
+      )
     },
   }
 }

@@ -4,7 +4,7 @@ import { createClient } from '../client/client.ts'
 import { exampleSecret, orderedRelease } from '../sandbox/example.ts'
 import {
   check,
-  checkRefusal,
+  checkRejection,
   checkRevoked,
   checkVerifier,
   hasOrigin,
@@ -85,13 +85,13 @@ function stepsOn(stage: Stage): readonly Step[] {
         const answer = await as('tenant-admin').mint(WEB, {
           preconditions: { resourceVersion: seen.resourceVersion },
         })
-        return checkRefusal(answer, 409, `issued by ${PIPELINE} at `)
+        return checkRejection(answer, 409, `issued by ${PIPELINE} at `)
       },
     },
     {
       title: 'Victor may view, and tries to mint.',
       proves: 'RBAC decides',
-      run: async () => checkRefusal(await as('tenant-viewer').mint(WEB), 403, 'victor@example.org'),
+      run: async () => checkRejection(await as('tenant-viewer').mint(WEB), 403, 'victor@example.org'),
     },
     {
       title: 'Jane revokes: the password becomes one that nobody has seen.',

@@ -84,7 +84,7 @@ export const hasOrigin = (origin: string) => (credential: Credential) =>
 export const check = <T>(answer: Answer<T>, holds: (value: T) => boolean): Problem =>
   answer.ok && holds(answer.value) ? undefined : unexpected(answer)
 
-export const checkRefusal = (answer: Answer<unknown>, code: number, says: string): Problem =>
+export const checkRejection = (answer: Answer<unknown>, code: number, says: string): Problem =>
   !answer.ok && answer.failure.code === code && answer.failure.message.includes(says)
     ? undefined
     : unexpected(answer)

@@ -1,4 +1,4 @@
-/** The README's story: the members of a team get their own passwords. It prints what the kubectl plug-ins would. */
+/** The README's story: the members of a team get their own passwords. It prints what the kubectl plugins would. */
 import { type Answer, createClient, type Issued } from '../client/client.ts'
 import { formatColumns } from '../core/columns.ts'
 import { namePerson } from '../credentials/team/names.ts'
@@ -8,7 +8,7 @@ import { group } from '../sandbox/example.ts'
 import { teamSecret } from '../sandbox/team.ts'
 import {
   check,
-  checkRefusal,
+  checkRejection,
   checkRevoked,
   checkVerifier,
   hasOrigin,
@@ -150,12 +150,12 @@ function stepsOn(stage: Stage): readonly Step[] {
     {
       title: 'Jane is in the group. She mints a password, and has to say why.',
       proves: 'she has her own database user for eight hours, and sees its password this once',
-      run: async () => checkRefusal(await mint('jane'), 422, 'spec.reason') ?? mintOwn('jane', 'INC-2041'),
+      run: async () => checkRejection(await mint('jane'), 422, 'spec.reason') ?? mintOwn('jane', 'INC-2041'),
     },
     {
       title: 'Mallory is not in the group, and tries the same.',
       proves: 'Kubernetes RBAC decides',
-      run: async () => checkRefusal(await mint('mallory', 'INC-2041'), 403, PEOPLE.mallory.username),
+      run: async () => checkRejection(await mint('mallory', 'INC-2041'), 403, PEOPLE.mallory.username),
     },
     {
       title: 'The cluster stores only a verifier. The demo checks passwords with it, as PostgreSQL would.',

@@ -1,7 +1,7 @@
 /** Runs the checks of `check` on the live accounts, and adds what only a cluster can tell. */
 
 import { checkSecret, checkWriter } from '../check/secret.ts'
-import { age, type Reader } from '../cluster/reader.ts'
+import { age, type ClusterReader } from '../cluster/reader.ts'
 import type { Json } from '../core/json.ts'
 import { identifyDeclarer } from '../credentials/secret/ownership.ts'
 import { readCredential, type StoredCredential } from '../credentials/view/view.ts'
@@ -12,7 +12,7 @@ import { error, orOk, PATIENCE_MS, type Remark, warning } from './finding.ts'
 import type { Live } from './live.ts'
 import { toRemark, toRemarks } from './remarks.ts'
 
-export async function checkAccounts(reader: Reader, live: Live): Promise<readonly Remark[]> {
+export async function checkAccounts(reader: ClusterReader, live: Live): Promise<readonly Remark[]> {
   const { accounts, neighbors, input } = live
   const objectsIn = serveObjects(reader, live)
   const found: Remark[] = []
@@ -34,7 +34,7 @@ export async function checkAccounts(reader: Reader, live: Live): Promise<readonl
 }
 
 /** Gives the engines what the server would read for them. All accounts of a namespace share its lists and ConfigMaps. */
-function serveObjects(reader: Reader, { neighbors }: Live): (namespace: string) => Objects {
+function serveObjects(reader: ClusterReader, { neighbors }: Live): (namespace: string) => Objects {
   const groups = Map.groupBy(neighbors, ({ namespace, apiVersion, kind }) =>
     keyOf(namespace, apiVersion, kind),
   )

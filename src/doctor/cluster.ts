@@ -8,7 +8,7 @@ import type {
   V1NetworkPolicyPort,
   VersionInfo,
 } from '@kubernetes/client-node'
-import type { Reader } from '../cluster/reader.ts'
+import type { ClusterReader } from '../cluster/reader.ts'
 import { createVariableReader } from '../config/reader.ts'
 import { readFrontProxyPins } from '../config/tls.ts'
 import { shellWord } from '../core/text.ts'
@@ -31,7 +31,7 @@ import { MOVE_PORT, USE_HOST_NETWORK } from './serving.ts'
 export const SHIPPED_PORTS = [443, 6443, 8443, 16_443]
 
 export async function checkKubernetes(
-  reader: Reader,
+  reader: ClusterReader,
   { gitVersion, minor }: VersionInfo,
   isOnKnative: boolean,
 ) {
@@ -48,7 +48,7 @@ export async function checkKubernetes(
   ]
 }
 
-export async function checkAuthorization(reader: Reader): Promise<readonly Remark[]> {
+export async function checkAuthorization(reader: ClusterReader): Promise<readonly Remark[]> {
   const mint = { verb: 'create', group: AGGREGATED_GROUP, resource: 'credentials', subresource: 'mint' }
   if (!(await reader.allows('mintonce-doctor', 'nobody', mint))) return []
   const remedy =
@@ -56,14 +56,14 @@ export async function checkAuthorization(reader: Reader): Promise<readonly Remar
   return [error('RBAC', 'every ServiceAccount may mint', remedy)]
 }
 
-export async function checkAggregation(reader: Reader): Promise<readonly Remark[]> {
+export async function checkAggregation(reader: ClusterReader): Promise<readonly Remark[]> {
   const object = 'apiregistration.k8s.io/v1'
   if (await reader.path(`/apis/${object}`)) return [fine(object)]
   return [error(object, 'the cluster has no aggregation layer', 'install on Knative (docs/install.md)')]
 }
 
 /** Asks the server's own code, with the settings of the installation. */
-export async function checkFrontProxy(reader: Reader, installation: Installation | undefined) {
+export async function checkFrontProxy(reader: ClusterReader, installation: Installation | undefined) {
   const name = 'extension-apiserver-authentication'
   const object = `configmap/${name} in kube-system`
   const { data } = (await reader.get('v1/configmaps', name, 'kube-system')) ?? {}
@@ -91,7 +91,10 @@ export async function checkFrontProxy(reader: Reader, installation: Installation
 }
 
 /** Before an installation: the settings that some managed clusters need. */
-export async function checkProvider(reader: Reader, { gitVersion }: VersionInfo): Promise<readonly Remark[]> {
+export async function checkProvider(
+  reader: ClusterReader,
+  { gitVersion }: VersionInfo,
+): Promise<readonly Remark[]> {
   if (gitVersion.includes('-gke.')) {
     const ports = 'with private nodes, the control plane may reach only the ports 443 and 10250 of a pod'
     const found = [warning('GKE', ports, MOVE_PORT)]
@@ -127,7 +130,7 @@ export async function checkProvider(reader: Reader, { gitVersion }: VersionInfo)
 }
 
 /** A NetworkPolicy sees the address and the port behind the Service "kubernetes". */
-export async function checkNetwork(reader: Reader, installation: Installation | undefined) {
+export async function checkNetwork(reader: ClusterReader, installation: Installation | undefined) {
   const slice = await reader.get('discovery.k8s.io/v1/endpointslices', 'kubernetes', 'default')
   const port = slice?.ports?.[0]?.port ?? 443
   const addresses = slice?.endpoints?.flatMap(({ addresses }) => addresses) ?? []
@@ -141,10 +144,12 @@ export async function checkNetwork(reader: Reader, installation: Installation | 
     ]
   }
   const policies = await reader.list('networking.k8s.io/v1/networkpolicies', NAMESPACE)
-  const { helper, deployment } = installation
+  const { loginController, deployment } = installation
   const workloads = [
     installation,
-    ...(helper ? [toWorkload('deployment', helper.metadata, helper.spec?.template)] : []),
+    ...(loginController
+      ? [toWorkload('deployment', loginController.metadata, loginController.spec?.template)]
+      : []),
     ...(await reader.list('batch/v1/cronjobs', NAMESPACE)).map(({ metadata, spec }) =>
       toWorkload('cronjob', metadata, spec?.jobTemplate.spec?.template),
     ),

@@ -1,6 +1,6 @@
 /** Checks a platform: that its definitions still declare its accounts, and that its charts use them. */
 import type { V1APIResourceList } from '@kubernetes/client-node'
-import type { Reader } from '../cluster/reader.ts'
+import type { ClusterReader } from '../cluster/reader.ts'
 import { forEachLimited } from '../core/concurrency.ts'
 import { textAt } from '../core/json.ts'
 import { SECRET_SUFFIX } from '../credentials/naming.ts'
@@ -27,11 +27,11 @@ const NOT_CALLED: Webhooks = {
 
 /** Says nothing about a cluster that has neither a definition with accounts nor the Secret of one. */
 export async function checkDefinitions(
-  reader: Reader,
+  reader: ClusterReader,
   live: Live,
   namespace: string | undefined,
 ): Promise<readonly Remark[]> {
-  // RBAC refuses a list before the API server says that its kind does not exist.
+  // RBAC denies a list before the API server says that its kind does not exist.
   const served = await reader.path<V1APIResourceList>('/apis/cozystack.io/v1alpha1')
   const isServed = (plural: string) => served?.resources.some(({ name }) => name === plural)
   const listed = isServed('applicationdefinitions')
@@ -61,7 +61,7 @@ function hasLostDefinition(secret: StoredSecret, { rulesFor }: Definitions): boo
 }
 
 /** A CredentialTemplate serves the account of its name, and takes the Secret over at the next mint. */
-async function withoutTemplate(reader: Reader, secrets: readonly StoredSecret[], namespace?: string) {
+async function withoutTemplate(reader: ClusterReader, secrets: readonly StoredSecret[], namespace?: string) {
   const templates = await reader.list('cozystack.io/v1alpha1/credentialtemplates', namespace)
   const names = new Set(
     templates.map(({ metadata }) => `${metadata?.namespace}/${metadata?.name}${SECRET_SUFFIX}`),
@@ -89,7 +89,12 @@ function describeWrongDefinition(kind: string, { rulesFor }: Definitions): reado
   return [error(`kind ${kind}`, toStatus(rules.failure, '').message, remedy)]
 }
 
-async function checkReleases(reader: Reader, live: Live, definitions: Definitions, namespace?: string) {
+async function checkReleases(
+  reader: ClusterReader,
+  live: Live,
+  definitions: Definitions,
+  namespace?: string,
+) {
   const options = { labelSelector: `${GROUP_LABEL}=${APPLICATION_GROUP}` }
   const releases = await reader.collect(
     'helm.toolkit.fluxcd.io/v2/helmreleases',
@@ -108,7 +113,7 @@ async function checkReleases(reader: Reader, live: Live, definitions: Definition
 }
 
 async function checkRelease(
-  reader: Reader,
+  reader: ClusterReader,
   { input }: Live,
   served: ReleaseWithRules,
 ): Promise<readonly Remark[]> {

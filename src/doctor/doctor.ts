@@ -1,7 +1,7 @@
-/** `mintonce doctor`: reads a cluster, and says what is wrong and how to mend it (docs/doctor.md). */
+/** `mintonce doctor`: reads a cluster, and reports what is wrong and how to fix it (docs/doctor.md). */
 
 import type { VersionInfo } from '@kubernetes/client-node'
-import { createReader, type Reader, Unread } from '../cluster/reader.ts'
+import { type ClusterReader, createClusterReader, ReadError } from '../cluster/reader.ts'
 import type { Fetch } from '../core/deps.ts'
 import { describeCrash } from '../core/error-code.ts'
 import { AGGREGATED_GROUP } from '../kubectl/flags.ts'
@@ -24,13 +24,13 @@ import { namespacesOf, readAccountSets, readLive, readLogins, readSecrets } from
 import { checkLogins } from './logins.ts'
 import { checkOrphans } from './orphans.ts'
 import {
+  checkAccountSetPermissions,
   checkNamespaces,
+  checkPermissions,
   checkPolicies,
-  checkRights,
-  checkRightToAccountSets,
-  checkRightToCreatePeople,
+  checkTeamPermissions,
 } from './permissions.ts'
-import { checkDeployment, checkFunction } from './pods.ts'
+import { checkDeployment, checkMintService } from './pods.ts'
 import { checkApi, checkCaBundles, checkCertificate, checkRequest } from './serving.ts'
 import { findUnguardedServiceAccounts } from './unguarded.ts'
 
@@ -41,7 +41,7 @@ function createReport() {
     try {
       return await work()
     } catch (cause) {
-      if (!(cause instanceof Unread)) {
+      if (!(cause instanceof ReadError)) {
         // The message may quote a value.
         const { error: name, code } = describeCrash(cause)
         findings.push({
@@ -50,9 +50,11 @@ function createReport() {
         })
         return undefined
       }
-      const narrow = /^list .* in the cluster$/.test(cause.right ?? '') ? ', or name a namespace with -n' : ''
-      const remark = cause.right
-        ? skipped('your rights', `you may not ${cause.right}`, `ask for that right${narrow}`)
+      const narrow = /^list .* in the cluster$/.test(cause.permission ?? '')
+        ? ', or name a namespace with -n'
+        : ''
+      const remark = cause.permission
+        ? skipped('your rights', `you may not ${cause.permission}`, `ask for that right${narrow}`)
         : error(
             'the cluster',
             cause.message,
@@ -73,14 +75,14 @@ function createReport() {
 type Report = ReturnType<typeof createReport>
 
 export async function examine(fetch: Fetch, namespace: string | undefined): Promise<readonly Finding[]> {
-  const [reader, report] = [createReader(fetch), createReport()]
+  const [reader, report] = [createClusterReader(fetch), createReport()]
   const { findings, attempt, run } = report
   const version = await attempt('kubernetes', async () => {
     const answer = await reader.path<VersionInfo>('/version').catch((cause: Error) => {
-      // Everybody may read this path, so a refusal is not a matter of rights.
-      throw new Unread(cause.message)
+      // Everybody may read this path, so a rejection is not caused by missing permissions.
+      throw new ReadError(cause.message)
     })
-    if (!answer?.gitVersion) throw new Unread('the server is not Kubernetes')
+    if (!answer?.gitVersion) throw new ReadError('the server is not Kubernetes')
     return answer
   })
   if (!version) return arrange(findings)
@@ -89,7 +91,7 @@ export async function examine(fetch: Fetch, namespace: string | undefined): Prom
   const installation = search?.installation
   await run('kubernetes', () => checkKubernetes(reader, version, Boolean(installation?.knative)))
   if (search) await examineCluster(reader, report, installation)
-  if (installation) await examineFunction(reader, report, installation, namespace)
+  if (installation) await examineMintService(reader, report, installation, namespace)
   else if (search) {
     await run('installation', () => checkLeftovers(reader))
     await run('installation', () => checkHelm(reader, undefined))
@@ -99,7 +101,11 @@ export async function examine(fetch: Fetch, namespace: string | undefined): Prom
   return arrange(findings)
 }
 
-async function examineCluster(reader: Reader, { run }: Report, installation: Installation | undefined) {
+async function examineCluster(
+  reader: ClusterReader,
+  { run }: Report,
+  installation: Installation | undefined,
+) {
   await run('authorization', () => checkAuthorization(reader))
   if (!installation?.knative) {
     await run('aggregation', () => checkAggregation(reader))
@@ -109,7 +115,7 @@ async function examineCluster(reader: Reader, { run }: Report, installation: Ins
   await run('policies', () => findUnguardedServiceAccounts(reader))
 }
 
-async function checkLeftovers(reader: Reader): Promise<readonly Remark[]> {
+async function checkLeftovers(reader: ClusterReader): Promise<readonly Remark[]> {
   const name = `v1alpha1.${AGGREGATED_GROUP}`
   const apiService = await reader.get(API_SERVICES, name)
   if (!apiService) return [fine('none in this cluster')]
@@ -131,33 +137,33 @@ async function checkLeftovers(reader: Reader): Promise<readonly Remark[]> {
   ]
 }
 
-async function examineFunction(
-  reader: Reader,
+async function examineMintService(
+  reader: ClusterReader,
   { findings, run }: Report,
   installation: Installation,
   namespace?: string,
 ) {
-  const { name, release, deployment, helper, operator } = installation
+  const { name, release, deployment, loginController, operator } = installation
   await run('installation', () => [fine(release ? `${name}, Helm release ${release}` : name)])
   if (release) await run('installation', () => checkHelm(reader, release))
-  await run('rights', () => checkRights(reader, installation))
+  await run('rights', () => checkPermissions(reader, installation))
   const hasUselessPolicy = findings.some(({ check, level }) => check === 'policies' && level === 'error')
   await run('policies', async () => {
     const remarks = await checkPolicies(reader, installation)
     return hasUselessPolicy ? remarks.filter(({ level }) => level !== 'ok') : remarks
   })
-  await run('pods', () => checkFunction(reader, installation))
+  await run('pods', () => checkMintService(reader, installation))
   if (deployment) {
     await run('certificate', () => checkCertificate(reader, installation))
     await run('ca-bundle', () => checkCaBundles(reader, installation))
     await run('api', () => checkApi(reader, installation, deployment, namespace))
   }
-  if (helper) await run('helper', () => checkDeployment(reader, helper))
+  if (loginController) await run('helper', () => checkDeployment(reader, loginController))
   if (operator) await run('operator', () => checkDeployment(reader, operator))
 }
 
 async function examineAccounts(
-  reader: Reader,
+  reader: ClusterReader,
   { attempt, run }: Report,
   installation?: Installation,
   namespace?: string,
@@ -174,10 +180,10 @@ async function examineAccounts(
     await run('namespaces', () => checkNamespaces(reader, installation, namespacesOf(accounts)))
     await run('expiry', () => checkExpiry(reader, installation, accounts))
     await run('account-sets', () =>
-      checkRightToAccountSets(reader, installation, namespacesOf(accountSets ?? [])),
+      checkAccountSetPermissions(reader, installation, namespacesOf(accountSets ?? [])),
     )
     const withTeams = (accountSets ?? []).filter(({ spec }) => spec.teams?.length)
-    await run('account-sets', () => checkRightToCreatePeople(reader, installation, namespacesOf(withTeams)))
+    await run('account-sets', () => checkTeamPermissions(reader, installation, namespacesOf(withTeams)))
   }
   await run('overdue', () => checkOverdue(accounts))
   const subjects = {

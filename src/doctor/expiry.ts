@@ -1,7 +1,7 @@
-/** Whether something ends passwords at their deadline (docs/expiry.md), and whether the sweep runs. */
+/** Whether something revokes passwords at their expiry time (docs/expiry.md), and whether the sweep runs. */
 
 import type { V1CronJob } from '@kubernetes/client-node'
-import { age, type Reader } from '../cluster/reader.ts'
+import { age, type ClusterReader } from '../cluster/reader.ts'
 import { shellWord } from '../core/text.ts'
 import { credentialNamedBy } from '../credentials/naming.ts'
 import { readExpiryTime, readMaxTtl } from '../credentials/secret/expiry-time.ts'
@@ -25,7 +25,7 @@ import { SERVING } from './serving.ts'
 const SLACK_MS = 180_000
 
 export async function checkExpiry(
-  reader: Reader,
+  reader: ClusterReader,
   installation: Installation,
   secrets: readonly StoredSecret[],
 ) {
@@ -88,7 +88,7 @@ function checkImage({ metadata, spec }: V1CronJob, installation: Installation): 
 }
 
 async function checkCronJob(
-  reader: Reader,
+  reader: ClusterReader,
   { metadata, spec, status }: V1CronJob,
 ): Promise<readonly Remark[]> {
   const workload = toWorkload('cronjob', metadata, spec?.jobTemplate.spec?.template)

@@ -1,6 +1,6 @@
 /** Finds a Helm release whose last operation did not succeed. Helm keeps each revision in a Secret, with labels. */
 
-import { age, type Reader } from '../cluster/reader.ts'
+import { age, type ClusterReader } from '../cluster/reader.ts'
 import { shellWord } from '../core/text.ts'
 import { PATIENCE_MS, type Remark, warning } from './finding.ts'
 import { NAMESPACE } from './installation.ts'
@@ -13,7 +13,10 @@ interface Revision {
 }
 
 /** Without `release`, it checks all in mintonce's namespace: a failed installation may have left no Deployment. */
-export async function checkHelm(reader: Reader, release: string | undefined): Promise<readonly Remark[]> {
+export async function checkHelm(
+  reader: ClusterReader,
+  release: string | undefined,
+): Promise<readonly Remark[]> {
   const options = { isMetadataOnly: true, labelSelector: 'owner=helm' }
   const revisions = await reader.collect('v1/secrets', NAMESPACE, options, ({ metadata }): Revision => {
     const { name = '', version, status = '' } = metadata.labels ?? {}

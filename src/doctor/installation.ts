@@ -1,7 +1,7 @@
 /** Finds how mintonce was installed, which decides what to check and how to word a remedy. */
 
 import type { V1APIService, V1Deployment, V1ObjectMeta, V1PodTemplateSpec } from '@kubernetes/client-node'
-import type { KnativeService, Reader } from '../cluster/reader.ts'
+import type { ClusterReader, KnativeService } from '../cluster/reader.ts'
 import { shellWord } from '../core/text.ts'
 import { AGGREGATED_GROUP } from '../kubectl/flags.ts'
 
@@ -21,11 +21,11 @@ export interface Workload {
 }
 
 export interface Installation extends Workload {
-  /** The function is one of these two. */
+  /** The mint service is one of these two. */
   readonly deployment: V1Deployment | undefined
   readonly knative: KnativeService | undefined
   readonly apiService: V1APIService | undefined
-  readonly helper: V1Deployment | undefined
+  readonly loginController: V1Deployment | undefined
   readonly operator: V1Deployment | undefined
   readonly group: string
 }
@@ -48,7 +48,7 @@ export const toWorkload = (
 })
 
 /** Undefined if the cluster has no function. */
-export async function findInstallation(reader: Reader): Promise<Installation | undefined> {
+export async function findInstallation(reader: ClusterReader): Promise<Installation | undefined> {
   const deployment = await reader.get('apps/v1/deployments', 'mintonce-apiserver', NAMESPACE)
   const knative = deployment
     ? undefined
@@ -59,12 +59,12 @@ export async function findInstallation(reader: Reader): Promise<Installation | u
   const named = setting(workload, 'MINTONCE_API_GROUP') ?? ''
   const group = /^[\w-]+(\.[\w-]+)+$/.test(named) ? named : AGGREGATED_GROUP
   const apiService = deployment && (await reader.get(API_SERVICES, `v1alpha1.${group}`))
-  const helper = await reader.get('apps/v1/deployments', 'mintonce-logins', NAMESPACE)
+  const loginController = await reader.get('apps/v1/deployments', 'mintonce-logins', NAMESPACE)
   const operator = await reader.get('apps/v1/deployments', 'mintonce-operator', NAMESPACE)
-  return { ...workload, deployment, knative, apiService, helper, operator, group }
+  return { ...workload, deployment, knative, apiService, loginController, operator, group }
 }
 
-/** The namespaces in the arguments of the helper or the operator. Empty if it serves all. */
+/** The namespaces in the arguments of the Login controller or the operator. Empty if it serves all. */
 export function servedNamespaces({ spec }: V1Deployment): readonly string[] {
   const args = spec?.template.spec?.containers.flatMap(({ args }) => args ?? []).join(' ') ?? ''
   return [...args.matchAll(/(?<!\S)(?:--namespace|-n)[= ](\S+)/g)].map(([, name = '']) => name)

@@ -5,7 +5,7 @@ import { type Input, indexInput } from '../check/input.ts'
 import { NEIGHBORS } from '../check/kinds.ts'
 import { readNamespace } from '../check/namespaces.ts'
 import { isMeantAsAccount } from '../check/secret-manifest.ts'
-import type { Reader } from '../cluster/reader.ts'
+import type { ClusterReader } from '../cluster/reader.ts'
 import { forEachLimited } from '../core/concurrency.ts'
 import type { Json } from '../core/json.ts'
 import { SECRET_SUFFIX } from '../credentials/naming.ts'
@@ -38,7 +38,7 @@ const FEW_NAMESPACES = 3
 const asSecret = (item: StoredSecret): StoredSecret => ({ ...item, apiVersion: 'v1', kind: 'Secret' })
 
 /** Reads the data of account Secrets only. Of the others, the checks need just the names. */
-export async function readSecrets(reader: Reader, namespace: string | undefined) {
+export async function readSecrets(reader: ClusterReader, namespace: string | undefined) {
   const others = await reader.collect('v1/secrets', namespace, { isMetadataOnly: true }, (secret) => {
     if (hasAccountLabel(secret)) return undefined
     const { name, namespace, uid } = secret.metadata
@@ -61,8 +61,11 @@ function isUnlabelledAccount(secret: StoredSecret): boolean {
   return identifyDeclarer(secret) === 'secret' || (metadata.name.endsWith(SECRET_SUFFIX) && isMeant)
 }
 
-/** Asks discovery first: RBAC refuses a list before the API server says that its kind does not exist. */
-export async function readLogins(reader: Reader, namespace: string | undefined): Promise<readonly Login[]> {
+/** Asks discovery first: RBAC denies a list before the API server says that its kind does not exist. */
+export async function readLogins(
+  reader: ClusterReader,
+  namespace: string | undefined,
+): Promise<readonly Login[]> {
   if (!(await reader.path(`/apis/${LOGIN_API_VERSION}`))) return []
   return reader.collect(
     'delivery.credentials.cozystack.io/v1alpha1/logins',
@@ -74,7 +77,7 @@ export async function readLogins(reader: Reader, namespace: string | undefined):
 
 /** Logins have the same API group, so this looks for the kind itself. */
 export async function readAccountSets(
-  reader: Reader,
+  reader: ClusterReader,
   namespace: string | undefined,
 ): Promise<readonly AccountSet[]> {
   const served = await reader.path<V1APIResourceList>(`/apis/${ACCOUNT_SET_API_VERSION}`)
@@ -103,7 +106,7 @@ interface Subjects extends Pick<Live, 'accounts' | 'logins' | 'accountSets'> {
   readonly isWholeCluster: boolean
 }
 
-export async function readLive(reader: Reader, subjects: Subjects, attempt: Attempt): Promise<Live> {
+export async function readLive(reader: ClusterReader, subjects: Subjects, attempt: Attempt): Promise<Live> {
   const { accounts, logins, accountSets, names } = subjects
   const namespaces = namespacesOf([...accounts, ...logins])
   const kinds = namespaces.length > 0 ? await attempt(() => findKinds(reader, attempt)) : []
@@ -123,7 +126,7 @@ export async function readLive(reader: Reader, subjects: Subjects, attempt: Atte
       reader.collect(`${apiVersion}/${name}`, scope, {}, (item) => keep({ ...item, apiVersion, kind })),
     )
     results[index] = entries ?? []
-    if (!entries && READER_KINDS.includes(kind)) hasWorkloads = false
+    if (!entries && CONSUMER_KINDS.includes(kind)) hasWorkloads = false
   })
   const ofSets = new Map(accountSets.map((set) => [set, toEntry({ ...set })]))
   const ofLogins = new Map(logins.map((login) => [login, toEntry({ ...login })]))
@@ -141,7 +144,7 @@ export async function readLive(reader: Reader, subjects: Subjects, attempt: Atte
 }
 
 /** The kinds that the cluster serves, and that can name a Secret. */
-async function findKinds(reader: Reader, attempt: Attempt) {
+async function findKinds(reader: ClusterReader, attempt: Attempt) {
   const { groups = [] } = (await reader.path<V1APIGroupList>('/apis')) ?? {}
   const found = [{ apiVersion: 'v1', name: 'pods', kind: 'Pod', namespaced: true }]
   for (const { name: group, preferredVersion } of groups) {
@@ -159,8 +162,8 @@ async function findKinds(reader: Reader, attempt: Attempt) {
   return found
 }
 
-/** The helper looks for the readers of a login Secret in these kinds. Their pods and Deployments speak for the others. */
-const READER_KINDS = ['Pod', 'Deployment', 'StatefulSet', 'DaemonSet', 'CronJob']
+/** The kinds in which the Login controller finds the consumers of a Secret. The other kinds show through their pods and Deployments. */
+const CONSUMER_KINDS = ['Pod', 'Deployment', 'StatefulSet', 'DaemonSet', 'CronJob']
 
 /** Reduces an object as soon as it arrives, and drops a workload that reads no account Secret or login Secret. */
 function createFilter({ accounts, logins }: Subjects, namespaces: ReadonlySet<string>) {
@@ -178,10 +181,10 @@ function createFilter({ accounts, logins }: Subjects, namespaces: ReadonlySet<st
     const isOurs = (name: string) => secrets.has(`${namespace}/${name}`)
     // Nobody writes the manifest of a pod that a controller made.
     const references = isControlled(object) ? [] : entry.references.filter(({ name }) => isOurs(name))
-    const readers = READER_KINDS.includes(entry.kind)
-      ? [...entry.readers].filter(([name]) => isOurs(name))
+    const consumers = CONSUMER_KINDS.includes(entry.kind)
+      ? [...entry.consumers].filter(([name]) => isOurs(name))
       : []
-    const matters = references.length > 0 || readers.length > 0 || entry.alteredRoles.size > 0
-    return matters ? { ...entry, references, readers: new Map(readers) } : undefined
+    const matters = references.length > 0 || consumers.length > 0 || entry.alteredRoles.size > 0
+    return matters ? { ...entry, references, consumers: new Map(consumers) } : undefined
   }
 }

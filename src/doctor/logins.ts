@@ -52,7 +52,7 @@ const addNew = (said: readonly Said[], more: readonly Said[]): readonly Said[] =
   ...more.filter((each) => !said.some((earlier) => repeats(each, earlier))),
 ]
 
-/** The helper asks the same question as the checks, and Ready repeats the answer while it blocks a rotation. */
+/** The Login controller runs the same checks, and Ready repeats their result while it blocks a rotation. */
 function repeats({ message, remark }: Said, earlier: Said): boolean {
   const [cause = ''] = message.split(': ')
   const isGraver = remark.level === 'error' && earlier.remark.level !== 'error'
@@ -91,8 +91,8 @@ function checkProgress(login: Login, installation: Installation | undefined): re
   const { name, namespace, generation } = login.metadata
   const object = `login/${name} in ${namespace}`
   const ready = readyCondition(login)
-  const absence = installation && explainNoHelper(namespace, installation)
-  // A pipeline may run the helper: "mintonce deliver --once".
+  const absence = installation && explainMissingController(namespace, installation)
+  // A pipeline may run the Login controller: "mintonce deliver --once".
   if (absence) return [(ready ? warning : error)(absence.object, absence.problem, absence.remedy)]
   if (ready?.observedGeneration !== generation) {
     const remedy = `${KUBECTL} logs deployment/mintonce-logins`
@@ -119,15 +119,15 @@ function findPatience({ spec }: Login, reason: string): number {
   return PATIENCE_MS + 1000 * (settleSeconds + standbyLagSeconds)
 }
 
-function explainNoHelper(namespace: string, { helper, release, knative }: Installation) {
+function explainMissingController(namespace: string, { loginController, release, knative }: Installation) {
   const object = 'deployment/mintonce-logins'
-  if (!helper) {
+  if (!loginController) {
     const remedy = release
       ? upgrade(release, 'logins.enabled=true')
       : `kubectl apply -k ${knative ? 'knative' : 'deploy'}/logins # with your image`
     return { object, problem: 'is missing, so no helper in this cluster serves the Logins', remedy }
   }
-  const served = servedNamespaces(helper)
+  const served = servedNamespaces(loginController)
   if (served.length === 0 || served.includes(namespace)) return undefined
   const remedy = release
     ? upgrade(release, `logins.namespaces={${[...served, namespace]}}`)

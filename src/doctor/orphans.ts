@@ -1,6 +1,6 @@
 /** Finds working passwords whose Login is gone. Deleting a Login, or its namespace, revokes nothing. */
 
-import type { Reader } from '../cluster/reader.ts'
+import type { ClusterReader } from '../cluster/reader.ts'
 import { forEachLimited } from '../core/concurrency.ts'
 import { shellWord } from '../core/text.ts'
 import { DELIVER_TO, isLoginName } from '../credentials/secret/consent.ts'
@@ -17,7 +17,7 @@ interface Listed {
 }
 
 export async function checkOrphans(
-  reader: Reader,
+  reader: ClusterReader,
   accounts: readonly StoredSecret[],
   listed: Listed,
   attempt: Attempt,

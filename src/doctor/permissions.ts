@@ -1,6 +1,6 @@
-/** What the function may do, and the admission policies that limit it. */
+/** What the mint service may do, and the admission policies that limit it. */
 import type { V1ResourceAttributes } from '@kubernetes/client-node'
-import type { Reader } from '../cluster/reader.ts'
+import type { ClusterReader } from '../cluster/reader.ts'
 import { forEachLimited } from '../core/concurrency.ts'
 import { BINDING } from '../credentials/chosen-namespaces.ts'
 import { ACCOUNT_SETS } from '../operator/account-set.ts'
@@ -11,12 +11,12 @@ const RBAC = 'rbac.authorization.k8s.io'
 const ENGINES = 'mintonce:engines'
 const PEOPLE = 'mintonce:people'
 
-/** Rights, and the shipped role that grants them. Its binding has the same name. */
+/** Permissions, and the shipped role that grants them. Its binding has the same name. */
 interface Grant {
   readonly role: string
   /** Set for a Role. */
   readonly namespace?: string
-  readonly rights: readonly V1ResourceAttributes[]
+  readonly permissions: readonly V1ResourceAttributes[]
 }
 
 const each = (verbs: string, resource: string, more: V1ResourceAttributes = {}) =>
@@ -35,10 +35,10 @@ function neededGrants(installation: Installation): readonly Grant[] {
     ...each('create', 'subjectaccessreviews', { group: 'authorization.k8s.io' }),
     ...each('list', 'applicationdefinitions', { group: 'cozystack.io' }),
   ]
-  const grants: Grant[] = [{ role: 'mintonce', rights: reviews }]
+  const grants: Grant[] = [{ role: 'mintonce', permissions: reviews }]
   if (installation.deployment) {
-    const rights = each('get', 'configmaps', { name: 'extension-apiserver-authentication' })
-    grants.push({ role: 'mintonce:request-header-reader', namespace: 'kube-system', rights })
+    const permissions = each('get', 'configmaps', { name: 'extension-apiserver-authentication' })
+    grants.push({ role: 'mintonce:request-header-reader', namespace: 'kube-system', permissions })
   }
   if (caSecret) {
     const apiService = { group: 'apiregistration.k8s.io', name: `v1alpha1.${installation.group}` }
@@ -46,9 +46,9 @@ function neededGrants(installation: Installation): readonly Grant[] {
       {
         role: 'mintonce:ca',
         namespace: NAMESPACE,
-        rights: each('get update', 'secrets', { name: caSecret }),
+        permissions: each('get update', 'secrets', { name: caSecret }),
       },
-      { role: 'mintonce:apiservice-ca', rights: each('get patch', 'apiservices', apiService) },
+      { role: 'mintonce:apiservice-ca', permissions: each('get patch', 'apiservices', apiService) },
     )
   }
   return grants
@@ -56,17 +56,19 @@ function neededGrants(installation: Installation): readonly Grant[] {
 
 const serviceAccount = ({ template }: Installation) => template.spec?.serviceAccountName ?? 'default'
 
-/** Names the rights that the function lacks. Empty if it has all. */
+/** Names the permissions that the mint service lacks. Empty if it has all. */
 async function findDenied(
-  reader: Reader,
+  reader: ClusterReader,
   installation: Installation,
-  rights: Grant['rights'],
+  permissions: Grant['permissions'],
   namespace = '',
 ) {
   const allowed = await Promise.all(
-    rights.map((right) => reader.allows(NAMESPACE, serviceAccount(installation), { ...right, namespace })),
+    permissions.map((permission) =>
+      reader.allows(NAMESPACE, serviceAccount(installation), { ...permission, namespace }),
+    ),
   )
-  const denied = rights.filter((_, index) => !allowed[index])
+  const denied = permissions.filter((_, index) => !allowed[index])
   return denied.map(({ verb, resource, name }) => `${verb} ${resource}${name ? `/${name}` : ''}`).join(', ')
 }
 
@@ -79,10 +81,13 @@ function bind(installation: Installation, role: string, namespace?: string, kind
   return `${create} && ${kubectl} label ${binding} ${role} app.kubernetes.io/name=mintonce`
 }
 
-export async function checkRights(reader: Reader, installation: Installation): Promise<readonly Remark[]> {
+export async function checkPermissions(
+  reader: ClusterReader,
+  installation: Installation,
+): Promise<readonly Remark[]> {
   const found: Remark[] = []
-  for (const { role, namespace, rights } of neededGrants(installation)) {
-    const denied = await findDenied(reader, installation, rights, namespace)
+  for (const { role, namespace, permissions } of neededGrants(installation)) {
+    const denied = await findDenied(reader, installation, permissions, namespace)
     if (!denied) continue
     const kind = namespace ? 'role' : 'clusterrole'
     const [hasRole, hasBinding] = await Promise.all(
@@ -96,14 +101,14 @@ export async function checkRights(reader: Reader, installation: Installation): P
   return orOk(`serviceaccount/${serviceAccount(installation)}`, found)
 }
 
-/** The function's rights in the namespaces that have accounts. */
+/** The mint service's permissions in the namespaces that have accounts. */
 export async function checkNamespaces(
-  reader: Reader,
+  reader: ClusterReader,
   installation: Installation,
   namespaces: readonly string[],
 ) {
-  const denied = (rights: Grant['rights'], namespace?: string) =>
-    findDenied(reader, installation, rights, namespace)
+  const denied = (permissions: Grant['permissions'], namespace?: string) =>
+    findDenied(reader, installation, permissions, namespace)
   const isForChosen = Boolean(await denied(ON_ACCOUNTS))
   const exists = (role: string) => reader.get(`${RBAC}/v1/clusterroles`, role)
   if (isForChosen && !(await exists(BINDING)))
@@ -166,16 +171,16 @@ export async function checkNamespaces(
   )
 }
 
-/** Without this right, no password of an AccountSet counts as applied, so no Login delivers one. */
-export async function checkRightToAccountSets(
-  reader: Reader,
+/** Without this permission, no password of an AccountSet counts as applied, so no Login delivers one. */
+export async function checkAccountSetPermissions(
+  reader: ClusterReader,
   installation: Installation,
   namespaces: readonly string[],
 ): Promise<readonly Remark[]> {
-  const rights = each('list', ACCOUNT_SETS.plural, { group: ACCOUNT_SETS.group })
+  const permissions = each('list', ACCOUNT_SETS.plural, { group: ACCOUNT_SETS.group })
   const found: Remark[] = []
   for (const namespace of namespaces) {
-    if (!(await findDenied(reader, installation, rights, namespace))) continue
+    if (!(await findDenied(reader, installation, permissions, namespace))) continue
     const problem = 'mintonce may not list the AccountSets there, so their passwords never count as applied'
     const remedy = `install the ClusterRole ${ENGINES} of this version, and bind it in that namespace or in all`
     found.push(error(`namespace/${namespace}`, problem, remedy, ['namespaces']))
@@ -184,8 +189,8 @@ export async function checkRightToAccountSets(
 }
 
 /** A member's first mint creates their Secret. `namespaces` are those that have teams. */
-export async function checkRightToCreatePeople(
-  reader: Reader,
+export async function checkTeamPermissions(
+  reader: ClusterReader,
   installation: Installation,
   namespaces: readonly string[],
 ): Promise<readonly Remark[]> {
@@ -203,15 +208,18 @@ export async function checkRightToCreatePeople(
 }
 
 /** The operator's manifests of version 0.3.0 have neither this role nor the policy that limits it. */
-const hasPeopleRole = (reader: Reader) => reader.get(`${RBAC}/v1/clusterroles`, PEOPLE)
+const hasPeopleRole = (reader: ClusterReader) => reader.get(`${RBAC}/v1/clusterroles`, PEOPLE)
 
-export async function checkPolicies(reader: Reader, installation: Installation): Promise<readonly Remark[]> {
-  const { helper, operator } = installation
+export async function checkPolicies(
+  reader: ClusterReader,
+  installation: Installation,
+): Promise<readonly Remark[]> {
+  const { loginController, operator } = installation
   const policies = [
     ['mintonce-secrets', 'base/admission-policy', true],
     ['mintonce-ca-bundle', 'self-signed/admission-policy', setting(installation, 'MINTONCE_TLS_CA_SECRET')],
-    ['mintonce-logins-secrets', 'logins/admission-policy', helper],
-    ['mintonce-logins-workloads', 'logins/admission-policy', helper],
+    ['mintonce-logins-secrets', 'logins/admission-policy', loginController],
+    ['mintonce-logins-workloads', 'logins/admission-policy', loginController],
     ['mintonce-operator-secrets', 'operator/admission-policy', operator],
     ['mintonce-operator-authors', 'operator/admission-policy', operator],
     ['mintonce-people', 'operator/people', operator && (await hasPeopleRole(reader))],

@@ -1,7 +1,7 @@
-/** Why the pods of the function, the helper or a CronJob do not run. */
+/** Why the pods of the mint service, a controller or a CronJob do not run. */
 
 import type { V1ContainerStatus, V1Deployment, V1Pod } from '@kubernetes/client-node'
-import { age, type Reader, Unread } from '../cluster/reader.ts'
+import { age, type ClusterReader, ReadError } from '../cluster/reader.ts'
 import { shellWord } from '../core/text.ts'
 import { type Check, error, orOk, type Remark, warning } from './finding.ts'
 import {
@@ -21,7 +21,10 @@ const NEEDS: readonly Check[] = ['aggregation', 'front-proxy', 'rights', 'networ
 const START_MS = 90_000
 const DAY_MS = 86_400_000
 
-export async function checkFunction(reader: Reader, installation: Installation): Promise<readonly Remark[]> {
+export async function checkMintService(
+  reader: ClusterReader,
+  installation: Installation,
+): Promise<readonly Remark[]> {
   const { name, deployment, knative } = installation
   if (deployment) return checkDeployment(reader, deployment)
   const causes = await checkPods(reader, installation)
@@ -31,7 +34,7 @@ export async function checkFunction(reader: Reader, installation: Installation):
   return [(ready?.status === 'False' ? error : warning)(name, problem, `${KUBECTL} describe ${name}`, NEEDS)]
 }
 
-export async function checkDeployment(reader: Reader, { metadata, spec, status }: V1Deployment) {
+export async function checkDeployment(reader: ClusterReader, { metadata, spec, status }: V1Deployment) {
   const workload = toWorkload('deployment', metadata, spec?.template)
   const { name } = workload
   if (spec?.replicas === 0)
@@ -42,17 +45,18 @@ export async function checkDeployment(reader: Reader, { metadata, spec, status }
         `${KUBECTL} scale ${name} --replicas=${findAddition(workload) ? 1 : 2}`,
       ),
     ]
-  const refusal = status?.conditions?.find(({ type }) => type === 'ReplicaFailure')?.message
-  if (refusal) return [error(name, `cannot create pods: ${refusal}`, adviseOnRefusal(workload, refusal))]
+  const rejection = status?.conditions?.find(({ type }) => type === 'ReplicaFailure')?.message
+  if (rejection)
+    return [error(name, `cannot create pods: ${rejection}`, adviseOnRejection(workload, rejection))]
   const causes = await checkPods(reader, workload)
   if (causes.length > 0 || status?.readyReplicas) return orOk(name, causes)
   return [error(name, 'has no ready pod', `${KUBECTL} describe ${name}`, NEEDS)]
 }
 
-/** For the helper or the operator, its key in the chart's values. */
+/** For the Login controller or the operator, its key in the chart's values. */
 const findAddition = ({ name }: Workload) => /-(logins|operator)$/.exec(name)?.[1]
 
-function adviseOnRefusal(workload: Workload, message: string): string {
+function adviseOnRejection(workload: Workload, message: string): string {
   const quota = /(?:exceeded|failed|unknown for) quota: ([\w.-]+)/.exec(message)?.[1]
   if (quota)
     return `change the ResourceQuota ${quota}, so that it admits these pods and one more for a rollout`
@@ -62,9 +66,9 @@ function adviseOnRefusal(workload: Workload, message: string): string {
   return `remove what this message names from your overlay, or exempt the namespace ${NAMESPACE} from that policy`
 }
 
-export async function checkPods(reader: Reader, workload: Workload): Promise<readonly Remark[]> {
+export async function checkPods(reader: ClusterReader, workload: Workload): Promise<readonly Remark[]> {
   const labels = Object.entries(workload.template.metadata?.labels ?? {})
-  // On Knative, the function's own labels would select the other pods too.
+  // On Knative, the mint service's own labels would select the other pods too.
   const labelSelector = workload.name.startsWith('ksvc/')
     ? 'serving.knative.dev/service=mintonce'
     : labels
@@ -84,7 +88,7 @@ export async function checkPods(reader: Reader, workload: Workload): Promise<rea
 const mainStatus = ({ status }: V1Pod) => status?.containerStatuses?.find(({ name }) => name === 'mintonce')
 
 async function diagnose(
-  reader: Reader,
+  reader: ClusterReader,
   workload: Workload,
   pod: V1Pod,
   all: readonly V1Pod[],
@@ -145,7 +149,7 @@ const HAS_DEFAULT = /(MINTONCE_\w+): (?:there is no such setting|must be (?:one 
 
 /** Quotes only mintonce's own last message, which never holds a value. */
 async function describeCrash(
-  reader: Reader,
+  reader: ClusterReader,
   workload: Workload,
   pod: V1Pod,
   { state, lastState }: V1ContainerStatus,
@@ -155,10 +159,11 @@ async function describeCrash(
   const { exitCode, reason } = state?.terminated ?? lastState?.terminated ?? {}
   const log = await reader
     .log(NAMESPACE, podName, 'mintonce', isPrevious)
-    .catch((cause) => (cause instanceof Unread ? cause : ''))
+    .catch((cause) => (cause instanceof ReadError ? cause : ''))
   const said = typeof log === 'string' ? log.match(/^mintonce: .*(\n {2}.*)*/gm)?.at(-1) : undefined
   const why =
-    said?.slice('mintonce: '.length).replace(/\n +/g, ' ') ?? (log instanceof Unread ? log.message : reason)
+    said?.slice('mintonce: '.length).replace(/\n +/g, ' ') ??
+    (log instanceof ReadError ? log.message : reason)
   const problem = `a pod exits with code ${exitCode}: ${why}`
   if (!said?.includes('bad configuration'))
     return error(

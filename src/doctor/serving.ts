@@ -1,7 +1,7 @@
-/** The way from kube-apiserver to the function: the certificates, the Service, the APIService and a real request. */
+/** The path from kube-apiserver to the mint service: the certificates, the Service, the APIService and a real request. */
 
 import type { V1Deployment } from '@kubernetes/client-node'
-import { type Reader, Unread } from '../cluster/reader.ts'
+import { type ClusterReader, ReadError } from '../cluster/reader.ts'
 import { decodeData, shellWord, toTimestamp } from '../core/text.ts'
 import { parseBundle } from '../node/tls.ts'
 import { type Check, error, fine, orOk, type Remark, skipped, warning } from './finding.ts'
@@ -21,7 +21,7 @@ const RENEWAL_MARGIN_MS = 14 * 86_400_000
 const parseCertificates = (base64: string | undefined) => parseBundle(decodeData(base64) ?? '')
 
 /** What a caBundle must have signed: mintonce's own CA, or the chain that cert-manager issued. */
-async function readChain(reader: Reader, installation: Installation) {
+async function readChain(reader: ClusterReader, installation: Installation) {
   const own = setting(installation, 'MINTONCE_TLS_CA_SECRET')?.split('/')[1]
   const mounted = installation.template.spec?.volumes?.find(({ name }) => name === 'tls')?.secret?.secretName
   const name = own ?? mounted ?? 'mintonce-apiserver-tls'
@@ -35,7 +35,7 @@ async function readChain(reader: Reader, installation: Installation) {
 }
 
 export async function checkCertificate(
-  reader: Reader,
+  reader: ClusterReader,
   installation: Installation,
 ): Promise<readonly Remark[]> {
   const { name, isOwn, secret, chain } = await readChain(reader, installation)
@@ -65,7 +65,10 @@ export async function checkCertificate(
   return orOk(object, ending)
 }
 
-export async function checkCaBundles(reader: Reader, installation: Installation): Promise<readonly Remark[]> {
+export async function checkCaBundles(
+  reader: ClusterReader,
+  installation: Installation,
+): Promise<readonly Remark[]> {
   const { name, isOwn, chain } = await readChain(reader, installation)
   if (chain.length === 0) return []
   const { apiService } = installation
@@ -101,7 +104,7 @@ export async function checkCaBundles(reader: Reader, installation: Installation)
 }
 
 export async function checkApi(
-  reader: Reader,
+  reader: ClusterReader,
   installation: Installation,
   deployment: V1Deployment,
   namespace?: string,
@@ -149,7 +152,7 @@ export const USE_HOST_NETWORK = 'add the component deploy/host-network (Helm: --
 
 /** Lists Credentials, which takes the certificates, the front proxy, an access review and a read of Secrets. */
 export async function checkRequest(
-  reader: Reader,
+  reader: ClusterReader,
   group: string,
   namespace = NAMESPACE,
 ): Promise<readonly Remark[]> {
@@ -165,7 +168,7 @@ export async function checkRequest(
       ),
     ]
   } catch (cause) {
-    if (!(cause instanceof Unread)) throw cause
+    if (!(cause instanceof ReadError)) throw cause
     const { status, message } = cause
     if (status === 403)
       return [
@@ -175,7 +178,7 @@ export async function checkRequest(
           'ask for the ClusterRole mintonce:view',
         ),
       ]
-    // An older version refuses the list in a namespace that it does not serve. It has answered, though.
+    // An older version rejects the list in a namespace that it does not serve. It has answered, though.
     if (message.includes('is not installed for namespace')) return [fine(object)]
     const remedy =
       status === 401

@@ -1,9 +1,9 @@
 /**
  * The admission policies name mintonce's ServiceAccounts inside an expression. Kustomize's `namespace:` moves a
- * ServiceAccount and its rights, and leaves the expression as it is.
+ * ServiceAccount and its permissions, and leaves the expression as it is.
  */
 import type { V1ValidatingAdmissionPolicy } from '@kubernetes/client-node'
-import type { Reader } from '../cluster/reader.ts'
+import type { ClusterReader } from '../cluster/reader.ts'
 import { shellQuote } from '../core/text.ts'
 import { error, type Remark } from './finding.ts'
 
@@ -15,7 +15,7 @@ interface ServiceAccount {
 const SERVICE_ACCOUNT = /system:serviceaccount:([-a-z0-9]+):([-a-z0-9.]+)/g
 
 /** Needs no installation, because `doctor` finds one only in the shipped namespace. */
-export async function findUnguardedServiceAccounts(reader: Reader): Promise<readonly Remark[]> {
+export async function findUnguardedServiceAccounts(reader: ClusterReader): Promise<readonly Remark[]> {
   const ours = await reader.collect(
     'v1/serviceaccounts',
     undefined,

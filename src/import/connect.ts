@@ -1,6 +1,6 @@
-/** Finds the operator's login and a way to the server: directly, or through a tunnel if the host is a Service. */
+/** Finds the admin credentials and a route to the server: directly, or through a tunnel if the host is a Service. */
 import type { V1Service } from '@kubernetes/client-node'
-import type { Reader } from '../cluster/reader.ts'
+import type { ClusterReader } from '../cluster/reader.ts'
 import { decodeData } from '../core/text.ts'
 import type { Secret } from '../k8s/objects.ts'
 import { findService } from '../kubectl/address.ts'
@@ -25,7 +25,11 @@ export interface Target {
   readonly adminSecret: Secret
 }
 
-export async function findTarget(reader: Reader, namespace: string, server: ServerSpec): Promise<Target> {
+export async function findTarget(
+  reader: ClusterReader,
+  namespace: string,
+  server: ServerSpec,
+): Promise<Target> {
   async function readSecret(name: string, flag: string): Promise<Secret> {
     const secret = await reader.get('v1/secrets', name, namespace)
     if (secret) return secret
@@ -52,7 +56,7 @@ export async function findTarget(reader: Reader, namespace: string, server: Serv
 /** NAME.NAMESPACE, with or without the rest of a Service's domain. */
 const SERVICE_HOST = /^([a-z][-a-z0-9]*)\.([a-z0-9][-a-z0-9]*)(\.svc(?:\..*)?)?$/
 
-async function readService(reader: Reader, host: string): Promise<V1Service | undefined> {
+async function readService(reader: ClusterReader, host: string): Promise<V1Service | undefined> {
   const [, name, namespace, domain] = SERVICE_HOST.exec(host) ?? []
   if (!name || !namespace) return undefined
   const reading = reader.get('v1/services', name, namespace)
@@ -63,8 +67,8 @@ async function readService(reader: Reader, host: string): Promise<V1Service | un
   throw new ImportError(`the namespace ${namespace} has no Service "${name}": correct --host or --namespace`)
 }
 
-/** A server that has accepted the login. */
-export interface Reached {
+/** A server that has accepted the admin credentials. */
+export interface ConnectedServer {
   /** Has the password that the server has accepted. */
   readonly endpoint: Endpoint
   readonly host: HostAndPort
@@ -74,7 +78,7 @@ export interface Reached {
 export async function withServer<T>(
   { endpoint, service }: Target,
   openTunnel: OpenTunnel,
-  work: (reached: Reached) => Promise<T>,
+  work: (connected: ConnectedServer) => Promise<T>,
 ): Promise<T> {
   const route = findRoute(endpoint, service)
   const tunnel = route && (await openTunnel(route))

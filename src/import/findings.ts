@@ -6,8 +6,8 @@ export interface User {
   readonly account: string
   readonly isAdministrator: boolean
   /** What it may do in the application's databases, in a few words. */
-  readonly rights: string
-  /** The AccountSet in its note. */
+  readonly privilegeSummary: string
+  /** The AccountSet in its ownership marker. */
   readonly managedBy: string | undefined
 }
 
@@ -15,7 +15,7 @@ export interface User {
 export interface Sessions {
   readonly username: string
   readonly database: string | null
-  /** Null on a Unix socket, and if the login may not see it. */
+  /** Null on a Unix socket, and if the admin user may not see it. */
   readonly address: string | null
   readonly count: number
 }

@@ -1,18 +1,18 @@
-/** `mintonce import`: looks at a database and its applications, writes a folder and prints the steps. It changes nothing else. */
+/** `mintonce import`: inspects a database and its applications, writes a folder and prints the steps. It changes nothing else. */
 import { isAbsolute } from 'node:path'
-import { createReader, Unread } from '../cluster/reader.ts'
+import { createClusterReader, ReadError } from '../cluster/reader.ts'
 import type { Fetch } from '../core/deps.ts'
-import { findRefusals } from '../manifests/crd/validate.ts'
+import { findRejections } from '../manifests/crd/validate.ts'
 import { ACCOUNT_SET_API_VERSION, type ServerSpec } from '../operator/account-set.ts'
 import { EndpointError } from '../operator/admin-secret/keys.ts'
 import { nameOf, Outage, Rejection } from '../operator/servers/errors.ts'
 import { findManaged, isInstalled } from './cluster/account-sets.ts'
 import { type Clients, findClients } from './cluster/clients.ts'
-import { readSurroundings, type Surroundings } from './cluster/workloads.ts'
+import { type ClusterInventory, readInventory } from './cluster/workloads.ts'
 import { findPasswordKey, findTarget, type Target } from './connect.ts'
 import { type Findings, ImportError } from './findings.ts'
 import { inTermsOfFlags } from './flag-names.ts'
-import type { Look } from './inspect.ts'
+import type { Inspection } from './inspect.ts'
 import { toFiles } from './output/files.ts'
 import { writeFolder } from './output/folder.ts'
 import { describeDoubts, describeFindings, describeProposal, describeUnmanaged } from './output/report.ts'
@@ -31,32 +31,32 @@ export interface ImportOptions {
   readonly server: ServerSpec
 }
 
-export interface World {
+export interface ImportServices {
   readonly fetch: Fetch
   /** The context's. */
   readonly namespace: string
   /** The flags that select this cluster for kubectl. */
   readonly kubectlFlags: readonly string[]
-  readonly lookAt: (target: Target) => Promise<Look>
+  readonly inspect: (target: Target) => Promise<Inspection>
   readonly print: (line: string) => void
   readonly complain: (line: string) => void
 }
 
 /** Returns the exit code. */
-export async function runImport(command: ImportOptions, world: World): Promise<0 | 1 | 2> {
+export async function runImport(command: ImportOptions, services: ImportServices): Promise<0 | 1 | 2> {
   const mistake = findMistake(command)
   if (mistake !== undefined) {
-    world.complain(oneLine(inTermsOfFlags(mistake)))
+    services.complain(oneLine(inTermsOfFlags(mistake)))
     return 2
   }
   try {
-    world.print((await importDatabase(command, world)).join('\n'))
+    services.print((await importDatabase(command, services)).join('\n'))
     return 0
   } catch (error) {
     const isOperators =
       error instanceof EndpointError || error instanceof Outage || error instanceof Rejection
-    if (!isOperators && !(error instanceof ImportError || error instanceof Unread)) throw error
-    world.complain(oneLine(isOperators ? inTermsOfFlags(error.message) : error.message))
+    if (!isOperators && !(error instanceof ImportError || error instanceof ReadError)) throw error
+    services.complain(oneLine(isOperators ? inTermsOfFlags(error.message) : error.message))
     return 1
   }
 }
@@ -72,30 +72,30 @@ function findMistake({ server, output = '' }: ImportOptions): string | undefined
     metadata: { name: 'x' },
     spec: { server },
   }
-  return findRefusals('AccountSet', object)[0]?.replace(/^spec\.server: (\w)/, 'server.$1')
+  return findRejections('AccountSet', object)[0]?.replace(/^spec\.server: (\w)/, 'server.$1')
 }
 
 /** Returns the lines to print. */
-async function importDatabase(command: ImportOptions, world: World): Promise<readonly string[]> {
-  const reader = createReader(world.fetch)
-  const { server, namespace = world.namespace } = command
+async function importDatabase(command: ImportOptions, services: ImportServices): Promise<readonly string[]> {
+  const reader = createClusterReader(services.fetch)
+  const { server, namespace = services.namespace } = command
   const target = await findTarget(reader, namespace, server)
   const { databases } = target
   const [database] = databases
-  const { found, decide, endpoint } = await world.lookAt(target)
-  const surroundings = await readSurroundings(reader, namespace, target.service)
-  const clients = matchClients(server, target, found, surroundings)
+  const { found, decide, endpoint } = await services.inspect(target)
+  const inventory = await readInventory(reader, namespace, target.service)
+  const clients = matchClients(server, target, found, inventory)
   const findings = describeFindings(`${nameOf(endpoint)}, database ${listOf(databases)}`, found, clients)
 
   const { name = toLabel(database, 'database') } = command
-  const noted = found.users.map(({ managedBy }) => managedBy)
+  const markerOwners = found.users.map(({ managedBy }) => managedBy)
   const managed = await findManaged(reader, {
     namespace,
     name,
     isNamed: name === command.name,
     server,
     database,
-    noted,
+    markerOwners,
   })
   if (managed) return [...findings, ...describeUnmanaged(managed, found, clients)]
 
@@ -105,12 +105,16 @@ async function importDatabase(command: ImportOptions, world: World): Promise<rea
     name,
     namespace,
     databases,
-    kubectlFlags: world.kubectlFlags,
+    kubectlFlags: services.kubectlFlags,
     server: { ...server, database },
-    notes: [...surroundings.gaps, ...describeDoubts({ ...plan, namespace, server }, clients), ...plan.notes],
+    warnings: [
+      ...inventory.gaps,
+      ...describeDoubts({ ...plan, namespace, server }, clients),
+      ...plan.warnings,
+    ],
     folder: toPath(command.output ?? name),
     isInstalled: await isInstalled(reader),
-    way: toWay({ ...target, endpoint }),
+    adminConnection: toAdminConnection({ ...target, endpoint }),
   }
   const steps = toSteps(proposal)
   const files = toFiles(proposal, steps)
@@ -126,7 +130,7 @@ function matchClients(
   server: ServerSpec,
   target: Target,
   found: Findings,
-  surroundings: Surroundings,
+  inventory: ClusterInventory,
 ): Clients {
   const { endpoint, databases } = target
   const clientHost = server.clientHost?.replace(/:\d+$/, '')
@@ -136,10 +140,10 @@ function matchClients(
     ...(clientHost ? [clientHost] : []),
   ]
   const usernames = found.users.map(({ name }) => name)
-  return findClients(surroundings, { hosts, databases, usernames, sessions: found.sessions })
+  return findClients(inventory, { hosts, databases, usernames, sessions: found.sessions })
 }
 
-function toWay({ endpoint, service, adminSecret }: Target): Proposal['way'] {
+function toAdminConnection({ endpoint, service, adminSecret }: Target): Proposal['adminConnection'] {
   const { host, port, username, tls } = endpoint
   const { name = '', namespace = '' } = service?.metadata ?? {}
   const { targetPort } = service?.spec?.ports?.find((each) => each.port === port) ?? {}

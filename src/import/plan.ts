@@ -21,8 +21,8 @@ export interface Application {
   readonly login: string
 }
 
-/** How an old password ends. */
-export type Ending = { readonly username: string } & (
+/** How an old password is revoked. */
+export type Retirement = { readonly username: string } & (
   | { readonly by: 'revoke'; readonly entry: string; readonly waits: boolean }
   /** With `dualPassword`, a revoke would end the new sessions too. */
   | { readonly by: 'rotation'; readonly application: Application }
@@ -46,9 +46,9 @@ export interface Plan {
   /** What an administrator must run first. */
   readonly preparations: readonly string[]
   readonly handover?: Handover | undefined
-  readonly endings: readonly Ending[]
-  /** What the reader should know before the first step, as sentences. */
-  readonly notes: readonly string[]
+  readonly retirements: readonly Retirement[]
+  /** What the user should know before the first step, as sentences. */
+  readonly warnings: readonly string[]
 }
 
 export interface Request {

@@ -1,7 +1,7 @@
 /** All that `import` knows when it writes the folder and prints the steps. */
 import type { ServerSpec } from '../operator/account-set.ts'
 import type { Endpoint } from '../operator/database.ts'
-import type { Client, LoginVariable } from './cluster/clients.ts'
+import type { Client, CredentialVariable } from './cluster/clients.ts'
 import type { Workload } from './cluster/workloads.ts'
 import type { Application, Plan } from './plan.ts'
 
@@ -15,8 +15,8 @@ export interface Proposal extends Plan {
   /** The flags that select the cluster. */
   readonly kubectlFlags: readonly string[]
   readonly isInstalled: boolean
-  /** How psql can reach the server with the operator's login. */
-  readonly way: Pick<Endpoint, 'host' | 'port' | 'username'> & {
+  /** How psql can reach the server as the admin user. */
+  readonly adminConnection: Pick<Endpoint, 'host' | 'port' | 'username'> & {
     readonly tlsMode: Endpoint['tls']['mode']
     readonly hasCa: boolean
     readonly passwordKey: string | undefined
@@ -50,11 +50,11 @@ export const dataOf = (application: Application): Readonly<Record<string, string
   )
 
 /** A variable, and where it comes from after the patch. */
-interface Redirection extends Pick<LoginVariable, 'container' | 'name'> {
+interface Redirection extends Pick<CredentialVariable, 'container' | 'name'> {
   readonly secretKeyRef: { readonly name: string; readonly key: string }
 }
 
-/** One patch for each workload, even if it has several logins. */
+/** One patch for each workload, even if it has several users. */
 export interface Patch {
   readonly workload: Workload
   /** Within the folder. */
@@ -80,5 +80,5 @@ export function patchesOf({ applications }: Plan): readonly Patch[] {
 }
 
 /** The applications that keep their user. Until the last step, their Logins must leave its present password alone. */
-export const keepersOf = ({ endings }: Plan): readonly Application[] =>
-  endings.flatMap((ending) => (ending.by === 'rotation' ? ending.application : []))
+export const applicationsKeepingUser = ({ retirements }: Plan): readonly Application[] =>
+  retirements.flatMap((retirement) => (retirement.by === 'rotation' ? retirement.application : []))

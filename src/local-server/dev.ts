@@ -12,14 +12,14 @@ import { type App, serve } from '../node/server.ts'
 import { openTls } from '../node/tls.ts'
 import { originOf, whyNotListening } from './address.ts'
 
-/** Serves the app, over HTTPS if a certificate is configured. `addPage` puts the sandbox's page in front of it. */
-export async function listen(config: Config, kube: Send, addPage?: (app: App) => App) {
+/** Serves the app, over HTTPS if a certificate is configured. `addWebUi` puts the sandbox's web UI in front of it. */
+export async function listen(config: Config, kube: Send, addWebUi?: (app: App) => App) {
   const { group, port, listenAddress: address = '127.0.0.1' } = config
   const { now, log } = createDeps(config)
   const tls = config.tls && (await openTls({ ...config.tls, clientAuthority: () => undefined, now, log }))
   const services = servicesFor(config, kube)
   const api = createApp(services)
-  const app = addPage?.(api) ?? (await withWebUiIfOn(api, config, log))
+  const app = addWebUi?.(api) ?? (await withWebUiIfOn(api, config, log))
   const serving = await serve({ app, group, port, address, drainMs: 0, log, tls }).catch((cause: unknown) => {
     throw new Error(whyNotListening(cause, `${address}:${port}`), { cause })
   })
@@ -86,7 +86,7 @@ export function invitationOf({ origin, group, audiences, cluster }: Invitation):
     `NAMESPACE=${shellWord(cluster.namespace)} NAME=orders.web`,
     `kube() { kubectl${file} --context ${shellWord(cluster.context)} -n "$NAMESPACE" "$@"; }`,
     'kube create serviceaccount mintonce-dev',
-    // `kubectl create role` refuses a resource that the cluster does not serve.
+    // `kubectl create role` rejects a resource that the cluster does not serve.
     "kube apply -f - <<'EOF'",
     'apiVersion: rbac.authorization.k8s.io/v1',
     'kind: Role',

@@ -13,7 +13,7 @@ const newSecret = (): string => randomBytes(24).toString('base64url')
 /** The secret is the first segment of every path. A cookie would also go to the servers on all other ports. */
 export function createGate(app: App) {
   const secret = newSecret()
-  const pagePath = `/${secret}/ui/`
+  const uiPath = `/${secret}/ui/`
   const ticket = newSecret()
   let isTicketUsed = false
 
@@ -24,7 +24,7 @@ export function createGate(app: App) {
     const [, first = '', ...rest] = url.pathname.split('/')
     if ((await isOneOf([ticket], first)) && !isTicketUsed) {
       isTicketUsed = true
-      return redirect(pagePath)
+      return redirect(uiPath)
     }
     if (!(await isOneOf([secret], first)))
       return text('Open the address that mintonce ui has printed. It changes with each start.\n', 403)
@@ -34,8 +34,8 @@ export function createGate(app: App) {
   }
   return {
     fetch,
-    pagePath,
-    /** Leads to the page, once. It is for the browser's command line, which other users can read. */
+    uiPath,
+    /** Leads to the web UI, once. It is for the browser's command line, which other users can read. */
     ticketPath: `/${ticket}`,
   }
 }

@@ -1,4 +1,4 @@
-/** Passes the page's calls on to the cluster, as the kubeconfig's user. It passes nothing else. */
+/** Forwards the web UI's calls to the cluster, as the kubeconfig's user. It forwards nothing else. */
 import type { Fetch } from '../core/deps.ts'
 import { codeOf, wasNeverSent } from '../core/error-code.ts'
 import { DELIVERY_API } from '../core/web-ui.ts'
@@ -64,7 +64,7 @@ function passBack({ status, headers, body }: Response): Response {
   })
 }
 
-/** The failure codes tell the page whether a mint may have been stored. */
+/** The failure codes tell the web UI whether a mint may have been stored. */
 function explainSilence(error: unknown): Response {
   const code = codeOf(error) ?? 'no reason'
   if (code === 'NO_CREDENTIALS')

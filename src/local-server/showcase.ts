@@ -1,4 +1,4 @@
-/** Prepares the sandbox for the page: it gives the accounts a past, and plays the operator. */
+/** Prepares the sandbox for the web UI: it gives the accounts a past, and plays the operator. */
 import { createApp } from '../app.ts'
 import { createClient } from '../client/client.ts'
 import { type Config, readConfig } from '../config/config.ts'
@@ -29,7 +29,7 @@ import {
 import { createServices } from '../services.ts'
 import { openExample } from './example.ts'
 
-const SANDBOX_PAGE: Omit<WebUiSettings, 'group'> = {
+const SANDBOX_WEB_UI: Omit<WebUiSettings, 'group'> = {
   namespace: SHOP,
   caller: {
     from: 'sandbox',
@@ -48,7 +48,7 @@ const ACCOUNT_SETS = `/apis/${DELIVERY_API}/namespaces/${SHOP}/accountsets`
 /** Slow enough to see the mark turn green. */
 const OPERATOR_PAUSE_MS = 1500
 
-/** The example tenant and the showcase, with the function's way into the sandbox and the page to put in front of it. */
+/** The example tenant and the showcase, with the mint service's connection to the sandbox and the web UI to put in front of it. */
 export async function openShowcase(config: Config, rolesFolder: URL) {
   const { group, audiences } = config
   const deps = createDeps(config)
@@ -65,7 +65,7 @@ export async function openShowcase(config: Config, rolesFolder: URL) {
   setInterval(playOperator, OPERATOR_PAUSE_MS, sandbox).unref()
   return {
     send: sendOver(sandbox.kube),
-    addPage: (app: App) => withWebUi(withDelivery(app, sandbox), { group, ...SANDBOX_PAGE }, deps.log),
+    addWebUi: (app: App) => withWebUi(withDelivery(app, sandbox), { group, ...SANDBOX_WEB_UI }, deps.log),
   }
 }
 
@@ -134,7 +134,7 @@ function patch({ admin }: Sandbox, path: string, body: object): Promise<Response
   return admin(new Request(`${KUBE_ORIGIN}${path}`, { method: 'PATCH', headers, body: JSON.stringify(body) }))
 }
 
-/** The function does not serve Logins and AccountSets, so the sandbox answers these reads itself. */
+/** The mint service does not serve Logins and AccountSets, so the sandbox answers these reads itself. */
 const withDelivery = (app: App, sandbox: Sandbox): App => ({
   fetch(request, bindings) {
     const isDeliveryRead =

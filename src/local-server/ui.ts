@@ -1,4 +1,4 @@
-/** `mintonce ui`: the page on loopback, for the cluster and the user of a kubeconfig. */
+/** `mintonce ui`: the web UI on loopback, for the cluster and the user of a kubeconfig. */
 
 import { spawn } from 'node:child_process'
 import { platform } from 'node:os'
@@ -26,7 +26,7 @@ interface UiOptions {
 
 const ADDRESS = '127.0.0.1'
 
-/** Resolves when the page is served. */
+/** Resolves when the server listens. */
 export async function serveUi(options: UiOptions): Promise<void> {
   const { context, fetch, namespace, group, port, print, complain } = options
   const { log } = createDeps({ logLevel: 'warn' })
@@ -39,7 +39,7 @@ export async function serveUi(options: UiOptions): Promise<void> {
   )
 
   const origin = originOf(serving)
-  print(`The page for the context ${visible(context)} is at\n\n  ${origin}${gate.pagePath}\n`)
+  print(`The page for the context ${visible(context)} is at\n\n  ${origin}${gate.uiPath}\n`)
   print('Whoever has this address can mint as you from this machine. Press Ctrl-C to stop.')
   if (options.opensBrowser) openBrowser(`${origin}${gate.ticketPath}`, complain)
 }

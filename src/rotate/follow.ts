@@ -6,9 +6,9 @@ import { judgeRevoke, type Revoke, type Verdict } from './revokes.ts'
 import { EXIT, type RotateServices } from './services.ts'
 
 const PAUSE_MS = 500
-/** A running helper has usually written the status by then. */
+/** A running Login controller has usually written the status by then. */
 const SILENCE_MS = 15_000
-const NO_HELPER = 'no helper has reported on the request yet. If this lasts, run: mintonce doctor'
+const NO_CONTROLLER = 'no helper has reported on the request yet. If this lasts, run: mintonce doctor'
 
 type Verdicts = Map<Revoke, Verdict>
 
@@ -30,7 +30,7 @@ export async function follow(
     const elapsedMs = services.now() - startedAt
 
     const isSilent = lastStep === undefined && elapsedMs >= SILENCE_MS
-    const step = progress.is === 'unseen' ? (isSilent ? NO_HELPER : undefined) : progress.step
+    const step = progress.is === 'unseen' ? (isSilent ? NO_CONTROLLER : undefined) : progress.step
     if (step !== undefined && step !== lastStep) services.print(step)
     lastStep = step ?? lastStep
 
@@ -50,7 +50,7 @@ async function updateVerdicts(services: RotateServices, revokes: readonly Revoke
     if (before?.is === 'applied') continue
     const verdict = await judgeRevoke(services, revoke)
     verdicts.set(revoke, verdict)
-    // At the first look, most revokes are still pending.
+    // At the first poll, most revokes are still pending.
     const isNews = before ? verdict.text !== before.text : verdict.is !== 'pending'
     if (isNews) services.print(`${fullName(revoke.account)}: ${verdict.text}`)
   }
@@ -69,7 +69,7 @@ async function readProgress({ logins }: RotateServices, requested: Login): Promi
 
 function conclude({ complain }: RotateServices, progress: Progress, verdicts: Verdicts): number {
   if (progress.is === 'stopped') complain(progress.why)
-  else if (progress.is === 'unseen') complain(`timed out: ${NO_HELPER}`)
+  else if (progress.is === 'unseen') complain(`timed out: ${NO_CONTROLLER}`)
   else if (progress.is === 'running')
     complain('timed out. The rotation goes on: see "kubectl get logins -o wide"')
 

@@ -15,7 +15,7 @@ export function judgeProgress(requested: Login, current: Login): Progress {
   if (ready?.observedGeneration !== current.metadata.generation) return { is: 'unseen' }
 
   const step = `${ready.reason}: ${ready.message}`
-  // The helper reports an invalid schedule only after it has served every request.
+  // The Login controller reports an invalid schedule only after it has served every request.
   const isAtRest = ready.status === 'True' || ready.reason === 'Invalid'
   if (isAtRest && hasNewPassword(requested, current)) return { is: 'finished', step }
   const isStalled = findCondition(current, 'Stalled')?.status === 'True'
@@ -40,7 +40,7 @@ function hasNewPassword(requested: Login, current: Login): boolean {
   const { active, delivering = [] } = requested.status ?? {}
   const id = current.status?.active?.id
   if (id === undefined || id === active?.id) return false
-  // Such a password may have reached the Secret before the request. The helper then rotates again, if it still sees the request.
+  // Such a password may have reached the Secret before the request. The Login controller then rotates again, if it still sees the request.
   const wasUnderWay = delivering.some((password) => password.id === id)
   return !wasUnderWay || hasSameRequest(requested, current)
 }

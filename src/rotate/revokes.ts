@@ -20,8 +20,8 @@ export interface Revokes {
 }
 
 /**
- * Revokes even an account that shows no password. The engine may know one, and a helper may be minting one. The revoke
- * changes the account's version, so that mint fails. A helper that already holds a password finds it revoked.
+ * Revokes even an account that shows no password. The engine may know one, and a Login controller may be minting one. The revoke
+ * changes the account's version, so that mint fails. A controller that already holds a password finds it revoked.
  */
 export async function revokeAccounts(services: RotateServices, login: Login): Promise<Revokes> {
   const stored: Revoke[] = []
@@ -105,7 +105,7 @@ export async function judgeRevoke({ mintonce }: RotateServices, revoke: Revoke):
   if (revoke.oldId !== undefined && status.password.id === revoke.oldId)
     return { is: 'failed', text: 'something has restored the old password' }
 
-  // The helper may have minted the account since. An AccountSet sets a password only after the revoke before it.
+  // The Login controller may have minted the account since. An AccountSet sets a password only after the revoke before it.
   const result = judgeApplied(read.value, spec.accountSet)
   if (typeof result === 'string') return { is: 'pending', text: `the revoke is not applied yet: ${result}` }
   if (result.code === PLUGIN_EXIT.notReported)

@@ -25,7 +25,7 @@ export async function rotate(services: RotateServices, name: Name, options: Rota
   if (!login) return EXIT.failed
   if (!force && !(await checkAdminSecret(services, login))) return EXIT.failed
 
-  // The revokes come first: the helper delivers nothing after a revoke until the request changes.
+  // The revokes come first: the Login controller delivers nothing after a revoke until the request changes.
   const { stored, failed } = isLeaked ? await revokeAccounts(services, login) : NO_REVOKES
   // It does not wait for the engine, so that an interrupted command still gets the application a new password.
   const needsRotation = !isLeaked || stored.length > 0
@@ -84,12 +84,12 @@ function advise({ status }: CallError, verb: string): string {
 }
 
 /** These change a field once, and have no manifest that could bring the old value back. */
-const BY_HAND = [FIELD_MANAGER, 'kubectl-patch', 'kubectl-edit']
+const MANUAL_FIELD_MANAGERS = [FIELD_MANAGER, 'kubectl-patch', 'kubectl-edit']
 
 /** The tool, such as Flux or Helm, whose manifest has `spec.rotation.request`. */
 function findApplier({ metadata }: StoredLogin): string | undefined {
   const ownsRequest = (fields: unknown) =>
     own(own(own(fields, 'f:spec'), 'f:rotation'), 'f:request') !== undefined
   const owners = (metadata.managedFields ?? []).filter(({ fieldsV1 }) => ownsRequest(fieldsV1))
-  return owners.map(({ manager }) => manager).find((manager) => !BY_HAND.includes(manager))
+  return owners.map(({ manager }) => manager).find((manager) => !MANUAL_FIELD_MANAGERS.includes(manager))
 }

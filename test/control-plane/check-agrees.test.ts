@@ -1,7 +1,7 @@
 /** `mintonce check` and the API server judge alike: valid manifests are changed at random, and sent as dry runs. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { isObject } from '../../src/core/json.ts'
-import { findRefusals } from '../../src/manifests/crd/validate.ts'
+import { findRejections } from '../../src/manifests/crd/validate.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../src/operator/account-set.ts'
 import { type ControlPlane, startControlPlane } from '../support/control-plane/start.ts'
 import { type Random, seeded } from '../support/fuzz/http.ts'
@@ -158,7 +158,7 @@ test.each(['AccountSet', 'Login'] as const)(
       mutate(random, object, kind)
       if (random() < 0.3) mutate(random, object, kind)
       const server = await dryRun(object)
-      const check = findRefusals(kind, object).join('; ')
+      const check = findRejections(kind, object).join('; ')
       if (server) refused += 1
       if (Boolean(server) !== Boolean(check))
         disagreements.push({ spec: JSON.stringify(object.spec), server, check })
@@ -180,7 +180,7 @@ test.each([
   const spec = { server: { engine: 'postgresql', adminSecret: 'admin', ...server } }
   const object = { apiVersion: ACCOUNT_SET_API_VERSION, kind: 'AccountSet', metadata: { name: 'a' }, spec }
   expect(await dryRun(object)).toEqual(isRefused ? expect.stringContaining('is invalid') : '')
-  expect(findRefusals('AccountSet', object)).toHaveLength(isRefused ? 1 : 0)
+  expect(findRejections('AccountSet', object)).toHaveLength(isRefused ? 1 : 0)
 })
 
 test.each([

@@ -26,8 +26,8 @@ const DIRECTIVE = /^\$(patch$|retainKeys$|setElementOrder\/|deleteFromPrimitiveL
 /** In a Login's `secret.data`, these are mistakes for {password} and its like. No tool will replace them. */
 const MISWRITTEN = /(\$\{|\{\{ *\.?)(username|password|host|port|dbname) *\}/
 
-/** Such as {pasword}: it has the form of the helper's own placeholders, and is not one of them. */
-const UNKNOWN_TO_HELPER = /(?<![${])\{(?!(username|password|host|port|dbname)\}) *[-.\w]+ *\}/
+/** Such as {pasword}: it has the form of the Login controller's placeholders, and is not one of them. */
+const UNKNOWN_TO_CONTROLLER = /(?<![${])\{(?!(username|password|host|port|dbname)\}) *[-.\w]+ *\}/
 
 /** An address must not have a user or a password, whatever their values will be. */
 const WITH_LOGIN = /:\/\/[^/]*@/
@@ -35,7 +35,8 @@ const WITH_LOGIN = /:\/\/[^/]*@/
 /** A value is not pending if it has a mistake that stays after its placeholders are replaced. */
 function isPending(value: string, path: string): boolean {
   if (!hasPlaceholder(value)) return false
-  if (path.startsWith('spec.secret.data')) return !MISWRITTEN.test(value) && !UNKNOWN_TO_HELPER.test(value)
+  if (path.startsWith('spec.secret.data'))
+    return !MISWRITTEN.test(value) && !UNKNOWN_TO_CONTROLLER.test(value)
   if (path === pathTo('metadata.annotations', ADDRESS)) return !WITH_LOGIN.test(value)
   // An account's template is a file for a server, where "$" and braces are usual.
   return !(path === pathTo('metadata.annotations', TEMPLATE) && value.includes('{value}'))

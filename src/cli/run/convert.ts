@@ -1,7 +1,7 @@
 /** `mintonce convert`: connects the conversion to a cluster, to files and to this process. */
 import { hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { reach, reachForExec } from '../../cluster/connect.ts'
+import { connect, connectForExec } from '../../cluster/connect.ts'
 import { createKube } from '../../k8s/adapter.ts'
 import { createConversionKube } from '../../k8s/conversion-kube.ts'
 import { createExec } from '../../k8s/node-exec.ts'
@@ -21,7 +21,7 @@ const EXEC_LIMITS = { timeoutMs: 30_000, maxBytes: 65_536 } as const
 export async function runConvert(command: ConvertCommand): Promise<number> {
   const config = await readSettings()
   const signal = listenForStop()
-  const send = await reach(config, command.cluster)
+  const send = await connect(config, command.cluster)
   const deps = createDeps(config)
   const output = createConvertOutput({
     format: command.output,
@@ -34,7 +34,7 @@ export async function runConvert(command: ConvertCommand): Promise<number> {
   const services: JobServices = {
     kube: createKube({ ...connection, reportingInstance: hostname() }),
     conversionKube: createConversionKube(connection),
-    exec: createExec(await reachForExec(config, command.cluster), EXEC_LIMITS),
+    exec: createExec(await connectForExec(config, command.cluster), EXEC_LIMITS),
     deps: { ...deps, log: output.log },
     wait: (milliseconds, signal) => sleep(milliseconds, undefined, { signal }).catch(() => {}),
     platformNamespace: command.platformNamespace,

@@ -1,10 +1,10 @@
-/** Connects `mintonce import` to the cluster of a kubeconfig, and to the plug-in's tunnel. */
+/** Connects `mintonce import` to the cluster of a kubeconfig, and to the plugin's tunnel. */
 
 import { openCluster } from '../../cluster/connect.ts'
 import type { Route } from '../../import/connect.ts'
 import { ImportError } from '../../import/findings.ts'
 import { runImport } from '../../import/import.ts'
-import { lookAtServer } from '../../import/inspect.ts'
+import { inspectServer } from '../../import/inspect.ts'
 import { KubectlError } from '../../kubectl/exit-codes.ts'
 import { openKubectl } from '../../kubectl/kubectl.ts'
 import { errorPrefixOf } from '../../kubectl/tunnel/port-forward.ts'
@@ -39,6 +39,6 @@ export async function runImportCommand(command: ImportCommand): Promise<number> 
     fetch,
     namespace: access.namespace,
     kubectlFlags: flags,
-    lookAt: (target) => lookAtServer(target, reachService),
+    inspect: (target) => inspectServer(target, reachService),
   })
 }

@@ -1,5 +1,5 @@
 /** `mintonce expire`, `sweep`, `adopt` and `seed`: connect these jobs to a cluster. Each returns the exit code. */
-import { openCluster, reach } from '../../cluster/connect.ts'
+import { connect, openCluster } from '../../cluster/connect.ts'
 import { servicesFor } from '../../node/command-services.ts'
 import { runAdopt } from '../../platform/jobs/adopt.ts'
 import { runExpire } from '../../platform/jobs/expire.ts'
@@ -11,7 +11,7 @@ import { complain, listenForStop, print, readSettings } from './process.ts'
 
 export async function expire({ cluster }: ExpireCommand): Promise<number> {
   const config = await readSettings()
-  const { expiry } = servicesFor(config, await reach(config, cluster))
+  const { expiry } = servicesFor(config, await connect(config, cluster))
   const succeeded = await runExpire(expiry, { print, complain, isPod: cluster === undefined })
   return succeeded ? 0 : 1
 }
@@ -19,7 +19,7 @@ export async function expire({ cluster }: ExpireCommand): Promise<number> {
 export async function sweep({ cluster }: SweepCommand): Promise<number> {
   const config = await readSettings()
   const signal = listenForStop()
-  const services = servicesFor(config, await reach(config, cluster))
+  const services = servicesFor(config, await connect(config, cluster))
   const succeeded = await runSweep(services, {
     print,
     complain,

@@ -9,14 +9,14 @@ import { complain, exitOnSignal, print, readSettings } from './process.ts'
 export async function runDev({ cluster: options }: DevCommand, rolesFolder: URL): Promise<void> {
   const config = await readSettings()
   const cluster = options && { ...(await openCluster(options)), path: options.path }
-  const { send, addPage } = cluster
-    ? { send: cluster.send, addPage: undefined }
+  const { send, addWebUi } = cluster
+    ? { send: cluster.send, addWebUi: undefined }
     : await openSandbox(config, rolesFolder)
   exitOnSignal()
   if (config.frontProxy || config.admission || config.metricsPort !== undefined) {
     complain('dev ignores MINTONCE_FRONT_PROXY, MINTONCE_ADMISSION_PORT and MINTONCE_METRICS_PORT')
   }
-  const { origin } = await listen(config, send, addPage)
+  const { origin } = await listen(config, send, addWebUi)
   print(invitationOf({ origin, group: config.group, audiences: config.audiences, cluster }))
   await warnUnlessReady(origin, complain)
 }

@@ -1,10 +1,10 @@
-/** Decides which login each workload uses on the server, and which of its variables hold that login. */
+/** Decides which user each workload connects as, and which of its variables hold the credentials. */
 import type { Sessions } from '../findings.ts'
 import { distinct } from '../wording.ts'
 import { readConnectionString } from './connection-strings.ts'
-import type { Container, Surroundings, Workload } from './workloads.ts'
+import type { ClusterInventory, Container, Workload } from './workloads.ts'
 
-export interface LoginVariable {
+export interface CredentialVariable {
   readonly container: Pick<Container, 'name' | 'isInit'>
   readonly name: string
   /** Its new value, with a Login's placeholders. */
@@ -18,8 +18,8 @@ export interface Client {
   readonly sessions: number
   /** It has a session in one of the application's databases, or names one. */
   readonly usesDatabase: boolean
-  /** Empty if it is not certain which variables hold the login, or if a patch would not last. */
-  readonly variables: readonly LoginVariable[]
+  /** Empty if it is not certain which variables hold the credentials, or if a patch would not last. */
+  readonly variables: readonly CredentialVariable[]
 }
 
 export interface Search {
@@ -35,13 +35,13 @@ export interface Clients {
   /** Workloads that name the server, but no user that it has. */
   readonly unclear: readonly Workload[]
   /** Those that come from no workload. */
-  readonly strangers: readonly Sessions[]
+  readonly unmatchedSessions: readonly Sessions[]
 }
 
 /** A pooler logs in for its clients, which a patch of the pooler would lock out. */
 const POOLER = /pgbouncer|pgpool|pgcat|odyssey|proxysql|maxscale/i
 
-export function findClients({ workloads, services }: Surroundings, search: Search): Clients {
+export function findClients({ workloads, services }: ClusterInventory, search: Search): Clients {
   const clients: Client[] = []
   const unclear: Workload[] = []
   for (const workload of workloads) {
@@ -49,12 +49,16 @@ export function findClients({ workloads, services }: Surroundings, search: Searc
     if (workload.isOperator) continue
     const namesServer = toHostMatcher(search.hosts, services, workload.namespace)
     const sessions = search.sessions.filter(({ address }) => workload.addresses.includes(address ?? ''))
-    const found = findLogins(workload, { ...search, sessions }, namesServer)
+    const found = findUsers(workload, { ...search, sessions }, namesServer)
     clients.push(...found)
     if (found.length === 0 && textsOf(workload).some(namesServer)) unclear.push(workload)
   }
   const known = new Set(workloads.flatMap(({ addresses }) => addresses))
-  return { clients, unclear, strangers: search.sessions.filter(({ address }) => !known.has(address ?? '')) }
+  return {
+    clients,
+    unclear,
+    unmatchedSessions: search.sessions.filter(({ address }) => !known.has(address ?? '')),
+  }
 }
 
 type Matcher = (text: string) => boolean
@@ -67,7 +71,11 @@ const textsOf = ({ containers, files }: Workload): readonly string[] => [
 ]
 
 /** A Service's short name means that Service only within its namespace. */
-function toHostMatcher(hosts: readonly string[], services: Surroundings['services'], from: string): Matcher {
+function toHostMatcher(
+  hosts: readonly string[],
+  services: ClusterInventory['services'],
+  from: string,
+): Matcher {
   const names = services.flatMap(({ metadata: { name, namespace } = {}, spec }) => [
     ...(namespace === from ? [name] : []),
     `${name}.${namespace}`,
@@ -80,14 +88,14 @@ function toHostMatcher(hosts: readonly string[], services: Surroundings['service
   return (text) => (text.match(candidates) ?? []).some((word) => all.has(word.replace(/\.svc\..*/, '.svc')))
 }
 
-/** A variable that holds a part of this user's login. Without a template, it cannot be replaced. */
-interface Holder extends Omit<LoginVariable, 'template'> {
+/** A variable that holds a part of this user's credentials. Without a template, it cannot be replaced. */
+interface Holder extends Omit<CredentialVariable, 'template'> {
   readonly username: string
   readonly template: string | undefined
 }
 
 /** `search.sessions` are the workload's own. */
-function findLogins(workload: Workload, search: Search, namesServer: Matcher): readonly Client[] {
+function findUsers(workload: Workload, search: Search, namesServer: Matcher): readonly Client[] {
   const holders = workload.containers.flatMap((container) => findHolders(container, search, namesServer))
   const inFiles = workload.files.filter(namesServer).flatMap(wordsOf)
   const usernames = distinct([

@@ -1,8 +1,8 @@
-/** Finds the login in a URI or another connection string, and puts a Login's placeholders in its place. */
+/** Finds the credentials in a URI or another connection string, and puts a Login's placeholders in their place. */
 
 export interface ConnectionString {
   readonly username: string
-  /** All but the login. It may name the host and the database. */
+  /** Everything except the credentials. It may name the host and the database. */
   readonly rest: string
   /** For a Login's `spec.secret.data`. Undefined if it could hold a secret, or would not mean the same there. */
   readonly template: string | undefined

@@ -1,6 +1,6 @@
 /** Reads the cluster's workloads, with the values of their variables. Never show a value: it may be a password. */
 import type * as k8s from '@kubernetes/client-node'
-import { type Reader, Unread } from '../../cluster/reader.ts'
+import { type ClusterReader, ReadError } from '../../cluster/reader.ts'
 import type { Json } from '../../core/json.ts'
 import { decodeData } from '../../core/text.ts'
 import { findController, findTemplate } from '../../logins/consumers/consumers.ts'
@@ -33,7 +33,7 @@ export interface Workload {
   readonly podHashes: readonly string[]
 }
 
-export interface Surroundings {
+export interface ClusterInventory {
   /** Without the database server itself. */
   readonly workloads: readonly Workload[]
   /** The Services that lead to the server's pods. */
@@ -66,15 +66,15 @@ type Source = 'secrets' | 'configmaps'
 type Lookup = (source: Source, name: string | undefined) => Values
 
 /** `service` is the server's. `namespace` is all that is searched if the user may not list the whole cluster. */
-export async function readSurroundings(
-  reader: Reader,
+export async function readInventory(
+  reader: ClusterReader,
   namespace: string,
   service: k8s.V1Service | undefined,
-): Promise<Surroundings> {
+): Promise<ClusterInventory> {
   const denied: string[] = []
   const orNothing = (error: unknown): undefined => {
-    if (!(error instanceof Unread) || error.right === undefined) throw error
-    denied.push(error.right)
+    if (!(error instanceof ReadError) || error.permission === undefined) throw error
+    denied.push(error.permission)
   }
   async function list<K extends string>(resource: K) {
     const inCluster = await reader.list(resource, undefined).catch(orNothing)
@@ -160,7 +160,12 @@ function withPods(listed: readonly Found[], pods: readonly k8s.V1Pod[]): readonl
   return [...byName.values()]
 }
 
-async function readData(reader: Reader, source: Source, namespace: string, name: string): Promise<Values> {
+async function readData(
+  reader: ClusterReader,
+  source: Source,
+  namespace: string,
+  name: string,
+): Promise<Values> {
   if (source === 'configmaps') return (await reader.get('v1/configmaps', name, namespace))?.data ?? {}
   const { data = {} } = (await reader.get('v1/secrets', name, namespace)) ?? {}
   return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, decodeData(value) ?? '']))

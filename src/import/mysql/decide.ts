@@ -9,10 +9,10 @@ import {
   type Application,
   createNamer,
   deliveryOf,
-  type Ending,
   type Entry,
   type Plan,
   type Request,
+  type Retirement,
   titlesOf,
   toApplications,
 } from '../plan.ts'
@@ -37,23 +37,29 @@ export function decideForMysql(found: MysqlFindings, request: Request): Plan {
   const nameUser = createNamer(found.takenNames)
 
   const entries: Entry[] = []
-  const endings: Ending[] = []
-  const notes: string[] = []
+  const retirements: Retirement[] = []
+  const warnings: string[] = []
   for (const [name, sharing] of Map.groupBy(applications, ({ username }) => username)) {
     const user = userOf(name)
     const obstacle = findObstacle(user, found, request)
     // Only one Login can have a user's passwords.
-    const keeper = obstacle === undefined ? sharing[0] : undefined
+    const keepsUser = obstacle === undefined ? sharing[0] : undefined
     for (const application of sharing) {
-      const isKept = application === keeper
+      const isKept = application === keepsUser
       entries.push(toEntry(application, user, isKept ? name : nameUser(application.name), isKept))
     }
-    if (keeper) endings.push({ by: 'rotation', username: name, application: keeper })
-    else if (!user.isAdministrator) endings.push({ by: 'sql', username: name, statement: toLock(user) })
-    const movers = sharing.filter((each) => each !== keeper).flatMap(titlesOf)
-    notes.push(...describeMove(user, movers, obstacle ?? 'can serve the Login of only one namespace'))
+    if (keepsUser) retirements.push({ by: 'rotation', username: name, application: keepsUser })
+    else if (!user.isAdministrator) retirements.push({ by: 'sql', username: name, statement: toLock(user) })
+    const movers = sharing.filter((each) => each !== keepsUser).flatMap(titlesOf)
+    warnings.push(...describeMove(user, movers, obstacle ?? 'can serve the Login of only one namespace'))
   }
-  return { entries, applications, endings, notes, preparations: findPreparations(found, request, entries) }
+  return {
+    entries,
+    applications,
+    retirements,
+    warnings,
+    preparations: findPreparations(found, request, entries),
+  }
 }
 
 /** Why the operator cannot adopt the user with two passwords. */
@@ -66,7 +72,7 @@ function findObstacle(user: MysqlUser, { accounts }: MysqlFindings, { server }: 
 }
 
 /** A level only if the user has exactly its privileges, so that it neither gains nor loses one. */
-function toRights({ privileges, isAdministrator }: MysqlUser): PrivilegeSpec {
+function toPrivilegeSpec({ privileges, isAdministrator }: MysqlUser): PrivilegeSpec {
   if (isAdministrator) return { access: 'owner' }
   const access = ACCESS_LEVELS.find((level) => {
     const wanted = LEVEL_PRIVILEGES[level].flatMap((word) => expandPrivilege(PRIVILEGES, word))
@@ -82,13 +88,13 @@ function toRights({ privileges, isAdministrator }: MysqlUser): PrivilegeSpec {
 /** Unlike `access`, `privileges` holds only in the first database. */
 function findUnexpressed(user: MysqlUser): readonly string[] {
   if (user.isAdministrator) return []
-  const hasMore = !toRights(user).access && user.privileges.slice(1).some(({ length }) => length > 0)
-  return hasMore ? [...user.otherRights, 'privileges on the additional databases'] : user.otherRights
+  const hasMore = !toPrivilegeSpec(user).access && user.privileges.slice(1).some(({ length }) => length > 0)
+  return hasMore ? [...user.otherPrivileges, 'privileges on the additional databases'] : user.otherPrivileges
 }
 
 function toEntry(application: Application, user: MysqlUser, username: string, isKept: boolean): Entry {
   const { name } = application
-  const otherRights = findUnexpressed(user)
+  const otherPrivileges = findUnexpressed(user)
   const fate = isKept ? 'which it keeps' : 'which the new user does not get'
   return {
     account: {
@@ -96,14 +102,14 @@ function toEntry(application: Application, user: MysqlUser, username: string, is
       ...(username !== name && { username }),
       ...(isKept && { adopt: true }),
       dualPassword: true,
-      ...toRights(user),
+      ...toPrivilegeSpec(user),
       deliverTo: deliveryOf(application),
     },
     comments: [
       `For ${listOf(titlesOf(application))}. ${isKept ? 'It keeps its user' : `A new user takes the place of ${user.account}`}.`,
-      ...otherRights.map((right) => `${user.account} also has ${right}, ${fate}.`),
-      ...distinct(user.hiddenRights).map(
-        (right) => `It loses ${right} on this database, which an entry cannot name.`,
+      ...otherPrivileges.map((privilege) => `${user.account} also has ${privilege}, ${fate}.`),
+      ...distinct(user.hiddenPrivileges).map(
+        (privilege) => `It loses ${privilege} on this database, which an entry cannot name.`,
       ),
     ],
   }

@@ -33,7 +33,7 @@ export interface Grant {
   readonly privileges: readonly string[]
   /** Undefined for all databases. */
   readonly pattern: string | undefined
-  readonly mayPassOn: boolean
+  readonly hasGrantOption: boolean
 }
 
 const GRANT = /^GRANT ([A-Z0-9_, ]+) ON (?:\*|`((?:[^`]|``)+)`)\.\* TO /
@@ -47,6 +47,6 @@ export const readGrants = (lines: readonly string[]): readonly Grant[] =>
     return {
       privileges: privileges.includes('ALL PRIVILEGES') ? [...PRIVILEGES, 'ALL'] : privileges,
       pattern: pattern?.replaceAll('``', '`'),
-      mayPassOn: line.includes(' WITH GRANT OPTION'),
+      hasGrantOption: line.includes(' WITH GRANT OPTION'),
     }
   })

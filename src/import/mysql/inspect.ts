@@ -1,9 +1,9 @@
-/** Reads the users of MySQL or MariaDB, and their rights. The number of queries is fixed, and none returns a verifier's column. */
+/** Reads the users of MySQL or MariaDB, and their privileges. The number of queries is fixed, and none returns a verifier's column. */
 import { Denied, Rejection } from '../../operator/servers/errors.ts'
 import { identifier, openClient, type Query } from '../../operator/servers/mysql/client.ts'
 import { COLUMNS, PRIVILEGES } from '../../operator/servers/mysql/names.ts'
 import { readMarker } from '../../operator/servers/ownership-marker.ts'
-import type { Reached } from '../connect.ts'
+import type { ConnectedServer } from '../connect.ts'
 import { type Findings, ImportError, type Sessions, type User } from '../findings.ts'
 import { countOf, listOf } from '../wording.ts'
 import { exactnessOf, type Grant, matches, readGrants } from './grants.ts'
@@ -14,13 +14,13 @@ export interface MysqlUser extends User {
   readonly hasUsualPlugin: boolean
   /** Those that an entry can name, for each of the application's databases. */
   readonly privileges: readonly (readonly string[])[]
-  /** The rights that an entry cannot express, such as "the role admin". */
-  readonly otherRights: readonly string[]
+  /** The privileges that an entry cannot express, such as "the role admin". */
+  readonly otherPrivileges: readonly string[]
   /** Those that it has only through a pattern, which the operator's grant on the exact name will hide. */
-  readonly hiddenRights: readonly string[]
+  readonly hiddenPrivileges: readonly string[]
 }
 
-interface Login {
+interface AdminUser {
   readonly name: string
   /** NAME@HOST, in SQL. */
   readonly account: string
@@ -28,14 +28,14 @@ interface Login {
   readonly hasActiveRole: boolean
   /** That of a managed service, which ends a session. */
   readonly hasKillProcedure: boolean
-  readonly hasNotesTable: boolean
+  readonly hasMarkerTable: boolean
 }
 
 export interface MysqlFindings extends Findings {
   readonly users: readonly MysqlUser[]
-  /** Of all users, also of those that are locked or have no right here. */
+  /** Of all users, also of those that are locked or have no privilege here. */
   readonly accounts: readonly Account[]
-  readonly login: Login
+  readonly admin: AdminUser
   readonly hasWildcards: boolean
 }
 
@@ -89,17 +89,17 @@ const SESSIONS = `
 const TABLES = `
   SELECT TABLE_SCHEMA AS name, COUNT(*) AS count FROM information_schema.TABLES WHERE TABLE_SCHEMA IN (?) GROUP BY 1`
 
-const NOTES = 'SELECT CONVERT(username USING utf8mb4) AS username, note FROM mintonce.users'
+const MARKERS = 'SELECT CONVERT(username USING utf8mb4) AS username, note FROM mintonce.users'
 
-export async function lookAtMysql(
-  { endpoint, host }: Reached,
+export async function inspectMysql(
+  { endpoint, host }: ConnectedServer,
   databases: readonly string[],
 ): Promise<MysqlFindings> {
   const { query, close } = await openClient(endpoint, host)
   try {
     await query("SET NAMES utf8mb4, SESSION sql_mode = ''")
     await query('SET SESSION TRANSACTION READ ONLY')
-    return await look(query, DIALECTS[endpoint.engine === 'mysql' ? 'mysql' : 'mariadb'], databases)
+    return await inspect(query, DIALECTS[endpoint.engine === 'mysql' ? 'mysql' : 'mariadb'], databases)
   } finally {
     close()
   }
@@ -107,10 +107,10 @@ export async function lookAtMysql(
 
 type Dialect = (typeof DIALECTS)['mysql']
 
-async function look(query: Query, dialect: Dialect, names: readonly string[]): Promise<MysqlFindings> {
+async function inspect(query: Query, dialect: Dialect, names: readonly string[]): Promise<MysqlFindings> {
   const [server = {}] = await query<Readonly<Record<string, string | number>>>(SERVER)
-  const [, name = '', loginHost = ''] = /^(.*)@(.*)$/s.exec(String(server.login)) ?? []
-  const account = `${identifier(name)}@${identifier(loginHost)}`
+  const [, name = '', adminHost = ''] = /^(.*)@(.*)$/s.exec(String(server.login)) ?? []
+  const account = `${identifier(name)}@${identifier(adminHost)}`
   const rows = await query<UserRow>(dialect.users).catch((error: unknown) => {
     if (!(error instanceof Denied)) throw error
     throw new ImportError(
@@ -124,16 +124,16 @@ async function look(query: Query, dialect: Dialect, names: readonly string[]): P
   const grants = readGrants((await query<object>('SHOW GRANTS')).map((row) => String(Object.values(row)[0])))
   await requireDatabases(query, databases, account)
 
-  const notes = await query<{ username: string; note: string }>(NOTES).catch((error: unknown) => {
+  const markers = await query<{ username: string; note: string }>(MARKERS).catch((error: unknown) => {
     if (!(error instanceof Rejection)) throw error
   })
   const tables = await query<{ name: string; count: number }>(TABLES, [databases])
-  const rights: Rights = {
+  const grantTables: GrantTables = {
     databases,
     hasWildcards,
     rows,
     plugin: dialect.plugin,
-    owners: new Map(notes?.map(({ username, note }) => [username, readMarker(note)?.owner])),
+    owners: new Map(markers?.map(({ username, note }) => [username, readMarker(note)?.owner])),
     onDatabases: await query('SELECT * FROM mysql.db'),
     onObjects: await query(ON_OBJECTS),
     roles: await query(dialect.roles),
@@ -142,7 +142,7 @@ async function look(query: Query, dialect: Dialect, names: readonly string[]): P
   return {
     version: `${dialect.title} ${String(server.version).split('-')[0]}`,
     contents: databases.map((each) => `${each} has ${countOf(countTables(each), 'table')}`),
-    users: rows.filter(({ isLocked }) => !isLocked).flatMap((row) => toUser(row, rights) ?? []),
+    users: rows.filter(({ isLocked }) => !isLocked).flatMap((row) => toUser(row, grantTables) ?? []),
     sessions: (await query<Sessions>(SESSIONS)).map((each) => ({
       ...each,
       address: toAddress(each.address),
@@ -150,11 +150,11 @@ async function look(query: Query, dialect: Dialect, names: readonly string[]): P
     takenNames: rows.map(({ User }) => User),
     accounts: rows.map(({ User, Host }) => ({ User, Host })),
     hasWildcards,
-    login: {
+    admin: {
       name,
       account,
       grants,
-      hasNotesTable: notes !== undefined,
+      hasMarkerTable: markers !== undefined,
       hasActiveRole: Boolean(server.hasActiveRole),
       hasKillProcedure: Boolean(server.hasKillProcedure),
     },
@@ -167,7 +167,7 @@ async function readSettings(query: Query): Promise<ReadonlyMap<string, string>> 
   return new Map(rows.map((row) => [row.Variable_name, row.Value]))
 }
 
-/** The server hides a database on which the login has no privilege. */
+/** The server hides a database on which the admin user has no privilege. */
 async function requireDatabases(query: Query, databases: readonly string[], account: string): Promise<void> {
   const visible = (await query<{ Database: string }>('SHOW DATABASES')).map((row) => row.Database)
   const missing = databases.find((name) => !visible.includes(name))
@@ -182,7 +182,7 @@ async function requireDatabases(query: Query, databases: readonly string[], acco
 const toAddress = (host: string | null): string | null =>
   host?.replace(/^(\d+)-(\d+)-(\d+)-(\d+)\..*/, '$1.$2.$3.$4').replace(/^::ffff:/, '') || null
 
-interface Rights {
+interface GrantTables {
   readonly databases: readonly string[]
   readonly hasWildcards: boolean
   readonly plugin: string
@@ -196,51 +196,51 @@ interface Rights {
 const heldIn = (row: Flags | undefined, columns: Readonly<Record<string, string>>): readonly string[] =>
   Object.keys(columns).filter((privilege) => row?.[columns[privilege] ?? ''] === 'Y')
 
-/** Undefined if the user has no right that could reach the application's databases. */
-function toUser(row: UserRow, rights: Rights): MysqlUser | undefined {
-  const { databases, hasWildcards } = rights
+/** Undefined if the user has no privilege that could reach the application's databases. */
+function toUser(row: UserRow, grantTables: GrantTables): MysqlUser | undefined {
+  const { databases, hasWildcards } = grantTables
   const isOwn = ({ User, Host }: Account) => User === row.User && Host === row.Host
-  const own = rights.onDatabases.filter(isOwn).toSorted((a, b) => exactnessOf(b.Db) - exactnessOf(a.Db))
+  const own = grantTables.onDatabases.filter(isOwn).toSorted((a, b) => exactnessOf(b.Db) - exactnessOf(a.Db))
   const inEffect = databases.map((name) => own.find(({ Db }) => matches(Db, name, hasWildcards)))
   const privileges = inEffect.map((grant) => heldIn(grant, COLUMNS))
   const global = heldIn(row, COLUMNS)
-  const roles = rights.roles.filter(isOwn).map(({ role }) => role)
-  const onObjects = rights.onObjects.filter(isOwn)
+  const roles = grantTables.roles.filter(isOwn).map(({ role }) => role)
+  const onObjects = grantTables.onObjects.filter(isOwn)
   const isHere = ({ Db }: { Db: string }) => databases.includes(Db)
   if ([...privileges.flat(), ...global, ...roles, ...onObjects.filter(isHere)].length === 0) return undefined
 
   const isPattern = (grant: Flags) => hasWildcards && exactnessOf(grant.Db ?? '') < Number.MAX_SAFE_INTEGER
   const patterns = inEffect.flatMap((grant) => (grant && isPattern(grant) ? grant : []))
-  const otherRights = [
+  const otherPrivileges = [
     ...(global.length > 0 ? [`${describeList(global)} on all databases`] : []),
     ...own.filter((grant) => patterns.includes(grant) || !inEffect.includes(grant)).map(describeGrant),
     ...onObjects.map(({ Db, kind }) => `rights on single ${kind} of ${Db}`),
     ...roles.map((role) => `the role ${role}`),
   ]
-  const isAdministrator = administers(row, rights)
+  const isAdministrator = administers(row, grantTables)
   const [here = []] = privileges
   return {
     name: row.User,
     host: row.Host,
     account: `${row.User}@${row.Host}`,
     isAdministrator,
-    rights: isAdministrator ? 'administrator' : describeList(here) || (otherRights[0] ?? ''),
-    managedBy: row.Host === '%' ? rights.owners.get(row.User) : undefined,
-    hasUsualPlugin: row.plugin === rights.plugin,
+    privilegeSummary: isAdministrator ? 'administrator' : describeList(here) || (otherPrivileges[0] ?? ''),
+    managedBy: row.Host === '%' ? grantTables.owners.get(row.User) : undefined,
+    hasUsualPlugin: row.plugin === grantTables.plugin,
     privileges,
-    otherRights,
-    hiddenRights: patterns.flatMap((grant) => heldIn(grant, UNNAMED)),
+    otherPrivileges,
+    hiddenPrivileges: patterns.flatMap((grant) => heldIn(grant, UNNAMED)),
   }
 }
 
 /** Also through its roles, at any depth. */
-function administers(user: UserRow, { rows, roles }: Rights): boolean {
-  const reached = new Set([user])
-  for (const { User, Host } of reached) {
+function administers(user: UserRow, { rows, roles }: GrantTables): boolean {
+  const connected = new Set([user])
+  for (const { User, Host } of connected) {
     const names = roles.filter((each) => each.User === User && each.Host === Host).map(({ role }) => role)
-    for (const row of rows) if (names.includes(row.User)) reached.add(row)
+    for (const row of rows) if (names.includes(row.User)) connected.add(row)
   }
-  return [...reached].some((row) => row.Super_priv === 'Y' || row.Create_user_priv === 'Y')
+  return [...connected].some((row) => row.Super_priv === 'Y' || row.Create_user_priv === 'Y')
 }
 
 const describeList = (privileges: readonly string[]): string =>

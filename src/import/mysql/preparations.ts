@@ -9,13 +9,13 @@ import { distinct } from '../wording.ts'
 import { matches } from './grants.ts'
 import type { MysqlFindings } from './inspect.ts'
 
-/** The operator's own check would do, but it creates the table of notes. */
+/** The operator's own check would do, but it creates the table of ownership markers. */
 export function findPreparations(
-  { login, hasWildcards }: MysqlFindings,
+  { admin, hasWildcards }: MysqlFindings,
   { server, databases }: Request,
   entries: readonly Entry[],
 ): readonly string[] {
-  const { account, grants } = login
+  const { account, grants } = admin
   const global = grants.filter(({ pattern }) => pattern === undefined)
   const has = (privilege: string) =>
     global.some(({ privileges }) => privileges.includes(privilege) || privileges.includes('ALL'))
@@ -25,27 +25,27 @@ export function findPreparations(
   const connectionAdmin = server.engine === 'mysql' ? 'CONNECTION_ADMIN' : 'CONNECTION ADMIN'
   // From MariaDB 11 on, SUPER no longer includes that privilege.
   const superKills = server.engine === 'mysql' && has('SUPER')
-  const needsKill = !superKills && !login.hasKillProcedure && !server.allowOpenSessions
+  const needsKill = !superKills && !admin.hasKillProcedure && !server.allowOpenSessions
   const missing = ['CREATE USER', 'PROCESS', ...(needsKill ? [connectionAdmin] : [])].filter(
     (each) => !has(each),
   )
   const kills = !superKills && (needsKill || has(connectionAdmin))
-  const lacksRole = server.engine === 'mysql' && kills && !login.hasActiveRole
-  const createsNotes = on('mintonce').some(({ privileges }) => privileges.includes('CREATE'))
+  const lacksRole = server.engine === 'mysql' && kills && !admin.hasActiveRole
+  const mayCreateMarkerTable = on('mintonce').some(({ privileges }) => privileges.includes('CREATE'))
 
   const words = entries.flatMap(({ account: { access, privileges } }) =>
     access ? LEVEL_PRIVILEGES[access] : (privileges ?? []),
   )
   const handedOut = distinct(words.flatMap((word) => expandPrivilege(PRIVILEGES, word)))
-  const mayHandOut = (database: string) =>
-    on(database).some(({ mayPassOn }) => mayPassOn) &&
+  const mayGrant = (database: string) =>
+    on(database).some(({ hasGrantOption }) => hasGrantOption) &&
     handedOut.every((each) => on(database).some(({ privileges }) => privileges.includes(each)))
-  const closed = handedOut.length > 0 ? databases.filter((database) => !mayHandOut(database)) : []
+  const closed = handedOut.length > 0 ? databases.filter((database) => !mayGrant(database)) : []
 
   return [
     ...(missing.length > 0 ? [`GRANT ${missing.join(', ')} ON *.* TO ${account};`] : []),
     ...(lacksRole ? giveActiveRole(account) : []),
-    ...(login.hasNotesTable || createsNotes ? [] : createNotes(account)),
+    ...(admin.hasMarkerTable || mayCreateMarkerTable ? [] : createMarkerTable(account)),
     ...closed.map(
       (name) =>
         `GRANT ALL ON ${identifier(patternOf({ hasWildcards }, name))}.* TO ${account} WITH GRANT OPTION;`,
@@ -60,7 +60,7 @@ const giveActiveRole = (account: string): readonly string[] => [
   `SET DEFAULT ROLE mintonce_role TO ${account};`,
 ]
 
-const createNotes = (account: string): readonly string[] => [
+const createMarkerTable = (account: string): readonly string[] => [
   'CREATE DATABASE IF NOT EXISTS mintonce;',
   `${CREATE_TABLE.replace(/\s+/g, ' ')};`,
   `GRANT SELECT, INSERT, UPDATE ON mintonce.users TO ${account};`,

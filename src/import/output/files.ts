@@ -1,7 +1,14 @@
 /** The files of the folder. None holds a password. */
 import { ACCOUNT_SET_API_VERSION } from '../../operator/account-set.ts'
 import type { Application } from '../plan.ts'
-import { credentialsOf, dataOf, keepersOf, type Patch, type Proposal, patchesOf } from '../proposal.ts'
+import {
+  applicationsKeepingUser,
+  credentialsOf,
+  dataOf,
+  type Patch,
+  type Proposal,
+  patchesOf,
+} from '../proposal.ts'
 import { oneLine } from '../wording.ts'
 import { writePsqlScript } from './psql-script.ts'
 import { FINAL_LOGINS, type Step } from './steps.ts'
@@ -18,7 +25,7 @@ export function toFiles(proposal: Proposal, steps: readonly Step[]): Files {
   // With this ending, `mintonce check FOLDER/*.yaml` gets only files that it can check.
   files.set('kustomization.yml', writeKustomization([...files.keys()]))
   for (const patch of patchesOf(proposal)) files.set(patch.file, writePatch(patch))
-  if (keepersOf(proposal).length > 0) files.set(FINAL_LOGINS, writeLogins(proposal, true))
+  if (applicationsKeepingUser(proposal).length > 0) files.set(FINAL_LOGINS, writeLogins(proposal, true))
   if (proposal.handover) {
     files.set('handover.sql', proposal.handover.sql)
     files.set('psql.sh', writePsqlScript(proposal, proposal.handover.runsAs))
@@ -53,7 +60,7 @@ function writeAccountSet({ name, namespace, server, owners = [], entries }: Prop
 function writeLogins(proposal: Proposal, isFinal: boolean): string {
   function writeLogin(application: Application): string {
     const [first, second] = credentialsOf(proposal, application)
-    const keepsUser = keepersOf(proposal).includes(application)
+    const keepsUser = applicationsKeepingUser(proposal).includes(application)
     const isWaiting = keepsUser && !isFinal
     const credentials = { namespace: proposal.namespace, names: isWaiting ? [second] : [first, second] }
     return textOf([
@@ -107,7 +114,7 @@ function writePatch({ workload: { kind, name, namespace }, redirections }: Patch
 /** Names from the database must not become links, images or HTML. */
 const asMarkdown = (text: string): string => oneLine(text).replace(/[\\`*<>[\]&]|(?<!\w)_|_(?!\w)/g, '\\$&')
 
-function writeReadme({ namespace, name, notes }: Proposal, steps: readonly Step[]): string {
+function writeReadme({ namespace, name, warnings }: Proposal, steps: readonly Step[]): string {
   const writeStep = ({ title, language, lines }: Step, index: number) => [
     `**${index + 1}.** ${asMarkdown(title)}`,
     '',
@@ -118,7 +125,7 @@ function writeReadme({ namespace, name, notes }: Proposal, steps: readonly Step[
     '',
     '`mintonce import` has written this folder. It holds no password. Run the steps in order, from the folder in which you ran that command.',
     '',
-    ...(notes.length > 0 ? [...notes.map((note) => `- ${asMarkdown(note)}`), ''] : []),
+    ...(warnings.length > 0 ? [...warnings.map((warning) => `- ${asMarkdown(warning)}`), ''] : []),
     ...steps.flatMap(writeStep),
   ].join('\n')
 }

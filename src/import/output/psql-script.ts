@@ -17,20 +17,25 @@ function readSecret(proposal: Proposal, name: string, key: string): string {
 }
 
 export function writePsqlScript(proposal: Proposal, user: string): string {
-  const { server, way } = proposal
-  const key = user === way.username ? way.passwordKey : undefined
+  const { server, adminConnection } = proposal
+  const key = user === adminConnection.username ? adminConnection.passwordKey : undefined
   return `${[
     '#!/bin/sh',
     '# Runs a file of SQL as the administrator. Usage: sh psql.sh DATABASE FILE',
     'set -eu',
     `user=${shellWord(user)}`,
     ...(key === undefined ? ASK : [`PGPASSWORD=$(${readSecret(proposal, server.adminSecret, key)})`]),
-    ...(way.service ? inPod(kubectlOf(proposal), way.service) : onThisMachine(proposal)),
+    ...(adminConnection.service
+      ? inPod(kubectlOf(proposal), adminConnection.service)
+      : onThisMachine(proposal)),
   ].join('\n')}\n`
 }
 
 /** In a variable, a database's name is never taken for a connection string. */
-function inPod(kubectl: ReturnType<typeof kubectlOf>, service: NonNullable<Proposal['way']['service']>) {
+function inPod(
+  kubectl: ReturnType<typeof kubectlOf>,
+  service: NonNullable<Proposal['adminConnection']['service']>,
+) {
   const psql = `IFS= read -r PGPASSWORD; export PGPASSWORD; PGUSER=$1 PGDATABASE=$2 exec psql -Xw -h 127.0.0.1 -p ${service.port}`
   return [
     "# It uses the psql in the server's pod. The first line of its input is the password.",
@@ -41,7 +46,7 @@ function inPod(kubectl: ReturnType<typeof kubectlOf>, service: NonNullable<Propo
 }
 
 function onThisMachine(proposal: Proposal): readonly string[] {
-  const { host, port, tlsMode } = proposal.way
+  const { host, port, tlsMode } = proposal.adminConnection
   return [
     ...(tlsMode.startsWith('verify') ? [...findCa(proposal), 'export PGSSLROOTCERT'] : []),
     'export PGPASSWORD',
@@ -51,8 +56,8 @@ function onThisMachine(proposal: Proposal): readonly string[] {
 
 /** Before version 16, psql does not know the system's own CAs. */
 function findCa(proposal: Proposal): readonly string[] {
-  const { server, way } = proposal
-  if (!way.hasCa)
+  const { server, adminConnection } = proposal
+  if (!adminConnection.hasCa)
     return [
       'for bundle in /etc/ssl/certs/ca-certificates.crt /etc/pki/tls/certs/ca-bundle.crt /etc/ssl/cert.pem; do',
       `  if [ -f $bundle ]; then PGSSLROOTCERT=\${PGSSLROOTCERT:-$bundle}; fi`,

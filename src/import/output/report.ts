@@ -36,7 +36,7 @@ export function describeFindings(where: string, found: Findings, clients: Client
   const inOrder = users.toSorted((a, b) => usesOf(b).length - usesOf(a).length)
   const rows = inOrder.slice(0, MAX_USERS).flatMap((user) => {
     const [first = '-', ...more] = usesOf(user)
-    return [[user.account, user.rights, first], ...more.map((use) => ['', '', use])]
+    return [[user.account, user.privilegeSummary, first], ...more.map((use) => ['', '', use])]
   })
   const table = formatColumns([['USER', 'RIGHTS', 'USED BY'], ...rows.map((row) => row.map(oneLine))])
   const managed = Map.groupBy(found.users, ({ managedBy }) => managedBy)
@@ -58,13 +58,17 @@ export function describeFindings(where: string, found: Findings, clients: Client
   ]
 }
 
-function describeUses(user: User, { users }: Findings, { clients, strangers }: Clients): readonly string[] {
+function describeUses(
+  user: User,
+  { users }: Findings,
+  { clients, unmatchedSessions }: Clients,
+): readonly string[] {
   // Of several MySQL users with one name, pods are not the one at the server's own host.
   const isLocalTwin =
     user.account.endsWith('@localhost') && users.some((other) => other !== user && other.name === user.name)
   if (isLocalTwin) return []
   const own = clients.filter(({ username }) => username === user.name)
-  const others = strangers.filter(({ username }) => username === user.name)
+  const others = unmatchedSessions.filter(({ username }) => username === user.name)
   const count = others.reduce((sum, each) => sum + each.count, 0)
   const addresses = distinct(others.map(({ address }) => address ?? 'an unknown address'))
   return [
@@ -78,10 +82,10 @@ function describeUses(user: User, { users }: Findings, { clients, strangers }: C
 
 /** What the search for applications has left open. */
 export function describeDoubts(
-  plan: Pick<Proposal, 'applications' | 'endings' | 'namespace' | 'server'>,
+  plan: Pick<Proposal, 'applications' | 'retirements' | 'namespace' | 'server'>,
   clients: Clients,
 ): readonly string[] {
-  const { applications, endings, namespace, server } = plan
+  const { applications, retirements, namespace, server } = plan
   const withAdminSecret = applications
     .flatMap(({ clients }) => clients.map(({ workload }) => workload))
     .filter((workload) => workload.namespace === namespace && workload.secrets.includes(server.adminSecret))
@@ -95,8 +99,8 @@ export function describeDoubts(
         .map(({ workload }) => titleOf(workload)),
     )
   const [unknown, controlled] = [titlesWhere(true), titlesWhere(false)]
-  const endangered = endings.filter(({ username }) =>
-    clients.strangers.some((each) => each.username === username),
+  const endangered = retirements.filter(({ username }) =>
+    clients.unmatchedSessions.some((each) => each.username === username),
   )
   return [
     applications.length === 0 &&
@@ -126,7 +130,7 @@ export function describeProposal(
     ...lines.map((line) => `         ${oneLine(line)}`),
   ]
   return [
-    ...section('Before you start', bullets(proposal.notes)),
+    ...section('Before you start', bullets(proposal.warnings)),
     ...section(`Written to ${proposal.folder}`, wrap('  ', names.join(', '))),
     ...section('Steps', steps.flatMap(describeStep)),
     ...section('Afterwards', describeRotation(proposal)),

@@ -1,7 +1,7 @@
 /** The numbered steps. Each command runs as it is, and the old passwords work until the last step. */
 import { shellWord } from '../../core/text.ts'
 import { type Application, titleOf } from '../plan.ts'
-import { keepersOf, type Patch, type Proposal, patchesOf } from '../proposal.ts'
+import { applicationsKeepingUser, type Patch, type Proposal, patchesOf } from '../proposal.ts'
 import { listOf } from '../wording.ts'
 
 export interface Step {
@@ -28,7 +28,7 @@ const shell = (title: string, lines: readonly string[]): readonly Step[] =>
   lines.length > 0 ? [{ title, language: 'sh', lines }] : []
 const sql = (title: string, lines: readonly string[]): readonly Step[] =>
   lines.length > 0 ? [{ title, language: 'sql', lines }] : []
-const byHand = (title: string): Step => ({ title, language: 'sh', lines: [] })
+const manualStep = (title: string): Step => ({ title, language: 'sh', lines: [] })
 
 export function toSteps(proposal: Proposal): readonly Step[] {
   const { name, namespace, folder, applications, handover, databases } = proposal
@@ -41,7 +41,7 @@ export function toSteps(proposal: Proposal): readonly Step[] {
       ? 'the users and their Logins. The present passwords keep working'
       : 'the AccountSet'
   return [
-    ...(proposal.isInstalled ? [] : [byHand('Install mintonce, as docs/install.md describes.')]),
+    ...(proposal.isInstalled ? [] : [manualStep('Install mintonce, as docs/install.md describes.')]),
     ...sql('Run this SQL as an administrator. The operator will need it.', proposal.preparations),
     ...shell(
       `Give the objects of ${handover?.administrator} to ${handover?.owner}. Deploy no migration until the application has moved.`,
@@ -56,9 +56,9 @@ export function toSteps(proposal: Proposal): readonly Step[] {
       'Move the applications. If Helm or Git deploys them, make the same change there.',
       patchesOf(proposal).flatMap((patch) => applyPatch(proposal, patch)),
     ),
-    ...applications.flatMap(moveByHand),
+    ...applications.flatMap(moveManually),
     ...shell(`Hand over what ${handover?.administrator} has created meanwhile.`, runHandover),
-    ...endOldPasswords(proposal),
+    ...revokeOldPasswords(proposal),
   ]
 }
 
@@ -80,30 +80,30 @@ function applyPatch(proposal: Proposal, { workload, file }: Patch): readonly str
   ]
 }
 
-function moveByHand({ clients, login }: Application): readonly Step[] {
+function moveManually({ clients, login }: Application): readonly Step[] {
   const left = clients
     .filter(({ variables }) => variables.length === 0)
     .map(({ workload }) => titleOf(workload))
   if (left.length === 0) return []
   return [
-    byHand(
+    manualStep(
       `Move ${listOf(left)} by hand: take the user name and the password from the Secret ${login}, and wait until the old pods are gone. See docs/charts.md.`,
     ),
   ]
 }
 
-function endOldPasswords(proposal: Proposal): readonly Step[] {
-  const { name, namespace, folder, endings } = proposal
+function revokeOldPasswords(proposal: Proposal): readonly Step[] {
+  const { name, namespace, folder, retirements } = proposal
   const kubectl = kubectlOf(proposal)
-  const locks = endings.filter((ending) => ending.by === 'sql')
-  const revokes = endings.filter((ending) => ending.by === 'revoke')
-  const keepers = keepersOf(proposal)
+  const locks = retirements.filter((retirement) => retirement.by === 'sql')
+  const revokes = retirements.filter((retirement) => retirement.by === 'revoke')
+  const keepingUser = applicationsKeepingUser(proposal)
   const namesIn = (some: readonly { readonly username: string }[]) =>
     listOf(some.map(({ username }) => username))
   const rotate = [
     command('cp', pathIn(folder, FINAL_LOGINS), pathIn(folder, 'logins.yaml')),
     kubectl('apply', '-k', folder),
-    ...keepers.map((application) => waitForLogin(proposal, application)),
+    ...keepingUser.map((application) => waitForLogin(proposal, application)),
   ]
   return [
     ...sql(
@@ -111,8 +111,8 @@ function endOldPasswords(proposal: Proposal): readonly Step[] {
       locks.map(({ statement }) => statement),
     ),
     ...shell(
-      `Revoke the old password of ${namesIn(keepers)}, with a first rotation.`,
-      keepers.length > 0 ? rotate : [],
+      `Revoke the old password of ${namesIn(keepingUser)}, with a first rotation.`,
+      keepingUser.length > 0 ? rotate : [],
     ),
     ...shell(
       `Revoke the old password of ${namesIn(revokes)}, and end its sessions.`,

@@ -9,11 +9,11 @@ import {
   type Application,
   createNamer,
   deliveryOf,
-  type Ending,
   type Entry,
   type Handover,
   type Plan,
   type Request,
+  type Retirement,
   titlesOf,
   toApplications,
   toLabel,
@@ -23,7 +23,7 @@ import { writeHandover } from './handover.ts'
 import type { PostgresqlFindings, Role } from './inspect.ts'
 import { findPreparations } from './preparations.ts'
 import { quoteName } from './quote.ts'
-import { writeNotes } from './warnings.ts'
+import { writeWarnings } from './warnings.ts'
 
 /** The CRD allows no more. */
 const MAX_OWNERS = 16
@@ -57,7 +57,7 @@ export function decideForPostgresql(found: PostgresqlFindings, request: Request)
   )
 
   const adopted = users.filter(({ isAdministrator }) => !isAdministrator)
-  const endings = adopted.map(({ name }) => ({
+  const retirements = adopted.map(({ name }) => ({
     by: 'revoke' as const,
     username: name,
     entry: nameEntry(`old-${toLabel(name, 'user')}`),
@@ -67,12 +67,12 @@ export function decideForPostgresql(found: PostgresqlFindings, request: Request)
 
   return {
     owners: owners.slice(0, MAX_OWNERS),
-    entries: [...entries, ...endings.map(toAdoption)],
+    entries: [...entries, ...retirements.map(toAdoption)],
     applications,
     handover,
-    endings,
+    retirements,
     preparations: findPreparations(found, request, { owners, adopted, moves, handover }),
-    notes: writeNotes(found, request, { owners, handover }, users),
+    warnings: writeWarnings(found, request, { owners, handover }, users),
   }
 }
 
@@ -108,9 +108,10 @@ function toEntry(
   role: string | undefined,
   ownerLevelRole: string | undefined,
 ): Entry {
-  const rights: PrivilegeSpec = role === undefined || role === ownerLevelRole ? { access: 'owner' } : { role }
+  const privileges: PrivilegeSpec =
+    role === undefined || role === ownerLevelRole ? { access: 'owner' } : { role }
   return {
-    account: { name: application.name, ...rights, deliverTo: deliveryOf(application) },
+    account: { name: application.name, ...privileges, deliverTo: deliveryOf(application) },
     comments: [`For ${listOf(titlesOf(application))}. Its two users act as ${role ?? 'the owner'}.`],
   }
 }
@@ -119,7 +120,7 @@ function toEntry(
 const failsRevoke = (name: string, { obstacles }: PostgresqlFindings, owners: readonly string[]): boolean =>
   !owners.includes(name) && obstacles.some(({ kind, owner }) => kind === 'routine' && owner === name)
 
-const toAdoption = ({ entry, username }: Extract<Ending, { by: 'revoke' }>): Entry => ({
+const toAdoption = ({ entry, username }: Extract<Retirement, { by: 'revoke' }>): Entry => ({
   account: { name: entry, username, adopt: true },
   comments: [
     'The present user. Its password works until you revoke it. The role then stays, and cannot log in.',
@@ -134,7 +135,7 @@ function isMovable(
   { server }: Request,
 ): boolean {
   if (readMarker(role.comment)) return false
-  const { reads = 0, writes = 0, owns = 0 } = found.reaches.find(({ name }) => name === role.name) ?? {}
+  const { reads = 0, writes = 0, owns = 0 } = found.tableAccess.find(({ name }) => name === role.name) ?? {}
   if (!role.isAdministrator) {
     // Every user may connect by default, also that of another database's application.
     const owners = [...found.databaseOwners, ...found.owners.map(({ name }) => name)]
@@ -180,13 +181,13 @@ function planHandover(
     throw new ImportError(
       `the objects of ${quoteName(administrator.name)} need the new owner ${quoteName(owner)}, but a role of that name exists that the operator did not create. Rename that role, or name the owners in --owners`,
     )
-  const { name: login } = found.login
+  const { name: admin } = found.admin
   const otherOwners = ordinary.map(({ name }) => name).filter((name) => name !== owner)
   return {
     administrator: administrator.name,
     owner,
-    sql: writeHandover({ database, oldOwner: administrator.name, operatorUser: login, otherOwners }),
-    runsAs: administrator.loginInherits ? login : administrator.name,
+    sql: writeHandover({ database, oldOwner: administrator.name, operatorUser: admin, otherOwners }),
+    runsAs: administrator.adminInherits ? admin : administrator.name,
     isStep: inUse.length > 0,
   }
 }

@@ -6,7 +6,7 @@ import { isAdministrative, RELATIONS, SCHEMAS } from '../../operator/servers/pos
 import { printSql } from '../../operator/servers/postgresql/printed-sql.ts'
 import { DEFINER_CODE, openFunctionsFor } from '../../operator/servers/postgresql/privileged-code.ts'
 import { locksOutCurrentUser } from '../../operator/servers/postgresql/rds-iam.ts'
-import type { Reached } from '../connect.ts'
+import type { ConnectedServer } from '../connect.ts'
 import { type Findings, ImportError, type Sessions, type User } from '../findings.ts'
 import { countOf, listOf } from '../wording.ts'
 import { quoteName } from './quote.ts'
@@ -25,17 +25,17 @@ export interface Role {
   readonly searchPath: string | null
   /** The databases, apart from the application's, that it owns or has tables in. */
   readonly otherDatabases: readonly string[]
-  readonly loginHasAdmin: boolean
-  readonly loginMaySet: boolean
-  readonly loginInherits: boolean
+  readonly adminHasAdminOption: boolean
+  readonly adminMaySet: boolean
+  readonly adminInherits: boolean
   /** As its member, the admin user could no longer log in with a password. */
-  readonly locksOutLogin: boolean
+  readonly locksOutAdmin: boolean
 }
 
-interface Login {
+interface AdminUser {
   readonly name: string
   readonly version: string
-  /** From version 16 on, a login that is not a superuser needs ADMIN and SET on each role. */
+  /** From version 16 on, an admin user that is not a superuser needs ADMIN and SET on each role. */
   readonly needsAdmin: boolean
   readonly createsRoles: boolean
   readonly seesSessions: boolean
@@ -50,8 +50,8 @@ interface Owner {
   readonly schemas: number
 }
 
-/** On how many tables and views a user has each right. */
-interface Reach {
+/** On how many tables and views a user has each privilege. */
+interface TableAccess {
   readonly name: string
   readonly reads: number
   readonly writes: number
@@ -66,37 +66,37 @@ export interface Obstacle {
 }
 
 /** What every user may do in one database, and so the levels too. */
-interface Doors {
+interface PublicPrivileges {
   readonly hasTemp: boolean
   readonly isPublicOpen: boolean
-  /** The functions that run with an owner's rights, and would use a session's temporary table. */
+  /** The functions that run with an owner's privileges, and would use a session's temporary table. */
   readonly openFunctions: readonly string[]
 }
 
 export interface PostgresqlFindings extends Findings {
-  readonly login: Login
+  readonly admin: AdminUser
   readonly roles: readonly Role[]
   readonly databaseOwners: readonly string[]
   /** The one with the most tables comes first. */
   readonly owners: readonly Owner[]
-  readonly reaches: readonly Reach[]
+  readonly tableAccess: readonly TableAccess[]
   readonly obstacles: readonly Obstacle[]
-  readonly doors: readonly Doors[]
+  readonly publicPrivileges: readonly PublicPrivileges[]
 }
 
 interface Database {
   readonly name: string
   readonly owner: string
-  readonly admitsLogin: boolean
+  readonly adminMayConnect: boolean
 }
 
-const LOGIN = `
+const ADMIN_USER = `
   SELECT rolname AS name, split_part(current_setting('server_version'), ' ', 1) AS version,
     current_setting('server_version_num')::int >= 160000 AND NOT rolsuper AS "needsAdmin",
     rolcreaterole OR rolsuper AS "createsRoles", pg_has_role('pg_read_all_stats', 'USAGE') AS "seesSessions",
     pg_has_role('pg_signal_backend', 'USAGE') AS "endsSessions",
     (SELECT json_agg(json_build_object('name', datname, 'owner', pg_get_userbyid(datdba),
-      'admitsLogin', has_database_privilege(oid, 'CONNECT')) ORDER BY datname)
+      'adminMayConnect', has_database_privilege(oid, 'CONNECT')) ORDER BY datname)
       FROM pg_database WHERE NOT datistemplate) AS databases
   FROM pg_roles WHERE rolname = current_user`
 
@@ -119,8 +119,8 @@ const ROLES = `
     shobj_description(r.oid, 'pg_authid') AS comment, nullif(rolconnlimit, -1) AS "connectionLimit",
     nullif(${settingOf('role')}, 'none') AS "actsAs", ${settingOf('search_path')} AS "searchPath",
     ARRAY(SELECT datname::text FROM uses WHERE role = r.oid ORDER BY 1) AS "otherDatabases",
-    pg_has_role(r.oid, 'MEMBER WITH ADMIN OPTION') AS "loginHasAdmin", pg_has_role(r.oid, $2::text) AS "loginMaySet",
-    pg_has_role(r.oid, 'USAGE') AS "loginInherits", ${locksOutCurrentUser('r.oid')} AS "locksOutLogin"
+    pg_has_role(r.oid, 'MEMBER WITH ADMIN OPTION') AS "adminHasAdminOption", pg_has_role(r.oid, $2::text) AS "adminMaySet",
+    pg_has_role(r.oid, 'USAGE') AS "adminInherits", ${locksOutCurrentUser('r.oid')} AS "locksOutAdmin"
   FROM pg_roles r WHERE NOT starts_with(rolname, 'pg_') ORDER BY rolname`
 
 /** Without pg_read_all_stats, the address and the type of another user's session are null. */
@@ -140,8 +140,8 @@ const OWNERS = `
     UNION ALL SELECT nspowner, 'n' FROM ${SCHEMAS} AND nspname <> 'public'
   ) objects (owner, kind) GROUP BY owner`
 
-/** Tables with the same schema, owner and grants give the same rights, so one of them answers for all. */
-const REACHES = `
+/** Tables with the same schema, owner and grants give the same privileges, so one of them answers for all. */
+const TABLE_ACCESS = `
   WITH alike AS MATERIALIZED (
     SELECT min(c.oid) AS id, relnamespace, relowner, count(*) AS size FROM ${RELATIONS}
       AND relkind <> 'S' GROUP BY relnamespace, relowner, relacl::text)
@@ -158,44 +158,48 @@ const OBSTACLES = `
 
 const OPEN_FUNCTIONS = `SELECT p.oid::regprocedure::text AS name FROM ${openFunctionsFor('write')} ORDER BY 1`
 
-export async function lookAtPostgresql(
-  reached: Reached,
+export async function inspectPostgresql(
+  connected: ConnectedServer,
   names: readonly string[],
 ): Promise<PostgresqlFindings> {
-  const { login, databases, roles, sessions } = await within(reached, undefined, async (query) => {
-    const [row] = await query<Login & { databases: readonly Database[] }>(LOGIN)
-    const { databases: all, ...login } = row as NonNullable<typeof row>
-    requireAdministrator(login)
-    const databases = names.map((name) => requireDatabase(all, name, login))
-    const roles = await query<Role>(ROLES, [names, login.needsAdmin ? 'SET' : 'MEMBER'])
-    return { login, databases, roles, sessions: await query<Sessions>(SESSIONS) }
+  const { admin, databases, roles, sessions } = await within(connected, undefined, async (query) => {
+    const [row] = await query<AdminUser & { databases: readonly Database[] }>(ADMIN_USER)
+    const { databases: all, ...admin } = row as NonNullable<typeof row>
+    requireAdministrator(admin)
+    const databases = names.map((name) => requireDatabase(all, name, admin))
+    const roles = await query<Role>(ROLES, [names, admin.needsAdmin ? 'SET' : 'MEMBER'])
+    return { admin, databases, roles, sessions: await query<Sessions>(SESSIONS) }
   })
 
   const insides = []
-  for (const name of names) insides.push(await within(reached, name, lookInside))
+  for (const name of names) insides.push(await within(connected, name, inspectDatabase))
   const owners = sumByName(insides.flatMap((each) => each.owners)).toSorted(
     (a, b) => b.tables - a.tables || a.name.localeCompare(b.name),
   )
-  const reaches = sumByName(insides.flatMap((each) => each.reaches))
+  const tableAccess = sumByName(insides.flatMap((each) => each.tableAccess))
   const relations = owners.reduce((sum, { tables, views }) => sum + tables + views, 0)
   return {
-    login,
+    admin,
     roles,
     sessions,
     owners,
-    reaches,
-    version: `PostgreSQL ${login.version}`,
+    tableAccess,
+    version: `PostgreSQL ${admin.version}`,
     contents: owners.map(describeOwner),
-    users: roles.filter(({ canLogIn }) => canLogIn).map((role) => toUser(role, reaches, relations)),
+    users: roles.filter(({ canLogIn }) => canLogIn).map((role) => toUser(role, tableAccess, relations)),
     takenNames: roles.map(({ name }) => name),
     databaseOwners: databases.map(({ owner }) => owner),
     obstacles: insides.flatMap((each) => each.obstacles),
-    doors: insides.map((each) => each.doors),
+    publicPrivileges: insides.map((each) => each.publicPrivileges),
   }
 }
 
-async function within<T>(reached: Reached, database: string | undefined, read: (query: Query) => Promise<T>) {
-  const { endpoint, host } = reached
+async function within<T>(
+  connected: ConnectedServer,
+  database: string | undefined,
+  read: (query: Query) => Promise<T>,
+) {
+  const { endpoint, host } = connected
   const { query, close } = await openClient(
     { ...endpoint, adminDatabase: database ?? endpoint.adminDatabase },
     host,
@@ -208,28 +212,28 @@ async function within<T>(reached: Reached, database: string | undefined, read: (
   }
 }
 
-const lookInside = async (query: Query) => ({
+const inspectDatabase = async (query: Query) => ({
   owners: await query<Owner>(OWNERS),
-  reaches: await query<Reach>(REACHES),
+  tableAccess: await query<TableAccess>(TABLE_ACCESS),
   obstacles: await query<Obstacle>(OBSTACLES),
-  doors: await findDoors(query),
+  publicPrivileges: await findPublicPrivileges(query),
 })
 
-async function findDoors(query: Query): Promise<Doors> {
-  const [doors] = await query<Doors>(PUBLIC_PRIVILEGES, ['public'])
+async function findPublicPrivileges(query: Query): Promise<PublicPrivileges> {
+  const [publicPrivileges] = await query<PublicPrivileges>(PUBLIC_PRIVILEGES, ['public'])
   const functions = await query<{ name: string }>(OPEN_FUNCTIONS)
-  return { ...(doors as Doors), openFunctions: functions.map(({ name }) => name) }
+  return { ...(publicPrivileges as PublicPrivileges), openFunctions: functions.map(({ name }) => name) }
 }
 
 /** The usual mistake is the application's own Secret, whose user must not get CREATEROLE. */
-function requireAdministrator({ name, createsRoles }: Login): void {
+function requireAdministrator({ name, createsRoles }: AdminUser): void {
   if (createsRoles) return
   throw new ImportError(
     `the user ${quoteName(name)} may not create users. Give an administrator's Secret in --admin-secret, or its name in --admin-user. docs/account-sets-login.md says which Secret that is, and how to create a login for the operator`,
   )
 }
 
-function requireDatabase(all: readonly Database[], name: string, login: Login): Database {
+function requireDatabase(all: readonly Database[], name: string, admin: AdminUser): Database {
   const database = all.find((each) => each.name === name)
   if (!database) {
     const others = listOf(all.map((each) => each.name))
@@ -237,13 +241,13 @@ function requireDatabase(all: readonly Database[], name: string, login: Login): 
       `the server has no database ${quoteName(name)}, only ${others}: correct --database or --additional-databases`,
     )
   }
-  if (database.admitsLogin) return database
-  const grant = `GRANT CONNECT ON DATABASE ${quoteName(name)} TO ${quoteName(login.name)};`
+  if (database.adminMayConnect) return database
+  const grant = `GRANT CONNECT ON DATABASE ${quoteName(name)} TO ${quoteName(admin.name)};`
   throw new ImportError(`the login may not connect to the database. Run as its owner: ${printSql([grant])}`)
 }
 
 /** Adds up the rows that several databases have for one role. */
-function sumByName<Row extends Owner | Reach>(rows: readonly Row[]): readonly Row[] {
+function sumByName<Row extends Owner | TableAccess>(rows: readonly Row[]): readonly Row[] {
   const add = (sum: Row, row: Row): Row => {
     const counts = Object.entries(row).filter(([key]) => key !== 'name')
     return {
@@ -259,17 +263,23 @@ function describeOwner({ name, tables, views, sequences, schemas }: Owner): stri
   return `${name} owns ${listOf(counts.filter(([, count]) => count > 0).map(([noun, count]) => countOf(count, noun)))}`
 }
 
-function toUser(role: Role, reaches: readonly Reach[], relations: number): User {
+function toUser(role: Role, tableAccess: readonly TableAccess[], relations: number): User {
   const { name, isAdministrator, actsAs } = role
-  const reach = reaches.find((each) => each.name === name)
-  const rights = actsAs ? `acts as ${actsAs}` : describeReach(reach, relations)
+  const access = tableAccess.find((each) => each.name === name)
+  const privileges = actsAs ? `acts as ${actsAs}` : describeTableAccess(access, relations)
   const title = role.isSuperuser ? 'superuser' : 'administrator'
   const managedBy = readMarker(role.comment)?.owner
-  return { name, account: name, isAdministrator, rights: isAdministrator ? title : rights, managedBy }
+  return {
+    name,
+    account: name,
+    isAdministrator,
+    privilegeSummary: isAdministrator ? title : privileges,
+    managedBy,
+  }
 }
 
-function describeReach(reach: Reach | undefined, relations: number): string {
-  const { owns = 0, writes = 0, reads = 0 } = reach ?? {}
+function describeTableAccess(access: TableAccess | undefined, relations: number): string {
+  const { owns = 0, writes = 0, reads = 0 } = access ?? {}
   const share = (count: number) => (count === relations ? 'all tables' : 'some tables')
   if (owns > 0) return `owns ${share(owns)}`
   if (writes > 0) return `writes ${share(writes)}`

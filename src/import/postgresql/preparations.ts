@@ -26,37 +26,37 @@ export function findPreparations(
   request: Request,
   needs: Needs,
 ): readonly string[] {
-  const { name, endsSessions, seesSessions, needsAdmin } = found.login
-  const login = quoteName(name)
+  const { name, endsSessions, seesSessions, needsAdmin } = found.admin
+  const admin = quoteName(name)
   const mustEndSessions = !endsSessions && !request.server.allowOpenSessions
   // handover.sql gives its new owner the administrator's settings.
   const moves = needs.moves.filter(({ user }) => user.name !== needs.handover?.administrator)
   const statements = distinct([
-    ...(mustEndSessions ? [`GRANT pg_signal_backend TO ${login};`] : []),
-    ...(seesSessions ? [] : [`GRANT pg_monitor TO ${login};`]),
+    ...(mustEndSessions ? [`GRANT pg_signal_backend TO ${admin};`] : []),
+    ...(seesSessions ? [] : [`GRANT pg_monitor TO ${admin};`]),
     ...(needsAdmin ? grantRoles(found, needs) : []),
     ...moves.flatMap((move) => copySearchPath(move, request.databases[0])),
   ])
   return statements.length > 0 ? toSafeStatements(statements) : []
 }
 
-/** The login hands out a role or locks a user with ADMIN, and grants on an owner's objects with SET. */
-function grantRoles({ login, roles, databaseOwners }: PostgresqlFindings, { owners, adopted, moves }: Needs) {
+/** The admin user needs ADMIN to grant a role or lock a user, and SET to grant on an owner's objects. */
+function grantRoles({ admin, roles, databaseOwners }: PostgresqlFindings, { owners, adopted, moves }: Needs) {
   const handedOut = moves.flatMap(({ role }) => role ?? [])
   const sources = [...owners, ...databaseOwners]
   return roles.flatMap((role) => {
     const isHandedOut = handedOut.includes(role)
-    const lacksAdmin = !role.loginHasAdmin && (isHandedOut || adopted.includes(role))
-    const lacksSet = !role.loginMaySet && (isHandedOut || sources.includes(role.name))
+    const lacksAdmin = !role.adminHasAdminOption && (isHandedOut || adopted.includes(role))
+    const lacksSet = !role.adminMaySet && (isHandedOut || sources.includes(role.name))
     if (role.isAdministrator || !(lacksAdmin || lacksSet)) return []
-    if (role.locksOutLogin) throw new ImportError(`${adviseOnIam(role.name)} Then run import again.`)
-    // An application may log in as this login, so it keeps what it has.
+    if (role.locksOutAdmin) throw new ImportError(`${adviseOnIam(role.name)} Then run import again.`)
+    // An application may log in as this admin user, so it keeps what it has.
     const options = [
       ...(lacksAdmin ? ['ADMIN TRUE'] : []),
-      `INHERIT ${role.loginInherits ? 'TRUE' : 'FALSE'}`,
-      `SET ${lacksSet || role.loginMaySet ? 'TRUE' : 'FALSE'}`,
+      `INHERIT ${role.adminInherits ? 'TRUE' : 'FALSE'}`,
+      `SET ${lacksSet || role.adminMaySet ? 'TRUE' : 'FALSE'}`,
     ]
-    return `GRANT ${quoteName(role.name)} TO ${quoteName(login.name)} WITH ${options.join(', ')};`
+    return `GRANT ${quoteName(role.name)} TO ${quoteName(admin.name)} WITH ${options.join(', ')};`
   })
 }
 

@@ -1,11 +1,11 @@
-/** What the reader should know about a PostgreSQL database before the first step. */
+/** What the user should know about a PostgreSQL database before the first step. */
 import { shellWord } from '../../core/text.ts'
 import type { Handover, Plan, Request } from '../plan.ts'
 import { listOf } from '../wording.ts'
 import type { Obstacle, PostgresqlFindings, Role } from './inspect.ts'
 
 /** `users` are those whose applications move. */
-export function writeNotes(
+export function writeWarnings(
   found: PostgresqlFindings,
   request: Request,
   { owners = [], handover }: Pick<Plan, 'owners' | 'handover'>,
@@ -22,7 +22,7 @@ export function writeNotes(
   const differing = users.filter((user) => hasOtherSearchPath(user, found, first, handover))
 
   return [
-    !found.login.seesSessions &&
+    !found.admin.seesSessions &&
       'The login may not see where sessions come from, so only variables show who is connected. Run import again after step 1.',
     others.length > 0 &&
       isFirstOrdinary &&
@@ -43,8 +43,8 @@ export function writeNotes(
     ),
     ...users.map((user) => describeOtherDatabases(user, request)),
     ...users.map(describeLimit),
-    describeDoors(found, owners),
-  ].filter((note) => typeof note === 'string')
+    describePublicPrivileges(found, owners),
+  ].filter((warning) => typeof warning === 'string')
 }
 
 /** True only where neither handover.sql nor a step can copy the setting. */
@@ -79,12 +79,15 @@ function describeOtherDatabases({ name, isAdministrator, otherDatabases }: Role,
 }
 
 /** The operator's SQL names the levels' roles, which do not exist yet. So it cannot be one of the steps. */
-function describeDoors({ doors, roles }: PostgresqlFindings, owners: readonly string[]): string | undefined {
-  const withTemp = doors.filter(({ hasTemp }) => hasTemp)
+function describePublicPrivileges(
+  { publicPrivileges, roles }: PostgresqlFindings,
+  owners: readonly string[],
+): string | undefined {
+  const withTemp = publicPrivileges.filter(({ hasTemp }) => hasTemp)
   const [openFunction] = withTemp.flatMap(({ openFunctions }) => openFunctions)
   const administrator = roles.find(({ name, isAdministrator }) => isAdministrator && owners.includes(name))
   const findings = [
-    doors.some(({ isPublicOpen }) => isPublicOpen) &&
+    publicPrivileges.some(({ isPublicOpen }) => isPublicOpen) &&
       'Every user may create objects in the schema public, and so leave a function there for an owner to run.',
     openFunction !== undefined &&
       `Every user may create temporary tables, and so run code with an owner's rights through ${openFunction}.`,

@@ -53,7 +53,7 @@ function findProblemsOfForm(schema: Schema, value: unknown, path: string): reado
   return problem ? [`${path}: ${findProblemAsText(schema, value, path) ?? problem}`] : []
 }
 
-/** Quotes do not mend `maxTTL: 8`. If the number would be wrong as a string too, says why. */
+/** Quotes do not fix `maxTTL: 8`. If the number would be wrong as a string too, says why. */
 function findProblemAsText(schema: Schema, value: unknown, path: string): string | undefined {
   if (schema.type !== 'string' || typeof value !== 'number') return undefined
   const text = String(value)

@@ -6,7 +6,7 @@ import { relaxForPatch } from './patch.ts'
 import { findProblems } from './schema.ts'
 import { SCHEMAS } from './shipped.ts'
 
-export function findRefusals(kind: keyof typeof SCHEMAS, object: Json, isPatch = false): readonly string[] {
+export function findRejections(kind: keyof typeof SCHEMAS, object: Json, isPatch = false): readonly string[] {
   // Both kinds are in one API group.
   if (object.apiVersion !== ACCOUNT_SET_API_VERSION) return [`apiVersion: must be ${ACCOUNT_SET_API_VERSION}`]
   const metadata = object.metadata ?? {}

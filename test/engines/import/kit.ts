@@ -1,6 +1,6 @@
 /** What the tests of this folder share: a run of `import` against a real server, and the operator for its AccountSet. */
 import { expect } from 'vitest'
-import { lookAtServer } from '../../../src/import/inspect.ts'
+import { inspectServer } from '../../../src/import/inspect.ts'
 import { parseManifests } from '../../../src/k8s/node-yaml.ts'
 import { type AccountSet, type AccountSpec, listCredentials } from '../../../src/operator/account-set.ts'
 import type { DatabaseServer, Login } from '../../support/databases/server.ts'
@@ -33,7 +33,7 @@ export function tryImport({ server: { endpoint }, admin, database, objects = [],
   ]
   const openTunnel = async () => ({ host: '127.0.0.1', port: endpoint.port, close: () => undefined })
   return importFrom(cluster, [`--engine=${endpoint.engine}`, ...where, ...flags], {
-    lookAt: (target) => lookAtServer(target, openTunnel),
+    inspect: (target) => inspectServer(target, openTunnel),
   })
 }
 

@@ -5,7 +5,7 @@ import { join, relative } from 'node:path'
 import { onTestFinished } from 'vitest'
 import { parseCommandLine } from '../../../src/cli/command-line.ts'
 import { encodeData } from '../../../src/core/text.ts'
-import { runImport, type World } from '../../../src/import/import.ts'
+import { type ImportServices, runImport } from '../../../src/import/import.ts'
 import type { Anything } from '../kube.ts'
 
 export const secret = (namespace: string, name: string, values: Readonly<Record<string, string>>) => ({
@@ -86,13 +86,16 @@ async function readFolder(folder: string): Promise<Readonly<Record<string, strin
 export async function importFrom(
   objects: readonly Anything[],
   flags: readonly string[],
-  { folder: wanted, ...changes }: Pick<World, 'lookAt'> & Partial<World> & { readonly folder?: string },
+  {
+    folder: wanted,
+    ...changes
+  }: Pick<ImportServices, 'inspect'> & Partial<ImportServices> & { readonly folder?: string },
 ) {
   const folder = wanted ?? (await newFolder())
   const command = parseCommandLine(['import', '--output', folder, ...flags])
   if (command.is !== 'import') throw new Error(JSON.stringify(command))
   const printed = { stdout: '', stderr: '' }
-  const world: World = {
+  const world: ImportServices = {
     fetch: fetchOver(objects),
     namespace: 'db',
     kubectlFlags: [],

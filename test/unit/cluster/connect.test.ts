@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { reachForExec } from '../../../src/cluster/connect.ts'
+import { connectForExec } from '../../../src/cluster/connect.ts'
 import { createExec } from '../../../src/k8s/node-exec.ts'
 import { startExecEndpoint } from '../../support/network/exec-endpoint.ts'
 import { kubeconfig } from '../../support/network/kubeconfig-file.ts'
@@ -25,15 +25,15 @@ describe('exec', () => {
     return { ...endpoint, ca, file, folder }
   }
 
-  const run = async (...args: Parameters<typeof reachForExec>) =>
-    createExec(await reachForExec(...args), { timeoutMs: 20_000, maxBytes: 1000 })(TARGET, '')
+  const run = async (...args: Parameters<typeof connectForExec>) =>
+    createExec(await connectForExec(...args), { timeoutMs: 20_000, maxBytes: 1000 })(TARGET, '')
 
   test('reads the ServiceAccount token again for each command', async () => {
     const { url: kubeUrl, requests, ca, file } = await setUp()
     const kubeCaFile = await file('ca.crt', ca)
     const kubeTokenFile = await file('token', 'first\n')
     const config = { kubeUrl, kubeCaFile, kubeTokenFile }
-    const exec = createExec(await reachForExec(config, undefined), { timeoutMs: 20_000, maxBytes: 1000 })
+    const exec = createExec(await connectForExec(config, undefined), { timeoutMs: 20_000, maxBytes: 1000 })
     expect(await exec(TARGET, '')).toEqual(DONE)
     await file('token', 'second')
     expect(await exec(TARGET, '')).toEqual(DONE)

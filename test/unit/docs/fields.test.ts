@@ -4,7 +4,7 @@ import { parse } from 'yaml'
 import { fieldsOf } from '../../../dev/reference/fields.ts'
 import { KINDS } from '../../../dev/reference/schemas.ts'
 import { isObject } from '../../../src/core/json.ts'
-import { findRefusals } from '../../../src/manifests/crd/validate.ts'
+import { findRejections } from '../../../src/manifests/crd/validate.ts'
 import { blocksOf, codeOf } from '../../support/pages/code.ts'
 import { readObjects, readText } from '../../support/pages/page.ts'
 
@@ -37,7 +37,7 @@ test.each(['#logins-without-restarts', '#logins-secret-data', '#rotation-copied-
   (id) => {
     const login = parse(codeOf('#logins-example'))
     const spec = { ...login.spec, ...parse(codeOf(id)).spec }
-    expect(findRefusals('Login', { ...login, spec })).toEqual([])
+    expect(findRejections('Login', { ...login, spec })).toEqual([])
   },
 )
 

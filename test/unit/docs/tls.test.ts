@@ -4,14 +4,14 @@ import { parse } from 'yaml'
 import { readAccountSet } from '../../../src/check/account-set-manifest.ts'
 import { decodeData } from '../../../src/core/text.ts'
 import { render } from '../../../src/logins/secret/secret.ts'
-import { findRefusals } from '../../../src/manifests/crd/validate.ts'
+import { findRejections } from '../../../src/manifests/crd/validate.ts'
 import { codeOf } from '../../support/pages/code.ts'
 
 const accountSet = parse(codeOf('#tls-account-set'))
 const login = parse(codeOf('#tls-login'))
 
 test('its manifests are valid', () => {
-  expect([...readAccountSet(accountSet).problems, ...findRefusals('Login', login)]).toEqual([])
+  expect([...readAccountSet(accountSet).problems, ...findRejections('Login', login)]).toEqual([])
 })
 
 test("the pod gets the page's URI, and has the CA where that URI says", () => {

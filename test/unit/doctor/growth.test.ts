@@ -1,7 +1,7 @@
 /** `check` and `doctor` do work in proportion to their input. bench/rows/check.ts measures the time. */
 import { Session } from 'node:inspector/promises'
 import { expect, test } from 'vitest'
-import { createReader } from '../../../src/cluster/reader.ts'
+import { createClusterReader } from '../../../src/cluster/reader.ts'
 import { examine } from '../../../src/doctor/doctor.ts'
 import { readLive } from '../../../src/doctor/live.ts'
 import { serveLists } from '../../support/in-memory/listed-cluster.ts'
@@ -113,7 +113,7 @@ test('doctor reads workloads that overflow a page, and keeps a few facts about t
     objects.filter((each) => each.kind === kind),
   )
   const { neighbors } = await readLive(
-    createReader(serveLists([...large, ...bystanders(5, 'shop')])),
+    createClusterReader(serveLists([...large, ...bystanders(5, 'shop')])),
     { accounts, logins, accountSets: [], names: [], isWholeCluster: true },
     (read) => read(),
   )

@@ -1,5 +1,5 @@
 /** What a look at a server could have found, and a run of `import` with it. */
-import type { World } from '../../../src/import/import.ts'
+import type { ImportServices } from '../../../src/import/import.ts'
 import { decideForMysql } from '../../../src/import/mysql/decide.ts'
 import { readGrants } from '../../../src/import/mysql/grants.ts'
 import type { MysqlFindings, MysqlUser } from '../../../src/import/mysql/inspect.ts'
@@ -30,8 +30,8 @@ export const role = (name: string, more: Partial<Role> = {}): Role => ({
     actsAs: null,
     searchPath: null,
   },
-  locksOutLogin: false,
-  ...{ otherDatabases: [], loginHasAdmin: true, loginMaySet: true, loginInherits: true, ...more },
+  locksOutAdmin: false,
+  ...{ otherDatabases: [], adminHasAdminOption: true, adminMaySet: true, adminInherits: true, ...more },
 })
 
 const POSTGRES = role('postgres', { isAdministrator: true, isSuperuser: true })
@@ -53,15 +53,15 @@ export function postgresql(
   const all = [POSTGRES, ...roles]
   const toUser = ({ name, isAdministrator }: Role) => ({
     ...{ name, account: name, isAdministrator, managedBy: undefined },
-    rights: isAdministrator ? 'superuser' : 'owns all tables',
+    privilegeSummary: isAdministrator ? 'superuser' : 'owns all tables',
   })
   return {
-    ...{ version: 'PostgreSQL 18.6', login: LOGIN, roles: all, databaseOwners: ['postgres'] },
+    ...{ version: 'PostgreSQL 18.6', admin: LOGIN, roles: all, databaseOwners: ['postgres'] },
     contents: owners.map((name) => `${name} owns 12 tables`),
     owners: owners.map((name) => ({ name, tables: 12, views: 0, sequences: 0, schemas: 0 })),
     users: all.filter(({ canLogIn }) => canLogIn).map(toUser),
     takenNames: all.map(({ name }) => name),
-    ...{ sessions: [], reaches: [], obstacles: [], doors: [], ...more },
+    ...{ sessions: [], tableAccess: [], obstacles: [], publicPrivileges: [], ...more },
   }
 }
 
@@ -72,10 +72,16 @@ export function mysql(changes: Partial<MysqlUser> = {}): MysqlFindings {
       host: '%',
       account: 'app@%',
       isAdministrator: false,
-      rights: 'ALL',
+      privilegeSummary: 'ALL',
       managedBy: undefined,
     },
-    ...{ hasUsualPlugin: true, privileges: [PRIVILEGES], otherRights: [], hiddenRights: [], ...changes },
+    ...{
+      hasUsualPlugin: true,
+      privileges: [PRIVILEGES],
+      otherPrivileges: [],
+      hiddenPrivileges: [],
+      ...changes,
+    },
   }
   const grants = readGrants(['GRANT ALL PRIVILEGES ON *.* TO `root`@`%` WITH GRANT OPTION'])
   return {
@@ -88,13 +94,13 @@ export function mysql(changes: Partial<MysqlUser> = {}): MysqlFindings {
       hasWildcards: true,
     },
     accounts: [{ User: user.name, Host: user.host }],
-    login: {
+    admin: {
       name: 'root',
       account: '`root`@`%`',
       grants,
       hasActiveRole: false,
       hasKillProcedure: false,
-      hasNotesTable: false,
+      hasMarkerTable: false,
     },
   }
 }
@@ -117,16 +123,16 @@ export async function importWith(
   found: PostgresqlFindings | MysqlFindings,
   objects: readonly object[],
   flags: readonly string[] = [],
-  changes: Partial<World> & { readonly folder?: string } = {},
+  changes: Partial<ImportServices> & { readonly folder?: string } = {},
 ) {
-  const lookAt: World['lookAt'] = async ({ endpoint }) => ({
+  const inspect: ImportServices['inspect'] = async ({ endpoint }) => ({
     ...{ endpoint, found },
     decide: (request) =>
       'roles' in found ? decideForPostgresql(found, request) : decideForMysql(found, request),
   })
   const engine = `--engine=${'roles' in found ? 'postgresql' : 'mariadb'}`
   const usual = [engine, '--admin-secret=shop-postgresql', '--host=shop-postgresql', '--database=shop']
-  const result = await importFrom([...SERVER, ...objects], [...usual, ...flags], { lookAt, ...changes })
+  const result = await importFrom([...SERVER, ...objects], [...usual, ...flags], { inspect, ...changes })
   const read = (file: string): readonly Anything[] =>
     parseManifests(result.files[file] ?? '', () => undefined)
   const stdout = result.stdout.replaceAll(result.folder, 'shop')

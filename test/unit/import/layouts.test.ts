@@ -92,9 +92,9 @@ describe('on PostgreSQL', () => {
     const env = toEnv({ DATABASE_URL: `postgres://blog:${PASSWORD}@${HOST}/blog` })
     const objects = [...loggedInAs('app'), ...deployment('blog/blog', { env })]
     const namesWith = async (reads: number) => {
-      const reaches = [{ name: 'blog', reads, writes: 0, owns: 0 }]
+      const tableAccess = [{ name: 'blog', reads, writes: 0, owns: 0 }]
       const { spec } = await importWith(
-        postgresql([role('app'), role('blog')], ['app'], { reaches }),
+        postgresql([role('app'), role('blog')], ['app'], { tableAccess }),
         objects,
       )
       return spec.accounts.map(({ name }: { name: string }) => name)
@@ -113,12 +113,12 @@ describe('on PostgreSQL', () => {
 
   test('the login gets only the rights that it lacks, and keeps those that it has', async () => {
     const roles = [
-      role('app', { loginHasAdmin: false, loginMaySet: false, loginInherits: false }),
-      role('other', { loginHasAdmin: false, loginMaySet: false }),
-      role('idle', { loginHasAdmin: false, loginMaySet: false }),
+      role('app', { adminHasAdminOption: false, adminMaySet: false, adminInherits: false }),
+      role('other', { adminHasAdminOption: false, adminMaySet: false }),
+      role('idle', { adminHasAdminOption: false, adminMaySet: false }),
     ]
-    const login = { ...LOGIN, name: 'least', needsAdmin: true, endsSessions: false, seesSessions: false }
-    const { steps } = await importWith(postgresql(roles, ['app', 'other'], { login }), loggedInAs('app'))
+    const admin = { ...LOGIN, name: 'least', needsAdmin: true, endsSessions: false, seesSessions: false }
+    const { steps } = await importWith(postgresql(roles, ['app', 'other'], { admin }), loggedInAs('app'))
     expect(steps[0]).toMatchObject({
       language: 'sql',
       lines: [
@@ -149,8 +149,8 @@ describe('on PostgreSQL', () => {
     ['app', { hasTemp: true }, undefined],
     ['postgres', { openFunctions: ['public.f()'] }, undefined],
   ])('it says beforehand whether a team will need SQL: %s, %j', async (owner, open, note) => {
-    const doors = [{ hasTemp: false, isPublicOpen: false, openFunctions: [], ...open }]
-    const { text } = await importWith(postgresql([role('app')], [owner], { doors }), [])
+    const publicPrivileges = [{ hasTemp: false, isPublicOpen: false, openFunctions: [], ...open }]
+    const { text } = await importWith(postgresql([role('app')], [owner], { publicPrivileges }), [])
     expect(text.includes('the status then prints SQL')).toBe(note !== undefined)
     if (note) expect(text).toContain(note)
   })

@@ -132,13 +132,13 @@ test('odd names stay text in YAML, in the shell and on the screen', async () => 
   const printable = PIECES.filter((piece) => !/[\p{C}\p{Zl}]/u.test(piece))
   for (let round = 0; round < 12; round++) {
     const [user, owner, database] = [`u${odd(printable)}u`, odd(PIECES), odd(printable)]
-    const roles = [role(user), role(owner, { loginMaySet: false })]
+    const roles = [role(user), role(owner, { adminMaySet: false })]
     const found = [
-      postgresql(roles, [owner, user], { login: { ...LOGIN, needsAdmin: true } }),
+      postgresql(roles, [owner, user], { admin: { ...LOGIN, needsAdmin: true } }),
       postgresql(roles, ['postgres', owner], {
         sessions: [{ username: 'postgres', database, address: '10.244.0.7', count: 1 }],
       }),
-      mysql({ name: user, account: user, otherRights: [owner] }),
+      mysql({ name: user, account: user, otherPrivileges: [owner] }),
     ][round % 3] as ReturnType<typeof mysql>
     const isHandover = round % 3 === 1
     const { stdout, files, spec, steps } = await importWith(

@@ -3,7 +3,7 @@ import { noMetrics } from '../../../src/core/deps.ts'
 import { createExpiry } from '../../../src/credentials/expiry/expiry.ts'
 import { accountNames, findScheduleProblem, nextScheduled, secretName } from '../../../src/logins/login.ts'
 import { readClaim, readDelivery, readUserCredentials, render } from '../../../src/logins/secret/secret.ts'
-import { findRefusals } from '../../../src/manifests/crd/validate.ts'
+import { findRejections } from '../../../src/manifests/crd/validate.ts'
 import { createPlatformAccounts } from '../../../src/platform/accounts/platform-accounts.ts'
 import { sweep } from '../../../src/platform/sync/sweep.ts'
 import { historyIn } from '../../support/contract/template-controller.ts'
@@ -157,7 +157,7 @@ describe.each(samples)('the Login $name', ({ objects }) => {
 
   test('is valid, and keeps its Secret and its next rotation', () => {
     const { lastRotationTime, nextRotationTime, conditions: [ready] = [] } = login.status
-    expect(findRefusals('Login', login)).toEqual([])
+    expect(findRejections('Login', login)).toEqual([])
     expect(findScheduleProblem(login.spec.rotation) !== undefined).toBe(ready?.reason === 'Invalid')
     if (secret) expect(secretName(login)).toBe(secret.metadata.name)
     if (nextRotationTime)

@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, test } from 'vitest'
 import { findClaim, findUnrecorded, lastDelivery } from '../../../src/logins/secret/record.ts'
 import { readDelivery, readUserCredentials, render } from '../../../src/logins/secret/secret.ts'
 import { nextRotationTime } from '../../../src/logins/status.ts'
-import { findRefusals } from '../../../src/manifests/crd/validate.ts'
+import { findRejections } from '../../../src/manifests/crd/validate.ts'
 import { summarizeSecret } from '../../../src/operator/kubernetes/account-secret.ts'
 import { readMarker } from '../../../src/operator/servers/ownership-marker.ts'
 import { collectionOf, fixture } from '../../support/fixtures.ts'
@@ -78,7 +78,7 @@ describe.each<Anything>(fixture('logins', 4).items)('the Login $name', ({ object
   test('is valid, and keeps its claim, its undelivered passwords and its next rotation', () => {
     const { claim, delivering = [], nextRotationTime: next } = login.status
     const last = lastDelivery(login, secret)
-    expect(findRefusals('Login', login)).toEqual([])
+    expect(findRejections('Login', login)).toEqual([])
     expect(findClaim(login, secret)).toEqual(claim)
     expect(findUnrecorded(login, last)).toEqual(delivering)
     expect(last && nextRotationTime(login, last)).toBe(next && Date.parse(next))

@@ -2,7 +2,7 @@
 import { beforeAll, describe, expect, test } from 'vitest'
 import { namePerson } from '../../../src/credentials/team/names.ts'
 import { readDelivery, readUserCredentials, render } from '../../../src/logins/secret/secret.ts'
-import { findRefusals } from '../../../src/manifests/crd/validate.ts'
+import { findRejections } from '../../../src/manifests/crd/validate.ts'
 import { collectionOf } from '../../support/fixtures.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
 import { type SyncPlace, syncPlace } from '../../support/in-memory/sync-place.ts'
@@ -61,7 +61,7 @@ describe.each(storedTeams)('on $engine', (stored) => {
   })
 
   test('the AccountSets and the Login are valid', () => {
-    for (const object of [...sets, login]) expect(findRefusals(object.kind, object)).toEqual([])
+    for (const object of [...sets, login]) expect(findRejections(object.kind, object)).toEqual([])
   })
 
   test("the Login's Secret renders to the same bytes", () => {

@@ -1,7 +1,7 @@
 /** test/released-builds/checks/format-6.ts runs the operator and the Login controller on the same samples, with real servers. */
 import { describe, expect, test } from 'vitest'
 import { readDelivery, readUserCredentials, render } from '../../../src/logins/secret/secret.ts'
-import { findRefusals } from '../../../src/manifests/crd/validate.ts'
+import { findRejections } from '../../../src/manifests/crd/validate.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
 import { syncPlace } from '../../support/in-memory/sync-place.ts'
 import type { Anything } from '../../support/kube.ts'
@@ -27,7 +27,7 @@ describe.each(storedGrants)('on $engine', (stored) => {
   })
 
   test('the AccountSets and the Login are valid', () => {
-    for (const object of [...sets, login]) expect(findRefusals(object.kind, object)).toEqual([])
+    for (const object of [...sets, login]) expect(findRejections(object.kind, object)).toEqual([])
   })
 
   test("the Login's Secret renders to the same bytes", () => {
