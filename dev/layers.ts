@@ -49,7 +49,7 @@ export const LAYERS: Readonly<Record<string, string>> = {
 
   // The operator. Only its servers log in to a database, and nothing below `operator/kubernetes` calls Kubernetes.
   'operator/account-set.ts': 'core',
-  'operator/database.ts': 'operator/account-set.ts',
+  'operator/database.ts': 'core operator/account-set.ts',
   'operator/servers': `${DATABASE} formats credentials node:* pg mysql2 mysql2/*`,
   'operator/admin-secret': `${DATABASE} operator/servers k8s node:*`,
   'operator/converge': `${DATABASE} operator/servers credentials node:util`,

@@ -1,9 +1,11 @@
 /** Read-only access to a cluster for `doctor` and `import`: GETs and access reviews. */
+
 import type * as k8s from '@kubernetes/client-node'
 import { CallError, describeError } from '../controller/call-error.ts'
 import { METADATA_LIST, readPages, readPath } from '../controller/responses.ts'
 import type { Fetch } from '../core/deps.ts'
 import { parseJson } from '../core/json.ts'
+import { ExplainedError } from '../core/message.ts'
 import { joinPath, toScopeSegments } from '../k8s/names.ts'
 import type { ApplicationDefinition, HelmRelease, StoredSecret } from '../k8s/objects.ts'
 import type { Login } from '../logins/login.ts'
@@ -40,7 +42,7 @@ interface Kinds {
 type Kind<K> = K extends keyof Kinds ? Kinds[K] : k8s.KubernetesObject
 
 /** A call failed. `permission` is what the user lacks, if that was the reason. */
-export class ReadError extends Error {
+export class ReadError extends ExplainedError {
   readonly status: number | undefined
   readonly permission: string | undefined
   constructor(message: string, status?: number, permission?: string) {

@@ -9,7 +9,7 @@ import { readEndpoint } from '../operator/admin-secret/endpoint.ts'
 import { tryEachPassword } from '../operator/admin-secret/other-passwords.ts'
 import type { Endpoint, HostAndPort } from '../operator/database.ts'
 import { isOwnDatabase } from '../operator/servers/access.ts'
-import { nameOf, Outage } from '../operator/servers/errors.ts'
+import { nameOf } from '../operator/servers/errors.ts'
 import { SERVERS } from '../operator/servers/index.ts'
 import { ImportError } from './findings.ts'
 
@@ -84,12 +84,14 @@ export async function withServer<T>(
   const tunnel = route && (await openTunnel(route))
   // The certificate must have the host's name, also through a tunnel.
   const address = tunnel?.host ?? service?.spec?.externalName
-  const host = { host: endpoint.host, port: tunnel?.port ?? endpoint.port, address }
+  const host = {
+    host: endpoint.host,
+    port: tunnel?.port ?? endpoint.port,
+    address,
+    displayName: nameOf(endpoint),
+  }
   try {
     return await work({ endpoint: await logIn(endpoint, host), host })
-  } catch (error) {
-    if (!(error instanceof Outage)) throw error
-    throw new Outage(error.reason, error.message.replace(nameOf(host), nameOf(endpoint)))
   } finally {
     tunnel?.close()
   }

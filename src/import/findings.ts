@@ -1,4 +1,5 @@
 /** What `import` finds in a server of any kind. Each name in here is untrusted text. */
+import { ExplainedError } from '../core/message.ts'
 
 export interface User {
   readonly name: string
@@ -34,4 +35,4 @@ export interface Findings {
 }
 
 /** `import` cannot go on. The message is safe to show, and says what to do. */
-export class ImportError extends Error {}
+export class ImportError extends ExplainedError {}

@@ -1,19 +1,14 @@
-/** The flags that stand for the fields of an AccountSet's `spec.server`. */
-const FIELD = /(?<![-\w./"])(?:spec\.)?server\.(adminSecretKeys\.\w+|(?:tls|clientTLS)\.\w+|\w+)\b(?![.:]\w)/g
+/** Names the fields of an AccountSet's `spec.server` by the flags that set them, because the user of `import` has given only flags. */
+import { formatForCommand, type Message } from '../core/message.ts'
 
-function toFlag(field: string): string {
-  const [, key] = /^adminSecretKeys\.(\w+)$/.exec(field) ?? []
-  if (key) return `--admin-secret-keys ${key}=KEY`
-  const words = field.replace('TLS', 'Tls').replace('.', '-')
-  return `--${words.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`
+const kebabCase = (name: string): string => name.replace(/[A-Z]+/g, (letters) => `-${letters.toLowerCase()}`)
+
+function toFlag(path: string): string {
+  const names = path.split('.')
+  const [name, key] = names.slice(names.indexOf('server') + 1)
+  if (name === undefined) return path
+  if (name === 'adminSecretKeys' && key) return `--admin-secret-keys ${key}=KEY`
+  return key ? `--${kebabCase(name)}-${kebabCase(key)}` : `--${kebabCase(name)}`
 }
 
-/** The operator's messages name the fields of an AccountSet. The reader of `import` has only given flags. */
-export const inTermsOfFlags = (message: string): string =>
-  message
-    .replace(FIELD, (_, field: string) => toFlag(field))
-    .replace(/create the AccountSet again with the engine (\w+)/, 'use --engine $1')
-    .replace("refused the operator's login", 'refused the login')
-    .replace('The operator has tried', 'It has tried')
-    .replace('Check the host, the port and the engine', 'Check --host, --port and --engine')
-    .replace('that the operator may connect to it', 'that this machine can reach it')
+export const inTermsOfFlags = (message: Message): string => formatForCommand(message, toFlag)

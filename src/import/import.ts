@@ -1,16 +1,17 @@
 /** `mintonce import`: inspects a database and its applications, writes a folder and prints the steps. It changes nothing else. */
+
 import { isAbsolute } from 'node:path'
-import { createClusterReader, ReadError } from '../cluster/reader.ts'
+import { createClusterReader } from '../cluster/reader.ts'
 import type { Fetch } from '../core/deps.ts'
-import { findRejections } from '../manifests/crd/validate.ts'
+import { ExplainedError, type Message } from '../core/message.ts'
+import { validate } from '../manifests/crd/validate.ts'
 import { ACCOUNT_SET_API_VERSION, type ServerSpec } from '../operator/account-set.ts'
-import { EndpointError } from '../operator/admin-secret/keys.ts'
-import { nameOf, Outage, Rejection } from '../operator/servers/errors.ts'
+import { nameOf } from '../operator/servers/errors.ts'
 import { findManaged, isInstalled } from './cluster/account-sets.ts'
 import { type Clients, findClients } from './cluster/clients.ts'
 import { type ClusterInventory, readInventory } from './cluster/workloads.ts'
 import { findPasswordKey, findTarget, type Target } from './connect.ts'
-import { type Findings, ImportError } from './findings.ts'
+import type { Findings } from './findings.ts'
 import { inTermsOfFlags } from './flag-names.ts'
 import type { Inspection } from './inspect.ts'
 import { toFiles } from './output/files.ts'
@@ -53,16 +54,14 @@ export async function runImport(command: ImportOptions, services: ImportServices
     services.print((await importDatabase(command, services)).join('\n'))
     return 0
   } catch (error) {
-    const isOperators =
-      error instanceof EndpointError || error instanceof Outage || error instanceof Rejection
-    if (!isOperators && !(error instanceof ImportError || error instanceof ReadError)) throw error
-    services.complain(oneLine(isOperators ? inTermsOfFlags(error.message) : error.message))
+    if (!(error instanceof ExplainedError)) throw error
+    services.complain(oneLine(inTermsOfFlags(error.explanation)))
     return 1
   }
 }
 
 /** The flags must make an AccountSet that the API server accepts, and commands that fit on a line. */
-function findMistake({ server, output = '' }: ImportOptions): string | undefined {
+function findMistake({ server, output = '' }: ImportOptions): Message | undefined {
   const texts = [output, server.database ?? '', ...(server.additionalDatabases ?? [])]
   if (texts.some((text) => oneLine(text) !== text))
     return '--output, --database and --additional-databases must not contain control characters'
@@ -72,7 +71,7 @@ function findMistake({ server, output = '' }: ImportOptions): string | undefined
     metadata: { name: 'x' },
     spec: { server },
   }
-  return findRejections('AccountSet', object)[0]?.replace(/^spec\.server: (\w)/, 'server.$1')
+  return validate('AccountSet', object)[0]
 }
 
 /** Returns the lines to print. */

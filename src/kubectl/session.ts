@@ -194,7 +194,9 @@ async function openRoute(
   if (!route) return undefined
   const cluster = { kubectl, namespace: route.namespace, flags: command.target.flags }
   try {
-    return await openTunnel(localPort ? { ...route.forward, localPort } : route.forward, cluster, say)
+    return await openTunnel(localPort ? { ...route.forward, localPort } : route.forward, cluster, (error) =>
+      say(error.message),
+    )
   } catch (error) {
     if (!(error instanceof KubectlError) || error.exitCode !== EXIT.forbidden) throw error
     const advice = adviseOnDeniedTunnel(error.message, route.namespace)

@@ -1,4 +1,5 @@
 /** What the operator asks of a database. Nothing behind this interface knows Kubernetes. */
+import type { Message } from '../core/message.ts'
 import type { AccountSpec, Drift, OtherUsers, PrivilegeSpec, ServerSpec, UserStatus } from './account-set.ts'
 
 export interface HostAndPort {
@@ -6,6 +7,8 @@ export interface HostAndPort {
   readonly port: number
   /** One of the host's IP addresses, to connect to in its place. The certificate must still have the host's name. */
   readonly address?: string | undefined
+  /** How messages name the server, if `port` and `address` are those of a tunnel. */
+  readonly displayName?: string
 }
 
 /** The address of a server and the admin credentials for it. Never log or show this. */
@@ -14,7 +17,7 @@ export interface Endpoint extends HostAndPort {
   readonly username: string
   readonly password?: string | undefined
   /** A likely cause if the server rejects the password. It is a whole sentence, and safe to show. */
-  readonly passwordHint?: string | undefined
+  readonly passwordHint?: Message | undefined
   /** The operator tries these if the server rejects `password`. */
   readonly otherPasswords?: readonly string[] | undefined
   /** The application's database. */

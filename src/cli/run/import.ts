@@ -7,7 +7,7 @@ import { runImport } from '../../import/import.ts'
 import { inspectServer } from '../../import/inspect.ts'
 import { KubectlError } from '../../kubectl/exit-codes.ts'
 import { openKubectl } from '../../kubectl/kubectl.ts'
-import { errorPrefixOf } from '../../kubectl/tunnel/port-forward.ts'
+import { TunnelError } from '../../kubectl/tunnel/port-forward.ts'
 import { openTunnel } from '../../kubectl/tunnel/tunnel.ts'
 import type { ImportCommand } from '../flags/import.ts'
 import { complain, print } from './process.ts'
@@ -23,13 +23,14 @@ export async function runImportCommand(command: ImportCommand): Promise<number> 
     const failure = `the Service ${namespace}/${forward.resource.replace('svc/', '')} cannot be reached through a tunnel`
     if (!kubectl)
       throw new ImportError(`${failure}: install kubectl, or give a --host that this machine can reach`)
-    const reasonIn = (message: string) => message.replace(errorPrefixOf(forward.text), '')
-    const say = (message: string) => complain(`${failure}: ${reasonIn(message)}`)
-    return openTunnel(forward, { kubectl, namespace, flags }, say).catch((error: unknown) => {
+    const describe = (error: KubectlError) =>
+      `${failure}: ${error instanceof TunnelError ? error.reason : error.message}`
+    const report = (error: KubectlError) => complain(describe(error))
+    return openTunnel(forward, { kubectl, namespace, flags }, report).catch((error: unknown) => {
       if (!(error instanceof KubectlError)) throw error
       const advice =
         "Check --host and --port, that the server's pod runs, and that you may create pods/portforward"
-      throw new ImportError(`${failure}: ${reasonIn(error.message)}. ${advice}`)
+      throw new ImportError(`${describe(error)}. ${advice}`)
     })
   }
   const fetch = (request: Request) => access.fetch(request)

@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline'
 import { visible } from '../../core/text.ts'
 import { startBackgroundKubectl } from '../background-kubectl.ts'
 import type { Forward } from '../command-line.ts'
-import { EXIT, KubectlError } from '../exit-codes.ts'
+import { EXIT, type ExitCode, KubectlError } from '../exit-codes.ts'
 
 export const HOST = '127.0.0.1'
 export const SOCKET = { allowHalfOpen: true, noDelay: true }
@@ -41,11 +41,17 @@ export function startPortForward(
     const fail = (why: string) => {
       const code = /forbidden|unauthorized/i.test(why) ? EXIT.forbidden : EXIT.failed
       const reason = visible(why.trim().replace(/^error: /, ''))
-      reject(new KubectlError(code, errorPrefixOf(text) + reason))
+      reject(new TunnelError(code, text, reason))
     }
     child.on('error', ({ message }) => fail(message)).on('close', () => fail(stderr || 'kubectl has ended'))
   })
 }
 
-/** What stands before kubectl's reason in an error. */
-export const errorPrefixOf = (target: string): string => `error: cannot open a tunnel to ${target}: `
+export class TunnelError extends KubectlError {
+  /** In kubectl's words. */
+  readonly reason: string
+  constructor(exitCode: ExitCode, target: string, reason: string) {
+    super(exitCode, `error: cannot open a tunnel to ${target}: ${reason}`)
+    this.reason = reason
+  }
+}

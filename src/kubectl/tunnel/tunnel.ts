@@ -32,7 +32,7 @@ interface Cluster {
 export async function openTunnel(
   forward: Forward,
   cluster: Cluster,
-  say: (line: string) => void,
+  onFailedConnection: (error: KubectlError) => void,
 ): Promise<Tunnel> {
   const trial = new AbortController()
   const connect = await chooseRoute(forward, cluster, trial)
@@ -48,7 +48,7 @@ export async function openTunnel(
       const pod = await connect(closed.signal)
       await Promise.all([pipeline(client, pod), pipeline(pod, client)])
     } catch (error) {
-      if (error instanceof KubectlError && !client.destroyed) say(error.message)
+      if (error instanceof KubectlError && !client.destroyed) onFailedConnection(error)
       client.destroy()
     }
     clients.delete(client)

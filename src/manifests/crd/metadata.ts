@@ -1,6 +1,7 @@
 /** What Kubernetes demands of every object's metadata. A CRD does not state it. */
 
 import type { Json } from '../../core/json.ts'
+import { formatForStatus } from '../../core/message.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import { read } from '../../engines/shape.ts'
 import { isDnsLabel, isDnsSubdomain, isLabelKey, isLabelValue } from '../../k8s/names.ts'
@@ -33,7 +34,7 @@ const UNCHECKED = new Set([
 export function findMetadataProblems(metadata: Json): readonly string[] {
   const checked = Object.fromEntries(Object.entries(metadata).filter(([field]) => !UNCHECKED.has(field)))
   const problems = findProblems(METADATA, checked, 'metadata')
-  if (problems.length > 0) return problems
+  if (problems.length > 0) return problems.map(formatForStatus)
   const { name, namespace, ...maps } = read(
     { name: String, namespace: String, labels: Object, annotations: Object },
     metadata,

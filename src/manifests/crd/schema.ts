@@ -1,9 +1,10 @@
-/** Holds a value against a part of a CRD's schema. Its messages name the field, and never quote a value. */
+/** Validates a value against a part of a CRD's schema. Its messages name the field, and never quote a value. */
 
 import { at, isObject, type Json, own } from '../../core/json.ts'
+import { fieldAt, type Message, message } from '../../core/message.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import { Unknown } from '../placeholder.ts'
-import { distinct, quote } from '../sentences.ts'
+import { quote } from '../sentences.ts'
 import { explainPattern } from './patterns.ts'
 import { findBrokenRules, type Rule } from './rules.ts'
 
@@ -34,23 +35,43 @@ const isSet = (value: unknown): boolean => value !== undefined && value !== null
 
 const join = (path: string, field: string): string => (path ? `${path}.${field}` : field)
 
+const problemAt = (path: string, problem: Message): Message => message`${fieldAt(path)}: ${problem}`
+
 /** `path` is empty for a whole object. */
-export function findProblems(schema: Schema, value: unknown, path: string): readonly string[] {
+export function findProblems(schema: Schema, value: unknown, path: string): readonly Message[] {
   if (value instanceof Unknown) return []
   const problems = findProblemsOfForm(schema, value, path)
   // A rule relies on the types and the limits of all that is below it.
   if (problems.length > 0) return problems
   const broken = findBrokenRules(schema['x-kubernetes-validations'] ?? [], value)
-  return distinct(
-    broken.map(({ fieldPath = '', message }) => (path ? `${path}${fieldPath}: ${message}` : message)),
-  )
+  // Several rules can have the same message.
+  const distinct = new Map(broken.map((rule) => [`${rule.fieldPath}: ${rule.message}`, rule]))
+  return [...distinct.values()].map((rule) => describeBrokenRule(rule, schema, path))
 }
 
-function findProblemsOfForm(schema: Schema, value: unknown, path: string): readonly string[] {
+/** A CRD has only text, where a rule names a field by its full path, or starts with the name of the field that it is about. */
+function describeBrokenRule(
+  { fieldPath = '', message: text }: Rule,
+  { properties = {} }: Schema,
+  path: string,
+): Message {
+  if (path === '') return text
+  const [subject = ''] = text.split(' ')
+  if (fieldPath === '' && Object.hasOwn(properties, subject)) {
+    const start = { inStatus: `${path}: ${subject}`, inCommand: fieldAt(join(path, subject)) }
+    return [start, findFields(text.slice(subject.length))]
+  }
+  return problemAt(`${path}${fieldPath}`, findFields(text))
+}
+
+const findFields = (text: string): Message =>
+  text.split(/\b(spec(?:\.\w+)+)/).map((part, index) => (index % 2 === 1 ? fieldAt(part) : part))
+
+function findProblemsOfForm(schema: Schema, value: unknown, path: string): readonly Message[] {
   if (schema.type === 'object') return checkObject(schema, value, path)
   if (schema.type === 'array') return checkList(schema, value, path)
   const problem = checkScalar(schema, value, path)
-  return problem ? [`${path}: ${findProblemAsText(schema, value, path) ?? problem}`] : []
+  return problem ? [problemAt(path, findProblemAsText(schema, value, path) ?? problem)] : []
 }
 
 /** Quotes do not fix `maxTTL: 8`. If the number would be wrong as a string too, says why. */
@@ -61,13 +82,13 @@ function findProblemAsText(schema: Schema, value: unknown, path: string): string
   return checkText(schema, text, path) || findBrokenRules(rules, text)[0]?.message
 }
 
-function checkObject(schema: Schema, value: unknown, path: string): readonly string[] {
-  if (!isObject(value)) return [`${path}: must be a map`]
+function checkObject(schema: Schema, value: unknown, path: string): readonly Message[] {
+  if (!isObject(value)) return [problemAt(path, 'must be a map')]
   const { properties, additionalProperties, maxProperties = Number.POSITIVE_INFINITY } = schema
   if (properties) return checkFields(properties, schema.required ?? [], value, path)
   if (!additionalProperties) return []
   const entries = Object.entries(value).filter(([, part]) => isSet(part))
-  if (entries.length > maxProperties) return [`${path}: must have at most ${maxProperties} keys`]
+  if (entries.length > maxProperties) return [problemAt(path, `must have at most ${maxProperties} keys`)]
   return entries.flatMap(([key, part]) => findProblems(additionalProperties, part, `${path}[${quote(key)}]`))
 }
 
@@ -76,38 +97,45 @@ function checkFields(
   required: readonly string[],
   value: Json,
   path: string,
-): readonly string[] {
+): readonly Message[] {
   const ofPresent = Object.entries(value).flatMap(([key, part]) => {
     const schema = Object.hasOwn(properties, key) ? properties[key] : undefined
     // The API server may drop an unknown field without an error, and a misspelt `maxTTL` would limit nothing.
     if (!schema)
-      return `${join(path, quote(key).slice(1, -1))}: unknown field; use one of ${Object.keys(properties).join(', ')}`
+      return [
+        problemAt(
+          join(path, quote(key).slice(1, -1)),
+          `unknown field; use one of ${Object.keys(properties).join(', ')}`,
+        ),
+      ]
     return isSet(part) ? findProblems(schema, part, join(path, key)) : []
   })
   const missing = required.filter((key) => !isSet(own(value, key)))
-  return [...ofPresent, ...missing.map((key) => `${join(path, key)}: ${describeMissing(properties[key])}`)]
+  return [...ofPresent, ...missing.map((key) => problemAt(join(path, key), describeMissing(properties[key])))]
 }
 
 const describeMissing = (schema: Schema | undefined): string =>
   schema?.enum ? `required; use one of ${schema.enum.join(', ')}` : 'required'
 
-function checkList(schema: Schema, value: unknown, path: string): readonly string[] {
+function checkList(schema: Schema, value: unknown, path: string): readonly Message[] {
   const { items = {}, minItems = 0, maxItems = Number.POSITIVE_INFINITY } = schema
-  if (!Array.isArray(value)) return [`${path}: must be a list`]
+  if (!Array.isArray(value)) return [problemAt(path, 'must be a list')]
   if (value.length < minItems || value.length > maxItems)
-    return [`${path}: must have ${minItems > 0 ? `${minItems} to` : 'at most'} ${maxItems} items`]
+    return [problemAt(path, `must have ${minItems > 0 ? `${minItems} to` : 'at most'} ${maxItems} items`)]
   const problems = value.flatMap((item, index) => findProblems(items, item, `${path}[${index}]`))
   return problems.length > 0 ? problems : findRepeatedItems(schema, value, path)
 }
 
-function findRepeatedItems(schema: Schema, items: readonly unknown[], path: string): readonly string[] {
+function findRepeatedItems(schema: Schema, items: readonly unknown[], path: string): readonly Message[] {
   if (!schema['x-kubernetes-list-type']) return []
   const keys = schema['x-kubernetes-list-map-keys']
   const identities = items.map((item) => JSON.stringify(keys?.map((key) => at(item, key)) ?? item))
   const problem = keys ? `has the same ${keys.join(' and ')} as` : 'is the same as'
   return identities.flatMap((identity, index) => {
     const first = identities.indexOf(identity)
-    return first < index ? `${path}[${index}]: ${problem} ${path}[${first}]` : []
+    return first < index
+      ? [problemAt(`${path}[${index}]`, message`${problem} ${fieldAt(`${path}[${first}]`)}`)]
+      : []
   })
 }
 

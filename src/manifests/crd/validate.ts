@@ -1,12 +1,18 @@
-/** Says what the API server would refuse in a new AccountSet or Login. The rules are those of the shipped CRDs. */
+/** Finds what the API server would reject in a new AccountSet or Login. The rules are those of the shipped CRDs. */
+
 import { isObject, type Json } from '../../core/json.ts'
+import { formatForStatus, type Message } from '../../core/message.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../operator/account-set.ts'
 import { findMetadataProblems } from './metadata.ts'
 import { relaxForPatch } from './patch.ts'
 import { findProblems } from './schema.ts'
 import { SCHEMAS } from './shipped.ts'
 
-export function findRejections(kind: keyof typeof SCHEMAS, object: Json, isPatch = false): readonly string[] {
+/** Each problem names its field by the path in the manifest. */
+export const findRejections = (...args: Parameters<typeof validate>): readonly string[] =>
+  validate(...args).map(formatForStatus)
+
+export function validate(kind: keyof typeof SCHEMAS, object: Json, isPatch = false): readonly Message[] {
   // Both kinds are in one API group.
   if (object.apiVersion !== ACCOUNT_SET_API_VERSION) return [`apiVersion: must be ${ACCOUNT_SET_API_VERSION}`]
   const metadata = object.metadata ?? {}

@@ -1,4 +1,5 @@
 /** Where the server is and how to log in, from the AccountSet and its admin Secret. No message quotes a value. */
+import { fieldAt, type Message, message } from '../../core/message.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import type { AccountSet, ServerSpec } from '../account-set.ts'
 import type { Endpoint, HostAndPort } from '../database.ts'
@@ -17,12 +18,16 @@ export function readEndpoint(
   const { username, password, passwordHint, otherPasswords, host, database } = credentials
 
   const where = `Secret "${server.adminSecret}"`
-  const named = parseHost(host, metadata.namespace, server.host ? 'spec.server.host' : `the host in ${where}`)
+  const named = parseHost(
+    host,
+    metadata.namespace,
+    server.host ? fieldAt('spec.server.host') : `the host in ${where}`,
+  )
   const port =
     server.port ?? named.port ?? parsePort(credentials.port, where) ?? SERVERS[server.engine].defaultPort
   const replicas = (server.replicas ?? []).map((replica) => ({
     port,
-    ...parseHost(replica, metadata.namespace, 'an entry of spec.server.replicas'),
+    ...parseHost(replica, metadata.namespace, message`an entry of ${fieldAt('spec.server.replicas')}`),
   }))
   const { engine, adminDatabase } = server
   return {
@@ -53,12 +58,12 @@ function readTls(
   const ca = readPem(caSecret ?? admin, 'ca.crt')
   if (caSecret && !ca)
     throw new EndpointError(
-      `Secret "${caSecret.metadata.name}" has no key ca.crt: add the server's CA, or correct spec.server.tls.caSecret`,
+      message`Secret "${caSecret.metadata.name}" has no key ca.crt: add the server's CA, or correct ${fieldAt('spec.server.tls.caSecret')}`,
     )
   // Public CAs sign for anybody, so only the name would tell our server from another.
   if (mode === 'verify-ca' && !ca)
     throw new EndpointError(
-      `spec.server.tls.mode is verify-ca, which needs the server's CA: set spec.server.tls.caSecret, or add ca.crt to Secret "${admin.metadata.name}"`,
+      message`${fieldAt('spec.server.tls.mode')} is verify-ca, which needs the server's CA: set ${fieldAt('spec.server.tls.caSecret')}, or add ca.crt to Secret "${admin.metadata.name}"`,
     )
   const [cert, key] = [readPem(admin, 'tls.crt'), readPem(admin, 'tls.key')]
   if (Boolean(cert) !== Boolean(key))
@@ -75,12 +80,12 @@ const HOST_AND_PORT = /^(?:(?<name>[-.\w]+)|\[(?<ipv6>[0-9a-f:.]+)\])(?::(?<port
 function parseHost(
   text: string,
   namespace: string,
-  what: string,
+  what: Message,
 ): { readonly host: string; readonly port?: number } {
   if (BARE_IPV6.test(text)) return { host: text }
   const { name, ipv6, port: portText } = HOST_AND_PORT.exec(text)?.groups ?? {}
   const host = name ? qualify(name, namespace) : ipv6
-  if (!host) throw new EndpointError(`${what} is not valid: write it as HOST or HOST:PORT`)
+  if (!host) throw new EndpointError(message`${what} is not valid: write it as HOST or HOST:PORT`)
   const port = parsePort(portText, what)
   return port ? { host, port } : { host }
 }
@@ -89,17 +94,17 @@ function parseHost(
 const qualify = (name: string, namespace: string): string =>
   name.includes('.') || name === 'localhost' ? name : `${name}.${namespace}.svc`
 
-function parsePort(text: string | undefined, where: string): number | undefined {
+function parsePort(text: string | undefined, where: Message): number | undefined {
   if (text === undefined) return undefined
   const port = Number(text)
   if (Number.isInteger(port) && port >= 1 && port <= 65_535) return port
-  throw new EndpointError(`the port in ${where} must be a number from 1 to 65535`)
+  throw new EndpointError(message`the port in ${where} must be a number from 1 to 65535`)
 }
 
 /** Where clients connect, as SCHEME://HOST:PORT/DATABASE. Throws an `EndpointError`. */
 export function toAddress({ metadata, spec: { server } }: AccountSet, endpoint: Endpoint): string {
   const client = server.clientHost
-    ? parseHost(server.clientHost, metadata.namespace, 'spec.server.clientHost')
+    ? parseHost(server.clientHost, metadata.namespace, fieldAt('spec.server.clientHost'))
     : {}
   const { host, port }: HostAndPort = { ...endpoint, ...client }
   const path = endpoint.database ? `/${encodePath(endpoint.database)}` : ''

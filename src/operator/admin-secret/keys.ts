@@ -1,12 +1,16 @@
 /** Finds the admin credentials and the server's address in the keys of an admin Secret. No message quotes a value. */
+
 import { isObject, parseJson, textAt } from '../../core/json.ts'
+import { ExplainedError, fieldAt, joinSentences, type Message, message } from '../../core/message.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import type { ServerSpec } from '../account-set.ts'
 import { type KeyReader, readText, readVerbatim } from './decode.ts'
 import { readLenientUri, readUri, type UriParts } from './uri.ts'
 
 /** The AccountSet and its Secrets do not provide usable connection details. The message is safe to show. */
-export class EndpointError extends Error {}
+export class EndpointError extends ExplainedError {}
+
+const specField = (name: string) => fieldAt(`spec.server.${name}`)
 
 type Field = keyof UriParts
 
@@ -61,9 +65,9 @@ export const SUPERUSERS: Readonly<Record<ServerSpec['engine'], { name: string; k
 
 /** The fields that a connection requires, and how to supply each one. */
 const REQUIRED = [
-  { field: 'username', what: 'user name', otherWay: 'set spec.server.adminUser' },
+  { field: 'username', what: 'user name', otherWay: message`set ${specField('adminUser')}` },
   { field: 'password', what: 'password', otherWay: 'add a client certificate in tls.crt and tls.key' },
-  { field: 'host', what: 'host', otherWay: 'set spec.server.host' },
+  { field: 'host', what: 'host', otherWay: message`set ${specField('host')}` },
 ] as const
 type Requirement = (typeof REQUIRED)[number]
 
@@ -73,7 +77,7 @@ const ANY_DATABASE = '*'
 export interface AdminCredentials {
   readonly username: string
   readonly password: string | undefined
-  readonly passwordHint: string | undefined
+  readonly passwordHint: Message | undefined
   /** To try next: the superuser's other keys, and the password without its byte order mark. */
   readonly otherPasswords: readonly string[] | undefined
   /** HOST or HOST:PORT. */
@@ -158,14 +162,14 @@ function parseCredentials(
 
   const username = server.adminUser ?? readName(server, fields, 'username') ?? ''
   const others = findOtherPasswords(server, values, username, fields.password, found.password)
-  const hints = [
+  const hints = joinSentences([
     describeTriedKeys(fields.password, others),
     fields.password && findPasswordHint(server, fields.password),
-  ]
+  ])
   return {
     username,
     password: fields.password?.value,
-    passwordHint: hints.filter(Boolean).join(' ') || undefined,
+    passwordHint: hints.length > 0 ? hints : undefined,
     otherPasswords: others.length > 0 ? others.map(({ value }) => value) : undefined,
     host: server.host ?? fields.host?.value.trim() ?? '',
     port: fields.port?.value,
@@ -209,9 +213,10 @@ function findOtherPasswords(
   return others
 }
 
-function describeTriedKeys(first: Found | undefined, others: readonly Found[]): string | undefined {
+function describeTriedKeys(first: Found | undefined, others: readonly Found[]): Message | undefined {
   if (!first || others.length === 0) return undefined
-  return `The operator has tried the keys ${[first, ...others].map(({ key }) => key).join(' and ')}.`
+  const subject = { inStatus: 'The operator', inCommand: 'It' }
+  return message`${subject} has tried the keys ${[first, ...others].map(({ key }) => key).join(' and ')}.`
 }
 
 /** Only a password can consist of white space. */
@@ -256,7 +261,7 @@ function findKey(
   const [found] = findAll(values, named === undefined ? USUAL_KEYS[field] : [named])
   if (found || named === undefined) return found
   throw new EndpointError(
-    `Secret "${adminSecret}" has no key ${named}: correct spec.server.adminSecretKeys.${field}`,
+    message`Secret "${adminSecret}" has no key ${named}: correct ${specField(`adminSecretKeys.${field}`)}`,
   )
 }
 
@@ -291,7 +296,7 @@ function findOtherKey(server: ServerSpec, values: Values, field: Field, isGiven:
   if (!first || !different) return first
   if (isGiven) return undefined
   throw new EndpointError(
-    `Secret "${server.adminSecret}" has different values in the keys ${first.key} and ${different.key}: name the right one in spec.server.adminSecretKeys.${field}`,
+    message`Secret "${server.adminSecret}" has different values in the keys ${first.key} and ${different.key}: name the right one in ${specField(`adminSecretKeys.${field}`)}`,
   )
 }
 
@@ -325,7 +330,7 @@ function describeMissing(
   admin: Secret,
   values: Values,
   requirement: Requirement,
-): string {
+): Message {
   const { field, what, otherWay } = requirement
   const lack = `Secret "${adminSecret}" has no ${what}`
 
@@ -342,7 +347,7 @@ function describeMissing(
   const [brokenJson] = [...values].find(([key, value]) => isBrokenJson(key, value)) ?? []
   if (brokenJson) return `${lack}: its key ${brokenJson} is not valid JSON, so correct that value`
 
-  return `${lack}: add the key ${field}, name another key in spec.server.adminSecretKeys.${field}, or ${otherWay}`
+  return message`${lack}: add the key ${field}, name another key in ${specField(`adminSecretKeys.${field}`)}, or ${otherWay}`
 }
 
 const isBrokenJson = (key: string, value: string): boolean =>
@@ -367,7 +372,7 @@ function readName(
 }
 
 /** Any text can be a password. The operator sends it unchanged, and shows this hint only if the server rejects it. */
-function findPasswordHint({ adminSecretKeys }: ServerSpec, found: Found): string | undefined {
+function findPasswordHint({ adminSecretKeys }: ServerSpec, found: Found): Message | undefined {
   const { key, value, isFromUri } = found
   if (isFromUri) return `The password comes from the key ${key}, where it must be percent-encoded.`
   if (/[\r\n]$/.test(value))
@@ -377,6 +382,6 @@ function findPasswordHint({ adminSecretKeys }: ServerSpec, found: Found): string
   if (parseJsonCredentials(value)) return `The key ${key} holds JSON, and all of it counts as the password.`
   const isGuess = !adminSecretKeys?.password && OTHER_KEYS.password.includes(key)
   if (isGuess)
-    return `The password comes from the key ${key}: server.adminSecretKeys.password can name another.`
+    return message`The password comes from the key ${key}: ${fieldAt('server.adminSecretKeys.password')} can name another.`
   return undefined
 }

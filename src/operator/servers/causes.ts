@@ -1,4 +1,5 @@
 /** Turns a driver's exception into an error that is safe to show, by the table of that server's errors. */
+import { fieldAt, joinSentences, type Message, message } from '../../core/message.ts'
 import type { Endpoint, HostAndPort } from '../database.ts'
 import {
   Blocked,
@@ -26,7 +27,7 @@ export interface Cause {
   readonly atLogin?: true
   readonly is: keyof typeof ERRORS
   /** What to do, in whole sentences. */
-  readonly remedy?: string
+  readonly remedy?: Message
 }
 
 export interface ErrorTable {
@@ -47,22 +48,22 @@ interface Parts extends ErrorContext {
   readonly error: unknown
   /** The server's message, without secrets. */
   readonly serverMessage: string
-  readonly remedy: string
+  readonly remedy: Message
 }
 
-const quote = ({ serverMessage, remedy }: Parts): string =>
-  `The server said: ${serverMessage}. ${remedy}`.trim()
+const quote = ({ serverMessage, remedy }: Parts): Message =>
+  joinSentences([`The server said: ${serverMessage}.`, remedy])
 
-const describeRejectedLogin = ({ host, serverMessage, remedy }: Parts): string =>
-  `The server ${nameOf(host)} refused the operator's login: ${serverMessage}. ${remedy}`.trim()
+const LOGIN = { inStatus: "the operator's login", inCommand: 'the login' }
+
+const describeRejectedLogin = ({ host, serverMessage, remedy }: Parts): Message =>
+  joinSentences([message`The server ${nameOf(host)} refused ${LOGIN}: ${serverMessage}.`, remedy])
 
 const ERRORS = {
   wrongPassword(parts: Parts) {
-    const remedy = ['Check the Secret in server.adminSecret.', parts.endpoint.passwordHint, parts.remedy]
-    return new WrongPassword(
-      'LoginRefused',
-      describeRejectedLogin({ ...parts, remedy: remedy.filter(Boolean).join(' ') }),
-    )
+    const checkSecret = message`Check the Secret in ${fieldAt('server.adminSecret')}.`
+    const remedy = joinSentences([checkSecret, parts.endpoint.passwordHint, parts.remedy])
+    return new WrongPassword('LoginRefused', describeRejectedLogin({ ...parts, remedy }))
   },
   loginRefused: (parts: Parts) => new Outage('LoginRefused', describeRejectedLogin(parts)),
   connectionLimit: (parts: Parts) => new ConnectionLimit('LoginRefused', describeRejectedLogin(parts)),
@@ -71,7 +72,8 @@ const ERRORS = {
   noTls: ({ host }: Parts) => hasNoTls(host),
   readOnly: (parts: Parts) => readOnly(parts.host, quote(parts)),
   notPrepared: (parts: Parts) => notPrepared(parts.host, quote(parts)),
-  blocked: (parts: Parts) => new Blocked('Pending', `${parts.remedy} ${quote({ ...parts, remedy: '' })}`),
+  blocked: (parts: Parts) =>
+    new Blocked('Pending', message`${parts.remedy} ${quote({ ...parts, remedy: '' })}`),
   denied: (parts: Parts) => new Denied('Failed', quote(parts)),
   missing: (parts: Parts) => new Missing('Pending', quote(parts)),
   rejected: (parts: Parts) => new Rejection('Failed', quote(parts)),
@@ -87,11 +89,11 @@ export function explain(table: ErrorTable, error: unknown, context: ErrorContext
   if (error instanceof Outage) return error
   const code = table.codeOf(error)
   // The safe message will not do here, because a password can contain the words that a row looks for.
-  const message = error instanceof Error ? error.message : ''
+  const original = error instanceof Error ? error.message : ''
 
   function fits({ codes, says, atLogin }: Cause): boolean {
     const hasCode = code === undefined ? codes === undefined : codes?.includes(code) === true
-    return hasCode && (says?.test(message) ?? true) && (context.isLogin || !atLogin)
+    return hasCode && (says?.test(original) ?? true) && (context.isLogin || !atLogin)
   }
   const ofServer = context.isLogin ? UNKNOWN.atLogin : UNKNOWN.ofStatement
   const cause: Cause = table.causes.find(fits) ?? (code === undefined ? UNKNOWN.ofDriver : ofServer)

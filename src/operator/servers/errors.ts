@@ -2,16 +2,18 @@
  * The only two kinds of error that leave a connection. A driver's exception carries the SQL, and so a verifier: it is never
  * passed on, not even as a `cause`.
  */
+
 import { codeOf, isUntrusted } from '../../core/error-code.ts'
+import { ExplainedError, fieldAt, type Message, message } from '../../core/message.ts'
 import { visible } from '../../core/text.ts'
 import { timeLimit, whenAborted } from '../../core/time-limit.ts'
 import type { HostAndPort, ServerProblem } from '../database.ts'
 
 /** An operation on one user has failed. The connection still works, and the message is safe to show. */
-export class Rejection extends Error {
+export class Rejection extends ExplainedError {
   readonly state: 'Pending' | 'Failed'
-  constructor(state: Rejection['state'], message: string) {
-    super(message)
+  constructor(state: Rejection['state'], explanation: Message) {
+    super(explanation)
     this.state = state
   }
 }
@@ -29,10 +31,10 @@ export class Denied extends Rejection {}
 export class Missing extends Rejection {}
 
 /** The server cannot be used. The message is safe to show. */
-export class Outage extends Error {
+export class Outage extends ExplainedError {
   readonly reason: ServerProblem['reason']
-  constructor(reason: Outage['reason'], message: string) {
-    super(message)
+  constructor(reason: Outage['reason'], explanation: Message) {
+    super(explanation)
     this.reason = reason
   }
 }
@@ -59,32 +61,33 @@ export async function rejectionOf(work: Promise<unknown>): Promise<Rejection | u
 
 const ADMIN_USER_PAGE = 'docs/account-sets-login.md'
 
-export function nameOf({ host, port, address = host }: HostAndPort): string {
+export function nameOf({ host, port, address = host, displayName }: HostAndPort): string {
+  if (displayName !== undefined) return displayName
   const name = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
   return address === host ? name : `${name} (${address})`
 }
 
 /** `why` names the setting, and says what to do. */
-export const readOnly = (host: HostAndPort, why: string): Outage =>
-  new Outage('ReadOnly', `The server ${nameOf(host)} is read-only. ${why}`)
+export const readOnly = (host: HostAndPort, why: Message): Outage =>
+  new Outage('ReadOnly', message`The server ${nameOf(host)} is read-only. ${why}`)
 
-export function notPrepared(host: HostAndPort, what: string, { canTerminateSessions = false } = {}): Outage {
-  const message = `The server ${nameOf(host)} is not prepared (see ${ADMIN_USER_PAGE}). ${what}`
+export function notPrepared(host: HostAndPort, what: Message, { canTerminateSessions = false } = {}): Outage {
+  const explanation = message`The server ${nameOf(host)} is not prepared (see ${ADMIN_USER_PAGE}). ${what}`
   return canTerminateSessions
-    ? new PartlyPrepared('NotPrepared', message)
-    : new Outage('NotPrepared', message)
+    ? new PartlyPrepared('NotPrepared', explanation)
+    : new Outage('NotPrepared', explanation)
 }
 
 export const cannotTerminateSessions = (host: HostAndPort, grant: string): Outage =>
   notPrepared(
     host,
-    `The login cannot end sessions. Run as an administrator: ${grant} If nobody may grant that, see server.allowOpenSessions on that page.`,
+    message`The login cannot end sessions. Run as an administrator: ${grant} If nobody may grant that, see ${fieldAt('server.allowOpenSessions')} on that page.`,
   )
 
 export const hasNoTls = (host: HostAndPort): Outage =>
   new Outage(
     'CertificateRefused',
-    `The server ${nameOf(host)} does not offer TLS. Turn it on there, or set server.tls.mode to disable.`,
+    message`The server ${nameOf(host)} does not offer TLS. Turn it on there, or set ${fieldAt('server.tls.mode')} to disable.`,
   )
 
 /** Describes a network or TLS error. `serverMessage` must be free of secrets. */
@@ -98,17 +101,20 @@ export function connectionFailed(host: HostAndPort, error: unknown, serverMessag
   if (isAboutTls && !isLost) {
     const hasOtherName = /does not match certificate|does not contain a DNS name/.test(serverMessage)
     const advice = hasOtherName
-      ? 'Use a name that the certificate has. To check only its CA, set server.tls.mode to verify-ca.'
-      : 'Check server.tls.caSecret, and any client certificate. To encrypt without verifying the server, set server.tls.mode to require.'
+      ? message`Use a name that the certificate has. To check only its CA, set ${fieldAt('server.tls.mode')} to verify-ca.`
+      : message`Check ${fieldAt('server.tls.caSecret')}, and any client certificate. To encrypt without verifying the server, set ${fieldAt('server.tls.mode')} to require.`
     // Node adds advice about its own flags.
     const why = serverMessage.replace(/; if the root CA is installed locally.*/, '')
-    return new Outage('CertificateRefused', `TLS with the server ${server} failed: ${why}. ${advice}`)
+    return new Outage('CertificateRefused', message`TLS with the server ${server} failed: ${why}. ${advice}`)
   }
-  const advice =
-    'Check the host, the port and the engine, that the server runs, and that the operator may connect to it.'
+  const advice = {
+    inStatus:
+      'Check the host, the port and the engine, that the server runs, and that the operator may connect to it.',
+    inCommand: 'Check --host, --port and --engine, that the server runs, and that this machine can reach it.',
+  }
   return new Outage(
     'Unreachable',
-    `The server ${server} cannot be reached: ${serverMessage || code}. ${advice}`,
+    message`The server ${server} cannot be reached: ${serverMessage || code}. ${advice}`,
   )
 }
 

@@ -1,4 +1,5 @@
 /** Checks whether the admin user and the server are set up for revoking passwords. */
+import { fieldAt, message } from '../../../core/message.ts'
 import {
   cannotTerminateSessions,
   Denied,
@@ -14,7 +15,10 @@ import { isReadOnly, type Server } from './server.ts'
 
 export async function requireWritable(server: Server): Promise<void> {
   if (!(await isReadOnly(server))) return
-  throw readOnly(server.host, 'Its read_only is on. Set server.host to the primary, or turn that off.')
+  throw readOnly(
+    server.host,
+    message`Its read_only is on. Set ${fieldAt('server.host')} to the primary, or turn that off.`,
+  )
 }
 
 /** How the admin user can terminate the sessions of other users. */

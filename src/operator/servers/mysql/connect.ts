@@ -1,6 +1,7 @@
 /**
  * What MySQL and MariaDB share. Each user is NAME@'%', and its ownership marker is a row of the table mintonce.users.
  */
+import { type Message, message } from '../../../core/message.ts'
 import type { Endpoint, HostAndPort } from '../../database.ts'
 import { withClient } from '../access.ts'
 import { type Connection, IDLE_SECONDS, LOCK_WAIT_SECONDS } from '../connection.ts'
@@ -74,10 +75,12 @@ async function readSettings(query: Query): Promise<Settings> {
 /** Both kinds speak one protocol, so the wrong one would connect, and then get advice that it cannot run. */
 function checkVersion({ engine, versions }: Dialect, host: HostAndPort, version: string | undefined): void {
   if (version === undefined) return
-  const unsupported = (why: string) => new Outage('NotPrepared', `The server ${nameOf(host)} ${why}.`)
+  const unsupported = (why: Message) => new Outage('NotPrepared', message`The server ${nameOf(host)} ${why}.`)
   const found = version.includes('MariaDB') ? 'mariadb' : 'mysql'
-  if (found !== engine)
-    throw unsupported(`is not ${engine}: create the AccountSet again with the engine ${found}`)
+  if (found !== engine) {
+    const remedy = { inStatus: 'create the AccountSet again with the engine', inCommand: 'use --engine' }
+    throw unsupported(message`is not ${engine}: ${remedy} ${found}`)
+  }
   if (isOlder(version, versions.usable))
     throw unsupported(`is too old. The operator needs ${versions.supported} or newer`)
 }

@@ -1,4 +1,5 @@
 /** The errors of MySQL and MariaDB, by number, each with its cause and its remedy. */
+import { fieldAt, message } from '../../../core/message.ts'
 import type { Cause, ErrorTable } from '../causes.ts'
 
 // biome-ignore format: a table
@@ -9,7 +10,7 @@ const CAUSES: readonly Cause[] = [
   { codes: [1045], atLogin: true, is: 'wrongPassword', remedy: 'The server says the same if the login is for another host, or requires TLS or a client certificate.' },
   { codes: [1698], atLogin: true, is: 'loginRefused', remedy: 'This login works only on the Unix socket. Create one for the operator: see docs/account-sets-login.md.' },
   { codes: [1251, 1524], atLogin: true, is: 'loginRefused', remedy: 'Give the login the plug-in caching_sha2_password, or on MariaDB mysql_native_password.' },
-  { codes: [3159], is: 'loginRefused', remedy: 'The server requires TLS. Change server.tls.mode.' },
+  { codes: [3159], is: 'loginRefused', remedy: message`The server requires TLS. Change ${fieldAt('server.tls.mode')}.` },
   { codes: [1130], is: 'loginRefused', remedy: "Create the login for the operator's address, or for the host '%'." },
   { codes: [1129], is: 'loginRefused', remedy: "The server has blocked the operator's address. Run as an administrator: TRUNCATE performance_schema.host_cache; On MariaDB, run: FLUSH HOSTS;" },
   { codes: [3118, 3955, 4150, 4151], atLogin: true, is: 'loginRefused', remedy: 'Unlock the login with ALTER USER … ACCOUNT UNLOCK.' },
@@ -21,7 +22,7 @@ const CAUSES: readonly Cause[] = [
 
   { codes: [1290], says: /strict.password.validation/, is: 'rejected', remedy: 'A password plug-in refuses verifiers, which are all that the operator sends. Set strict_password_validation = OFF on the server.' },
   { codes: [1396], says: /ALTER USER/, is: 'rejected', remedy: 'MariaDB says this if a password plug-in refuses verifiers. In that case, set strict_password_validation = OFF on the server.' },
-  { codes: [1290], says: /read.only/, is: 'readOnly', remedy: 'Set server.host to the primary, or turn that option off.' },
+  { codes: [1290], says: /read.only/, is: 'readOnly', remedy: message`Set ${fieldAt('server.host')} to the primary, or turn that option off.` },
   { codes: [1290], is: 'rejected', remedy: 'Turn that option off.' },
   { codes: [1792, 1836], is: 'readOnly', remedy: 'Turn off transaction_read_only and innodb_read_only.' },
   { codes: [1819], is: 'rejected', remedy: 'The operator sends only verifiers. The server must accept them, so turn off any check that needs the password itself.' },

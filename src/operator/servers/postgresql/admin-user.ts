@@ -1,5 +1,6 @@
 /** Reads the admin user, and checks whether it and the server are set up for revoking passwords. */
 
+import { fieldAt, message } from '../../../core/message.ts'
 import type { Endpoint, HostAndPort } from '../../database.ts'
 import { cannotTerminateSessions, notPrepared, readOnly } from '../errors.ts'
 import { identifier, type Query } from './client.ts'
@@ -27,7 +28,8 @@ const READ_ONLY = `SELECT pg_is_in_recovery() AS "isStandby" WHERE current_setti
 export async function requireWritable(query: Query, host: HostAndPort): Promise<void> {
   const [found] = await query<{ isStandby: boolean }>(READ_ONLY)
   if (found === undefined) return
-  if (found.isStandby) throw readOnly(host, 'It is a standby. Set server.host to the primary.')
+  if (found.isStandby)
+    throw readOnly(host, message`It is a standby. Set ${fieldAt('server.host')} to the primary.`)
   const where = "for the server, the operator's login or its database"
   throw readOnly(host, `It is a primary, but default_transaction_read_only is on ${where}. Turn that off.`)
 }

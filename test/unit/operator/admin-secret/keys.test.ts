@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { formatForStatus } from '../../../../src/core/message.ts'
 import {
   EndpointError,
   OTHER_KEYS,
@@ -16,12 +17,14 @@ const ALL = { ...CREDENTIALS, port: '6000', database: 'app' }
 const AS_JSON = JSON.stringify({ ...CREDENTIALS, engine: 'postgres', port: 6000, dbname: 'app' })
 const uriWith = (password: string, rest = '/app') => `postgresql://admin:${password}@pg.test:6000${rest}`
 
-const read = (values: Values, server = {}) =>
-  readAdminCredentials(
+function read(values: Values, server = {}) {
+  const { passwordHint, ...credentials } = readAdminCredentials(
     { engine: 'postgresql', adminSecret: 'admin', ...server },
     secretWith('admin', values),
     false,
   )
+  return { ...credentials, passwordHint: passwordHint && formatForStatus(passwordHint) }
+}
 
 describe('a URI', () => {
   test.each(['a@b', 'a:b', 'a b', 'a[b]', 'a&b=c', '1234', 'a#b', '12#b', 'a@b#c', '#'])(
