@@ -8,9 +8,6 @@ export const RUNTIME = {
   compatibilityFlags: ['enable_request_signal', 'nodejs_compat', 'no_nodejs_compat_v2'],
 } as const
 
-/** The bundle's name, without which Miniflare refuses a script that imports something. */
-export const BUNDLE = 'worker.js'
-
 /** What ships, but not minified, as one module. What is wrong with it is an Error. */
 export async function bundleWorker(): Promise<string> {
   const { outputFiles } = await build({

@@ -1,20 +1,21 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
-import type { Request as MiniflareRequest } from 'miniflare'
+import { type Request as MiniflareRequest, Response as MiniflareResponse } from 'miniflare'
 import type { Fetch } from '../src/core/deps.ts'
 import { codeOf } from '../src/core/error-code.ts'
 
-/** A function of this process as a binding of Miniflare, whose Request is a class of its own. */
+/** A function of this process as a binding of Miniflare, which has its own classes for requests and responses. */
 export const bindingTo =
   (kube: Fetch) =>
-  async (request: MiniflareRequest): Promise<Response> => {
+  async (request: MiniflareRequest): Promise<MiniflareResponse> => {
     const bytes = await request.arrayBuffer()
     const { method, url } = request
     const body = bytes.byteLength === 0 ? {} : { body: bytes }
     const response = await kube(new Request(url, { method, headers: [...request.headers], ...body }))
-    if (!new URL(url).searchParams.has('watch')) return response
+    if (!new URL(url).searchParams.has('watch'))
+      return new MiniflareResponse(response.body, { status: response.status, headers: [...response.headers] })
     // Miniflare holds back the headers until the first byte, and a watch may have nothing to say.
     const primed = new TransformStream({ start: (controller) => controller.enqueue(Buffer.from(' ')) })
-    return new Response(response.body?.pipeThrough(primed) ?? null, { status: response.status })
+    return new MiniflareResponse(response.body?.pipeThrough(primed) ?? null, { status: response.status })
   }
 
 /**

@@ -1,4 +1,5 @@
-import { getDefaultDevRegistryPath, Miniflare } from 'miniflare'
+import { findWranglerRegistry } from './wrangler-registry.ts'
+import { Miniflare } from 'miniflare'
 import { readConfig } from '../src/config/config.ts'
 import { invitationOf } from '../src/local-server/dev.ts'
 import { bindingTo, guardedBy } from './kube-binding.ts'
@@ -6,6 +7,7 @@ import { openKubernetes } from './kubernetes.ts'
 import { parseOptions } from './options.ts'
 import { run } from './run.ts'
 import { sharedSecret } from './shared-secret.ts'
+import { workerConfig } from './worker-config.ts'
 
 const HELP = `The service binding KUBE for "npx wrangler dev", until interrupted
 
@@ -25,15 +27,12 @@ run(async (started) => {
   const config = await readConfig({})
   const { fetch, cluster } = await openKubernetes(options, config)
   const { secret, file } = await sharedSecret(process.cwd())
-  const miniflare = new Miniflare({
+  const worker = workerConfig({
     name: NAME,
-    modules: true,
     script: SCRIPT,
-    serviceBindings: { NODE: bindingTo(guardedBy(secret, fetch)) },
-    cf: false,
-    // Where `wrangler dev` looks for the services that it binds to.
-    unsafeDevRegistryPath: getDefaultDevRegistryPath(),
+    services: { NODE: { type: 'fetcher', handler: bindingTo(guardedBy(secret, fetch)) } },
   })
+  const miniflare = new Miniflare({ workers: [{ config: worker }], cf: false, unsafeDevRegistryPath: findWranglerRegistry() })
   started(miniflare)
   await miniflare.ready
   const what = cluster === undefined ? 'the sandbox' : `context ${cluster.context} (${cluster.server})`

@@ -1,19 +1,19 @@
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
-import type { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Miniflare } from 'miniflare'
 import { complain } from '../src/cli/run/process.ts'
 import { readConfig } from '../src/config/config.ts'
 import { originOf, whyNotListening } from '../src/local-server/address.ts'
 import { invitationOf, warnUnlessReady } from '../src/local-server/dev.ts'
-import { BUNDLE, bundleWorker, RUNTIME } from './bundle-worker.ts'
+import { bundleWorker, RUNTIME } from './bundle-worker.ts'
 import { fireCron } from './cron.ts'
 import { bindingTo, guardedBy } from './kube-binding.ts'
 import { openKubernetes } from './kubernetes.ts'
 import { parseOptions } from './options.ts'
 import { run } from './run.ts'
+import { ISOLATED, workerConfig } from './worker-config.ts'
 
 const HELP = `The worker in workerd (Miniflare), in front of a Kubernetes API, until interrupted
 
@@ -34,19 +34,19 @@ run(async (started) => {
   await checkFree(host, config.port)
   const { fetch, cluster } = await openKubernetes(options, config)
   const secret = randomBytes(32).toString('base64url')
-  const miniflare = new Miniflare({
+  const worker = workerConfig({
     name: 'mintonce',
-    modules: true,
     script: await bundleWorker(),
-    scriptPath: BUNDLE,
-    compatibilityDate: RUNTIME.compatibilityDate,
-    compatibilityFlags: [...RUNTIME.compatibilityFlags],
-    bindings: { MINTONCE_EXPIRY: 'tick', ...settings(), KUBE_TOKEN: secret },
-    serviceBindings: { KUBE: bindingTo(guardedBy(secret, fetch)) },
-    cf: false,
+    compatibilityFlags: RUNTIME.compatibilityFlags,
+    variables: { MINTONCE_EXPIRY: 'tick', ...settings(), KUBE_TOKEN: secret },
+    services: { KUBE: { type: 'fetcher', handler: bindingTo(guardedBy(secret, fetch)) } },
+  })
+  const miniflare = new Miniflare({
+    workers: [{ config: worker }],
+    ...ISOLATED,
     host,
     port: config.port,
-    handleRuntimeStdio: forwardLog,
+    handleStructuredLogs: ({ message }) => void process.stderr.write(`${message}\n`),
   })
   started(miniflare)
   const { hostname, port } = await miniflare.ready
@@ -85,9 +85,4 @@ async function checkFree(host: string, port: number): Promise<void> {
   }
   probe.close()
   await once(probe, 'close')
-}
-
-/** Sends the worker's log to standard error. */
-function forwardLog(stdout: Readable, stderr: Readable): void {
-  for (const stream of [stdout, stderr]) stream.pipe(process.stderr)
 }

@@ -1,7 +1,7 @@
 /** The time to derive one stored value in workerd and in Node, for each format that repeats its hash. */
 import { build } from 'esbuild'
 import { Miniflare } from 'miniflare'
-import { RUNTIME } from '../../dev/bundle-worker.ts'
+import { ISOLATED, workerConfig } from '../../dev/worker-config.ts'
 import { derive } from '../derive.ts'
 import type { Figure } from '../figures.ts'
 import { inPairs, type Row, timed } from '../measure.ts'
@@ -15,12 +15,8 @@ export const formats: Row = async (bench) => {
     export default { fetch: async (request) => new Response(await derive(await request.text(), ${batch})) }`
   const stdin = { contents, resolveDir: import.meta.dirname }
   const { outputFiles } = await build({ stdin, bundle: true, format: 'esm', write: false })
-  const worker = new Miniflare({
-    modules: true,
-    script: outputFiles[0]?.text ?? '',
-    compatibilityDate: RUNTIME.compatibilityDate,
-    cf: false,
-  })
+  const config = workerConfig({ name: 'formats', script: outputFiles[0]?.text ?? '' })
+  const worker = new Miniflare({ ...ISOLATED, workers: [{ config }] })
   bench.atEnd(() => worker.dispose())
   async function inWorker(body: string): Promise<void> {
     const answer = await worker.dispatchFetch('http://localhost', { method: 'POST', body })

@@ -7,7 +7,8 @@ import { createContext, runInContext } from 'node:vm'
 import { build } from 'esbuild'
 import { Miniflare } from 'miniflare'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { RUNTIME } from '../../dev/bundle-worker.ts'
+import { bindingTo } from '../../dev/kube-binding.ts'
+import { ISOLATED, workerConfig } from '../../dev/worker-config.ts'
 import { VERSION } from '../../src/version.ts'
 import type { Anything } from '../support/kube.ts'
 import { codeOf } from '../support/pages/code.ts'
@@ -328,41 +329,36 @@ const bundle = async (entry: string, platform: 'browser' | 'neutral', format: 'e
 }
 
 describe('in workerd, without nodejs_compat', () => {
-  async function worker(script: string, more: object = {}) {
-    const workers = new Miniflare({
-      modules: true,
+  async function worker(
+    script: string,
+    { service, outbound }: { service?: typeof api; outbound?: typeof api },
+  ) {
+    const config = workerConfig({
+      name: 'caller',
       script,
-      cf: false,
-      compatibilityDate: RUNTIME.compatibilityDate,
-      bindings: { MINTONCE_TOKEN: TOKEN },
-      ...more,
+      variables: { MINTONCE_TOKEN: TOKEN },
+      services: service ? { MINTONCE: { type: 'fetcher', handler: service } } : {},
     })
+    const dev = outbound ? { outboundService: { type: 'fetcher', handler: outbound } as const } : {}
+    const workers = new Miniflare({ ...ISOLATED, workers: [{ config, dev }] })
     onTestFinished(() => workers.dispose())
     return (await workers.dispatchFetch('http://caller.test/')).text()
   }
-  /** The function, where a worker reaches it. */
-  const api = async (request: {
-    readonly url: string
-    readonly method: string
-    readonly headers: unknown
-    text(): Promise<string>
-  }) => {
+  /** The mint service, as a worker's binding. */
+  const api = bindingTo(async (request) => {
     const { pathname, search } = new URL(request.url)
-    const headers = request.headers as Headers
     const body = request.method === 'GET' ? {} : { body: await request.text() }
     const answer = await fetch(`${served.origin}${pathname}${search}`, {
       method: request.method,
-      headers: [...headers],
+      headers: request.headers,
       ...body,
     })
     return new Response(await answer.text(), answer)
-  }
+  })
 
   test('mints through a service binding', async () => {
     const script = await bundle('worker.ts', 'neutral', 'esm')
-    await expectOneMint(async () =>
-      expect(await worker(script, { serviceBindings: { MINTONCE: api } })).toBe('{"username":"web"}'),
-    )
+    await expectOneMint(async () => expect(await worker(script, { service: api })).toBe('{"username":"web"}'))
   })
 
   test('mints with the global fetch, and an address is needed', async () => {
@@ -379,7 +375,7 @@ describe('in workerd, without nodejs_compat', () => {
     )
     const script = await bundle('global.ts', 'neutral', 'esm')
     await expectOneMint(async () => {
-      const [without, password] = JSON.parse(await worker(script, { outboundService: api }))
+      const [without, password] = JSON.parse(await worker(script, { outbound: api }))
       expect(without).toContain('TypeError: baseUrl is missing')
       expect(password).toMatch(PASSWORD)
     })

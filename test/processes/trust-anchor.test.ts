@@ -2,7 +2,8 @@ import { join } from 'node:path'
 import { build } from 'esbuild'
 import { Miniflare } from 'miniflare'
 import { afterAll, expect, test } from 'vitest'
-import { BUNDLE, RUNTIME } from '../../dev/bundle-worker.ts'
+import { RUNTIME } from '../../dev/bundle-worker.ts'
+import { ISOLATED, workerConfig } from '../../dev/worker-config.ts'
 import { type Published, publishable } from '../../src/platform/trust-anchor/certificates.ts'
 import { makeCertificates } from '../support/trust-anchor/made.ts'
 import { certificateOf, expectJudged, valuesOf } from '../support/trust-anchor/values.ts'
@@ -33,13 +34,12 @@ async function start(flags: readonly string[]): Promise<Worker> {
     conditions: ['workerd', 'worker', 'browser'],
     external: ['node:crypto'],
   })
-  const worker = new Miniflare({
-    // Named one by one, they are not searched for imports that the runtime does not have.
-    modules: [{ type: 'ESModule', path: BUNDLE, contents: outputFiles[0]?.text ?? '' }],
-    compatibilityDate: RUNTIME.compatibilityDate,
-    compatibilityFlags: [...flags],
-    cf: false,
+  const config = workerConfig({
+    name: 'trust-anchor',
+    script: outputFiles[0]?.text ?? '',
+    compatibilityFlags: flags,
   })
+  const worker = new Miniflare({ ...ISOLATED, workers: [{ config }] })
   afterAll(() => worker.dispose())
   const { origin } = await worker.ready
   return {

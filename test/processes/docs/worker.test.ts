@@ -1,7 +1,8 @@
 import { Miniflare } from 'miniflare'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { BUNDLE, bundleWorker, RUNTIME } from '../../../dev/bundle-worker.ts'
+import { bundleWorker, RUNTIME } from '../../../dev/bundle-worker.ts'
 import { bindingTo } from '../../../dev/kube-binding.ts'
+import { ISOLATED, workerConfig } from '../../../dev/worker-config.ts'
 import { startSandboxApiServer } from '../../support/backends/sandbox-api-server.ts'
 import { type BlockId, codeOf } from '../../support/pages/code.ts'
 import { readPage, readText } from '../../support/pages/page.ts'
@@ -64,29 +65,20 @@ test('the proxy worker forwards calls to the cluster', async () => {
     asked.push(request.clone())
     return api.asFunction(request)
   })
-  const workers = new Miniflare({
-    cf: false,
-    workers: [
-      {
-        name: 'mintonce',
-        modules: true,
-        script: await bundleWorker(),
-        scriptPath: BUNDLE,
-        compatibilityDate: RUNTIME.compatibilityDate,
-        compatibilityFlags: [...RUNTIME.compatibilityFlags],
-        bindings: { KUBE_TOKEN: 'of-the-function', MINTONCE_LOG_LEVEL: 'error' },
-        serviceBindings: { KUBE: 'kube' },
-      },
-      {
-        name: 'kube',
-        modules: true,
-        script,
-        compatibilityDate: RUNTIME.compatibilityDate,
-        bindings: { SERVER: 'api.example.org:6443' },
-        serviceBindings: { CLUSTER: cluster },
-      },
-    ],
+  const mintService = workerConfig({
+    name: 'mintonce',
+    script: await bundleWorker(),
+    compatibilityFlags: RUNTIME.compatibilityFlags,
+    variables: { KUBE_TOKEN: 'of-the-function', MINTONCE_LOG_LEVEL: 'error' },
+    services: { KUBE: { type: 'worker', worker: 'kube' } },
   })
+  const proxy = workerConfig({
+    name: 'kube',
+    script,
+    variables: { SERVER: 'api.example.org:6443' },
+    services: { CLUSTER: { type: 'fetcher', handler: cluster } },
+  })
+  const workers = new Miniflare({ ...ISOLATED, workers: [{ config: mintService }, { config: proxy }] })
   onTestFinished(async () => {
     await workers.dispose()
     await api.stop()

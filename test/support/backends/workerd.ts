@@ -1,8 +1,8 @@
-import type { Readable } from 'node:stream'
 import { Miniflare } from 'miniflare'
-import { BUNDLE, bundleWorker, RUNTIME } from '../../../dev/bundle-worker.ts'
+import { bundleWorker, RUNTIME } from '../../../dev/bundle-worker.ts'
 import { fireCron } from '../../../dev/cron.ts'
 import { bindingTo } from '../../../dev/kube-binding.ts'
+import { ISOLATED, workerConfig } from '../../../dev/worker-config.ts'
 import type { Backend } from '../contract/backend.ts'
 import type { ApiServer } from './api-server.ts'
 import { sendLines } from './send-lines.ts'
@@ -16,21 +16,18 @@ export interface Workerd extends Backend {
 /** Runs the bundled worker in workerd, with `KUBE` bound to a function in this process. */
 export async function workerd(api: ApiServer): Promise<Workerd> {
   let output = ''
-  const worker = new Miniflare({
-    modules: true,
+  const config = workerConfig({
+    name: 'mintonce',
     script: await bundleWorker(),
-    scriptPath: BUNDLE,
-    compatibilityDate: RUNTIME.compatibilityDate,
-    compatibilityFlags: [...RUNTIME.compatibilityFlags],
-    bindings: { ...SETTINGS },
-    serviceBindings: { KUBE: bindingTo(api.asFunction) },
-    cf: false,
-    handleRuntimeStdio: (stdout: Readable, stderr: Readable) => {
-      for (const stream of [stdout, stderr]) {
-        stream.on('data', (chunk: Buffer) => {
-          output += chunk.toString()
-        })
-      }
+    compatibilityFlags: RUNTIME.compatibilityFlags,
+    variables: SETTINGS,
+    services: { KUBE: { type: 'fetcher', handler: bindingTo(api.asFunction) } },
+  })
+  const worker = new Miniflare({
+    workers: [{ config }],
+    ...ISOLATED,
+    handleStructuredLogs: ({ message }) => {
+      output += `${message}\n`
     },
   })
   const origin = (await worker.ready).origin
