@@ -1,4 +1,3 @@
-import { findWranglerRegistry } from './wrangler-registry.ts'
 import { Miniflare } from 'miniflare'
 import { readConfig } from '../src/config/config.ts'
 import { invitationOf } from '../src/local-server/dev.ts'
@@ -8,6 +7,7 @@ import { parseOptions } from './options.ts'
 import { run } from './run.ts'
 import { sharedSecret } from './shared-secret.ts'
 import { workerConfig } from './worker-config.ts'
+import { findWranglerRegistry } from './wrangler-registry.ts'
 
 const HELP = `The service binding KUBE for "npx wrangler dev", until interrupted
 
@@ -32,7 +32,11 @@ run(async (started) => {
     script: SCRIPT,
     services: { NODE: { type: 'fetcher', handler: bindingTo(guardedBy(secret, fetch)) } },
   })
-  const miniflare = new Miniflare({ workers: [{ config: worker }], cf: false, unsafeDevRegistryPath: findWranglerRegistry() })
+  const miniflare = new Miniflare({
+    workers: [{ config: worker }],
+    cf: false,
+    unsafeDevRegistryPath: findWranglerRegistry(),
+  })
   started(miniflare)
   await miniflare.ready
   const what = cluster === undefined ? 'the sandbox' : `context ${cluster.context} (${cluster.server})`

@@ -90,10 +90,7 @@ export const NOTHING_STORED = [
 
 /** The stable name of a failure, as listed in docs/reference/failure-codes.md. A newer server may send others. */
 export type FailureCode =
-  | (typeof NOTHING_STORED)[number]
-  | 'InternalError'
-  | 'OutcomeUnknown'
-  | 'ValueAltered'
+  (typeof NOTHING_STORED)[number] | 'InternalError' | 'OutcomeUnknown' | 'ValueAltered'
 
 /** The server refused with a `metav1.Status`. */
 export interface Refusal {

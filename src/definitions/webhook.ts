@@ -18,8 +18,7 @@ export interface Webhook {
 
 /** The result of a call. `response.uid` matches the request; `why` never quotes the response. */
 export type Reply =
-  | { readonly ok: true; readonly response: Json }
-  | { readonly ok: false; readonly why: string }
+  { readonly ok: true; readonly response: Json } | { readonly ok: false; readonly why: string }
 
 export interface WebhookReview {
   readonly kind: 'AccountReview' | 'FormatReview'

@@ -13,7 +13,12 @@ import { readText } from '../../k8s/node-files.ts'
 import { createHttpsClient } from '../../k8s/node-https.ts'
 import { parseTokenFile } from '../../k8s/node-in-cluster.ts'
 import { KUBE_ORIGIN } from '../../k8s/send.ts'
-import { type LoginControllerOptions, isLoginReady, runOnce, startLoginController } from '../../logins/controller.ts'
+import {
+  isLoginReady,
+  type LoginControllerOptions,
+  runOnce,
+  startLoginController,
+} from '../../logins/controller.ts'
 import { createLoginMetrics } from '../../logins/metrics.ts'
 import type { DeliverCommand } from '../flags/controllers.ts'
 import { nameInstance, serveUntilStopped } from './controller-process.ts'

@@ -4,8 +4,7 @@ import type { AccessCalls } from './access.ts'
 
 /** A membership in a role, or a privilege on one database. */
 export type Privilege =
-  | { readonly memberOf: string }
-  | { readonly privilege: string; readonly database: string }
+  { readonly memberOf: string } | { readonly privilege: string; readonly database: string }
 
 /**
  * What the operator stores in the database for each user. It holds no secret. The property names are a stored format.

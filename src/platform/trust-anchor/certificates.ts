@@ -18,8 +18,7 @@ export type Rejection =
   | { readonly is: 'invalid'; readonly why: string }
 
 export type Published =
-  | { readonly ok: true; readonly value: Publishable }
-  | { readonly ok: false; readonly failure: Rejection }
+  { readonly ok: true; readonly value: Publishable } | { readonly ok: false; readonly failure: Rejection }
 
 /** `MaxSecretSize` in `k8s.io/api/core/v1`. The output is checked too: wrapping lines can make it longer. */
 const MAX_BYTES = 1024 * 1024

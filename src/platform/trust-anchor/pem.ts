@@ -2,8 +2,7 @@ import { fromBase64, toBase64 } from '../../core/text.ts'
 
 /** The DER of each block in order, or a description of the first problem. */
 export type Blocks =
-  | { readonly ok: true; readonly ders: readonly Uint8Array[] }
-  | { readonly ok: false; readonly why: string }
+  { readonly ok: true; readonly ders: readonly Uint8Array[] } | { readonly ok: false; readonly why: string }
 
 const wrong = (why: string): Blocks => ({ ok: false, why })
 

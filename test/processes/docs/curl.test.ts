@@ -20,9 +20,7 @@ echo 'Authorization: Bearer tenant-admin' > "$AUTH"`
 
 /** In place of the function's own answers: what some servers do in between. */
 type Instead =
-  | { readonly code: number; readonly body: string; readonly location?: string }
-  | 'nothing'
-  | 'half'
+  { readonly code: number; readonly body: string; readonly location?: string } | 'nothing' | 'half'
 
 let folder: string
 let served: Served

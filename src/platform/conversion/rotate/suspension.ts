@@ -34,8 +34,7 @@ export interface Watch {
 
 /** Why a rotation ended early. Any pending passwords are kept for the next run. */
 export type Stopped =
-  | { readonly is: 'skipped'; readonly skip: Skip }
-  | { readonly is: 'gone' | 'interrupted' }
+  { readonly is: 'skipped'; readonly skip: Skip } | { readonly is: 'gone' | 'interrupted' }
 
 /** `why` must not contain a password. */
 export const rotationFailed = ({ release }: Watch, why: string): Result<Stopped> =>
