@@ -17,6 +17,7 @@ import { type Ended, ended } from '../support/processes/cli.ts'
 import { bareEnv } from '../support/processes/program.ts'
 import { builtFile } from '../support/tools/own-build.ts'
 import { program } from '../support/tools/programs.ts'
+import { reportRetry } from '../support/vitest/retries.ts'
 
 // The plug-in and the real kubectl, in front of a scripted server.
 
@@ -244,6 +245,7 @@ async function withEnoughTime(
   for (let seconds = 0.5; ; seconds *= 2) {
     const result = await run([`--request-timeout=${seconds}s`], seconds)
     if (isEnough(result) || seconds >= 16) return result
+    reportRetry(`--request-timeout=${seconds}s expired too early`)
   }
 }
 

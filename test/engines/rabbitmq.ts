@@ -6,6 +6,7 @@ import { startDaemon } from '../support/processes/daemon.ts'
 import { inPlace, type Place } from '../support/processes/place.ts'
 import { freePorts } from '../support/processes/ports.ts'
 import { installEngines } from '../support/tools/debian.ts'
+import { reportRetry } from '../support/vitest/retries.ts'
 import type { Engine } from './engine.ts'
 import { rabbitmqSha256 } from './verifiers.ts'
 
@@ -78,6 +79,7 @@ async function startServer(place: Place, epmdPort: number): Promise<Rabbitmq> {
         if (/ACCESS_REFUSED/.test(stderr)) return false
         if (triesLeft === 0 || !/request timed out/.test(stderr))
           throw new Error(`amqp-declare-queue: ${stderr}`)
+        reportRetry('the RabbitMQ client timed out')
       }
     },
     stop: place.close,

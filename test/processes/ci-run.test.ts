@@ -126,3 +126,22 @@ test("a file's CPU time includes the programs that it has started, also those th
   const { allFiles } = await runCi('engines', vitestIn(project.path), '.ci/run engines')
   expect(allFiles).toMatch(/ [2-9] +burn\.test\.js$/m)
 })
+
+test('the reporter lists each retry, whether vitest or the test makes it', async () => {
+  await using project = await mkdtempDisposable(join(tmpdir(), 'mintonce-ci-project.'))
+  const tests = `
+    import { reportRetry } from '${join(VITEST_SUPPORT, 'retries.ts')}'
+    let runs = 0
+    beforeAll(() => reportRetry('no gas'))
+    test('passes on the third run', { retry: 5 }, () => expect(++runs).toBe(3))
+    test('passes at once', { retry: 5 }, () => console.warn('not a retry'))
+    test('repeats a step', () => reportRetry('no water\\nsecond line'))`
+  await writeFile(join(project.path, 'kitchen.test.js'), tests)
+  const { code, stdout } = await command('sh', ['-c', vitestIn(project.path)])
+  expect(code).toBe(0)
+  expect(stdout.match(/^retry: .*/gm)).toEqual([
+    'retry: kitchen.test.js: no gas',
+    'retry: kitchen.test.js > repeats a step: no water',
+    'retry: kitchen.test.js > passes on the third run: vitest ran it 3 times',
+  ])
+})

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
-import { get, kubectl, retry, rolledOut } from '../../support/node/cluster.ts'
+import { get, kubectl, retry, retryAndReport, rolledOut } from '../../support/node/cluster.ts'
 import { API_PODS, open } from '../../support/node/install.ts'
 import { command } from '../../support/processes/command.ts'
 import { withReadmeCluster } from '../states.ts'
@@ -26,7 +26,7 @@ test.each([false, true])('the password of a killed plug-in ends; both pods resta
   const host = (await get('pod orders-1')).status.podIP
   // The command logs in and prints the password. It ends when its input does.
   const script = `psql -h ${host} app -Atc 'select' >/dev/null && echo "$PGPASSWORD" && exec cat`
-  const password = await retry(async () => {
+  const password = await retryAndReport(async () => {
     const plugin = spawn('kubectl-mint', ['orders.web', '--ttl=12s', '--', 'sh', '-c', script])
     const [printed] = await Promise.race([once(plugin.stdout, 'data'), once(plugin, 'exit')])
     plugin.kill('SIGKILL')

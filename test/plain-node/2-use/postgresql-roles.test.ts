@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { apply, get, kubectl, patch, retry } from '../../support/node/cluster.ts'
+import { apply, get, kubectl, patch, retry, retryAndReport } from '../../support/node/cluster.ts'
 import type { Followed } from '../../support/pages/follow.ts'
 import { command } from '../../support/processes/command.ts'
 import { sized } from '../../support/soak.ts'
@@ -260,7 +260,7 @@ describe("the README's account for a person", () => {
     const chosen = ['web', 'app'].map((username) => uriOf(primary, { username, password: 'chosen' }))
     const choose = "alter role app password 'chosen'; set role none; alter role web password 'chosen'"
     // The operator may still be busy with the revoke, and would then overwrite the first attempt.
-    await retry(async () => {
+    await retryAndReport(async () => {
       await session.run(`reset role; ${choose}`)
       expect(await Promise.all(chosen.map((uri) => query(uri)))).toEqual(['web', 'app'])
     })

@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
-import { apply, get, kubectl, patch, retry } from '../../support/node/cluster.ts'
+import { apply, get, kubectl, patch, retry, retryAndReport } from '../../support/node/cluster.ts'
 import { IMAGES } from '../../support/node/images.ts'
 import { command } from '../../support/processes/command.ts'
 import { withReadmeCluster } from '../states.ts'
@@ -104,7 +104,7 @@ async function mint(user: string, wait: string) {
 const succeeds = async (user: string) => expect(await mint(user, '2m')).toMatchObject({ code: 0 })
 /** On a busy machine, a short wait can end before its first read. */
 const endsWith = (code: number, user: string, words: string) =>
-  retry(async () => {
+  retryAndReport(async () => {
     const minted = await mint(user, '2s')
     expect(minted).toMatchObject({ code, stderr: expect.stringContaining(words) })
     return minted.logIn

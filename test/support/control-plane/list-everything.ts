@@ -1,6 +1,7 @@
 import { eventually } from '../eventually.ts'
 import type { Anything } from '../kube.ts'
 import type { Finished } from '../processes/command.ts'
+import { reportRetry } from '../vitest/retries.ts'
 
 /**
  * Every object in a cluster, except Events. This takes about a hundred requests, and kubectl gives up if one of them
@@ -22,7 +23,7 @@ export async function listEverything(
   let json = ''
   await eventually('every kind can be listed', async () => {
     const { code, stdout, stderr } = await list()
-    if (code !== 0) console.warn(`listing everything again after: ${stderr}`)
+    if (code !== 0) reportRetry(`kubectl could not list every kind: ${stderr}`)
     json = stdout
     return code === 0
   })

@@ -1,7 +1,9 @@
 /** The cluster that `KUBECONFIG` names. Everything goes through its API server, so the pods' network need not be reachable. */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Anything, APPLY_INPUT, toDocuments } from '../kube.ts'
 import { command, succeed } from '../processes/command.ts'
+import { reportRetry } from '../vitest/retries.ts'
 import { readDirectly } from './read.ts'
 
 export const TENANT = 'tenant-acme'
@@ -30,7 +32,7 @@ export async function apply(
   return stderr
 }
 
-/** Repeats `attempt` until it no longer throws, for three minutes at most. */
+/** Waits for an asynchronous state: repeats `attempt` until it no longer throws, for three minutes at most. */
 export async function retry<T>(attempt: () => Promise<T>, pauseMs = 700): Promise<T> {
   const deadline = performance.now() + 180_000
   for (;;) {
@@ -42,6 +44,15 @@ export async function retry<T>(attempt: () => Promise<T>, pauseMs = 700): Promis
     }
   }
 }
+
+/** Like `retry`, for an action that should succeed the first time. CI's summary lists each failed attempt. */
+export const retryAndReport = <T>(attempt: () => Promise<T>): Promise<T> =>
+  retry(() =>
+    attempt().catch((error: unknown) => {
+      reportRetry(String(error))
+      throw error
+    }),
+  )
 
 export const rolledOut = (namespace: string): Promise<string> =>
   kubectl(`-n ${namespace} rollout status deployment --timeout=5m`)
