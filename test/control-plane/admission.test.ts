@@ -16,6 +16,7 @@ import { type Anything, decode } from '../support/kube.ts'
 import { createOf, deleteOf, updateOf, wireOf } from '../support/samples/admission.ts'
 import { sized } from '../support/soak.ts'
 import { fluxValues } from '../support/tools/flux-values.ts'
+import { reportRetry } from '../support/vitest/retries.ts'
 import {
   accountSecrets,
   adopted,
@@ -43,24 +44,28 @@ import {
 
 useWebhooks()
 
-/** Tries again while the review runs out of time. Each attempt creates the Secrets that are still missing. */
-async function createInTime(
-  release: Parameters<typeof create>[0],
-  attemptsLeft = 10,
-): ReturnType<typeof create> {
-  const answer = await create(release)
-  return answer.status === 504 && attemptsLeft > 1 ? createInTime(release, attemptsLeft - 1) : answer
+/**
+ * A review has a fixed eight seconds. That is ample for 40 Secrets, but a busy machine may need longer for 256, the most
+ * that a release may have. Only that size may retry, and each attempt creates the Secrets that are still missing.
+ */
+const MANY = sized({ usual: { count: 40, attempts: 1 }, soak: { count: 256, attempts: 10 } })
+
+async function createInTime(release: Parameters<typeof create>[0]) {
+  for (let attempt = 1; ; attempt += 1) {
+    const answer = await create(release)
+    if (answer.status !== 504 || attempt === MANY.attempts) return { ...answer, wasRetried: attempt > 1 }
+    reportRetry('the admission review timed out')
+  }
 }
 
 test('all Secrets exist when the create returns, and live exactly as long as the release', async () => {
-  // A review has eight seconds, in which a busy machine cannot write the 256 Secrets that a release may have.
-  const count = sized({ usual: 40, soak: 256 })
-  const { status, body } = await createInTime(postgres(manyUsers(count).users))
+  const { count } = MANY
+  const { status, body, wasRetried } = await createInTime(postgres(manyUsers(count).users))
   expect(status, body.message).toBe(201)
   expect(await accountSecrets()).toHaveLength(count)
   await collectorHasPassed()
   // After a retry, only a sync adopts the seeds of the earlier attempts.
-  await sweepAt(Date.now())
+  if (wasRetried) await sweepAt(Date.now())
   const seed = { metadata: { annotations: marks({ 'release-uid': body.metadata.uid }) } }
   expect(await accountSecrets()).toMatchObject(Array(count).fill(seed))
   await adopted()
