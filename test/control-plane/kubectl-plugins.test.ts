@@ -14,7 +14,7 @@ import { readObjects } from '../support/pages/page.ts'
 import { declareReadmeAccount } from '../support/pages/readme-account.ts'
 import { accepts } from '../support/passwords/verify.ts'
 import { command, type Finished } from '../support/processes/command.ts'
-import { startProgram } from '../support/processes/program.ts'
+import { NO_ABORT_TIMEOUT, startProgram } from '../support/processes/program.ts'
 import { type AggregatedTenant, createAggregatedTenant } from './aggregated-tenant.ts'
 import { type CutProxy, startCutProxy } from './cut-proxy.ts'
 import { buildPlugins, type Plugins } from './plugins.ts'
@@ -204,7 +204,10 @@ describe('docs/kubectl.md', () => {
     await admin.create(SECRETS, account)
     // This page really builds. The other pages get a copy of the tests' own build.
     page = await follow('docs/kubectl.md', aggregated.plane, (block) =>
-      block.replace('npm ci && ', '').replace(/^/, 'unset -f npm\nPATH="$PWD/bin:$PATH"\n'),
+      block
+        .replace('npm ci && ', '')
+        .replace(/^/, 'unset -f npm\nPATH="$PWD/bin:$PATH"\n')
+        .replace('kubectl __complete', `NODE_OPTIONS='--import "${NO_ABORT_TIMEOUT}"' $&`),
     )
   })
   afterAll(async () => {
@@ -250,8 +253,7 @@ describe('docs/kubectl.md', () => {
     expect(await run('#kubectl-revoke')).toMatch(/^credential\/orders\.web revoked at /)
     expect(await run('#kubectl-exit-codes')).toBe('')
     expect(await isCurrent((await readFile(join(page.folder, 'orders.password'), 'utf8')).trim())).toBe(true)
-    // Completion gives up after three seconds, which a busy machine can exceed.
-    await expect.poll(() => run('#kubectl-completion'), SOON).toMatch(/^orders\.web\t.*Minted\n:4\n$/)
+    expect(await run('#kubectl-completion')).toMatch(/^orders\.web\t.*Minted\n:4\n$/)
     const output = await run('#kubectl-without-plug-ins')
     expect(output).toMatch(/^orders\.web +<none> +web +Minted /m)
     expect(await isCurrent(passwords.at(-1))).toBe(true)

@@ -6,7 +6,7 @@ import { helpOf } from '../../../src/kubectl/help.ts'
 import { kubeconfig } from '../../support/network/kubeconfig-file.ts'
 import { temporaryFolder } from '../../support/network/loopback.ts'
 import { ended, serveCommand } from '../../support/processes/cli.ts'
-import { bareEnv } from '../../support/processes/program.ts'
+import { bareEnv, NO_ABORT_TIMEOUT } from '../../support/processes/program.ts'
 import { ROOT } from '../../support/root.ts'
 
 // A shell script plays kubectl here. The real one runs in test/control-plane/kubectl-{plugins,login}.test.ts.
@@ -150,11 +150,8 @@ test('without kubectl, the plug-ins mint, wait, complete and revoke against `min
       /expires at .*may still work\. The revoke is stored, but mintonce cannot tell/s,
     ),
   })
-  // Completion gives up after three seconds. A busy machine needs longer to load the kubeconfig reader's sources.
-  const preload = `--import '${ROOT}/src/kubectl/direct.ts' --import '${ROOT}/node_modules/@kubernetes/client-node/dist/index.js'`
-  await expect
-    .poll(async () => (await run('complete-mint', 'ord', preload)).stdout)
-    .toMatch(/^orders\.web\t.*Minted\n/)
+  const completed = await run('complete-mint', 'ord', `--import '${NO_ABORT_TIMEOUT}'`)
+  expect(completed.stdout).toMatch(/^orders\.web\t.*Minted\n/)
   // No operator reports on this account.
   expect(await run('mint', 'redis-cache.default --wait')).toMatchObject({
     code: 9,

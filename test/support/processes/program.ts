@@ -1,7 +1,11 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { onProcessEnd } from './daemon.ts'
+
+/** The path of a module for `node --import`. */
+export const NO_ABORT_TIMEOUT = join(import.meta.dirname, 'no-abort-timeout.ts')
 
 interface ProgramOptions {
   /** All of its environment, beside what `bareEnv` keeps. */
