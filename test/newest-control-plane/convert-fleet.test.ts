@@ -27,11 +27,11 @@ const AT_MOST = 2 * RELEASES
 const IDLE_MS = 5000
 const SEED = Number(process.env.MINTONCE_FLEET_SEED ?? 1)
 const MINUTES = 60_000
-/** Flux's stand-in looks at the whole fleet before it reacts to a release, so a larger fleet needs a later deadline. */
-const JOB = ['--concurrency=48', `--deadline=${sized({ usual: 25, soak: 120 })}`] as const
-const TIMED_OUT = /(could not [^:]+|cannot be listed): kube_timeout/
-/** The `backoffLimit` of both Jobs. */
-const MAX_RETRIES = 4
+/**
+ * Flux's stand-in must upgrade and rotate each release before the deadline, also on a busy machine. The job always takes
+ * this long, because some releases never switch.
+ */
+const JOB = ['--concurrency=48', `--deadline=${sized({ usual: 90, soak: 400 })}`] as const
 
 const fleet = fleetOf(RELEASES)
 const ended: { calm?: FleetState; killed?: FleetState } = {}
@@ -131,7 +131,8 @@ async function convert(place: ConvertPlace, run: Convert): Promise<{ readonly pr
         )
       })
     }
-    const jobbed = await untilInTime(admin, () => run('job', JOB))
+    const jobbed = await run('job', JOB)
+    expect(await lateSkips(admin), 'skipped because a time limit was missed').toEqual([])
     expect(jobbed.code, lastOf(jobbed)).toBe(1)
     await eventually('Flux has nothing to do', async () => flux.isSettled())
     await sweeping.once()
@@ -146,31 +147,20 @@ async function convert(place: ConvertPlace, run: Convert): Promise<{ readonly pr
   }
 }
 
-/** Repeats the job while upgrades or rotations miss its deadline, as they do on a busy machine. */
-async function untilInTime<T>(admin: Admin, run: () => Promise<T>, runsLeft = 5): Promise<T> {
-  const done = await run()
+async function lateSkips(admin: Admin): Promise<readonly string[]> {
   const { record } = await stateOf(admin, fleet)
-  const late = fleet.flatMap((release) => {
+  return fleet.flatMap((release) => {
     const { skipped = [] }: Anything = record[`${release.namespace}.${release.name}`] ?? {}
     return skipped.filter((skip: string) => isLate(skip, release))
   })
-  if (late.length > 0 && runsLeft > 1) return untilInTime(admin, run, runsLeft - 1)
-  expect(late, 'still late in the last run').toEqual([])
-  return done
 }
 
 const lastOf = ({ output }: { readonly output: string }) => output.slice(-1500)
 
-/** Runs a part to its end. If a call times out, as it can on a busy machine, the part starts again, as its Job would. */
+/** Runs a part to its end. */
 async function finish(place: ConvertPlace, part: 'hook' | 'job', more: readonly string[] | undefined) {
-  let output = ''
-  for (let retries = 0; ; retries += 1) {
-    const run = await place.start(part, more)
-    const code = await run.ended
-    output += run.output()
-    const hasTimedOut = code === 1 && TIMED_OUT.test(run.output())
-    if (!hasTimedOut || retries === MAX_RETRIES) return { code, output }
-  }
+  const run = await place.start(part, more)
+  return { code: await run.ended, output: run.output() }
 }
 
 /** Runs a part until it has sent so much, has waited for long, or has ended by itself. */

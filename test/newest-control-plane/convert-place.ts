@@ -20,6 +20,8 @@ import { type Kubelet, startKubelet } from './convert-kubelet.ts'
 
 const PLATFORM = 'mintonce'
 const AT_ONCE = 16
+/** The highest timeout that the configuration accepts. With dozens of concurrent calls, a busy machine misses the default. */
+const LONGEST_CALLS = { MINTONCE_KUBE_TIMEOUT_SECONDS: '24', MINTONCE_DEADLINE_SECONDS: '50' }
 
 /** A cluster with an unconverted fleet, and the shipped manifests of the conversion. */
 export interface ConvertPlace {
@@ -146,6 +148,7 @@ export async function startPart(
   const child = spawn(process.execPath, [await builtFile('cli.js'), ...args, ...more], {
     env: bareEnv({
       ...Object.fromEntries(env.map(({ name, value }: Anything) => [name, value])),
+      ...LONGEST_CALLS,
       MINTONCE_KUBE_URL: url,
       MINTONCE_KUBE_CA_FILE: plane.caFile,
       MINTONCE_KUBE_TOKEN_FILE: tokenFile,
