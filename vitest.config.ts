@@ -21,6 +21,12 @@ const suite = (name: string, options: object = {}): Suite => ({
 /** Files share a worker and its modules, so a test must undo what it changes globally. */
 const SHARED = { isolate: false, setupFiles: ['test/support/vitest/restore-globals.ts'] }
 
+/** In memory, no wait takes long, so a poll fails after five seconds, and any other wait after ten. */
+const IN_MEMORY = {
+  runner: './test/support/vitest/idle-limit.ts',
+  expect: { poll: { timeout: timeFor(5000) } },
+}
+
 /** On a new machine, the first file downloads or compiles the programs that it starts. */
 const REAL = { hookTimeout: 900_000 }
 
@@ -31,8 +37,8 @@ const ON_NODE = { ...REAL, fileParallelism: false, testTimeout: timeFor(400_000)
 const KUBECTL_LOGIN = 'test/control-plane/kubectl-login.test.ts'
 
 export const SUITES: readonly Suite[] = [
-  suite('unit', SHARED),
-  suite('sandbox'),
+  suite('unit', { ...SHARED, ...IN_MEMORY }),
+  suite('sandbox', IN_MEMORY),
   suite('processes'),
   suite('released-builds', { globalSetup: 'test/support/tools/releases.ts' }),
   suite('control-plane', { ...REAL, exclude: sized({ usual: [KUBECTL_LOGIN], soak: [] }) }),

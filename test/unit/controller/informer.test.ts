@@ -11,8 +11,6 @@ const object = (name: string, resourceVersion = '1', namespace = 'shop') => ({
 type Thing = ReturnType<typeof object>
 const event = (type: string, object: object) => `${JSON.stringify({ type, object })}\n`
 
-const SOON = { timeout: 90_000 }
-
 test.each<[string, (watch: ServerResponse) => unknown]>([
   ['is too old', (watch) => watch.write(event('ERROR', { code: 410 }))],
   ['fails', (watch) => watch.write(event('ERROR', { code: 500 }))],
@@ -47,14 +45,14 @@ test.each<[string, (watch: ServerResponse) => unknown]>([
     },
   )
 
-  await expect.poll(() => watches.length, SOON).toBe(1)
+  await expect.poll(() => watches.length).toBe(1)
   const [first] = watches as [ServerResponse]
   first.write(event('MODIFIED', object('a')))
   first.write(event('MODIFIED', object('b', '2')))
-  await expect.poll(() => changes, SOON).toEqual(['+a', '+b', '+b', '+b'])
+  await expect.poll(() => changes).toEqual(['+a', '+b', '+b', '+b'])
   names = ['a', 'c']
   spoil(first)
-  await expect.poll(() => [watches.length, changes.slice(4)], SOON).toEqual([2, ['+c', '-b']])
+  await expect.poll(() => [watches.length, changes.slice(4)]).toEqual([2, ['+c', '-b']])
   expect(JSON.stringify(logged)).not.toContain('hunter2')
 })
 

@@ -33,12 +33,15 @@ test('an exception in a page that was read ahead reaches the caller', async () =
   await expect(listAll(list, {}, Number)).rejects.toThrow('bug')
 })
 
-test('smaller pages allow as many objects', async () => {
+// A list waits for a timer after each page.
+const MANY_PAGES = { timeout: 60_000 }
+
+test('smaller pages allow as many objects', MANY_PAGES, async () => {
   const list = vi.fn(() => page({}))
   await listAll(list, {}, Number, { pageSize: 250 })
   expect(list).toHaveBeenCalledTimes(2000)
 })
 
-test('a list whose pages never end fails', async () => {
+test('a list whose pages never end fails', MANY_PAGES, async () => {
   expect(await listAll(() => page({}), {}, Number)).toMatchObject({ failure: { reason: 'kube_error' } })
 })

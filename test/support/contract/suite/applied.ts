@@ -7,7 +7,6 @@ import type { Tenant } from '../tenant.ts'
 import { watchAs } from '../watch.ts'
 
 export const ETL = 'clickhouse-events.etl'
-const SOON = { timeout: 90_000 }
 const waiting = (waitSeconds: unknown) => ({ body: { spec: { waitSeconds } } })
 
 /** A ClickHouse, because its operator reports in a ConfigMap and needs no custom resource. `applies` plays the operator. */
@@ -27,7 +26,7 @@ export async function withClickHouse(acme: Tenant) {
     metadata: { name },
     data: dataOf('old'),
   })
-  const written = () => expect.poll(() => acme.secret(ETL), SOON).toBeDefined()
+  const written = () => expect.poll(() => acme.secret(ETL)).toBeDefined()
   const applies = async () => {
     await written()
     const data = dataOf(decode((await acme.secret(ETL)).data.password))

@@ -137,8 +137,9 @@ export function hints({ backend, tenant }: Contract): void {
     test('syncs all releases, unless it follows another at once', async () => {
       const acme = await shop()
       const ticks = async () => (await post('/tick', bearer)).status
+      // A tick syncs the releases of all earlier tests too, which takes long on a busy machine.
       await expect
-        .poll(async () => [await ticks(), await acme.secret(CREDENTIAL)], { interval: 1000 })
+        .poll(async () => [await ticks(), await acme.secret(CREDENTIAL)], { interval: 1000, timeout: 90_000 })
         .toEqual([204, expect.anything()])
       await acme.release('MariaDB', 'second', { users: { app: {} } })
       expect(await ticks()).toBe(204)

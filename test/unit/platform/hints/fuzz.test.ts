@@ -32,7 +32,9 @@ async function wrongWith(answer: Response): Promise<string | undefined> {
   return text.startsWith('{"kind":"Status",') ? undefined : `no Status: ${text}`
 }
 
-test(`of ${INPUTS} CloudEvents and Flux events at random none is a 500, writes, leads elsewhere or has a secret shown`, async () => {
+test(`of ${INPUTS} CloudEvents and Flux events at random none is a 500, writes, leads elsewhere or has a secret shown`, {
+  timeout: 120_000,
+}, async () => {
   const seed = Number(process.env.MINTONCE_FUZZ_SEED ?? 1)
   const random = seeded(seed)
   const parts = { eventsKey: EVENTS_KEY, fluxKey: FLUX_KEY, secret: SECRET }
