@@ -49,6 +49,17 @@ const CHANGED_SINCE_0FE9416 = [
 const FIXED_USER =
   /\/securityContext\/(runAsUser|runAsGroup|fsGroup)=65532$|\/volumes\/tls\/secret\/defaultMode=288$/
 
+/** Only contributors and npm itself ran these scripts. Other scripts do their work. */
+const REMOVED_SCRIPTS = [
+  ...['check', 'unused', 'package', 'prebuild', 'predemo', 'prerelease'],
+  ...['runtime', 'compat', 'cluster', 'newest', 'plain', 'pods', 'node', 'release'].map(
+    (name) => `test:${name}`,
+  ),
+  ...['start', 'watch', 'wait', 'logins', 'expiry', 'formats', 'in-step', 'convert'].map(
+    (name) => `bench:${name}`,
+  ),
+]
+
 /** bccfe7f moved some list items of these releases. Since then, a list may only grow at its end. */
 const BEFORE_FIXED_INDEXES: readonly Version[] = ['0fe9416', 'd68a1e7']
 
@@ -165,7 +176,9 @@ function checkManifests(release: Release): void {
   })
 
   test('every npm script is there', () =>
-    expectNothingLost(release, async (version) => Object.keys(load(version, 'package.json').scripts)))
+    expectNothingLost(release, async (version) =>
+      Object.keys(load(version, 'package.json').scripts).filter((name) => !REMOVED_SCRIPTS.includes(name)),
+    ))
 }
 
 /** d0388ec changed some examples of these releases. Since then, a new way goes into a new file. */

@@ -37,11 +37,3 @@ test.each([...suites])('CI runs the suite %s, and docs/testing.md says what it n
   expect(includesCommand(runByCi(), command)).toBe(true)
   expect(await readText('docs/testing.md')).toContain(`| \`${suite}\` | \`${command}\` |`)
 })
-
-test.each(['runtime', 'compat', 'cluster', 'newest', 'engines', 'plain', 'pods', 'node', 'release'])(
-  'the released name test:%s still runs a suite',
-  (name) => {
-    const [, suite = ''] = /(?:npm run test:|--project )([\w-]+)/.exec(scripts[`test:${name}`]) ?? []
-    expect(suites).toContain(suite)
-  },
-)
