@@ -6,7 +6,7 @@ import { nextStatus, type State, state } from '../../src/logins/status.ts'
 import { codeOf } from '../support/pages/code.ts'
 import { succeed } from '../support/processes/command.ts'
 import { fromDebian } from '../support/tools/debian.ts'
-import { installed } from '../support/tools/programs.ts'
+import { installed } from '../support/tools/path.ts'
 
 const script = parse(codeOf('#logins-argo-cd-health')).data[`resource.customizations.health.${GROUP}_Login`]
 

@@ -6,7 +6,8 @@ import { objectsIn } from '../support/control-plane/shipped.ts'
 import type { Anything } from '../support/kube.ts'
 import { succeed } from '../support/processes/command.ts'
 import { fromDebian } from '../support/tools/debian.ts'
-import { installed, program } from '../support/tools/programs.ts'
+import { installed } from '../support/tools/path.ts'
+import { program } from '../support/tools/programs.ts'
 
 export const EVERYTHING = {
   monitoring: { serviceMonitor: true, alerts: true, dashboard: true },

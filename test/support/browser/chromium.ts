@@ -1,6 +1,6 @@
 import { type Browser, chromium } from 'playwright-core'
 import { fromDebian } from '../tools/debian.ts'
-import { installed } from '../tools/programs.ts'
+import { installed } from '../tools/path.ts'
 
 /** `TEST_CHROMIUM`, or `chromium` on the PATH. Root on Debian installs it. */
 export async function findChromium(): Promise<string> {

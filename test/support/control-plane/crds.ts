@@ -1,9 +1,8 @@
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { succeed } from '../processes/command.ts'
 import { fluxNotificationCrds } from '../tools/flux-notification.ts'
-import { goSource } from '../tools/go.ts'
+import { go, goSource } from '../tools/go.ts'
 import type { ControlPlane } from './control-plane.ts'
 import { definitionsAreServed } from './established.ts'
 
@@ -87,4 +86,4 @@ interface Downloaded {
 }
 
 const download = async (module: string, cwd: string): Promise<Downloaded> =>
-  JSON.parse(await succeed('go', ['mod', 'download', '-json', module], { cwd }))
+  JSON.parse(await go(['mod', 'download', '-json', module], cwd))

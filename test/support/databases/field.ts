@@ -2,8 +2,9 @@
 import type { Endpoint } from '../../../src/operator/database.ts'
 import { IS_USUAL_RUN } from '../../sizes.ts'
 import { IS_SOAK } from '../soak.ts'
-import { unpackedFromDebian } from '../tools/debian.ts'
-import { installMariadb, installMysql, startMariadb, startMysql } from './mysql.ts'
+import { IS_ROOT_ON_DEBIAN } from '../tools/debian.ts'
+import { installMariadb } from './install-mariadb.ts'
+import { installMysql, startMariadb, startMysql } from './mysql.ts'
 import { installPostgresql, startPostgresql } from './postgresql.ts'
 import type { DatabaseServer } from './server.ts'
 
@@ -18,11 +19,11 @@ interface FieldServer {
 
 const USUAL: readonly FieldServer[] = [
   {
-    name: 'PostgreSQL as Debian packages it',
+    name: IS_ROOT_ON_DEBIAN ? 'PostgreSQL as Debian packages it' : 'PostgreSQL 15',
     engine: 'postgresql',
     isImitation: false,
     install: () => installPostgresql('debian'),
-    start: () => startPostgresql('debian', { isPackaged: true }),
+    start: () => startPostgresql('debian', { isPackaged: IS_ROOT_ON_DEBIAN }),
   },
   {
     name: 'PostgreSQL 18 in an imitation of RDS',
@@ -39,10 +40,13 @@ const USUAL: readonly FieldServer[] = [
     start: () => startMysql({ version: '8.4.2', imitatesRds: true }),
   },
   {
-    name: 'MariaDB as Debian packages it',
+    name: IS_ROOT_ON_DEBIAN ? 'MariaDB as Debian packages it' : 'MariaDB',
     engine: 'mariadb',
     isImitation: false,
-    install: () => Promise.all(['mariadb-server', 'mariadb-client'].map(unpackedFromDebian)),
+    async install() {
+      const { dumpProgram, serverPackage } = await installMariadb()
+      await Promise.all([dumpProgram(), serverPackage?.()])
+    },
     start: () => startMariadb({ isPackaged: true }),
   },
 ]

@@ -5,11 +5,12 @@ import mysql from 'mysql2/promise'
 import type { Authority } from '../certificates.ts'
 import { codeOf } from '../pages/code.ts'
 import { succeed } from '../processes/command.ts'
-import { inPlace, inPlaceAsCurrentUser, type Place } from '../processes/place.ts'
+import { type inPlace, inPlaceAsCurrentUser, type Place } from '../processes/place.ts'
 import { freePorts } from '../processes/ports.ts'
 import { fromCondaForge } from '../tools/conda.ts'
-import { installEngines, type Programs, unpackedFromDebian } from '../tools/debian.ts'
-import { unpackedFromDebian13 } from '../tools/debian-13.ts'
+import { unpackedFromDebian } from '../tools/debian.ts'
+import { findInstallation } from '../tools/path.ts'
+import { installMariadb, type MariadbVersion } from './install-mariadb.ts'
 import { forRds, imitateRdsForMysql } from './rds.ts'
 import {
   type Client,
@@ -26,8 +27,12 @@ import {
 
 type MysqlVersion = '8.0.22' | '8.4.2' | '9.6.0'
 
-export const installMysql = (version: MysqlVersion = '9.6.0'): Promise<string> =>
-  fromCondaForge(`mysql-server=${version}`, `mysql-client=${version}`)
+/** Returns the folder of the programs. One on the PATH may be another patch release, except for the oldest supported version. */
+export async function installMysql(version: MysqlVersion = '9.6.0'): Promise<string> {
+  const accepted = version === '8.0.22' ? version : version.replace(/\d+$/, '')
+  const onPath = await findInstallation('mysqld', `Ver ${accepted}`, ['mysql', 'mysqldump'])
+  return onPath ?? fromCondaForge(`mysql-server=${version}`, `mysql-client=${version}`)
+}
 
 interface Options {
   /** More flags, also at the initialization and for a replica. */
@@ -42,12 +47,9 @@ interface MysqlOptions extends Options {
   readonly generatesCertificate?: boolean
 }
 
-/** Of Debian 12, and of Debian 13. */
-type MariadbVersion = '10.11' | '11.8'
-
 interface MariadbOptions extends Options {
   readonly version?: MariadbVersion
-  /** The configuration of Debian's package, in place of MariaDB's built-in defaults. */
+  /** The configuration of Debian's package, in place of MariaDB's built-in defaults. A server from the PATH has none. */
   readonly isPackaged?: boolean
   /** Plug-ins of Debian's package to load, such as `simple_password_check`. They start after the least login exists. */
   readonly plugins?: readonly string[]
@@ -138,38 +140,6 @@ async function copyInto(place: Place, file: string): Promise<string> {
 export const copyFromDebian = async (place: Place, debianPackage: string, file: string): Promise<string> =>
   copyInto(place, join(await unpackedFromDebian(debianPackage), file))
 
-interface MariadbFiles extends Pick<Installation, 'inPlace'> {
-  readonly programs: Pick<Programs, 'mariadb' | 'mariadbd' | 'mariadbInstallDb'>
-  /** What the server needs to run from there. */
-  readonly flags: readonly string[]
-  /** The folder that has the files of a package. */
-  readonly rootOf: (debianPackage: 'mariadb-server' | 'mariadb-client') => Promise<string>
-}
-
-export async function installMariadb(version: MariadbVersion = '10.11'): Promise<MariadbFiles> {
-  if (version === '10.11')
-    return { inPlace, programs: await installEngines(), flags: [], rootOf: unpackedFromDebian }
-
-  const root = await unpackedFromDebian13('mariadb', {
-    packages: ['mariadb-server'],
-    programs: [
-      ...['usr/sbin/mariadbd', 'usr/bin/mariadb', 'usr/bin/mariadb-dump'],
-      // mariadb-install-db runs these.
-      ...['usr/bin/my_print_defaults', 'usr/bin/resolveip'],
-    ],
-  })
-  return {
-    inPlace: inPlaceAsCurrentUser,
-    programs: {
-      mariadb: join(root, 'usr/bin/mariadb'),
-      mariadbd: join(root, 'usr/sbin/mariadbd'),
-      mariadbInstallDb: join(root, 'usr/bin/mariadb-install-db'),
-    },
-    flags: [`--basedir=${join(root, 'usr')}`, `--user=${userInfo().username}`],
-    rootOf: async () => root,
-  }
-}
-
 export async function mariadbInstallation(options: MariadbOptions): Promise<Installation> {
   const { flags = [], plugins = [] } = options
   const files = await installMariadb(options.version)
@@ -179,7 +149,9 @@ export async function mariadbInstallation(options: MariadbOptions): Promise<Inst
     inPlace: files.inPlace,
     program: mariadbd,
     async configure(place) {
-      const copy = async (file: string) => copyInto(place, join(await files.rootOf('mariadb-server'), file))
+      if (!files.serverPackage) return ['--no-defaults', ...files.flags, ...flags]
+      const root = await files.serverPackage()
+      const copy = (file: string) => copyInto(place, join(root, file))
       for (const plugin of plugins) await copy(`usr/lib/mysql/plugin/${plugin}.so`)
       const defaults = options.isPackaged
         ? `--defaults-file=${await copy('etc/mysql/mariadb.conf.d/50-server.cnf')}`
@@ -194,10 +166,7 @@ export async function mariadbInstallation(options: MariadbOptions): Promise<Inst
       return undefined
     },
     follow: followWithOldWords,
-    dumper: async () => ({
-      program: join(await files.rootOf('mariadb-client'), 'usr/bin/mariadb-dump'),
-      flags: [],
-    }),
+    dumper: async () => ({ program: await files.dumpProgram(), flags: [] }),
     client: { program: mariadb, flags: [] },
   }
 }

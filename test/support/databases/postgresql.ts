@@ -6,7 +6,8 @@ import { codeOf } from '../pages/code.ts'
 import { inPlace, inPlaceAsCurrentUser, type Place } from '../processes/place.ts'
 import { freePorts } from '../processes/ports.ts'
 import { fromCondaForge } from '../tools/conda.ts'
-import { installEngines } from '../tools/debian.ts'
+import { IS_ROOT_ON_DEBIAN, installPrograms } from '../tools/debian.ts'
+import { findInstallation } from '../tools/path.ts'
 import { imitateRdsForPostgresql } from './rds.ts'
 import {
   type Client,
@@ -32,11 +33,19 @@ interface Installation {
   readonly commandOf: (program: string, args: readonly string[]) => [string, readonly string[]]
 }
 
-const VERSIONS = { 'conda-forge': '18.6', 'conda-forge-14': '14.23', 'conda-forge-13': '13.23' } as const
-type Source = 'debian' | keyof typeof VERSIONS
+/** Only root on Debian gets Debian's own package. For everyone else, `debian` means the major version of Debian 12. */
+const VERSIONS = {
+  debian: '15.18',
+  'conda-forge': '18.6',
+  'conda-forge-14': '14.23',
+  'conda-forge-13': '13.23',
+} as const
+type Source = keyof typeof VERSIONS
+
+const TOOLS = ['initdb', 'pg_ctl', 'psql', 'pg_basebackup', 'pg_dumpall']
 
 interface Options {
-  /** Debian's version only: the cluster that its package creates, in place of a plain one. */
+  /** Debian's package only: the cluster that its package creates, in place of a plain one. */
   readonly isPackaged?: boolean
   /** The master user of an imitation of RDS creates the least login, in place of the superuser. */
   readonly imitatesRds?: boolean
@@ -45,12 +54,19 @@ interface Options {
   readonly initdbFlags?: readonly string[]
 }
 
+const installDebianPackage = async (): Promise<string> =>
+  dirname((await installPrograms('postgres', 'psql')).postgres)
+
 export async function installPostgresql(source: Source): Promise<Installation> {
-  if (source === 'debian') {
-    const bin = dirname((await installEngines()).postgres)
+  if (source === 'debian' && IS_ROOT_ON_DEBIAN) {
+    const bin = await installDebianPackage()
     return { inPlace, commandOf: (program, args) => [join(bin, program), args] }
   }
-  const bin = await fromCondaForge(`postgresql=${VERSIONS[source]}`)
+  const version = VERSIONS[source]
+  const [major] = version.split('.')
+  const bin =
+    (await findInstallation('postgres', `(PostgreSQL) ${major}.`, TOOLS)) ??
+    (await fromCondaForge(`postgresql=${version}`))
   // PostgreSQL refuses to run as root, and no other user can read root's cache. In a user namespace, root has another id.
   const asOther = process.getuid?.() === 0 ? ['unshare', '--map-user=65534', '--map-group=65534'] : []
   return {
@@ -87,7 +103,7 @@ const controlReplay = (asAdmin: Client['query']) => ({
 
 /** Creates a cluster as Debian's package does, and copies its configuration to the data, where a replica gets it too. */
 async function createPackagedCluster(place: Place, initdbFlags: readonly string[]): Promise<void> {
-  const version = basename(dirname(dirname((await installEngines()).postgres)))
+  const version = basename(dirname(await installDebianPackage()))
   const [data, configuration] = [join(place.folder, 'data'), join(place.folder, 'etc')]
   const paths = [`--datadir=${data}`, `--socketdir=${place.folder}`, `--logfile=${join(place.folder, 'log')}`]
   // The package takes the machine's locale. This is the one that every Debian has.

@@ -10,7 +10,7 @@ import { fromCondaForge, listCondaFiles } from '../tools/conda.ts'
 import { fromDebian, listWithDependencies, unpackFromDebian } from '../tools/debian.ts'
 import { goTools } from '../tools/go.ts'
 import { buildInputs } from '../tools/own-build.ts'
-import { installed } from '../tools/programs.ts'
+import { installed } from '../tools/path.ts'
 import { buildRelease, UPGRADED_RELEASE } from '../tools/releases.ts'
 
 export const KNATIVE_PARTS = ['activator', 'autoscaler', 'controller', 'queue', 'webhook']

@@ -107,5 +107,5 @@ async function exists(path: string): Promise<boolean> {
 
 /** Prints progress. */
 export function report(step: string): void {
-  process.stderr.write(`test cluster: ${step}\n`)
+  process.stderr.write(`test setup: ${step}\n`)
 }

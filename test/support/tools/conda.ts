@@ -3,6 +3,9 @@ import { glob, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { succeed } from '../processes/command.ts'
 import { cacheFolder, report, withLock } from './cache.ts'
+import { installed } from './path.ts'
+
+const MICROMAMBA_GUIDE = 'https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html'
 
 /** Installs packages such as `etcd=3.4.16` from conda-forge into the cache, once. Returns the folder of their programs. */
 export async function fromCondaForge(...packages: readonly string[]): Promise<string> {
@@ -26,9 +29,20 @@ export const unpackFromCondaForge = (name: string, prefix: string): Promise<void
   withLock('conda', () => createEnvironment(prefix, [name], ['--no-deps']))
 
 async function createEnvironment(prefix: string, packages: readonly string[], flags: readonly string[] = []) {
+  const wanted = packages.join(', ')
+  if (!installed('micromamba')) {
+    throw new Error(
+      `cannot install ${wanted} from conda-forge: micromamba is not on the PATH. It is a single program that does not need root. ` +
+        `Run "brew install micromamba", or see ${MICROMAMBA_GUIDE}`,
+    )
+  }
   const create = ['create', '--yes', '--prefix', prefix, '--override-channels', '--channel', 'conda-forge']
   await succeed('micromamba', [...create, ...flags, ...packages]).catch((cause: Error) => {
-    throw new Error(`micromamba is needed to install ${packages.join(', ')}: ${cause.message}`, { cause })
+    throw new Error(
+      `cannot install ${wanted} from conda-forge. If it has no build for ${process.platform}-${process.arch}, ` +
+        `install that version another way and add it to the PATH. ${cause.message}`,
+      { cause },
+    )
   })
 }
 

@@ -4,18 +4,13 @@ import { mkdir, rename, rm, writeFile } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
 import { succeed } from '../processes/command.ts'
 import { cachedFolder } from './cache.ts'
+import type { Unpackable } from './debian.ts'
 
 const KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg'
 const LIBRARIES = 'usr/lib/x86_64-linux-gnu'
 
-interface Wanted {
-  readonly packages: readonly string[]
-  /** The paths of the programs that must run. */
-  readonly programs: readonly string[]
-}
-
 /** Unpacks packages with their dependencies into the cache, once, and returns the folder that stands for `/`. */
-export const unpackedFromDebian13 = (name: string, { packages, programs }: Wanted): Promise<string> =>
+export const unpackedFromDebian13 = (name: string, { packages, programs }: Unpackable): Promise<string> =>
   cachedFolder(`debian-13-${name}`, [], async (root) => {
     const apt = join(root, 'apt')
     for (const file of await download(packages, apt)) await succeed('dpkg-deb', ['--extract', file, root])

@@ -1,9 +1,10 @@
 import { existsSync, globSync, rmSync } from 'node:fs'
-import { readdir, rm, writeFile } from 'node:fs/promises'
-import { delimiter, join } from 'node:path'
+import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises'
+import { delimiter, dirname, join, relative } from 'node:path'
 import { succeed } from '../processes/command.ts'
 import { onProcessEnd } from '../processes/daemon.ts'
-import { cachedFolder, withLock } from './cache.ts'
+import { cachedFolder, cacheFolder, report, withLock } from './cache.ts'
+import { installed } from './path.ts'
 
 /** Where the engines' programs are. */
 export interface Programs {
@@ -47,28 +48,30 @@ const WANTED: Readonly<Record<keyof Programs, readonly [program: string, debianP
   amqpDeclareQueue: ['amqp-declare-queue', 'amqp-tools'],
 }
 
-/** Finds every engine's programs, and installs missing ones from Debian. */
-export async function installEngines(): Promise<Programs> {
-  const before = await find()
-  if (isComplete(before)) return before
-  await fromDebian(packagesOf(before))
-  const after = await find()
-  if (isComplete(after)) return after
-  throw new Error(`still missing after installation: ${missing(after).join(', ')}`)
-}
-
-type Found = { readonly [name in keyof Programs]: string | undefined }
-
 const NAMES = Object.keys(WANTED) as readonly (keyof Programs)[]
 
-async function find(): Promise<Found> {
-  const folders = await programFolders()
-  const entries = NAMES.map((name) => {
-    const paths = folders.map((folder) => join(folder, WANTED[name][0]))
-    return [name, paths.find((path) => existsSync(path))] as const
+/** Finds the programs of every engine, and installs the missing ones from Debian. */
+export const installEngines = (): Promise<Programs> => installPrograms(...NAMES)
+
+/** Finds these programs, and installs the missing ones from Debian. */
+export async function installPrograms<Name extends keyof Programs>(
+  ...names: readonly Name[]
+): Promise<Pick<Programs, Name>> {
+  const before = await programFolders()
+  const missing = names.filter((name) => findIn(before, name) === undefined)
+  if (missing.length > 0) await fromDebian([...new Set(missing.map((name) => WANTED[name][1]))])
+
+  const after = await programFolders()
+  const entries = names.map((name) => {
+    const path = findIn(after, name)
+    if (path === undefined) throw new Error(`${WANTED[name][0]} is still missing after its installation`)
+    return [name, path] as const
   })
-  return Object.fromEntries(entries) as Found
+  return Object.fromEntries(entries) as Pick<Programs, Name>
 }
+
+const findIn = (folders: readonly string[], name: keyof Programs): string | undefined =>
+  folders.map((folder) => join(folder, WANTED[name][0])).find((path) => existsSync(path))
 
 /**
  * Debian keeps PostgreSQL's server outside PATH, in one folder per version; the newest wins. The `rabbitmq-server` on
@@ -86,18 +89,19 @@ export async function postgresqlFolders(): Promise<readonly string[]> {
   return versions.toSorted((a, b) => Number(b) - Number(a)).map((version) => join(root, version, 'bin'))
 }
 
-const missing = (found: Found): readonly (keyof Programs)[] =>
-  NAMES.filter((name) => found[name] === undefined)
+export const HAS_APT = installed('apt-get') !== undefined
 
-const isComplete = (found: Found): found is Programs => missing(found).length === 0
-
-const packagesOf = (found: Found): readonly string[] => [
-  ...new Set(missing(found).map((name) => WANTED[name][1])),
-]
+/** Whether the tests may install Debian's packages, as they do in CI. */
+export const IS_ROOT_ON_DEBIAN = HAS_APT && process.getuid?.() === 0
 
 /** Installs Debian packages without starting their services. */
 export async function fromDebian(packages: readonly string[]): Promise<void> {
-  if (process.getuid?.() !== 0) throw new Error(`as root: apt-get install ${packages.join(' ')}`)
+  if (!IS_ROOT_ON_DEBIAN) {
+    throw new Error(
+      `this test needs Debian packages that only root can install. Run "sudo apt-get install ${packages.join(' ')}", ` +
+        'or add the equivalent programs to the PATH',
+    )
+  }
   const env = { DEBIAN_FRONTEND: 'noninteractive', NEEDRESTART_SUSPEND: '1' }
   const options = ['-o', 'DPkg::Lock::Timeout=300', '-qq', '-y']
   const install = async () => {
@@ -114,10 +118,47 @@ export const unpackedFromDebian = (name: string): Promise<string> =>
 /** Unpacks packages into an existing folder, without their dependencies. */
 export async function unpackFromDebian(packages: readonly string[], folder: string): Promise<void> {
   await aptGet(['download', ...packages], folder)
+  await extractPackagesIn(folder)
+}
+
+async function extractPackagesIn(folder: string): Promise<void> {
   for (const file of globSync('*.deb', { cwd: folder })) {
     await succeed('dpkg-deb', ['--extract', file, '.'], { cwd: folder })
     await rm(join(folder, file))
   }
+}
+
+export interface Unpackable {
+  readonly packages: readonly string[]
+  /** The paths of the programs that must run. */
+  readonly programs: readonly string[]
+}
+
+/**
+ * Unpacks packages into the cache, once, together with the dependencies that this machine lacks. It does not need root.
+ * Returns the folder that stands for `/`.
+ */
+export const unpackedWithDependencies = (name: string, { packages, programs }: Unpackable): Promise<string> =>
+  cachedFolder(`debian-runnable-${name}`, [], async (root) => {
+    report(`downloading ${packages.join(', ')} with apt, without installing them (once)`)
+    await updatePackageLists()
+    await mkdir(join(root, 'partial'))
+    const download = ['install', '--download-only', '--reinstall', '--no-install-recommends']
+    await aptGet(['-o', `Dir::Cache::archives=${root}`, ...download, ...packages])
+    await extractPackagesIn(root)
+    for (const program of programs) await useUnpackedLibraries(root, join(root, program))
+  })
+
+/** Replaces a program with a script that starts it with the unpacked libraries on its search path. */
+async function useUnpackedLibraries(root: string, program: string): Promise<void> {
+  const folders = globSync('{lib,usr/lib}/*-linux-gnu*', { cwd: root })
+  const searchPath = ['usr/lib', ...folders].map((folder) => `$root/${folder}`).join(':')
+  await rename(program, `${program}.real`)
+  const script = `#!/bin/sh
+root="$(dirname "$0")/${relative(dirname(program), root)}"
+LD_LIBRARY_PATH="${searchPath}" exec "$0.real" "$@"
+`
+  await writeFile(program, script, { mode: 0o755 })
 }
 
 /** The packages that apt would install for these on an empty system. */
@@ -135,11 +176,30 @@ export async function listWithDependencies(packages: readonly string[]): Promise
 
 /** A new machine has no package lists, or old ones. So after a failure, this updates them and tries again. */
 function aptGet(args: readonly string[], cwd = process.cwd()): Promise<string> {
-  const run = () => succeed('apt-get', ['-qq', ...args], { cwd })
+  const run = async () => succeed('apt-get', ['-qq', ...(await aptOptions()), ...args], { cwd })
   return run().catch(async () => {
-    await withLock('debian', () => succeed('apt-get', ['-qq', 'update']))
+    await updatePackageLists()
     return run()
   })
+}
+
+async function updatePackageLists(): Promise<void> {
+  const options = await aptOptions()
+  await withLock('debian', () => succeed('apt-get', ['-qq', ...options, 'update']))
+}
+
+/** Only root can update the package lists of the machine, so other users keep their own in the cache. */
+async function aptOptions(): Promise<readonly string[]> {
+  if (!HAS_APT) throw new Error('this test downloads Debian packages with apt-get, so it runs only on Debian')
+  if (IS_ROOT_ON_DEBIAN) return []
+  const folder = join(cacheFolder(), 'apt')
+  for (const each of ['lists', 'archives']) await mkdir(join(folder, each, 'partial'), { recursive: true })
+  const options = [
+    `Dir::State::lists=${join(folder, 'lists')}`,
+    `Dir::Cache=${folder}`,
+    'Debug::NoLocking=true',
+  ]
+  return options.flatMap((option) => ['-o', option])
 }
 
 const POLICY = '/usr/sbin/policy-rc.d'

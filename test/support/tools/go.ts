@@ -3,6 +3,8 @@ import { readdir } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { command, succeed } from '../processes/command.ts'
 import { cachedFolder, report } from './cache.ts'
+import { fromCondaForge } from './conda.ts'
+import { installed } from './path.ts'
 
 const NEEDED_MINOR = 26
 
@@ -25,29 +27,35 @@ export async function goTools(module: string, tool = 'tool', ldflags = ''): Prom
   const files = (await readdir(cwd, { recursive: true })).filter((name) => /^go\.(mod|sum)$|\.go$/.test(name))
   const inputs = files.toSorted().map((name) => join(cwd, name))
   return cachedFolder(`go-${module}-${basename(tool)}`, inputs, async (folder) => {
-    await requireGo()
     report(`building ${tool === 'tool' ? module : tool} from Go modules (a few minutes, once)`)
     const args = ['build', '-ldflags', `-s -w ${ldflags}`, '-o', `${folder}/`, tool]
-    await succeed('go', args, { cwd, env: FAST_BUILD })
+    await go(args, cwd, FAST_BUILD)
   })
 }
 
 /** A path in a dependency of that module, so that manifests and programs have the same version. */
 export async function goSource(module: string, dependency: string, path: string): Promise<string> {
-  await requireGo()
   const cwd = join(import.meta.dirname, 'go', module)
-  const { Dir } = JSON.parse(await succeed('go', ['mod', 'download', '-json', dependency], { cwd }))
+  const { Dir } = JSON.parse(await go(['mod', 'download', '-json', dependency], cwd))
   if (!existsSync(join(Dir, path))) throw new Error(`${dependency} has no ${path}`)
   return join(Dir, path)
 }
 
-async function requireGo(): Promise<void> {
-  const needed = `Go 1.${NEEDED_MINOR} or newer is needed for the test cluster`
-  const answer = await command('go', ['env', 'GOVERSION']).catch((error: unknown) => {
-    throw new Error(`${needed}: \`go\` cannot be run`, { cause: error })
-  })
-  const version = answer.stdout.trim()
-  const [, major, minor] = /^go(\d+)\.(\d+)/.exec(version) ?? []
-  if (answer.code === 0 && (Number(major) > 1 || Number(minor) >= NEEDED_MINOR)) return
-  throw new Error(`${needed}: found ${version || answer.stderr.trim()}`)
+/** Runs the `go` on the PATH if it is recent enough, and otherwise the one from conda-forge. Returns its stdout. */
+export async function go(
+  args: readonly string[],
+  cwd: string,
+  env: Readonly<Record<string, string>> = {},
+): Promise<string> {
+  if (await hasRecentGo()) return succeed('go', args, { cwd, env })
+  const bin = await fromCondaForge(`go-nocgo=1.${NEEDED_MINOR}`)
+  // A module may require a newer patch release than conda-forge has.
+  return succeed(join(bin, 'go'), args, { cwd, env: { GOTOOLCHAIN: 'auto', ...env } })
+}
+
+async function hasRecentGo(): Promise<boolean> {
+  if (!installed('go')) return false
+  const { stdout } = await command('go', ['env', 'GOVERSION'])
+  const [, major, minor] = /^go(\d+)\.(\d+)/.exec(stdout) ?? []
+  return Number(major) > 1 || Number(minor) >= NEEDED_MINOR
 }

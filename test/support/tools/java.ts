@@ -6,7 +6,7 @@ import { succeed } from '../processes/command.ts'
 import { cachedFolder, report } from './cache.ts'
 import { unpackFromCondaForge } from './conda.ts'
 import { fromDebian } from './debian.ts'
-import { installed } from './programs.ts'
+import { installed } from './path.ts'
 
 /** Maven Central has no security plug-in for OpenSearch 3. */
 export const OPENSEARCH_VERSION = '2.19.1'

@@ -1,8 +1,8 @@
-import { existsSync } from 'node:fs'
-import { delimiter, join } from 'node:path'
+import { join } from 'node:path'
 import { report } from './cache.ts'
 import { fromCondaForge } from './conda.ts'
 import { goTools } from './go.ts'
+import { installed } from './path.ts'
 
 const KUBERNETES = '1.34.3'
 
@@ -27,13 +27,6 @@ const SOURCES = {
 const VERSION = 'k8s.io/component-base/version'
 const NEWEST = `-X ${VERSION}.gitVersion=v1.36.3 -X ${VERSION}.gitMajor=1 -X ${VERSION}.gitMinor=36`
 
-/** The path of a program in `KUBEBUILDER_ASSETS` or on `PATH`. */
-export const installed = (name: string): string | undefined =>
-  [process.env.KUBEBUILDER_ASSETS ?? '', ...(process.env.PATH ?? '').split(delimiter)]
-    .filter((folder) => folder !== '')
-    .map((folder) => join(folder, name))
-    .find((path) => existsSync(path))
-
 const reported = new Set<string>()
 
 /** Finds a program on this machine, on conda-forge or in Go modules, in that order, and reports which it took. */
@@ -54,9 +47,11 @@ async function find(name: keyof typeof SOURCES): Promise<readonly [path: string,
     // Most machines have some kubectl, but its version must match the API server's.
     const here = name === 'kubectl' && !installed('kube-apiserver') ? undefined : installed(name)
     if (here !== undefined) return [here, here]
-    if (installed('micromamba')) return [join(await fromCondaForge(conda), name), `conda-forge (${conda})`]
   }
-  if (tool === undefined) throw new Error(`${name} is missing: put it on PATH, or install micromamba`)
+  // Compiling takes many minutes, so it is the last resort.
+  const mustCompile = mustBeNewest(name) || (!installed('micromamba') && installed('go') !== undefined)
+  if (tool === undefined || !mustCompile)
+    return [join(await fromCondaForge(conda), name), `conda-forge (${conda})`]
   // Go names a program after its package.
   return [join(await goTools('kubernetes', tool, NEWEST), name === 'etcd' ? 'server' : name), 'Go modules']
 }
