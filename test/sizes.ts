@@ -3,15 +3,15 @@
  * docs/testing.md says how to choose.
  */
 
-/** `.ci/run` sets this variable. Without it, a suite's command runs the whole suite. */
-export const IS_USUAL_RUN = process.env.TEST_SIZE === 'usual'
+/** `npm run test:databases` and `npm run test:api-server` run a part of the usual run. */
+const IS_LOCAL_RUN = process.env.TEST_SIZE === 'local'
 
-/** For each suite, patterns for the names of its files, without `.test.ts`. None of them compiles another project. */
-export const USUAL_FILES: Readonly<Record<string, readonly string[]>> = {
-  unit: ['**/*'],
-  sandbox: ['**/*'],
-  processes: ['**/*'],
-  'released-builds': ['last-release/*'],
+/** Without `TEST_SIZE`, which `.ci/run` and those two scripts set, a suite's command runs the whole suite. */
+export const IS_USUAL_RUN = process.env.TEST_SIZE === 'usual' || IS_LOCAL_RUN
+
+/** The files of those two scripts. They must pass without root, and those of `control-plane` must not start a database. */
+const LOCAL_FILES = {
+  engines: ['account-sets/*', 'import/*'],
   'control-plane': [
     'admission-policy',
     'aggregator',
@@ -19,7 +19,6 @@ export const USUAL_FILES: Readonly<Record<string, readonly string[]>> = {
     'chosen-namespaces',
     'contract-bundle',
     'expiry',
-    'import',
     'kubectl',
     'kubectl-plugins',
     'logins',
@@ -27,12 +26,22 @@ export const USUAL_FILES: Readonly<Record<string, readonly string[]>> = {
     'logins-process',
     'operations',
     'operator-install',
-    'operator-process',
   ],
-  engines: ['account-sets/*', 'import/*', 'kubectl-clients', 'minted'],
+} as const
+
+/** For each suite, patterns for the names of its files, without `.test.ts`. None of them compiles another project. */
+export const USUAL_FILES: Readonly<Record<string, readonly string[]>> = {
+  unit: ['**/*'],
+  sandbox: ['**/*'],
+  processes: ['**/*'],
+  'released-builds': ['last-release/*'],
+  'control-plane': [...LOCAL_FILES['control-plane'], 'import', 'operator-process'],
+  engines: [...LOCAL_FILES.engines, 'kubectl-clients', 'minted'],
   browser: ['bundles', 'sandbox'],
   'plain-node': ['1-install/from-a-clone', '2-use/account-sets', '2-use/existing-django'],
 }
 
+const SELECTED_FILES: typeof USUAL_FILES = IS_LOCAL_RUN ? LOCAL_FILES : USUAL_FILES
+
 export const usualFilesOf = (suite: string): string[] =>
-  (USUAL_FILES[suite] ?? []).map((name) => `test/${suite}/${name}.test.ts`)
+  (SELECTED_FILES[suite] ?? []).map((name) => `test/${suite}/${name}.test.ts`)
