@@ -3,6 +3,9 @@ import { shellWord } from '../../core/text.ts'
 import type { Proposal } from '../proposal.ts'
 import { kubectlOf } from './steps.ts'
 
+/** These would win over the variables and flags that choose the server, the database and the role. */
+const UNSET = 'unset PGSERVICE PGHOSTADDR PGOPTIONS'
+
 const ASK = [
   `if [ -z "\${PGPASSWORD:-}" ]; then`,
   `  printf 'Password of %s: ' "$user" >&2`,
@@ -36,7 +39,7 @@ function inPod(
   kubectl: ReturnType<typeof kubectlOf>,
   service: NonNullable<Proposal['adminConnection']['service']>,
 ) {
-  const psql = `IFS= read -r PGPASSWORD; export PGPASSWORD; PGUSER=$1 PGDATABASE=$2 exec psql -Xw -h 127.0.0.1 -p ${service.port}`
+  const psql = `${UNSET}; IFS= read -r PGPASSWORD; export PGPASSWORD; PGUSER=$1 PGDATABASE=$2 exec psql -Xw -h 127.0.0.1 -p ${service.port}`
   return [
     "# It uses the psql in the server's pod. The first line of its input is the password.",
     'sql=$(cat "$2")',
@@ -49,6 +52,7 @@ function onThisMachine(proposal: Proposal): readonly string[] {
   const { host, port, tlsMode } = proposal.adminConnection
   return [
     ...(tlsMode.startsWith('verify') ? [...findCa(proposal), 'export PGSSLROOTCERT'] : []),
+    UNSET,
     'export PGPASSWORD',
     `PGUSER=$user PGDATABASE=$1 PGSSLMODE=${tlsMode} psql -Xw -h ${shellWord(host)} -p ${port} -f "$2"`,
   ]

@@ -165,7 +165,7 @@ function findOwners(found: PostgresqlFindings, { server }: Request, roles: Roles
 
 function planHandover(
   found: PostgresqlFindings,
-  { databases: [database] }: Request,
+  { databases }: Request,
   owners: readonly Role[],
   users: readonly Role[],
 ): Handover | undefined {
@@ -175,7 +175,7 @@ function planHandover(
   const administrator = owningUser ?? (ordinary.length === 0 ? (owners[0] ?? inUse[0]) : undefined)
   if (!administrator) return undefined
 
-  const owner = roleNameOf(database, 'owner')
+  const owner = roleNameOf(databases[0], 'owner')
   const existing = found.roles.find(({ name }) => name === owner)
   if (existing && readDatabaseMarker(existing.comment)?.is !== 'owner')
     throw new ImportError(
@@ -186,7 +186,7 @@ function planHandover(
   return {
     administrator: administrator.name,
     owner,
-    sql: writeHandover({ database, oldOwner: administrator.name, operatorUser: admin, otherOwners }),
+    sql: writeHandover({ databases, oldOwner: administrator.name, operatorUser: admin, otherOwners }),
     runsAs: administrator.adminInherits ? admin : administrator.name,
     isStep: inUse.length > 0,
   }

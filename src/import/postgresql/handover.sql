@@ -5,10 +5,10 @@
 -- You can interrupt it and run it again. Do so after a restore, and whenever the admin user has created more objects.
 --
 --   1. Names                 The only part that differs from one database to the next
---   2. Safety check          Stops before any change if code runs as the admin user
---   3. The new owner         Creates the role
---   4. Settings              Copies the admin user's settings to it
---   5. The objects           Temporary views and functions that describe what moves
+--   2. The objects           Temporary views and functions that describe what moves and what stays
+--   3. Safety checks         Stop before any change if the new owner could run code as an admin user
+--   4. The new owner         Creates the role
+--   5. Settings and default privileges
 --   6. The steps             One temporary view for each step, with one row for each transaction
 --   7. Running the steps
 --   8. Report                Lists what stays with the admin user
@@ -33,147 +33,38 @@ CREATE TEMP VIEW names AS SELECT
   :'marker_role'::text AS marker_role,
   -- The user that the AccountSet operator connects as.
   :'operator_user'::text AS operator_user,
+  -- The database after which the roles are named, and all the databases in which this file may run.
   :'database'::text AS database,
+  ARRAY[:databases]::text[] AS databases,
   -- The comment by which the operator recognizes the new owner as its own role.
   :'ownership_marker'::text AS ownership_marker,
   -- The ordinary roles that also own objects in this database.
   ARRAY[:other_owners]::text[] AS other_owners;
 
 
--- 2. Safety check
+-- 2. The objects
 
--- If code that runs as the admin user touched a moved table, the new owner could obtain the admin user's privileges.
-DO $$
+-- A qualified name with each invisible character as a Unicode escape. It is still valid SQL, and cannot control a terminal.
+CREATE FUNCTION pg_temp.printable(sql text) RETURNS text LANGUAGE plpgsql STABLE AS $$
 DECLARE
-  fix text;
+  invisible text := CASE current_setting('server_encoding')
+    WHEN 'UTF8' THEN E'[\\u0001-\\u001f\\u007f-\\u009f\\u200b-\\u200f\\u2028-\\u202e\\u2060-\\u2069\\ufeff]'
+    ELSE E'[\\u0001-\\u001f\\u007f]' END;
+  part text;
+  result text := '';
 BEGIN
-  SELECT string_agg(
-    CASE kind
-      WHEN 'routine' THEN format('ALTER ROUTINE %s SECURITY INVOKER;', name)
-      ELSE format('ALTER EVENT TRIGGER %s DISABLE;', name)
-    END,
-    E'\n' ORDER BY name)
-  INTO fix
-  FROM names, (
-    SELECT 'routine' AS kind, proowner AS owner, p.oid::regprocedure::text AS name
-    FROM pg_proc p
-    WHERE prosecdef
-      AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = p.tableoid AND objid = p.oid AND deptype = 'e')
-    UNION ALL
-    SELECT 'event trigger', evtowner, quote_ident(evtname)
-    FROM pg_event_trigger e
-    WHERE evtenabled <> 'D'
-      AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = e.tableoid AND objid = e.oid AND deptype = 'e')
-  ) definer_code
-  WHERE pg_get_userbyid(owner) = old_owner;
-
-  IF fix IS NOT NULL THEN
-    RAISE 'Nothing has moved, because this database has code that runs as the administrator.'
-      USING
-        DETAIL = E'Give that code another owner. Or, if only the application needs it, run this and start again:\nSET search_path = pg_catalog, pg_temp;\n' || fix,
-        HINT = 'A routine then moves with the rest, and you can make it SECURITY DEFINER again.';
-  END IF;
-END $$;
-
-
--- 3. The new owner
-
-DO $$
-DECLARE
-  n names := names FROM names;
-  has_grant_options boolean := current_setting('server_version_num')::int >= 160000;
-  other_owner text;
-BEGIN
-  -- Create the role as the operator would.
-  IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = n.new_owner) THEN
-    EXECUTE format('CREATE ROLE %1$I NOLOGIN; COMMENT ON ROLE %1$I IS %2$L', n.new_owner, n.ownership_marker);
-  ELSIF (SELECT shobj_description(oid, 'pg_authid') FROM pg_roles WHERE rolname = n.new_owner) IS DISTINCT FROM n.ownership_marker THEN
-    RAISE 'The role % exists, and mintonce did not create it. Rename that role.', quote_ident(n.new_owner);
-  END IF;
-
-  -- The admin user becomes a member, which preserves its privileges on everything that moves. A superuser does too,
-  -- because its own members do not inherit its attributes.
-  IF NOT pg_has_role(n.old_owner, n.new_owner, 'USAGE')
-    OR NOT EXISTS (SELECT FROM pg_auth_members WHERE (pg_get_userbyid(roleid), pg_get_userbyid(member)) = (n.new_owner, n.old_owner))
-  THEN
-    EXECUTE format('GRANT %I TO %I', n.new_owner, n.old_owner)
-      || CASE WHEN has_grant_options THEN ' WITH INHERIT TRUE, SET TRUE' ELSE '' END;
-  END IF;
-  IF NOT pg_has_role(n.old_owner, n.new_owner, 'USAGE') THEN
-    RAISE 'The administrator would lose its tables. Run first: ALTER ROLE % INHERIT;', quote_ident(n.old_owner);
-  END IF;
-
-  -- The operator must be able to grant the role to the application's new users.
-  IF has_grant_options AND NOT pg_has_role(n.operator_user, n.new_owner, 'MEMBER WITH ADMIN OPTION') THEN
-    EXECUTE format('GRANT %I TO %I WITH ADMIN TRUE, INHERIT FALSE, SET TRUE', n.new_owner, n.operator_user);
-  END IF;
-
-  -- As the admin user, the application could also use the tables of these roles.
-  FOREACH other_owner IN ARRAY n.other_owners LOOP
-    IF pg_has_role(n.old_owner, other_owner, 'USAGE') AND NOT pg_has_role(n.new_owner, other_owner, 'USAGE') THEN
-      EXECUTE format('GRANT %I TO %I', other_owner, n.new_owner);
+  -- Such a character can occur only in a quoted identifier.
+  FOR part IN SELECT m[1] FROM regexp_matches(sql, '"(?:[^"]|"")*"|[^"]+', 'g') m LOOP
+    IF part ~ invisible THEN
+      SELECT 'U&' || string_agg(
+        CASE WHEN c ~ invisible OR c = chr(92) THEN chr(92) || lpad(to_hex(ascii(c)), 4, '0') ELSE c END, '' ORDER BY position)
+      INTO part
+      FROM unnest(string_to_array(part, NULL)) WITH ORDINALITY characters (c, position);
     END IF;
+    result := result || part;
   END LOOP;
-
-  EXECUTE format('GRANT ALL ON DATABASE %I TO %I', current_database(), n.new_owner);
+  RETURN result;
 END $$;
-
-
--- 4. Settings
-
--- The operator copies the new owner's settings to each new user. A setting that the new owner already has is kept.
-DO $$
-DECLARE
-  n names := names FROM names;
-  has_own_schema boolean := EXISTS (SELECT FROM pg_namespace WHERE nspname = n.old_owner);
-  setting record;
-  quoted_name text;
-  quoted_value text;
-BEGIN
-  FOR setting IN
-    WITH stored AS (
-      SELECT
-        CASE setrole WHEN 0 THEN '' ELSE pg_get_userbyid(setrole) END AS role,
-        setdatabase <> 0 AS is_for_database,
-        name,
-        substr(entry, length(name) + 2) AS value
-      FROM pg_db_role_setting, unnest(setconfig) entry, split_part(entry, '=', 1) name
-      WHERE setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))
-    ), candidates (name, value, precedence) AS (
-      SELECT name, value, CASE WHEN is_for_database THEN 1 ELSE 2 END FROM stored WHERE role = n.old_owner
-      -- The search_path of the database or the server is copied too if "$user" in it would now mean another schema.
-      UNION ALL SELECT name, value, 3 FROM stored WHERE role = '' AND name = 'search_path' AND has_own_schema
-      UNION ALL SELECT name, reset_val, 4 FROM pg_settings WHERE name = 'search_path' AND has_own_schema
-    )
-    SELECT DISTINCT ON (name) name, value
-    FROM candidates
-    WHERE name NOT IN ('role', 'session_authorization')
-      AND name NOT IN (SELECT name FROM stored WHERE role = n.new_owner)
-    ORDER BY name, precedence
-  LOOP
-    SELECT string_agg(quote_ident(part), '.') INTO quoted_name FROM unnest(string_to_array(setting.name, '.')) part;
-
-    IF setting.name IN ('search_path', 'temp_tablespaces', 'session_preload_libraries', 'local_preload_libraries') THEN
-      -- These settings are lists of identifiers, and each item needs its own quotes.
-      SELECT string_agg(quote_literal(CASE WHEN item = '$user' AND has_own_schema THEN n.old_owner ELSE item END), ', ')
-      INTO quoted_value
-      FROM regexp_matches(setting.value, '"((?:[^"]|"")*)"|([^,[:space:]]+)', 'g') m,
-        coalesce(replace(m[1], '""', '"'), lower(m[2])) item;
-    ELSE
-      quoted_value := quote_literal(setting.value);
-    END IF;
-
-    BEGIN
-      EXECUTE format('ALTER ROLE %I IN DATABASE %I SET %s = %s',
-        n.new_owner, current_database(), quoted_name, coalesce(quoted_value, quote_literal('')));
-    EXCEPTION WHEN insufficient_privilege THEN
-      RAISE WARNING 'Only a superuser can copy the setting % to %.', setting.name, quote_ident(n.new_owner);
-    END;
-  END LOOP;
-END $$;
-
-
--- 5. The objects
 
 -- The admin user's objects, except those of the server itself (with an OID below 16384) and those of extensions.
 CREATE TEMP VIEW owned AS
@@ -238,6 +129,33 @@ CREATE TEMP VIEW relations AS
   FROM pg_class c
   WHERE oid IN (SELECT objid FROM owned WHERE classid = 'pg_class'::regclass);
 
+-- The roles whose privileges the new owner has, or will have once it is created.
+CREATE TEMP VIEW inherited_roles AS
+  SELECT inherited.oid
+  FROM pg_roles inherited, pg_roles member, names
+  WHERE (member.rolname = new_owner OR (member.rolname = ANY(other_owners) AND pg_has_role(old_owner, member.oid, 'USAGE')))
+    AND pg_has_role(member.oid, inherited.oid, 'USAGE');
+
+-- The relations that stay with the admin user. Besides the unsafe ones, these are the views that would show less to the new
+-- owner: they read a table with forced row-level security, a table of an unrelated role, or another relation that stays.
+CREATE TEMP VIEW staying AS
+  WITH RECURSIVE own AS MATERIALIZED (
+    SELECT oid, relkind, is_safe FROM relations
+  ), reads (reader, used) AS MATERIALIZED (
+    SELECT DISTINCT ev_class, refobjid
+    FROM pg_rewrite w JOIN pg_depend ON (classid, objid, refclassid) = (w.tableoid, w.oid, 'pg_class'::regclass)
+    WHERE refobjid <> ev_class AND ev_class IN (SELECT oid FROM own WHERE relkind IN ('v', 'm'))
+  ), found (oid) AS (
+    SELECT oid FROM own WHERE NOT is_safe
+    UNION
+    SELECT reader
+    FROM reads JOIN pg_class c ON c.oid = used, names
+    WHERE relforcerowsecurity OR NOT (pg_get_userbyid(relowner) = old_owner OR relowner IN (TABLE inherited_roles))
+    UNION
+    SELECT reader FROM reads JOIN found ON used = found.oid
+  )
+  TABLE found;
+
 -- The roles of mintonce's access levels, if the operator has already created them.
 CREATE TEMP TABLE levels AS
   SELECT rolname, oid, level
@@ -245,8 +163,27 @@ CREATE TEMP TABLE levels AS
   WHERE rolname = name
     AND starts_with(shobj_description(oid, 'pg_authid'), format('{"mintonce":{"database":%s,"is":"%s"', to_json(database), level));
 
--- The statements that grant an object to the access levels. There are none if the object is marked as already granted,
--- which keeps a table hidden if you have revoked it from a level.
+-- How far the operator has granted the admin user's objects to these roles. Version 0.4.0 granted all of them and marked
+-- none, which shows in default privileges that name a level but not the marker.
+CREATE TEMP TABLE earlier_grants AS
+  SELECT
+    (SELECT coalesce(bool_and(level <> 'notes'), false)
+      FROM pg_default_acl, aclexplode(defaclacl) JOIN levels ON levels.oid = grantee
+      WHERE pg_get_userbyid(defaclrole) = old_owner AND defaclnamespace = 0 AND defaclobjtype IN ('n', 'r', 'S')) AS are_unmarked,
+    EXISTS (SELECT FROM pg_class, aclexplode(relacl) JOIN levels ON levels.oid = grantee AND level = 'notes'
+      WHERE pg_get_userbyid(relowner) IN (old_owner, new_owner)) AS are_marked
+  FROM names;
+
+-- Whether the levels have had an object before. If they lack it now, somebody has hidden it from them. Revoking an object
+-- from every grantee also removes its marker, and leaves only the owner in its ACL. A new object has no ACL at all.
+CREATE FUNCTION pg_temp.was_granted(acl aclitem[]) RETURNS boolean LANGUAGE sql STABLE AS $$
+  SELECT are_unmarked
+    OR (are_marked AND acl IS NOT NULL AND NOT EXISTS (SELECT FROM aclexplode(acl) WHERE pg_get_userbyid(grantee) <> old_owner))
+  FROM earlier_grants, names
+$$;
+
+-- The statements that grant an object to the access levels and mark it. A hidden object is only marked, and a marked one
+-- is left as it is.
 CREATE FUNCTION pg_temp.grant_to_levels(kind text, name text, acl aclitem[]) RETURNS text LANGUAGE sql STABLE AS $$
   SELECT coalesce(string_agg(format('; GRANT %s ON %s %s TO %I', privileges, kind, name, rolname), ''), '')
   FROM levels JOIN (VALUES
@@ -261,7 +198,13 @@ CREATE FUNCTION pg_temp.grant_to_levels(kind text, name text, acl aclitem[]) RET
     ('SEQUENCE', 'notes', 'SELECT')
   ) level_privileges (of_kind, level, privileges) USING (level)
   WHERE of_kind = kind
+    AND (level = 'notes' OR NOT pg_temp.was_granted(acl))
     AND NOT EXISTS (SELECT FROM aclexplode(acl) JOIN levels marker ON marker.oid = grantee AND marker.level = 'notes')
+$$;
+
+-- Any other grant would make a hidden object look new, so this goes into the same transaction.
+CREATE FUNCTION pg_temp.mark_if_hidden(kind text, name text, acl aclitem[]) RETURNS text LANGUAGE sql STABLE AS $$
+  SELECT CASE WHEN pg_temp.was_granted(acl) THEN pg_temp.grant_to_levels(kind, name, acl) ELSE '' END
 $$;
 
 -- The sequences that belong to a table.
@@ -272,6 +215,250 @@ CREATE FUNCTION pg_temp.sequences_of(of_table oid) RETURNS TABLE (name text, own
 $$;
 
 
+-- 3. Safety checks
+
+-- The names in this file are right only for the application's databases.
+DO $$
+BEGIN
+  IF NOT (SELECT current_database() = ANY(databases) FROM names) THEN
+    RAISE 'Nothing has moved, because this file was not written for the database %.', pg_temp.printable(quote_ident(current_database()))
+      USING HINT = 'Connect to the right database. If this one also belongs to the application, add it to "databases" at the top of this file.';
+  END IF;
+END $$;
+
+-- If code that runs as the admin user touched a moved table, the new owner could obtain the admin user's privileges.
+DO $$
+DECLARE
+  fix text;
+BEGIN
+  SELECT string_agg(
+    CASE kind
+      WHEN 'routine' THEN format('ALTER ROUTINE %s SECURITY INVOKER;', pg_temp.printable(name))
+      ELSE format('ALTER EVENT TRIGGER %s DISABLE;', pg_temp.printable(name))
+    END,
+    E'\n' ORDER BY name)
+  INTO fix
+  FROM names, (
+    SELECT 'routine' AS kind, proowner AS owner, p.oid::regprocedure::text AS name
+    FROM pg_proc p
+    WHERE prosecdef
+      AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = p.tableoid AND objid = p.oid AND deptype = 'e')
+    UNION ALL
+    SELECT 'event trigger', evtowner, quote_ident(evtname)
+    FROM pg_event_trigger e
+    WHERE evtenabled <> 'D'
+      AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = e.tableoid AND objid = e.oid AND deptype = 'e')
+  ) definer_code
+  WHERE pg_get_userbyid(owner) = old_owner;
+
+  IF fix IS NOT NULL THEN
+    RAISE 'Nothing has moved, because this database has code that runs as the administrator.'
+      USING
+        DETAIL = E'Give that code another owner. Or, if only the application needs it, run this and start again:\nSET search_path = pg_catalog, pg_temp;\n' || fix,
+        HINT = 'A routine then moves with the rest, and you can make it SECURITY DEFINER again.';
+  END IF;
+END $$;
+
+-- REFRESH runs a materialized view's query as its owner, and ANALYZE does the same for an index's expression. The new owner
+-- could put its own code into any function, table or view that it gets, so no such object of an admin user may depend on one.
+DO $$
+DECLARE
+  exposed text;
+BEGIN
+  WITH RECURSIVE stays AS MATERIALIZED (
+    TABLE staying
+  ), of_admins AS (
+    SELECT c.oid, relkind FROM pg_class c JOIN pg_roles r ON r.oid = relowner, names
+    WHERE c.oid >= 16384 AND CASE WHEN rolname = old_owner THEN c.oid IN (TABLE stays) ELSE rolsuper OR rolcreaterole END
+  ), dependencies (root, classid, objid) AS (
+    SELECT oid, 'pg_class'::regclass::oid, oid FROM of_admins WHERE relkind = 'm'
+    UNION
+    SELECT indexrelid, 'pg_class'::regclass::oid, indexrelid FROM pg_index
+    WHERE indrelid IN (SELECT oid FROM of_admins) AND (indexprs IS NOT NULL OR indpred IS NOT NULL)
+    UNION
+    SELECT root, next.* FROM dependencies known, LATERAL (
+      SELECT refclassid, refobjid FROM pg_depend
+      WHERE (classid, objid) = (known.classid, known.objid) AND deptype = 'n' AND refclassid <> 'pg_namespace'::regclass
+      UNION ALL
+      -- The query of a view is a separate object.
+      SELECT tableoid, oid FROM pg_rewrite WHERE known.classid = 'pg_class'::regclass AND ev_class = known.objid AND ev_type = '1'
+    ) next
+  )
+  SELECT string_agg(DISTINCT pg_temp.printable(pg_temp.name_of(root)), ', ')
+  INTO exposed
+  FROM dependencies JOIN owned USING (classid, objid)
+  WHERE NOT (classid = 'pg_class'::regclass AND objid IN (TABLE stays));
+
+  IF exposed IS NOT NULL THEN
+    RAISE 'Nothing has moved, because the new owner could run code as an admin user through: %', exposed
+      USING
+        DETAIL = 'These materialized views or indexes would stay with an admin user, but they use objects that would move.',
+        HINT = 'Give each such view, or the table of each such index, to an ordinary role that can read what it uses, or drop it. Then start again.';
+  END IF;
+END $$;
+
+-- Before PostgreSQL 16, and later with run_as_owner, a subscription fires the triggers of its tables as its own owner.
+DO $$
+DECLARE
+  has_option boolean := current_setting('server_version_num')::int >= 160000;
+  subscriptions text;
+BEGIN
+  EXECUTE format(
+    'SELECT string_agg(pg_temp.printable(quote_ident(subname)), '', '' ORDER BY subname) FROM pg_subscription
+    WHERE subdbid = (SELECT oid FROM pg_database WHERE datname = current_database()) AND %s',
+    CASE WHEN has_option THEN 'subrunasowner' ELSE 'true' END)
+  INTO subscriptions;
+
+  IF subscriptions IS NOT NULL THEN
+    RAISE 'Nothing has moved, because the new owner could run code as the owner of these subscriptions: %', subscriptions
+      USING HINT = CASE
+        WHEN has_option THEN 'Set run_as_owner = false for each of them with ALTER SUBSCRIPTION, and start again.'
+        ELSE 'Upgrade to PostgreSQL 16 or newer, or drop the subscriptions. Then start again.' END;
+  END IF;
+END $$;
+
+
+-- 4. The new owner
+
+DO $$
+DECLARE
+  n names := names FROM names;
+  has_grant_options boolean := current_setting('server_version_num')::int >= 160000;
+  other_owner text;
+BEGIN
+  -- Create the role as the operator would.
+  IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = n.new_owner) THEN
+    EXECUTE format('CREATE ROLE %1$I NOLOGIN; COMMENT ON ROLE %1$I IS %2$L', n.new_owner, n.ownership_marker);
+  ELSIF (SELECT shobj_description(oid, 'pg_authid') FROM pg_roles WHERE rolname = n.new_owner) IS DISTINCT FROM n.ownership_marker THEN
+    RAISE 'The role % exists, and mintonce did not create it. Rename that role.', pg_temp.printable(quote_ident(n.new_owner));
+  END IF;
+
+  -- The admin user becomes a member, which preserves its privileges on everything that moves. A superuser does too,
+  -- because its own members do not inherit its attributes.
+  IF NOT pg_has_role(n.old_owner, n.new_owner, 'USAGE')
+    OR NOT EXISTS (SELECT FROM pg_auth_members WHERE (pg_get_userbyid(roleid), pg_get_userbyid(member)) = (n.new_owner, n.old_owner))
+  THEN
+    EXECUTE format('GRANT %I TO %I', n.new_owner, n.old_owner)
+      || CASE WHEN has_grant_options THEN ' WITH INHERIT TRUE, SET TRUE' ELSE '' END;
+  END IF;
+  IF NOT pg_has_role(n.old_owner, n.new_owner, 'USAGE') THEN
+    RAISE 'The administrator would lose its tables. Run first: ALTER ROLE % INHERIT;', pg_temp.printable(quote_ident(n.old_owner));
+  END IF;
+
+  -- The operator must be able to grant the role to the application's new users.
+  IF has_grant_options AND NOT pg_has_role(n.operator_user, n.new_owner, 'MEMBER WITH ADMIN OPTION') THEN
+    EXECUTE format('GRANT %I TO %I WITH ADMIN TRUE, INHERIT FALSE, SET TRUE', n.new_owner, n.operator_user);
+  END IF;
+
+  -- As the admin user, the application could also use the tables of these roles.
+  FOREACH other_owner IN ARRAY n.other_owners LOOP
+    IF pg_has_role(n.old_owner, other_owner, 'USAGE') AND NOT pg_has_role(n.new_owner, other_owner, 'USAGE') THEN
+      EXECUTE format('GRANT %I TO %I', other_owner, n.new_owner);
+    END IF;
+  END LOOP;
+
+  EXECUTE format('GRANT ALL ON DATABASE %I TO %I', current_database(), n.new_owner);
+END $$;
+
+
+-- 5. Settings and default privileges
+
+-- The operator copies the new owner's settings to each new user. A setting that the new owner already has is kept.
+DO $$
+DECLARE
+  n names := names FROM names;
+  has_own_schema boolean := EXISTS (SELECT FROM pg_namespace WHERE nspname = n.old_owner);
+  setting record;
+  quoted_name text;
+  quoted_value text;
+BEGIN
+  FOR setting IN
+    WITH stored AS (
+      SELECT
+        CASE setrole WHEN 0 THEN '' ELSE pg_get_userbyid(setrole) END AS role,
+        setdatabase <> 0 AS is_for_database,
+        name,
+        substr(entry, length(name) + 2) AS value
+      FROM pg_db_role_setting, unnest(setconfig) entry, split_part(entry, '=', 1) name
+      WHERE setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))
+    ), candidates (name, value, precedence) AS (
+      SELECT name, value, CASE WHEN is_for_database THEN 1 ELSE 2 END FROM stored WHERE role = n.old_owner
+      -- The search_path of the database or the server is copied too if "$user" in it would now mean another schema.
+      UNION ALL SELECT name, value, 3 FROM stored WHERE role = '' AND name = 'search_path' AND has_own_schema
+      UNION ALL SELECT name, reset_val, 4 FROM pg_settings WHERE name = 'search_path' AND has_own_schema
+    )
+    SELECT DISTINCT ON (name) name, value
+    FROM candidates
+    WHERE name NOT IN ('role', 'session_authorization')
+      AND name NOT IN (SELECT name FROM stored WHERE role = n.new_owner)
+    ORDER BY name, precedence
+  LOOP
+    SELECT string_agg(quote_ident(part), '.') INTO quoted_name FROM unnest(string_to_array(setting.name, '.')) part;
+
+    IF setting.name IN ('search_path', 'temp_tablespaces', 'session_preload_libraries', 'local_preload_libraries') THEN
+      -- These settings are lists of identifiers, and each item needs its own quotes.
+      SELECT string_agg(quote_literal(CASE WHEN item = '$user' AND has_own_schema THEN n.old_owner ELSE item END), ', ')
+      INTO quoted_value
+      FROM regexp_matches(setting.value, '"((?:[^"]|"")*)"|([^,[:space:]]+)', 'g') m,
+        coalesce(replace(m[1], '""', '"'), lower(m[2])) item;
+    ELSE
+      quoted_value := quote_literal(setting.value);
+    END IF;
+
+    BEGIN
+      EXECUTE format('ALTER ROLE %I IN DATABASE %I SET %s = %s',
+        n.new_owner, current_database(), quoted_name, coalesce(quoted_value, quote_literal('')));
+    EXCEPTION WHEN insufficient_privilege THEN
+      RAISE WARNING 'Only a superuser can copy the setting % to %.', setting.name, pg_temp.printable(quote_ident(n.new_owner));
+    END;
+  END LOOP;
+END $$;
+
+-- Other roles get the same privileges on the new owner's future objects as they would have on the admin user's.
+-- The operator sets those of the access levels itself.
+DO $$
+DECLARE
+  n names := names FROM names;
+  defaults record;
+  entry record;
+  scope text;
+BEGIN
+  FOR defaults IN
+    SELECT
+      nspname,
+      defaclobjtype,
+      defaclacl,
+      CASE defaclobjtype
+        WHEN 'r' THEN 'TABLES' WHEN 'S' THEN 'SEQUENCES' WHEN 'f' THEN 'FUNCTIONS'
+        WHEN 'T' THEN 'TYPES' WHEN 'n' THEN 'SCHEMAS' WHEN 'L' THEN 'LARGE OBJECTS'
+      END AS objects
+    FROM pg_default_acl LEFT JOIN pg_namespace s ON s.oid = defaclnamespace
+    WHERE pg_get_userbyid(defaclrole) = n.old_owner
+  LOOP
+    scope := format('ALTER DEFAULT PRIVILEGES FOR ROLE %I', n.new_owner)
+      || CASE WHEN defaults.nspname IS NULL THEN '' ELSE format(' IN SCHEMA %I', defaults.nspname) END;
+
+    FOR entry IN
+      SELECT
+        CASE grantee WHEN 0 THEN 'PUBLIC' ELSE quote_ident(pg_get_userbyid(grantee)) END AS grantee,
+        privilege_type,
+        CASE WHEN is_grantable THEN ' WITH GRANT OPTION' ELSE '' END AS option
+      FROM aclexplode(defaults.defaclacl)
+      WHERE pg_get_userbyid(grantee) NOT IN (n.old_owner, n.new_owner) AND grantee NOT IN (SELECT oid FROM levels)
+    LOOP
+      EXECUTE format('%s GRANT %s ON %s TO %s%s', scope, entry.privilege_type, defaults.objects, entry.grantee, entry.option);
+    END LOOP;
+
+    -- PUBLIC may use new functions and types, unless the admin user has revoked that.
+    IF defaults.nspname IS NULL AND defaults.defaclobjtype IN ('f', 'T')
+      AND NOT EXISTS (SELECT FROM aclexplode(defaults.defaclacl) WHERE grantee = 0)
+    THEN
+      EXECUTE format('%s REVOKE ALL ON %s FROM PUBLIC', scope, defaults.objects);
+    END IF;
+  END LOOP;
+END $$;
+
+
 -- 6. The steps
 --
 -- Each view lists what is left to do, and each row is one transaction. Setting an object's owner to its current owner
@@ -280,7 +467,10 @@ $$;
 -- Foreign keys and their triggers run as the owner of a table. The new owner therefore needs its privileges on all
 -- schemas and tables before the first table moves.
 CREATE TEMP VIEW grant_schemas (statement, sequence_locks) AS
-  SELECT format('GRANT ALL ON SCHEMA %I TO %I', nspname, new_owner), ''
+  SELECT
+    format('GRANT ALL ON SCHEMA %I TO %I', nspname, new_owner)
+      || CASE WHEN pg_get_userbyid(nspowner) = old_owner THEN pg_temp.mark_if_hidden('SCHEMA', quote_ident(nspname), nspacl) ELSE '' END,
+    ''
   FROM pg_namespace s, names
   WHERE (nspname = 'public' OR s.oid IN (SELECT schema FROM owned))
     AND NOT (has_schema_privilege(new_owner, s.oid, 'CREATE') AND has_schema_privilege(new_owner, s.oid, 'USAGE'));
@@ -293,10 +483,13 @@ CREATE TEMP VIEW grant_relations (statement, sequence_locks) AS
       WHEN relkind = 'S' AND parent IS NULL THEN ''
       ELSE format('LOCK ONLY %s IN ACCESS SHARE MODE; ', pg_temp.name_of(coalesce(parent, oid)))
     END
-      || format('GRANT %s ON %s TO %I', CASE relkind WHEN 'S' THEN 'ALL' ELSE 'SELECT, INSERT, UPDATE, DELETE' END, name, new_owner),
+      || format('GRANT %s ON %s TO %I', privileges, name, new_owner)
+      || CASE WHEN stays THEN '' ELSE pg_temp.mark_if_hidden(CASE relkind WHEN 'S' THEN 'SEQUENCE' ELSE 'TABLE' END, name, relacl) END,
     ''
-  FROM relations, names
-  WHERE is_safe AND NOT has_table_privilege(new_owner, oid, 'UPDATE');
+  FROM (SELECT *, oid IN (TABLE staying) AS stays FROM relations) r, names,
+    -- A write through a view that stays would run with the admin user's privileges.
+    LATERAL (SELECT CASE WHEN stays THEN 'SELECT' WHEN relkind = 'S' THEN 'ALL' ELSE 'SELECT, INSERT, UPDATE, DELETE' END) p (privileges)
+  WHERE is_safe AND NOT has_table_privilege(new_owner, oid, CASE WHEN stays THEN 'SELECT' ELSE 'UPDATE' END);
 
 CREATE TEMP VIEW move_schemas (statement, sequence_locks) AS
   SELECT
@@ -338,19 +531,19 @@ CREATE TEMP VIEW move_relations AS
 CREATE TEMP VIEW move_tables (statement, sequence_locks) AS
   SELECT statement, sequence_locks FROM move_relations WHERE relkind NOT IN ('v', 'm');
 
--- A view waits until everything that it reads has moved. It stays if the new owner could not read all of that, or if
--- row-level security would hide rows from the new owner.
+-- A view waits until everything that it reads has moved.
 CREATE TEMP VIEW move_views (statement, sequence_locks) AS
   SELECT statement, sequence_locks
   FROM move_relations r, names
   WHERE r.relkind IN ('v', 'm')
+    AND r.oid NOT IN (TABLE staying)
     AND NOT EXISTS (
       SELECT FROM pg_rewrite w
         JOIN pg_depend ON (classid, objid, refclassid) = (w.tableoid, w.oid, 'pg_class'::regclass)
         JOIN pg_class used ON used.oid = refobjid
       WHERE ev_class = r.oid
         AND used.oid <> r.oid
-        AND (used.relforcerowsecurity OR NOT pg_has_role(new_owner, used.relowner, 'USAGE')));
+        AND NOT pg_has_role(new_owner, used.relowner, 'USAGE'));
 
 CREATE TEMP VIEW move_large_objects (statement, sequence_locks) AS
   SELECT format('ALTER LARGE OBJECT %s OWNER TO %I', oid, new_owner), ''
@@ -378,7 +571,7 @@ BEGIN
         -- The object is in use, or a migration has just changed it.
         WHEN lock_not_available OR deadlock_detected OR internal_error
           OR undefined_table OR undefined_object OR undefined_function OR invalid_schema_name
-        THEN busy := format('%s (%s)', task.statement, SQLERRM);
+        THEN busy := format('%s (SQLSTATE %s)', pg_temp.printable(task.statement), SQLSTATE);
       END;
       COMMIT;
     END LOOP;
@@ -408,7 +601,7 @@ BEGIN
     EXIT WHEN moved = moved_before;
   END LOOP;
   CALL pg_temp.run_step('move_large_objects', moved);
-  RAISE NOTICE 'Objects moved to %: %', (SELECT quote_ident(new_owner) FROM names), moved;
+  RAISE NOTICE 'Objects moved to %: %', (SELECT pg_temp.printable(quote_ident(new_owner)) FROM names), moved;
 END $$;
 
 
@@ -418,15 +611,19 @@ DO $$
 DECLARE
   n names := names FROM names;
   kept record;
+  fix text;
 BEGIN
   FOR kept IN
     SELECT
       what,
       count(*) AS count,
-      array_to_string((array_agg(name ORDER BY name))[1:20], ', ') AS names
+      array_to_string((array_agg(pg_temp.printable(name) ORDER BY name))[1:20], ', ') AS names
     FROM (
-      SELECT 'Views that would lose rows or rights', name
-      FROM relations WHERE relkind IN ('v', 'm')
+      SELECT 'Views that would lose privileges, and that the new owner cannot use', name
+      FROM relations WHERE relkind IN ('v', 'm') AND NOT is_safe
+      UNION
+      SELECT 'Views that the new owner can read, but not modify', name
+      FROM relations WHERE relkind IN ('v', 'm') AND is_safe
       UNION
       SELECT 'Foreign tables, tables with rules that reach the catalog, and new tables', name
       FROM relations WHERE relkind NOT IN ('v', 'm', 'S')
@@ -439,15 +636,22 @@ BEGIN
       UNION
       SELECT 'Publications', quote_ident(pubname)
       FROM pg_publication WHERE pg_get_userbyid(pubowner) = n.old_owner
-      UNION
-      SELECT 'Default privileges, which do not apply to what the new owner creates, for', grantee::regrole::text
-      FROM pg_default_acl, aclexplode(defaclacl)
-      WHERE pg_get_userbyid(defaclrole) = n.old_owner AND grantee NOT IN (0, defaclrole)
     ) found (what, name)
     GROUP BY what
     ORDER BY what
   LOOP
-    RAISE NOTICE 'Left with %. %: %', quote_ident(n.old_owner), kept.what,
+    RAISE NOTICE 'Left with %. %: %', pg_temp.printable(quote_ident(n.old_owner)), kept.what,
       kept.names || CASE WHEN kept.count > 20 THEN format(' and %s more', kept.count - 20) ELSE '' END;
   END LOOP;
+
+  -- An earlier run may have granted this. It is not revoked here, because the application may depend on it by now.
+  SELECT string_agg(pg_temp.printable(format('REVOKE INSERT, UPDATE, DELETE ON %s FROM %I;', name, n.new_owner)), E'\n' ORDER BY name)
+  INTO fix
+  FROM relations
+  WHERE relkind = 'v' AND oid IN (TABLE staying) AND EXISTS (SELECT FROM aclexplode(relacl)
+    WHERE pg_get_userbyid(grantee) = n.new_owner AND privilege_type IN ('INSERT', 'UPDATE', 'DELETE'));
+  IF fix IS NOT NULL THEN
+    RAISE WARNING 'The new owner can modify data with the privileges of % through views that stay with that user.', pg_temp.printable(quote_ident(n.old_owner))
+      USING DETAIL = E'Unless the application needs that, run:\nSET search_path = pg_catalog, pg_temp;\n' || fix;
+  END IF;
 END $$;

@@ -5,8 +5,8 @@ import { HANDOVER_TEMPLATE } from './handover-template.ts'
 import { quoteText } from './quote.ts'
 
 interface Names {
-  /** The AccountSet's first database, after which its roles are named. */
-  readonly database: string
+  /** The AccountSet's roles are named after the first one. */
+  readonly databases: readonly [string, ...string[]]
   /** The admin user whose objects move. */
   readonly oldOwner: string
   /** The admin user that the operator connects as. */
@@ -15,7 +15,8 @@ interface Names {
   readonly otherOwners: readonly string[]
 }
 
-export function writeHandover({ database, oldOwner, operatorUser, otherOwners }: Names): string {
+export function writeHandover({ databases, oldOwner, operatorUser, otherOwners }: Names): string {
+  const [database] = databases
   const variables = new Map([
     [":'old_owner'", quoteText(oldOwner)],
     [":'new_owner'", quoteText(roleNameOf(database, 'owner'))],
@@ -25,6 +26,7 @@ export function writeHandover({ database, oldOwner, operatorUser, otherOwners }:
     [":'operator_user'", quoteText(operatorUser)],
     [":'database'", quoteText(database)],
     [":'ownership_marker'", quoteText(writeDatabaseMarker({ database, is: 'owner' }))],
+    [':databases', databases.map(quoteText).join(', ')],
     [':other_owners', otherOwners.map(quoteText).join(', ')],
   ])
   // One pass over the template, because a name may itself look like a variable.

@@ -1,79 +1,14 @@
-/**
- * The odd cases of `import` and its handover.sql, on real servers. A stand-in for kubectl runs "the pod's psql" on this
- * machine. test/control-plane/import.test.ts follows all the steps for each usual layout.
- */
-import { spawn } from 'node:child_process'
+/** The unusual cases of `import` and its handover.sql, on real servers. test/control-plane/import.test.ts follows all the steps for each usual layout. */
 import { readFile, writeFile } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { shellWord } from '../../../src/core/text.ts'
+import { describe, expect, test } from 'vitest'
 import { identifier } from '../../../src/operator/servers/postgresql/client.ts'
-import { installPostgresql, startPostgresql } from '../../support/databases/postgresql.ts'
-import { type DatabaseServer, type Login, newPassword } from '../../support/databases/server.ts'
+import { newPassword } from '../../support/databases/server.ts'
 import { keepRunning, MIGRATIONS, QUERIES, SHOP } from '../../support/databases/shop.ts'
 import { eventually } from '../../support/eventually.ts'
 import { deployment, toEnv } from '../../support/in-memory/import-world.ts'
-import { ended } from '../../support/processes/cli.ts'
-import { createKit } from '../account-sets/kit.ts'
+import { testHandoverPrivileges, testHandoverSafety, testHandoverTarget } from './handover.ts'
 import { HOST, runImport, tryImport, userOf } from './kit.ts'
-
-const SERVERS = [
-  { name: 'PostgreSQL 15', source: 'debian', isMaster: false },
-  { name: 'PostgreSQL 18 as the master of an imitation of RDS', source: 'conda-forge', isMaster: true },
-] as const
-
-const web = ({ username, password }: Login, database: string) =>
-  deployment(`shop/${database}`, {
-    env: toEnv({ DATABASE_URL: `postgres://${username}:${password}@${HOST}/${database}` }),
-  })
-
-type Imported = Awaited<ReturnType<typeof runImport>>
-
-function setUp({ source, isMaster }: (typeof SERVERS)[number]) {
-  const state = {} as { server: DatabaseServer; admin: Login }
-  beforeAll(async () => {
-    // On a busy machine, the script may need more than the usual second to give up a lock.
-    const settings = { deadlock_timeout: '20s' }
-    const server = await startPostgresql(source, { imitatesRds: isMaster, settings })
-    const admin = server.master ?? { username: 'postgres', password: newPassword() }
-    if (!isMaster) await server.asAdmin(`ALTER ROLE postgres PASSWORD '${admin.password}'`)
-    Object.assign(state, { server, admin })
-  })
-  afterAll(() => state.server?.stop())
-  const kit = createKit('postgresql', () => state.server)
-  const enter = (database: string, { username, password } = state.admin) =>
-    kit.connect(username, password, { database })
-
-  async function createDatabase(database: string, sql: string) {
-    await (await enter('postgres')).query(`CREATE DATABASE ${database}`)
-    const client = await enter(database)
-    await client.query(sql)
-    return client
-  }
-
-  /** Runs the first step that hands objects over, exactly as printed. */
-  async function handOver({ steps, folder }: Imported) {
-    const [command, words] = (await installPostgresql(source)).commandOf('psql', [])
-    const programs = {
-      psql: `exec ${[command, ...words].map(shellWord).join(' ')} "$@"`,
-      kubectl: `case $3$6 in get*ca.crt*) cat ${state.server.authority.certFile};; get*) printf %s ${state.admin.password};; exec*) shift 6; exec "$@";; esac`,
-    }
-    for (const [name, text] of Object.entries(programs))
-      await writeFile(join(dirname(folder), name), `#!/bin/sh\n${text}\n`, { mode: 0o755 })
-    const script =
-      steps.find(({ title }) => title.startsWith('Give the objects'))?.lines.join('\n') ?? 'false'
-    return ended(spawn('sh', ['-ec', script], { env: { PATH: `${dirname(folder)}:${process.env.PATH}` } }))
-  }
-
-  /** The operator, with the login and the fields of the imported AccountSet. */
-  const operatorFor = ({ set: { spec } }: Imported, login = state.admin) => {
-    const { engine, adminSecret, host, tls, ...fields } = spec.server
-    return kit.open({ ...login, ...(fields as object) })
-  }
-  return { state, kit, enter, createDatabase, handOver, operatorFor }
-}
-
-type Setting = ReturnType<typeof setUp>
+import { SERVERS, type Setting, setUp, web } from './postgresql-setting.ts'
 
 const OF_ADMINISTRATOR = `
   SELECT identity FROM (SELECT tableoid, oid, relowner FROM pg_class UNION ALL SELECT tableoid, oid, proowner FROM pg_proc
@@ -316,6 +251,9 @@ describe.each(SERVERS)('$name', (server) => {
   const setting = setUp(server)
   testHandover(setting)
   testHandoverCases(setting)
+  testHandoverSafety(setting)
+  testHandoverPrivileges(setting)
+  testHandoverTarget(setting)
   testOrdinaryOwner(setting)
   if (server.source === 'debian') testMistakes(setting)
 })

@@ -28,8 +28,13 @@ test('handover.sql sets a safe search path before it resolves any name', () => {
 })
 
 test('every variable is filled in, and a name that looks like one stays a name', () => {
-  const names = { database: 'shop', oldOwner: 'postgres', operatorUser: 'mintonce', otherOwners: ['a', 'b'] }
-  expect(writeHandover(names)).not.toMatch(/(?<!:):('\w+'|other_owners)/)
+  const names = {
+    databases: ['shop'] as const,
+    oldOwner: 'postgres',
+    operatorUser: 'mintonce',
+    otherOwners: ['a', 'b'],
+  }
+  expect(writeHandover(names)).not.toMatch(/(?<!:):('\w+'|databases|other_owners)/)
   expect(writeHandover(names)).toContain("ARRAY[E'a', E'b']::text[] AS other_owners")
   expect(writeHandover({ ...names, oldOwner: ':other_owners $&' })).toContain(
     "E':other_owners $&'::text AS old_owner",
