@@ -1,4 +1,5 @@
 /** Finds the admin credentials and a route to the server: directly, or through a tunnel if the host is a Service. */
+
 import type { V1Service } from '@kubernetes/client-node'
 import type { ClusterReader } from '../cluster/reader.ts'
 import { decodeData } from '../core/text.ts'
@@ -11,6 +12,7 @@ import type { Endpoint, HostAndPort } from '../operator/database.ts'
 import { isOwnDatabase } from '../operator/servers/access.ts'
 import { nameOf } from '../operator/servers/errors.ts'
 import { SERVERS } from '../operator/servers/index.ts'
+import { findServiceOf } from './cluster/service.ts'
 import { ImportError } from './findings.ts'
 
 export type Route = NonNullable<ReturnType<typeof findService>>
@@ -50,21 +52,7 @@ export async function findTarget(
   const databases = [endpoint.database, ...others] as const
   const own = databases.find(isOwnDatabase)
   if (own) throw new ImportError(`"${own}" is one of the server's own databases: give the application's`)
-  return { endpoint, databases, adminSecret, service: await readService(reader, endpoint.host) }
-}
-
-/** NAME.NAMESPACE, with or without the rest of a Service's domain. */
-const SERVICE_HOST = /^([a-z][-a-z0-9]*)\.([a-z0-9][-a-z0-9]*)(\.svc(?:\..*)?)?$/
-
-async function readService(reader: ClusterReader, host: string): Promise<V1Service | undefined> {
-  const [, name, namespace, domain] = SERVICE_HOST.exec(host) ?? []
-  if (!name || !namespace) return undefined
-  const reading = reader.get('v1/services', name, namespace)
-  // Without the domain, the name may as well be outside the cluster.
-  if (!domain) return reading.catch(() => undefined)
-  const service = await reading
-  if (service) return service
-  throw new ImportError(`the namespace ${namespace} has no Service "${name}": correct --host or --namespace`)
+  return { endpoint, databases, adminSecret, service: await findServiceOf(reader, endpoint.host) }
 }
 
 /** A server that has accepted the admin credentials. */

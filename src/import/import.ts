@@ -18,6 +18,7 @@ import { toFiles } from './output/files.ts'
 import { writeFolder } from './output/folder.ts'
 import { describeDoubts, describeFindings, describeProposal, describeUnmanaged } from './output/report.ts'
 import { toSteps } from './output/steps.ts'
+import { requireValid } from './output/validate.ts'
 import { toLabel } from './plan.ts'
 import type { Proposal } from './proposal.ts'
 import { listOf, oneLine } from './wording.ts'
@@ -117,6 +118,7 @@ async function importDatabase(command: ImportOptions, services: ImportServices):
   }
   const steps = toSteps(proposal)
   const files = toFiles(proposal, steps)
+  requireValid(proposal, files)
   await writeFolder(proposal.folder, files)
   return [...findings, ...describeProposal(proposal, files, steps)]
 }

@@ -41,11 +41,13 @@ interface Ownership {
 export function decideForPostgresql(found: PostgresqlFindings, request: Request): Plan {
   const roles: Roles = new Map(found.roles.map((role) => [role.name, role]))
   const roleOf = (name: string) => roles.get(name) as Role
-  const nameEntry = createNamer(found.takenNames.filter((name) => /-[ab]$/.test(name)))
 
   const movable = request.clients.filter((client) =>
     isMovable(client, roleOf(client.username), found, request),
   )
+  // The CRD takes an entry's name for its username, even if it has two users. So it must differ from the adopted users.
+  const adoptedNames = movable.map(({ username }) => username).filter((name) => !roleOf(name).isAdministrator)
+  const nameEntry = createNamer([...adoptedNames, ...found.takenNames.filter((name) => /-[ab]$/.test(name))])
   const applications = toApplications(movable, nameEntry)
   const users = distinct(applications.map(({ username }) => username)).map(roleOf)
   const { owners, ownerRole, handover } = planOwnership(found, request, roles, users)

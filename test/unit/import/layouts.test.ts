@@ -100,7 +100,7 @@ describe('on PostgreSQL', () => {
       return spec.accounts.map(({ name }: { name: string }) => name)
     }
     expect(await namesWith(0)).toEqual(['web', 'old-app'])
-    expect(await namesWith(1)).toEqual(['web', 'blog', 'old-app', 'old-blog'])
+    expect(await namesWith(1)).toEqual(['web', 'blog-2', 'old-app', 'old-blog'])
   })
 
   test('a role with the name of the new owner is never used', async () => {
