@@ -41,11 +41,13 @@ interface Ownership {
 export function decideForPostgresql(found: PostgresqlFindings, request: Request): Plan {
   const roles: Roles = new Map(found.roles.map((role) => [role.name, role]))
   const roleOf = (name: string) => roles.get(name) as Role
-  const nameEntry = createNamer(found.takenNames.filter((name) => /-[ab]$/.test(name)))
 
   const movable = request.clients.filter((client) =>
     isMovable(client, roleOf(client.username), found, request),
   )
+  // The CRD takes an entry's name for its username, even if it has two users. So it must differ from the adopted users.
+  const adoptedNames = movable.map(({ username }) => username).filter((name) => !roleOf(name).isAdministrator)
+  const nameEntry = createNamer([...adoptedNames, ...found.takenNames.filter((name) => /-[ab]$/.test(name))])
   const applications = toApplications(movable, nameEntry)
   const users = distinct(applications.map(({ username }) => username)).map(roleOf)
   const { owners, ownerRole, handover } = planOwnership(found, request, roles, users)
@@ -165,7 +167,7 @@ function findOwners(found: PostgresqlFindings, { server }: Request, roles: Roles
 
 function planHandover(
   found: PostgresqlFindings,
-  { databases: [database] }: Request,
+  { databases }: Request,
   owners: readonly Role[],
   users: readonly Role[],
 ): Handover | undefined {
@@ -175,7 +177,7 @@ function planHandover(
   const administrator = owningUser ?? (ordinary.length === 0 ? (owners[0] ?? inUse[0]) : undefined)
   if (!administrator) return undefined
 
-  const owner = roleNameOf(database, 'owner')
+  const owner = roleNameOf(databases[0], 'owner')
   const existing = found.roles.find(({ name }) => name === owner)
   if (existing && readDatabaseMarker(existing.comment)?.is !== 'owner')
     throw new ImportError(
@@ -186,7 +188,7 @@ function planHandover(
   return {
     administrator: administrator.name,
     owner,
-    sql: writeHandover({ database, oldOwner: administrator.name, operatorUser: admin, otherOwners }),
+    sql: writeHandover({ databases, oldOwner: administrator.name, operatorUser: admin, otherOwners }),
     runsAs: administrator.adminInherits ? admin : administrator.name,
     isStep: inUse.length > 0,
   }
