@@ -49,6 +49,12 @@ test('it adds up the tests, and shows the time of each step and the twenty costl
   expect(allFiles.match(/^ +7 +(\d+) +file-\1$/gm)).toHaveLength(30)
 })
 
+test('the summary repeats each retry, which does not fail the run', async () => {
+  const { code, stdout } = await runCi('engines', "echo 'retry: kettle.test.ts: no water'", '.ci/run engines')
+  expect(code).toBe(0)
+  expect(stdout).toMatch(/\nretry: kettle\.test\.ts: no water\n0 passed, 0 failed\n$/)
+})
+
 test('the CPU time of the whole run includes what its steps have used', async () => {
   const { stdout } = await runCi('engines', `'${process.execPath}' -e '${USE_A_SECOND}'`, '.ci/run engines')
   expect(stdout).toMatch(/, and [1-9]\d* s of CPU time$/m)
