@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { writeHandover } from '../../../src/import/postgresql/handover.ts'
 import { HANDOVER_TEMPLATE } from '../../../src/import/postgresql/handover-template.ts'
-import { KINDS, MARKER_GRANT, PRIVILEGES } from '../../../src/operator/servers/postgresql/grant-statements.ts'
+import { KINDS, MARKER_GRANT, PRIVILEGES } from '../../../src/operator/servers/postgresql/level-privileges.ts'
 import { viewsReaching } from '../../../src/operator/servers/postgresql/objects.ts'
 import { SAFE_SEARCH_PATH } from '../../../src/operator/servers/postgresql/printed-sql.ts'
 import { DEFINER_CODE } from '../../../src/operator/servers/postgresql/privileged-code.ts'

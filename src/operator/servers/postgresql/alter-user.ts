@@ -6,10 +6,10 @@ import { Blocked, Denied, Rejection, rejectionOf } from '../errors.ts'
 import { writeMarker } from '../ownership-marker.ts'
 import { type AdminUser, adviseAdminOption } from './admin-user.ts'
 import { identifier, literal, type Query } from './client.ts'
-import { requireOrdinaryRoles } from './grant-policy.ts'
 import { printSql } from './printed-sql.ts'
 import { locksOutCurrentUser } from './rds-iam.ts'
 import { resetSetting, setSetting } from './settings.ts'
+import { requireOrdinaryRoles } from './unsafe-grants.ts'
 
 const rolesIn = (privileges: readonly Privilege[]): readonly string[] =>
   privileges.flatMap((grant) => ('memberOf' in grant ? [grant.memberOf] : []))

@@ -4,7 +4,7 @@
  */
 import { type Rejection, rejectionOf } from '../errors.ts'
 import { literal, type Query } from './client.ts'
-import type { Grant } from './grant-statements.ts'
+import type { Grant } from './level-privileges.ts'
 import { runInTransaction } from './level-roles.ts'
 import { type Actor, runAs } from './set-role.ts'
 

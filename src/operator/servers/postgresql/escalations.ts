@@ -1,8 +1,15 @@
-/** Warns of the paths to a more privileged role that exist now, and explains what `grant-policy.ts` has withheld. */
+/** Warns of the paths to a more privileged role that exist now, and explains what `unsafe-grants.ts` has withheld. */
 
 import { identifier } from './client.ts'
 import { type DatabaseContext, type Level, levelsOf, whereIs, whereToRun } from './database-context.ts'
 import { countObjects, findObjects, ownedBy, RECOMMEND_HANDOVER } from './findings.ts'
+import { type Granted, jobForWithheld } from './level-grants.ts'
+import { isWithheld } from './level-privileges.ts'
+import { isGranted, roleId } from './objects.ts'
+import { printSql } from './printed-sql.ts'
+import { openFunctionsFor } from './privileged-code.ts'
+import { toJobScript, toRevokeFromPublic, toRevokeOnRelations } from './scripts.ts'
+import { mayActAs } from './set-role.ts'
 import {
   type Creator,
   callableBy,
@@ -10,14 +17,7 @@ import {
   findWritableAdminTables,
   IS_HARMLESS,
   type WriteRisk,
-} from './grant-policy.ts'
-import { isWithheld } from './grant-statements.ts'
-import { type Granted, jobForWithheld } from './level-grants.ts'
-import { isGranted, roleId } from './objects.ts'
-import { printSql } from './printed-sql.ts'
-import { openFunctionsFor } from './privileged-code.ts'
-import { toJobScript, toRevokeFromPublic, toRevokeOnRelations } from './scripts.ts'
-import { mayActAs } from './set-role.ts'
+} from './unsafe-grants.ts'
 
 const DATABASE_OWNER = 'SELECT datdba FROM pg_database WHERE datname = current_database()'
 const PUBLIC_OWNER = `SELECT CASE nspowner WHEN 'pg_database_owner'::regrole THEN (${DATABASE_OWNER}) ELSE nspowner END FROM pg_namespace WHERE nspname = 'public'`

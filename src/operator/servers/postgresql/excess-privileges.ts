@@ -2,7 +2,7 @@
 import { identifier } from './client.ts'
 import { type DatabaseContext, type Level, whereIs, whereToRun } from './database-context.ts'
 import { countObjects, findObjects } from './findings.ts'
-import { KINDS, type Kind, PRIVILEGES } from './grant-statements.ts'
+import { KINDS, type Kind, PRIVILEGES } from './level-privileges.ts'
 import { roleId } from './objects.ts'
 import { printSql } from './printed-sql.ts'
 import { toRevokeOnRelations } from './scripts.ts'

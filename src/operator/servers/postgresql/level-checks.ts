@@ -4,9 +4,8 @@ import { identifier } from './client.ts'
 import { type DatabaseContext, type Level, type Source, whereIs, whereToRun } from './database-context.ts'
 import { WHY_UNSAFE } from './escalations.ts'
 import { countObjects, findObjects, type Group, ownedBy } from './findings.ts'
-import { IS_HARMLESS, isGrantableOf, isGrantableSchema, mayWriteTablesOf } from './grant-policy.ts'
-import { grantsForNew, isWithheld } from './grant-statements.ts'
 import { type Granted, jobForNew } from './level-grants.ts'
+import { grantsForNew, isWithheld } from './level-privileges.ts'
 import { isOurUser, RELATIONS, roleId, SCHEMAS } from './objects.ts'
 import { adviseOwners } from './other-databases.ts'
 import { printSql } from './printed-sql.ts'
@@ -14,6 +13,7 @@ import { toGrantSql, toJobScript } from './scripts.ts'
 import { mayActAs } from './set-role.ts'
 import { isNew } from './source-progress.ts'
 import { isOutOfReach } from './sources.ts'
+import { IS_HARMLESS, isGrantableOf, isGrantableSchema, mayWriteTablesOf } from './unsafe-grants.ts'
 
 /** A condition on the relation `c`: the access level lacks a privilege on it, or on its schema. */
 function lacksPrivilege(context: DatabaseContext, level: Level): string {

@@ -1,5 +1,5 @@
 /**
- * Grants `read` and `write` their privileges in one of the application's databases, as far as `grant-policy.ts`
+ * Grants `read` and `write` their privileges in one of the application's databases, as far as `unsafe-grants.ts`
  * allows.
  */
 import { sleep } from '../../../core/time-limit.ts'
@@ -7,6 +7,12 @@ import { Blocked } from '../errors.ts'
 import { type DatabaseObject, grantInBatches, IS_LOCKABLE, type Ungranted } from './batches.ts'
 import { identifier } from './client.ts'
 import { type DatabaseContext, levelsOf, type Source, whereIs } from './database-context.ts'
+import { grantsForNew, grantsForWithheld, isMarked, isWithheld, type Job } from './level-privileges.ts'
+import { runInTransaction } from './level-roles.ts'
+import { RELATION_NAME, RELATIONS, SCHEMAS } from './objects.ts'
+import { findActors, mayActAs, runAs } from './set-role.ts'
+import { isNew, isStripped, recordBegun, recordFinished } from './source-progress.ts'
+import { findMissingSet, findSources, setDefaults } from './sources.ts'
 import {
   decidePolicy,
   findTempRisk,
@@ -14,13 +20,7 @@ import {
   isGrantableOf,
   isGrantableSchema,
   mayWriteTablesOf,
-} from './grant-policy.ts'
-import { grantsForNew, grantsForWithheld, isMarked, isWithheld, type Job } from './grant-statements.ts'
-import { runInTransaction } from './level-roles.ts'
-import { RELATION_NAME, RELATIONS, SCHEMAS } from './objects.ts'
-import { findActors, mayActAs, runAs } from './set-role.ts'
-import { isNew, isStripped, recordBegun, recordFinished } from './source-progress.ts'
-import { findMissingSet, findSources, setDefaults } from './sources.ts'
+} from './unsafe-grants.ts'
 
 /** Most migrations hold a table only for a moment. */
 const RETRY_PAUSES_MS = [50, 150, 400]

@@ -2,10 +2,10 @@
 import { identifier } from './client.ts'
 import { type DatabaseContext, whereIs } from './database-context.ts'
 import { countObjects, findObjects, type Group, RECOMMEND_HANDOVER } from './findings.ts'
-import { callableBy } from './grant-policy.ts'
 import { RELATIONS, roleId } from './objects.ts'
 import { adviseOwners } from './other-databases.ts'
 import { HAS_UNSAFE_PATH, IS_ADMIN_DEFINER } from './privileged-code.ts'
+import { callableBy } from './unsafe-grants.ts'
 
 const HIJACKABLE = `
   SELECT p.oid::regprocedure::text AS name FROM pg_proc p

@@ -3,11 +3,11 @@ import type { DesiredAccess } from '../access.ts'
 import type { AdminUser } from './admin-user.ts'
 import { identifier, type Query } from './client.ts'
 import { type DatabaseContext, isMainDatabase, whereIs, whereToRun } from './database-context.ts'
-import { findCreateRisk } from './grant-policy.ts'
 import { type Catalog, runInTransaction } from './level-roles.ts'
 import { ADVISE_ON_OTHER_DATABASE, describeOtherDatabase, findOtherDatabases } from './other-databases.ts'
 import { printSql } from './printed-sql.ts'
 import { findActors, mayActAs, runAs } from './set-role.ts'
+import { findCreateRisk } from './unsafe-grants.ts'
 
 /** The role that `owner` acts as, or why there is none. */
 export interface Owner {

@@ -14,7 +14,6 @@ import {
 } from './database-context.ts'
 import { warnOfEscalations } from './escalations.ts'
 import { warnOfExcessPrivileges } from './excess-privileges.ts'
-import { findUnsafeMemberships } from './grant-policy.ts'
 import {
   describeMissingPrivileges,
   warnOfMissingConnect,
@@ -29,6 +28,7 @@ import { describeMissingOwner, grantOwner, type Owner } from './owner-role.ts'
 import { printSql } from './printed-sql.ts'
 import { mayActAs } from './set-role.ts'
 import { hasLostDefaults } from './sources.ts'
+import { findUnsafeMemberships } from './unsafe-grants.ts'
 
 /** The access levels that have never had all their privileges. */
 export const listBegun = ({ roles }: Catalog): readonly Level[] =>

@@ -2,10 +2,10 @@
 import { visible } from '../../../core/text.ts'
 import { identifier, literal } from './client.ts'
 import { type DatabaseContext, LEVELS, type Level, levelsOf } from './database-context.ts'
-import { isGrantableSchema } from './grant-policy.ts'
-import { type Grant, type Job, KINDS } from './grant-statements.ts'
+import { type Grant, type Job, KINDS } from './level-privileges.ts'
 import { isGranted, RELATION_NAME, RELATIONS } from './objects.ts'
 import { printSql } from './printed-sql.ts'
+import { isGrantableSchema } from './unsafe-grants.ts'
 
 /** A DO statement on one line. No name in `body` can end its quotes. */
 function toScript(body: string): string {

@@ -4,7 +4,7 @@
  */
 import { shortDigest } from '../../../credentials/secret/value-location.ts'
 import { type DatabaseContext, levelsOf, type Source } from './database-context.ts'
-import { isMarked } from './grant-statements.ts'
+import { isMarked } from './level-privileges.ts'
 import { readCatalog, runInTransaction, toEnsureRole } from './level-roles.ts'
 import { roleId } from './objects.ts'
 import type { Actor } from './set-role.ts'

@@ -3,7 +3,7 @@
 import type { AdminUser } from './admin-user.ts'
 import { identifier } from './client.ts'
 import { type DatabaseContext, LEVELS, type Level, levelsOf, type Source } from './database-context.ts'
-import { KINDS, MARKER_GRANT, PRIVILEGES } from './grant-statements.ts'
+import { KINDS, MARKER_GRANT, PRIVILEGES } from './level-privileges.ts'
 import { runInTransaction } from './level-roles.ts'
 import { type Actor, adviseSet, mayActAs, runAs } from './set-role.ts'
 import { isSettled } from './source-progress.ts'
