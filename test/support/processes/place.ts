@@ -51,8 +51,10 @@ async function openPlace(name: string, dropsRoot: boolean): Promise<Place> {
     if (dropsRoot) await chown(path, UNPRIVILEGED.uid, UNPRIVILEGED.gid)
   }
   const asOwner = [
+    // Only GNU's env has --chdir.
+    ...['sh', '-c', 'cd "$0" && exec "$@"', folder],
     // A MariaDB that starts deletes all temporary tables in TMPDIR, also those of other servers.
-    ...['env', `--chdir=${folder}`, `TMPDIR=${folder}`],
+    ...['env', `TMPDIR=${folder}`],
     ...(dropsRoot ? ['setpriv', ...dropTo(UNPRIVILEGED), '--'] : []),
   ] as const
   await give(folder)
