@@ -3,6 +3,7 @@
 import type { V1Service } from '@kubernetes/client-node'
 import type { ClusterReader } from '../cluster/reader.ts'
 import { decodeData } from '../core/text.ts'
+import type { PodPort } from '../k8s/endpoint-slices.ts'
 import type { Secret } from '../k8s/objects.ts'
 import { findService } from '../kubectl/address.ts'
 import type { AccountSet, ServerSpec } from '../operator/account-set.ts'
@@ -12,7 +13,7 @@ import type { Endpoint, HostAndPort } from '../operator/database.ts'
 import { isOwnDatabase } from '../operator/servers/access.ts'
 import { nameOf } from '../operator/servers/errors.ts'
 import { SERVERS } from '../operator/servers/index.ts'
-import { findServiceOf } from './cluster/service.ts'
+import { findEndpointPods, findServiceOf } from './cluster/service.ts'
 import { ImportError } from './findings.ts'
 
 export type Route = NonNullable<ReturnType<typeof findService>>
@@ -24,6 +25,8 @@ export interface Target {
   readonly databases: readonly [string, ...string[]]
   /** The Service that the host names. */
   readonly service: V1Service | undefined
+  /** Its pods, if it has no selector. */
+  readonly endpointPods: readonly PodPort[]
   readonly adminSecret: Secret
 }
 
@@ -52,7 +55,9 @@ export async function findTarget(
   const databases = [endpoint.database, ...others] as const
   const own = databases.find(isOwnDatabase)
   if (own) throw new ImportError(`"${own}" is one of the server's own databases: give the application's`)
-  return { endpoint, databases, adminSecret, service: await findServiceOf(reader, endpoint.host) }
+  const service = await findServiceOf(reader, endpoint.host)
+  const endpointPods = service ? await findEndpointPods(reader, service, endpoint.port) : []
+  return { endpoint, databases, adminSecret, service, endpointPods }
 }
 
 /** A server that has accepted the admin credentials. */

@@ -20,7 +20,7 @@ import { describeDoubts, describeFindings, describeProposal, describeUnmanaged }
 import { toSteps } from './output/steps.ts'
 import { requireValid } from './output/validate.ts'
 import { toLabel } from './plan.ts'
-import type { Proposal } from './proposal.ts'
+import type { Proposal, ServerPod } from './proposal.ts'
 import { listOf, oneLine } from './wording.ts'
 
 export interface ImportOptions {
@@ -83,7 +83,7 @@ async function importDatabase(command: ImportOptions, services: ImportServices):
   const { databases } = target
   const [database] = databases
   const { found, decide, endpoint } = await services.inspect(target)
-  const inventory = await readInventory(reader, namespace, target.service)
+  const inventory = await readInventory(reader, namespace, target)
   const clients = matchClients(server, target, found, inventory)
   const findings = describeFindings(`${nameOf(endpoint)}, database ${listOf(databases)}`, found, clients)
 
@@ -144,11 +144,9 @@ function matchClients(
   return findClients(inventory, { hosts, databases, usernames, sessions: found.sessions })
 }
 
-function toAdminConnection({ endpoint, service, adminSecret }: Target): Proposal['adminConnection'] {
+function toAdminConnection(target: Target): Proposal['adminConnection'] {
+  const { endpoint, service, adminSecret } = target
   const { host, port, username, tls } = endpoint
-  const { name = '', namespace = '' } = service?.metadata ?? {}
-  const { targetPort } = service?.spec?.ports?.find((each) => each.port === port) ?? {}
-  const inPod = { name, namespace, port: typeof targetPort === 'number' ? targetPort : port }
   return {
     host: service?.spec?.externalName ?? host,
     port,
@@ -156,6 +154,19 @@ function toAdminConnection({ endpoint, service, adminSecret }: Target): Proposal
     tlsMode: tls.mode,
     hasCa: tls.ca !== undefined,
     passwordKey: findPasswordKey(adminSecret, endpoint),
-    service: service?.spec?.selector ? inPod : undefined,
+    pod: findServerPod(target),
+  }
+}
+
+function findServerPod({ endpoint, service, endpointPods }: Target): ServerPod | undefined {
+  const { name, namespace = '' } = service?.metadata ?? {}
+  const [first] = endpointPods
+  if (first) return { namespace, resource: `pod/${first.pod}`, port: first.port }
+  if (!service?.spec?.selector) return undefined
+  const { targetPort } = service.spec.ports?.find(({ port }) => port === endpoint.port) ?? {}
+  return {
+    namespace,
+    resource: `svc/${name}`,
+    port: typeof targetPort === 'number' ? targetPort : endpoint.port,
   }
 }

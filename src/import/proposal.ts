@@ -20,9 +20,17 @@ export interface Proposal extends Plan {
     readonly tlsMode: Endpoint['tls']['mode']
     readonly hasCa: boolean
     readonly passwordKey: string | undefined
-    /** A Service whose pod has psql, and the server's port in that pod. */
-    readonly service: { readonly namespace: string; readonly name: string; readonly port: number } | undefined
+    readonly pod: ServerPod | undefined
   }
+}
+
+/** The server's pod, which has psql. */
+export interface ServerPod {
+  readonly namespace: string
+  /** For `kubectl exec`, such as `svc/NAME`. */
+  readonly resource: string
+  /** The server's port in that pod. */
+  readonly port: number
 }
 
 export const credentialsOf = ({ name }: Proposal, application: Application): readonly [string, string] => [

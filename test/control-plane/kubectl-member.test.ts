@@ -1,4 +1,5 @@
 /** A member's day, with only the Role of docs/teams.md: kube-apiserver, the operator and PostgreSQL are real. */
+
 import { spawn } from 'node:child_process'
 import { delimiter, dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
@@ -17,6 +18,7 @@ import { codeOf } from '../support/pages/code.ts'
 import { command } from '../support/processes/command.ts'
 import { freePorts } from '../support/processes/ports.ts'
 import { bareEnv, type Running, startProgram } from '../support/processes/program.ts'
+import { installPrograms } from '../support/tools/debian.ts'
 import { logsIn, SOON } from './leak-holder.ts'
 import { buildPlugins, type Plugins } from './plugins.ts'
 import { serveAsPod } from './stand-in-kubelet.ts'
@@ -153,6 +155,35 @@ test('--hold serves a client on the chosen port, revokes when the terminal close
   expect(await asMaria('kubectl revoke -n db orders.analysts --wait=2m')).toMatchObject({ code: 0 })
   await expect(second.connect()).rejects.toThrow()
   await expect.poll(second.screen, SOON).toContain('The password has been revoked by maria@example.org.')
+})
+
+test('a tunnel reaches the pod of a Service without a selector', async () => {
+  await serveAsPod(place.admin, server.endpoint.port)
+  await place.admin.create('/api/v1/namespaces/db/services', {
+    metadata: { name: 'patroni' },
+    spec: { ports: [{ name: 'sql', port: 5432 }] },
+  })
+  await place.admin.create('/apis/discovery.k8s.io/v1/namespaces/db/endpointslices', {
+    metadata: { name: 'patroni', labels: { 'kubernetes.io/service-name': 'patroni' } },
+    addressType: 'IPv4',
+    ports: [{ name: 'sql', port: 5432 }],
+    endpoints: [{ addresses: ['192.0.2.1'], targetRef: { kind: 'Pod', name: 'orders-0', namespace: 'db' } }],
+  })
+  const allow = async (name: string, rule: string) => {
+    await asAdmin(`create role -n db ${name} ${rule}`)
+    await asAdmin(`create rolebinding -n db ${name} --role=${name} --group=analysts`)
+  }
+  const { psql } = await installPrograms('psql')
+  const mint = `kubectl mint -n db orders.analysts --forward svc/patroni:5432 -- ${psql} postgres -Atc 'select 1 + 1'`
+
+  await allow('patroni', '--verb=get --resource=services --resource-name=patroni')
+  expect(await asMaria(mint)).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('you may not list endpointslices.discovery.k8s.io'),
+  })
+
+  await allow('slices', '--verb=list --resource=endpointslices')
+  expect(await asMaria(mint)).toMatchObject({ code: 0, stdout: '2\n' })
 })
 
 test('a denied tunnel names the missing permission', async () => {

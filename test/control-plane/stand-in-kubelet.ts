@@ -1,5 +1,7 @@
 /** A pod whose port leads to a server on this machine. kube-apiserver authorizes each tunnel, and passes it on. */
+
 import { connect } from 'node:net'
+import { onTestFinished } from 'vitest'
 import { type WebSocket, WebSocketServer } from 'ws'
 import type { Admin } from '../support/kube.ts'
 import { serve, sharedCertificates } from '../support/network/loopback.ts'
@@ -16,7 +18,7 @@ function forward(webSocket: WebSocket, port: number): void {
   server.on('error', () => undefined).on('close', () => webSocket.close())
 }
 
-/** Creates the Service `db/orders` and its ready pod `orders-0`. The kubelet ends with the test. */
+/** Creates the Service `db/orders` and its ready pod `orders-0`. They and the kubelet end with the test. */
 export async function serveAsPod(admin: Admin, port: number): Promise<void> {
   const kubelet = await serve(
     (_, response) => response.writeHead(404).end(),
@@ -40,6 +42,11 @@ export async function serveAsPod(admin: Admin, port: number): Promise<void> {
   await admin.create(`${db}/pods`, {
     metadata: { name: 'orders-0', labels },
     spec: { nodeName: 'node', serviceAccountName: 'orders', containers: [{ name: 'db', image: 'postgres' }] },
+  })
+  onTestFinished(async () => {
+    const paths = ['pods/orders-0?gracePeriodSeconds=0', 'serviceaccounts/orders', 'services/orders']
+    for (const path of paths) await admin.remove(`${db}/${path}`)
+    await admin.remove('/api/v1/nodes/node')
   })
   await admin.change(`${db}/pods/orders-0/status`, ({ status }) => {
     const ready = { type: 'Ready', status: 'True', lastTransitionTime: '2026-01-01T00:00:00Z' }

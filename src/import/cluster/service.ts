@@ -1,6 +1,8 @@
 /** Finds the Service that a hostname stands for. The admin password is sent there, so this never guesses. */
+
 import type { V1Service } from '@kubernetes/client-node'
 import { type ClusterReader, ReadError } from '../../cluster/reader.ts'
+import { listReadyPods, type PodPort, slicesOf } from '../../k8s/endpoint-slices.ts'
 import { ImportError } from '../findings.ts'
 
 /** NAME.NAMESPACE, NAME.NAMESPACE.svc or NAME.NAMESPACE.svc.DOMAIN. */
@@ -32,6 +34,21 @@ export async function findServiceOf(reader: ClusterReader, host: string): Promis
   const service = await readService()
   if (service) return service
   throw new ImportError(`the namespace ${namespace} has no Service "${name}": correct --host or --namespace`)
+}
+
+/** The pods behind one port of a Service without a selector. Empty for any other Service. */
+export async function findEndpointPods(
+  reader: ClusterReader,
+  { metadata = {}, spec = {} }: V1Service,
+  port: number,
+): Promise<readonly PodPort[]> {
+  const servicePort = spec.ports?.find((each) => each.port === port)
+  if (spec.selector || spec.externalName || !servicePort) return []
+  const labelSelector = slicesOf(metadata.name ?? '')
+  const slices = await reader
+    .list('discovery.k8s.io/v1/endpointslices', metadata.namespace, { labelSelector })
+    .catch(undefinedIfUnreadable)
+  return listReadyPods(slices ?? [], servicePort.name)
 }
 
 /** The zones of CoreDNS's `kubernetes` plugin. Empty if they are unknown. */

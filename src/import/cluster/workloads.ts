@@ -1,9 +1,11 @@
 /** Reads the cluster's workloads, with the values of their variables. Never show a value: it may be a password. */
+
 import type * as k8s from '@kubernetes/client-node'
 import { type ClusterReader, ReadError } from '../../cluster/reader.ts'
 import type { Json } from '../../core/json.ts'
 import { decodeData } from '../../core/text.ts'
 import { findController, findTemplate } from '../../logins/consumers/consumers.ts'
+import type { Target } from '../connect.ts'
 import { distinct, listOf } from '../wording.ts'
 
 export interface Container {
@@ -69,7 +71,7 @@ type Lookup = (source: Source, name: string | undefined) => Values
 export async function readInventory(
   reader: ClusterReader,
   namespace: string,
-  service: k8s.V1Service | undefined,
+  { service, endpointPods }: Pick<Target, 'service' | 'endpointPods'>,
 ): Promise<ClusterInventory> {
   const denied: string[] = []
   const orNothing = (error: unknown): undefined => {
@@ -82,7 +84,10 @@ export async function readInventory(
   }
 
   const pods = (await list('v1/pods')).filter(({ status }) => status?.phase === 'Running')
-  const serverPods = service ? pods.filter((pod) => selects(service, pod)) : []
+  const isEndpoint = ({ metadata }: k8s.V1Pod) =>
+    metadata?.namespace === service?.metadata?.namespace &&
+    endpointPods.some(({ pod }) => pod === metadata?.name)
+  const serverPods = service ? pods.filter((pod) => selects(service, pod) || isEndpoint(pod)) : []
   const listed: Found[] = []
   for (const [kind, resource] of Object.entries(KINDS))
     listed.push(...(await list(resource)).map((object) => toFound(kind, object)))

@@ -1,6 +1,6 @@
 /** The text of psql.sh, which runs handover.sql. The password never appears in a file or among a command's arguments. */
 import { shellWord } from '../../core/text.ts'
-import type { Proposal } from '../proposal.ts'
+import type { Proposal, ServerPod } from '../proposal.ts'
 import { kubectlOf } from './steps.ts'
 
 /** These would win over the variables and flags that choose the server, the database and the role. */
@@ -28,22 +28,17 @@ export function writePsqlScript(proposal: Proposal, user: string): string {
     'set -eu',
     `user=${shellWord(user)}`,
     ...(key === undefined ? ASK : [`PGPASSWORD=$(${readSecret(proposal, server.adminSecret, key)})`]),
-    ...(adminConnection.service
-      ? inPod(kubectlOf(proposal), adminConnection.service)
-      : onThisMachine(proposal)),
+    ...(adminConnection.pod ? inPod(kubectlOf(proposal), adminConnection.pod) : onThisMachine(proposal)),
   ].join('\n')}\n`
 }
 
 /** In a variable, a database's name is never taken for a connection string. */
-function inPod(
-  kubectl: ReturnType<typeof kubectlOf>,
-  service: NonNullable<Proposal['adminConnection']['service']>,
-) {
-  const psql = `${UNSET}; IFS= read -r PGPASSWORD; export PGPASSWORD; PGUSER=$1 PGDATABASE=$2 exec psql -Xw -h 127.0.0.1 -p ${service.port}`
+function inPod(kubectl: ReturnType<typeof kubectlOf>, pod: ServerPod) {
+  const psql = `${UNSET}; IFS= read -r PGPASSWORD; export PGPASSWORD; PGUSER=$1 PGDATABASE=$2 exec psql -Xw -h 127.0.0.1 -p ${pod.port}`
   return [
     "# It uses the psql in the server's pod. The first line of its input is the password.",
     'sql=$(cat "$2")',
-    `printf '%s\\n' "$PGPASSWORD" "$sql" | ${kubectl('-n', service.namespace, 'exec', '-i', `svc/${service.name}`)} -- \\`,
+    `printf '%s\\n' "$PGPASSWORD" "$sql" | ${kubectl('-n', pod.namespace, 'exec', '-i', pod.resource)} -- \\`,
     `  sh -c ${shellWord(psql)} sh "$user" "$1"`,
   ]
 }

@@ -1,4 +1,5 @@
-/** Finds the pod and the port behind `--forward`, as `kubectl port-forward` does in the usual cases. */
+/** Finds the pod and the port behind `--forward`, as `kubectl port-forward` does in the usual cases. It also finds those of a Service without a selector. */
+import { type EndpointSlice, listReadyPods, slicesOf } from '../../k8s/endpoint-slices.ts'
 import type { Forward } from '../command-line.ts'
 import { BASE_URL, type Kubectl } from '../kubectl.ts'
 
@@ -70,9 +71,17 @@ async function behindService(read: Read, name: string, wanted: string): ReturnTy
   const { ports = [], clusterIP, selector } = (await read<Service>(`services/${name}`))?.spec ?? {}
   const entry = ports.filter(isTcp).find((each) => each.name === wanted || `${each.port}` === wanted)
   if (!entry) return { pod: undefined, port: wanted }
+  if (Object.keys(selector ?? {}).length === 0) return inEndpointSlices(read, name, entry.name)
   // A headless Service does not translate ports.
   const port = clusterIP === 'None' ? entry.port : (entry.targetPort ?? entry.port)
   return { pod: await choosePod(read, selector), port: `${port}` }
+}
+
+async function inEndpointSlices(read: Read, service: string, portName?: string): ReturnType<Finder> {
+  const path = `endpointslices?labelSelector=${encodeURIComponent(slicesOf(service))}`
+  const slices = await read<{ items: EndpointSlice[] }>(path, 'apis/discovery.k8s.io/v1')
+  const [first] = listReadyPods(slices?.items ?? [], portName)
+  return { pod: first && (await read<Pod>(`pods/${encodeURIComponent(first.pod)}`)), port: `${first?.port}` }
 }
 
 function ofWorkload(plural: string): Finder {

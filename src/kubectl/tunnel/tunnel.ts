@@ -8,9 +8,12 @@ import type { Forward } from '../command-line.ts'
 import { EXIT, KubectlError } from '../exit-codes.ts'
 import type { Kubectl } from '../kubectl.ts'
 import { findPod } from './find-pod.ts'
-import { connectThroughKubectl, HOST, SOCKET, startPortForward } from './port-forward.ts'
+import { connectThroughKubectl, HOST, SOCKET, startPortForward, TunnelError } from './port-forward.ts'
 import { type Connect, reuseConnection } from './reuse-connection.ts'
 import { connectOverWebSocket } from './websocket.ts'
+
+const NO_ENDPOINT =
+  'the Service has no selector, and either its EndpointSlices name no ready pod, or you may not list endpointslices.discovery.k8s.io'
 
 export interface Tunnel {
   readonly host: string
@@ -91,15 +94,34 @@ async function listen(listener: Server, { localPort }: Forward): Promise<number>
  */
 async function chooseRoute(forward: Forward, cluster: Cluster, trial: AbortController): Promise<Connect> {
   const flags = [`--namespace=${cluster.namespace}`, ...cluster.flags]
-  const throughKubectl: Connect = (signal) => connectThroughKubectl(forward, flags, signal)
+  const throughKubectl: Connect = (signal) =>
+    withTarget(forward, cluster, signal, (target) => connectThroughKubectl(target, flags, signal))
   const throughProxy = (signal: AbortSignal) =>
     connectThroughProxy(forward, cluster, signal).catch(() => undefined)
   const throughEither: Connect = async (signal) => (await throughProxy(signal)) ?? throughKubectl(signal)
 
   const opened = await throughProxy(trial.signal)
   if (opened) return reuseConnection(throughEither, opened, trial)
-  await startPortForward(forward, flags, trial.signal).finally(() => trial.abort())
+  const start = (target: Forward) => startPortForward(target, flags, trial.signal)
+  await withTarget(forward, cluster, trial.signal, start).finally(() => trial.abort())
   return throughKubectl
+}
+
+/** `kubectl port-forward` rejects a Service without a selector. In that case, this calls `open` again with the pod. */
+async function withTarget<T>(
+  forward: Forward,
+  { kubectl, namespace }: Cluster,
+  signal: AbortSignal,
+  open: (target: Forward) => Promise<T>,
+): Promise<T> {
+  try {
+    return await open(forward)
+  } catch (error) {
+    if (!(error instanceof TunnelError && error.reason.includes('without a selector'))) throw error
+    const pod = await findPod(kubectl, namespace, forward, signal)
+    if (pod) return open({ ...forward, resource: `pod/${pod.name}`, port: String(pod.port) })
+    throw new TunnelError(error.exitCode, forward.text, NO_ENDPOINT)
+  }
 }
 
 async function connectThroughProxy(

@@ -24,8 +24,19 @@ const PORT_FORWARD = `const server = require('net').createServer((socket) => soc
     console.log('Forwarding from 127.0.0.1:' + server.address().port + ' -> 5432')
   })`
 
+/** A Service without a selector, by the last segment of each path. */
+const PATRONI: Readonly<Record<string, object>> = {
+  patroni: { spec: { ports: [{ port: 5432 }] } },
+  endpointslices: {
+    items: [{ ports: [{ port: 7432 }], endpoints: [{ targetRef: { kind: 'Pod', name: 'patroni-1' } }] }],
+  },
+  'patroni-1': { metadata: { name: 'patroni-1' }, spec: { containers: [] }, status: { phase: 'Running' } },
+}
+
 async function start(args: readonly string[], api = account(), env: Record<string, string> = {}) {
   const server = createServer(async (request, response) => {
+    const object = PATRONI[request.url?.split('?')[0]?.split('/').at(-1) ?? '']
+    if (object) return void response.end(JSON.stringify(object))
     const [code, body] = api.respond(request.url ?? '', JSON.parse((await text(request)) || '{}').spec)
     response.writeHead(code).end(JSON.stringify(body))
   }).listen(0, '127.0.0.1')
@@ -38,6 +49,7 @@ async function start(args: readonly string[], api = account(), env: Record<strin
       config*) cat config;;
       proxy*) exit 1;;
       *svc/closed*) echo 'error: pods "db" is forbidden' >&2; exit 1;;
+      *svc/patroni*) echo "error: invalid service 'patroni': Service is defined without a selector" >&2; exit 1;;
       *) echo "$@" > forwarded; exec '${process.execPath}' forward.cjs;;
     esac`,
     mariadb: 'echo "$@"; cat /dev/fd/3',
@@ -286,6 +298,12 @@ describe('--forward', () => {
       await expect.poll(() => Promise.all(ports.map(isFree))).toEqual(Array(5).fill(true))
     },
   )
+
+  test('gives kubectl the pod of a Service without a selector', async () => {
+    const { result, read } = await start(['--forward=svc/patroni:5432', '--', 'true'])
+    expect(await result).toMatchObject({ code: 0, writes: BOTH })
+    expect(await read('forwarded')).toMatch(/ pod\/patroni-1 :7432\n$/)
+  })
 })
 
 describe('--hold', () => {

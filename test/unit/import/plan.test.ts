@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { createClusterReader } from '../../../src/cluster/reader.ts'
 import { findServiceOf } from '../../../src/import/cluster/service.ts'
 import { findRejections } from '../../../src/manifests/crd/validate.ts'
-import { databaseService, fetchOver } from '../../support/in-memory/import-world.ts'
+import { databaseService, fetchOver, toEnv } from '../../support/in-memory/import-world.ts'
 import { importWith, loggedInAs, mysql, postgresql, role } from './findings.ts'
 
 describe('the host', () => {
@@ -67,4 +67,28 @@ test('nothing is written if the AccountSet would exceed a limit of the CRD', asy
   const { code, stderr, files } = await importWith(mysql(), objects)
   expect({ code, files }).toEqual({ code: 1, files: {} })
   expect(stderr).toMatch(/nothing was written.*AccountSet shop: spec\.accounts: must have at most \d+ items/)
+})
+
+test("a Service without a selector leads to its endpoint's pod, which is not taken for an application", async () => {
+  const env = toEnv({ PGHOST: 'patroni.db.svc', PGUSER: 'app', PGPASSWORD: 'of-the-server' })
+  const patroni = [
+    { kind: 'Service', metadata: { namespace: 'db', name: 'patroni' }, spec: { ports: [{ port: 5432 }] } },
+    {
+      kind: 'EndpointSlice',
+      metadata: { namespace: 'db', name: 'patroni' },
+      ports: [{ name: '', port: 7432 }],
+      endpoints: [{ targetRef: { kind: 'Pod', name: 'patroni-1' } }],
+    },
+    {
+      kind: 'Pod',
+      metadata: { namespace: 'db', name: 'patroni-1' },
+      spec: { containers: [{ name: 'spilo', env }] },
+      status: { phase: 'Running' },
+    },
+  ]
+  const { files, text } = await importWith(postgresql([role('app')], ['postgres']), patroni, [
+    '--host=patroni',
+  ])
+  expect(files['psql.sh']).toMatch(/exec -i pod\/patroni-1 .*-p 7432/s)
+  expect(text).not.toContain('patroni-1')
 })

@@ -35,6 +35,25 @@ const OBJECTS: Record<string, object> = {
   'api/v1/services/udp': service({ port: 5432, protocol: 'UDP' }),
   'api/v1/services/empty': service({ port: 5432 }, { selector: { app: 'none' } }),
   'api/v1/services/external': service({ port: 5432 }, { selector: undefined }),
+  'api/v1/services/patroni': service({ name: 'sql', port: 5432 }, { selector: undefined }),
+  'apis/discovery.k8s.io/v1/endpointslices?labelSelector=kubernetes.io%2Fservice-name%3Dpatroni': {
+    items: [
+      { metadata: { namespace: 'shop' }, ports: null, endpoints: null },
+      {
+        metadata: { namespace: 'shop' },
+        ports: [
+          { name: 'api', port: 8008 },
+          { name: 'sql', port: 7432 },
+        ],
+        endpoints: [
+          { addresses: ['192.0.2.1'] },
+          { targetRef: { kind: 'Pod', name: 'a-standby' }, conditions: { ready: false } },
+          { targetRef: { kind: 'Pod', name: 'a-stranger', namespace: 'other' } },
+          { targetRef: { kind: 'Pod', name: 'one', namespace: 'shop' } },
+        ],
+      },
+    ],
+  },
   'apis/apps/v1/deployments/db': { spec: { selector: { matchLabels: labels } } },
   'apis/apps/v1/statefulsets/db': { spec: { selector: { matchLabels: labels } } },
   'apis/apps/v1/deployments/choosy': { spec: { selector: { matchLabels: labels, matchExpressions: [{}] } } },
@@ -58,6 +77,7 @@ test.each([
   ['service/db:main', 'old:7432'],
   ['svc/named:5432', 'old:6432'],
   ['svc/headless:5432', 'old:5432'],
+  ['svc/patroni:5432', 'one:7432'],
   ['deploy/db:5432', 'old:5432'],
   ['statefulset.apps/db:sql', 'old:6432'],
 ])('%s is %s', async (target, found) => {
