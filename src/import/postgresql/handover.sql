@@ -3,6 +3,7 @@
 -- It transfers that user's objects in this one database to a role that cannot log in. The admin user keeps its privileges,
 -- and the application can keep running: each object moves in its own transaction, which waits at most 200 ms for a lock.
 -- You can interrupt it and run it again. Do so after a restore, and whenever the admin user has created more objects.
+-- It commits as it goes, so do not run it in a transaction or with psql --single-transaction.
 --
 --   1. Names                 The only part that differs from one database to the next
 --   2. The objects           Temporary views and functions that describe what moves and what stays
@@ -156,7 +157,7 @@ CREATE TEMP VIEW staying AS
   )
   TABLE found;
 
--- The roles of mintonce's access levels, if the operator has already created them.
+-- The roles of mintonce's access levels, if the operator has already created them. The marker role is stored as 'notes'.
 CREATE TEMP TABLE levels AS
   SELECT rolname, oid, level
   FROM pg_roles, names, LATERAL (VALUES (read_role, 'read'), (write_role, 'write'), (marker_role, 'notes')) wanted (name, level)
@@ -259,8 +260,9 @@ BEGIN
   END IF;
 END $$;
 
--- REFRESH runs a materialized view's query as its owner, and ANALYZE does the same for an index's expression. The new owner
--- could put its own code into any function, table or view that it gets, so no such object of an admin user may depend on one.
+-- REFRESH runs a materialized view's query as its owner, and ANALYZE does the same for the expressions of indexes and
+-- statistics. A table's checks, defaults and triggers run whenever its owner writes. The new owner could put its own code
+-- into any function, table or view that it gets, so none of these may depend on one if it stays with an admin user.
 DO $$
 DECLARE
   exposed text;
@@ -270,11 +272,16 @@ BEGIN
   ), of_admins AS (
     SELECT c.oid, relkind FROM pg_class c JOIN pg_roles r ON r.oid = relowner, names
     WHERE c.oid >= 16384 AND CASE WHEN rolname = old_owner THEN c.oid IN (TABLE stays) ELSE rolsuper OR rolcreaterole END
-  ), dependencies (root, classid, objid) AS (
+  ), expressions (relation, classid, objid) AS (
     SELECT oid, 'pg_class'::regclass::oid, oid FROM of_admins WHERE relkind = 'm'
-    UNION
-    SELECT indexrelid, 'pg_class'::regclass::oid, indexrelid FROM pg_index
-    WHERE indrelid IN (SELECT oid FROM of_admins) AND (indexprs IS NOT NULL OR indpred IS NOT NULL)
+    UNION ALL SELECT indrelid, 'pg_class'::regclass, indexrelid FROM pg_index WHERE indexprs IS NOT NULL OR indpred IS NOT NULL
+    UNION ALL SELECT stxrelid, tableoid, oid FROM pg_statistic_ext
+    UNION ALL SELECT conrelid, tableoid, oid FROM pg_constraint WHERE contype = 'c'
+    UNION ALL SELECT adrelid, tableoid, oid FROM pg_attrdef
+    UNION ALL SELECT tgrelid, tableoid, oid FROM pg_trigger WHERE NOT tgisinternal
+  ), dependencies (root, classid, objid) AS (
+    -- The trigger or default of a plain view runs as whoever writes to it.
+    SELECT * FROM expressions WHERE relation IN (SELECT oid FROM of_admins WHERE relkind <> 'v')
     UNION
     SELECT root, next.* FROM dependencies known, LATERAL (
       SELECT refclassid, refobjid FROM pg_depend
@@ -287,13 +294,16 @@ BEGIN
   SELECT string_agg(DISTINCT pg_temp.printable(pg_temp.name_of(root)), ', ')
   INTO exposed
   FROM dependencies JOIN owned USING (classid, objid)
-  WHERE NOT (classid = 'pg_class'::regclass AND objid IN (TABLE stays));
+  WHERE NOT (classid = 'pg_class'::regclass AND objid IN (TABLE stays))
+    -- These hold no code.
+    AND (classid, objid) NOT IN (
+      SELECT tableoid, oid FROM pg_class WHERE relkind = 'S' UNION ALL SELECT tableoid, oid FROM pg_type WHERE typtype = 'e');
 
   IF exposed IS NOT NULL THEN
     RAISE 'Nothing has moved, because the new owner could run code as an admin user through: %', exposed
       USING
-        DETAIL = 'These materialized views or indexes would stay with an admin user, but they use objects that would move.',
-        HINT = 'Give each such view, or the table of each such index, to an ordinary role that can read what it uses, or drop it. Then start again.';
+        DETAIL = 'These relations would stay with an admin user, but their queries, expressions or triggers use objects that would move.',
+        HINT = 'Give each of them to an ordinary role that can read what it uses, or remove that dependency. Then start again.';
   END IF;
 END $$;
 

@@ -10,6 +10,8 @@ import { type Setting, web } from './postgresql-setting.ts'
 const FORCED = `CREATE TABLE secrets (tenant text); ALTER TABLE secrets ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
   CREATE POLICY only_a ON secrets USING (tenant = 'a')`
 
+const FUNCTION = "CREATE FUNCTION f() RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN 1; END'"
+
 const importAsAdmin = ({ state }: Setting, database: string) =>
   runImport({ ...state, database, objects: web(state.admin, database) })
 
@@ -25,8 +27,8 @@ async function connectAs({ kit, enter }: Setting, role: string, database: string
 const hasRole = async (client: Client, name: string) =>
   (await client.query(`SELECT FROM pg_roles WHERE rolname = '${name}'`)).length > 0
 
-export function testHandoverSafety(setting: Setting) {
-  const { kit, enter, createDatabase, handOver } = setting
+export function testHandoverViews(setting: Setting) {
+  const { createDatabase, handOver } = setting
 
   test('the new owner can read the views that stay with the admin user, but cannot write through them', async () => {
     const admin = await createDatabase(
@@ -53,8 +55,11 @@ export function testHandoverSafety(setting: Setting) {
     await admin.query(/^SET search_path.*\nREVOKE .*;$/m.exec(stderr)?.[0] ?? 'no statement')
     await expect(owner.query('DELETE FROM inner_view')).rejects.toThrow('permission denied')
   })
+}
 
-  const FUNCTION = "CREATE FUNCTION f() RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN 1; END'"
+export function testHandoverChecks(setting: Setting) {
+  const { kit, enter, createDatabase, handOver } = setting
+
   test.each([
     [
       'calls a function',
@@ -79,7 +84,7 @@ export function testHandoverSafety(setting: Setting) {
       const imported = await importAsAdmin(setting, database)
       const { code, stderr } = await handOver(imported)
       expect(code).not.toBe(0)
-      expect(stderr).toMatch(/could run code as an admin user through: public\.report(_f)?\n/)
+      expect(stderr).toMatch(/could run code as an admin user through: public\.report\n/)
       expect(await hasRole(admin, `${database}_owner`)).toBe(false)
 
       await kit.asAdmin(`CREATE ROLE ${database}_reports`)
@@ -89,6 +94,28 @@ export function testHandoverSafety(setting: Setting) {
     },
   )
 
+  test.each([
+    ['statistics', 'CREATE STATISTICS s ON (f() + id) FROM theirs'],
+    ['a_check', 'ALTER TABLE theirs ADD CHECK (f() > id)'],
+    ['a_default', 'ALTER TABLE theirs ALTER id SET DEFAULT f()'],
+    ['a_trigger', 'CREATE TRIGGER t BEFORE INSERT ON theirs EXECUTE FUNCTION on_insert()'],
+  ])("it stops if another superuser's table uses a function that moves in %s", async (name, sql) => {
+    const database = `in_${name}`
+    await createDatabase(
+      database,
+      `CREATE TABLE t (); CREATE SEQUENCE numbers; CREATE TYPE state AS ENUM ('open'); ${FUNCTION};
+      CREATE FUNCTION on_insert() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'`,
+    )
+    const imported = await importAsAdmin(setting, database)
+    const superuser = await enter(database, await setting.createSuperuser(database))
+    await superuser.query(`CREATE TABLE theirs (id int); ${sql};
+      CREATE TABLE harmless (id int DEFAULT nextval('numbers'), s state DEFAULT 'open' CHECK (s = 'open'))`)
+    expect((await handOver(imported)).stderr).toContain('as an admin user through: public.theirs\n')
+
+    await superuser.query('DROP TABLE theirs')
+    expect((await handOver(imported)).code).toBe(0)
+  })
+
   test('a materialized view that reads only the catalog does not stop it', async () => {
     await createDatabase(
       'stats',
@@ -96,6 +123,10 @@ export function testHandoverSafety(setting: Setting) {
     )
     expect((await handOver(await importAsAdmin(setting, 'stats'))).code).toBe(0)
   })
+}
+
+export function testHandoverSubscriptions(setting: Setting) {
+  const { enter, createDatabase, handOver } = setting
 
   test('it stops before any change if a subscription would fire triggers as its owner', async () => {
     const admin = await createDatabase('subscribed', 'CREATE TABLE t ()')

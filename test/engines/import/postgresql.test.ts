@@ -6,7 +6,13 @@ import { newPassword } from '../../support/databases/server.ts'
 import { keepRunning, MIGRATIONS, QUERIES, SHOP } from '../../support/databases/shop.ts'
 import { eventually } from '../../support/eventually.ts'
 import { deployment, toEnv } from '../../support/in-memory/import-world.ts'
-import { testHandoverPrivileges, testHandoverSafety, testHandoverTarget } from './handover.ts'
+import {
+  testHandoverChecks,
+  testHandoverPrivileges,
+  testHandoverSubscriptions,
+  testHandoverTarget,
+  testHandoverViews,
+} from './handover.ts'
 import { HOST, runImport, tryImport, userOf } from './kit.ts'
 import { SERVERS, type Setting, setUp, web } from './postgresql-setting.ts'
 
@@ -251,7 +257,9 @@ describe.each(SERVERS)('$name', (server) => {
   const setting = setUp(server)
   testHandover(setting)
   testHandoverCases(setting)
-  testHandoverSafety(setting)
+  testHandoverViews(setting)
+  testHandoverChecks(setting)
+  testHandoverSubscriptions(setting)
   testHandoverPrivileges(setting)
   testHandoverTarget(setting)
   testOrdinaryOwner(setting)
