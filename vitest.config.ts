@@ -25,6 +25,8 @@ const SHARED = { isolate: false, setupFiles: ['test/support/vitest/restore-globa
 const IN_MEMORY = {
   runner: './test/support/vitest/idle-limit.ts',
   expect: { poll: { timeout: timeFor(5000) } },
+  // The runner cannot tell whether a hook waits or computes.
+  hookTimeout: timeFor(30_000),
 }
 
 /** On a new machine, the first file downloads or compiles the programs that it starts. */

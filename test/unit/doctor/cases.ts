@@ -1,4 +1,4 @@
-/** Changes to the cluster of doctor-cluster.ts, and the way to run a table of them. */
+/** Changes to the cluster of cluster.ts, and the way to run a table of them. */
 import { expect, test } from 'vitest'
 import { writeRecord } from '../../../src/credentials/secret/record.ts'
 import { valueId } from '../../../src/credentials/secret/value-location.ts'
