@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { BUNDLES, type BundleName, bundle, SOURCE_MAPS } from './bundles.ts'
-import { pageFilesModule } from './page-files.ts'
+import { pageFilesModule } from './web-ui-files.ts'
 
 const DIST = 'dist'
 const TSC = 'node_modules/typescript/bin/tsc'

@@ -2,7 +2,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { basename, dirname, relative, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { type BuildOptions, build, type Metafile, type Plugin, transform } from 'esbuild'
-import { embedPageFiles } from './page-files.ts'
+import { embedPageFiles } from './web-ui-files.ts'
 
 /** The bundles that ship. Each is built by itself, and shares no file with another. */
 export type BundleName = 'node' | 'cli' | 'worker' | 'client' | 'plugins'

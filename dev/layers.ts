@@ -28,7 +28,7 @@ export const LAYERS: Readonly<Record<string, string>> = {
   engines: BASE,
   definitions: `${BASE} @bufbuild/*`,
   credentials: `${BASE} definitions engines`,
-  handlers: `${HANDLERS} #page-files`,
+  handlers: `${HANDLERS} #web-ui-files`,
   'platform/accounts': `${ACCOUNTS} engines`,
   'platform/sync': `${ACCOUNTS} platform/accounts`,
   'platform/trust-anchor': `${ACCOUNTS} platform/accounts node:crypto`,

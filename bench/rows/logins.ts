@@ -9,7 +9,7 @@ import { openShop, type Place, startPlace } from '../../test/support/control-pla
 import { type Anything, decode } from '../../test/support/kube.ts'
 import type { Figure } from '../figures.ts'
 import { type Bench, inPairs, type Row, until } from '../measure.ts'
-import { startLimitedHelper } from './logins-helper.ts'
+import { startLimitedHelper } from './logins-controller.ts'
 import { deliverLargeLogins, measureCrowd, measureNeighbour } from './logins-scale.ts'
 
 export const logins: Row = async (bench) => {

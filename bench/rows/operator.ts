@@ -11,7 +11,7 @@ import { startPostgresql } from '../../test/support/databases/postgresql.ts'
 import type { DatabaseServer } from '../../test/support/databases/server.ts'
 import type { Figure } from '../figures.ts'
 import { type Bench, numbered, type Row, timed } from '../measure.ts'
-import { startLimitedHelper } from './logins-helper.ts'
+import { startLimitedHelper } from './logins-controller.ts'
 
 const ACCOUNTS_PER_SET = 10
 /** Longer than the operator's default for --resync. */

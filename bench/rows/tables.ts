@@ -15,7 +15,7 @@ import { succeed } from '../../test/support/processes/command.ts'
 import type { Figure } from '../figures.ts'
 import { type Bench, field, inPairs, type Row, timed, until } from '../measure.ts'
 import { workFolder } from '../servers.ts'
-import { startLimitedHelper } from './logins-helper.ts'
+import { startLimitedHelper } from './logins-controller.ts'
 
 const NAMESPACE = 'tables'
 const PLAN = { rounds: 5, warmUp: 0 }

@@ -5,7 +5,7 @@ import { startPostgresql } from '../../test/support/databases/postgresql.ts'
 import type { DatabaseServer } from '../../test/support/databases/server.ts'
 import type { Figure } from '../figures.ts'
 import { inPairs, type Row, timed } from '../measure.ts'
-import { startLimitedHelper } from './logins-helper.ts'
+import { startLimitedHelper } from './logins-controller.ts'
 import { createTeam } from './team.ts'
 
 const NAMESPACE = 'teams'

@@ -17,7 +17,7 @@ interface SandboxUser {
   readonly label: string
 }
 
-/** The bundled web UI. `dev/page-files.ts` builds it from `src/ui`. */
+/** The bundled web UI. `dev/web-ui-files.ts` builds it from `src/ui`. */
 export interface WebUiFiles {
   readonly script: string
   readonly style: string

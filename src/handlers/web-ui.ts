@@ -1,5 +1,5 @@
 /** Serves the web UI at `/ui/`, in front of an API. An entry point loads this file only if the web UI is enabled. */
-import { loadWebUiFiles } from '#page-files'
+import { loadWebUiFiles } from '#web-ui-files'
 import type { Log } from '../core/deps.ts'
 import type { WebUiSettings } from '../core/web-ui.ts'
 import { HEADERS, statusResponse } from './answer.ts'

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { expect, onTestFinished, test } from 'vitest'
 import { bundle } from '../../dev/bundles.ts'
-import { loadWebUiFiles } from '../../dev/page-files.ts'
+import { loadWebUiFiles } from '../../dev/web-ui-files.ts'
 import { startSandboxApiServer } from '../support/backends/sandbox-api-server.ts'
 import { launchChromium } from '../support/browser/chromium.ts'
 import { startVisit } from '../support/browser/visit.ts'
@@ -36,7 +36,7 @@ test('workerd serves the page, and a person mints there', async () => {
 test("the server's bundle has the page in a chunk of its own, and serves it only if it is on", async () => {
   const folder = await makeFolder()
   const { outputs } = await bundle('node', folder, { outExtension: { '.js': '.mjs' } })
-  const withPage = Object.values(outputs).filter(({ inputs }) => 'page-files:built' in inputs)
+  const withPage = Object.values(outputs).filter(({ inputs }) => 'web-ui-files:built' in inputs)
   expect(withPage.map(({ inputs }) => ['src/app.ts' in inputs, 'src/handlers/web-ui.ts' in inputs])).toEqual([
     [false, true],
   ])

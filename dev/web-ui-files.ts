@@ -43,9 +43,9 @@ export const pageFilesModule = async (): Promise<string> =>
 
 /** Puts that module into a bundle. */
 export const embedPageFiles: Plugin = {
-  name: 'page-files',
+  name: 'web-ui-files',
   setup({ onLoad, onResolve }) {
-    onResolve({ filter: /^#page-files$/ }, () => ({ path: 'built', namespace: 'page-files' }))
-    onLoad({ filter: /.*/, namespace: 'page-files' }, async () => ({ contents: await pageFilesModule() }))
+    onResolve({ filter: /^#web-ui-files$/ }, () => ({ path: 'built', namespace: 'web-ui-files' }))
+    onLoad({ filter: /.*/, namespace: 'web-ui-files' }, async () => ({ contents: await pageFilesModule() }))
   },
 }
