@@ -77,7 +77,7 @@ function warnOfLargeRequest({ object }: LoginManifest): Sentence {
   )
 }
 
-/** The keys that `render` in `logins/secret.ts` writes. */
+/** The keys that `render` in `logins/secret/secret.ts` writes. */
 function findKeys({ spec, data }: LoginManifest, [account]: readonly Account[]): readonly string[] {
   const ofAddress = Object.keys(addressTemplates(account?.address))
   const ca = account?.hasCa ? [CA_KEY] : []

@@ -1,4 +1,4 @@
-/** The placeholders of `kubectl mint --template`. A Login has more: see `logins/placeholders.ts`. */
+/** The placeholders of `kubectl mint --template`. A Login has more: see `logins/secret/placeholders.ts`. */
 export const PLACEHOLDER = /\{(username|password)\}/g
 
 /** Percent-encodes the values, so that they cannot change the structure of a URI. */

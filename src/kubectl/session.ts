@@ -117,7 +117,7 @@ export async function prepareSession(run: Run, context: Context): Promise<Sessio
     }
   }
 
-  async function endPassword(minted: Issued, { othersRun, isLeftOver }: Leaving): Promise<void> {
+  async function revokePassword(minted: Issued, { othersRun, isLeftOver }: Leaving): Promise<void> {
     if (othersRun) return say(putOffNotice(command.name))
     const revoked = await revokeAfterCommand({ minted, isLeftOver }, context)
     if (!revoked || !hasStarted || !waitMs) return
@@ -142,7 +142,7 @@ export async function prepareSession(run: Run, context: Context): Promise<Sessio
       // A signal cannot stop the revoke, but a new one ends the wait that follows it.
       interruption = new AbortController()
       const leaving = (await leave?.()) ?? ALONE
-      if (revokes) await endPassword(minted, leaving)
+      if (revokes) await revokePassword(minted, leaving)
       for (const signal of SIGNALS) process.off(signal, onSignal)
       return code
     },

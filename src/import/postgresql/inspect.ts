@@ -39,7 +39,7 @@ interface AdminUser {
   readonly needsAdmin: boolean
   readonly createsRoles: boolean
   readonly seesSessions: boolean
-  readonly endsSessions: boolean
+  readonly canTerminateSessions: boolean
 }
 
 interface Owner {
@@ -94,7 +94,7 @@ const ADMIN_USER = `
   SELECT rolname AS name, split_part(current_setting('server_version'), ' ', 1) AS version,
     current_setting('server_version_num')::int >= 160000 AND NOT rolsuper AS "needsAdmin",
     rolcreaterole OR rolsuper AS "createsRoles", pg_has_role('pg_read_all_stats', 'USAGE') AS "seesSessions",
-    pg_has_role('pg_signal_backend', 'USAGE') AS "endsSessions",
+    pg_has_role('pg_signal_backend', 'USAGE') AS "canTerminateSessions",
     (SELECT json_agg(json_build_object('name', datname, 'owner', pg_get_userbyid(datdba),
       'adminMayConnect', has_database_privilege(oid, 'CONNECT')) ORDER BY datname)
       FROM pg_database WHERE NOT datistemplate) AS databases

@@ -26,13 +26,13 @@ export function findPreparations(
   request: Request,
   needs: Needs,
 ): readonly string[] {
-  const { name, endsSessions, seesSessions, needsAdmin } = found.admin
+  const { name, canTerminateSessions, seesSessions, needsAdmin } = found.admin
   const admin = quoteName(name)
-  const mustEndSessions = !endsSessions && !request.server.allowOpenSessions
+  const mustTerminateSessions = !canTerminateSessions && !request.server.allowOpenSessions
   // handover.sql gives its new owner the administrator's settings.
   const moves = needs.moves.filter(({ user }) => user.name !== needs.handover?.administrator)
   const statements = distinct([
-    ...(mustEndSessions ? [`GRANT pg_signal_backend TO ${admin};`] : []),
+    ...(mustTerminateSessions ? [`GRANT pg_signal_backend TO ${admin};`] : []),
     ...(seesSessions ? [] : [`GRANT pg_monitor TO ${admin};`]),
     ...(needsAdmin ? grantRoles(found, needs) : []),
     ...moves.flatMap((move) => copySearchPath(move, request.databases[0])),

@@ -20,7 +20,9 @@ export function warnOfSessions(search: Search, listed: readonly Credential[]): s
     sinceLastRevoke(credential).some((entry) => isMintBy(subject.person, entry, credential))
   const unknown = others.filter((each) => !hasMinted(each) && hasLostMints(each))
   return [
-    ...others.filter(hasMinted).flatMap((each) => [warnOfSession(search, each), ...howToEnd(search, each)]),
+    ...others
+      .filter(hasMinted)
+      .flatMap((each) => [warnOfSession(search, each), ...howToTerminate(search, each)]),
     ...(unknown.length > 0 ? [warnOfCutHistories(search, unknown)] : []),
   ]
 }
@@ -49,7 +51,7 @@ function warnOfSession(search: Search, credential: Credential): string {
   return `warning: ${describeSubject(search)} has minted ${fullName(credential)}, and somebody has replaced that password since. ${left}.`
 }
 
-function howToEnd(search: Search, credential: Credential): string[] {
+function howToTerminate(search: Search, credential: Credential): string[] {
   const { metadata, spec, status } = credential
   // Its revoke is stored, and waits for the engine.
   if (status.password.origin === 'Revoked') return []

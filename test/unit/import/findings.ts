@@ -41,7 +41,7 @@ export const LOGIN = {
   needsAdmin: false,
   createsRoles: true,
   seesSessions: true,
-  endsSessions: true,
+  canTerminateSessions: true,
 }
 
 /** `owners` have 12 tables each. */

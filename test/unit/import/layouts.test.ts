@@ -117,7 +117,13 @@ describe('on PostgreSQL', () => {
       role('other', { adminHasAdminOption: false, adminMaySet: false }),
       role('idle', { adminHasAdminOption: false, adminMaySet: false }),
     ]
-    const admin = { ...LOGIN, name: 'least', needsAdmin: true, endsSessions: false, seesSessions: false }
+    const admin = {
+      ...LOGIN,
+      name: 'least',
+      needsAdmin: true,
+      canTerminateSessions: false,
+      seesSessions: false,
+    }
     const { steps } = await importWith(postgresql(roles, ['app', 'other'], { admin }), loggedInAs('app'))
     expect(steps[0]).toMatchObject({
       language: 'sql',
