@@ -100,7 +100,7 @@ async function build(env: WorkerEnv): Promise<Built> {
   }
   const services = createServices(config, {
     deps,
-    kube: sendOver(explainingAbsence(kubeOf(env))),
+    kube: sendOver(explainingMistakes(kubeOf(env))),
     getFor: publicGet,
     instance: 'worker',
     canShareWatches: false,
@@ -121,17 +121,27 @@ function kubeOf({ KUBE, KUBE_TOKEN }: WorkerEnv): Fetch {
   }
 }
 
-/** For a service that is not running, wrangler answers 503 in plain text. A Kubernetes API would send JSON. */
-function explainingAbsence(kube: Fetch): Fetch {
-  let isTold = false
-  return async (request) => {
-    const response = await kube(request)
-    if (!isTold && response.status === 503 && !response.headers.get('Content-Type')?.includes('json')) {
-      isTold = true
-      const message =
-        'KUBE does not reach a Kubernetes API. With wrangler dev, start "npm run dev:kube" first'
+const NOT_RUNNING = 'KUBE does not reach a Kubernetes API. With wrangler dev, start "npm run dev:kube" first'
+const NOT_TRUSTED =
+  "the certificate of the Kubernetes API is not trusted. Check that the binding KUBE has the cluster's CA, and a hostname that the certificate has"
+
+/** Logs the first sign of a mistake in the binding. Callers see only that the Kubernetes API is unavailable. */
+function explainingMistakes(kube: Fetch): Fetch {
+  const logged = new Set<string>()
+  function logOnce(message: string): void {
+    if (!logged.has(message))
       console.error(JSON.stringify({ level: 'error', event: 'misconfigured', message }))
-    }
+    logged.add(message)
+  }
+  return async (request) => {
+    const response = await kube(request).catch((error: unknown) => {
+      // workerd's errors have no code, and workerd does not log them.
+      if (error instanceof Error && error.message.includes('invalid peer certificate')) logOnce(NOT_TRUSTED)
+      throw error
+    })
+    // For a service that is not running, wrangler answers 503 in plain text. A Kubernetes API would send JSON.
+    if (response.status === 503 && !response.headers.get('Content-Type')?.includes('json'))
+      logOnce(NOT_RUNNING)
     return response
   }
 }
