@@ -76,7 +76,7 @@ interface Body {
 }
 
 /**
- * Decides how kubectl gets the body. A named file keeps the terminal free for a credential plug-in. An open file on
+ * Decides how kubectl gets the body. A named file keeps the terminal free for a credential plugin. An open file on
  * standard input shares its position with us: kubectl reads it only once it is connected, so an unread file proves that
  * the request was not sent.
  */

@@ -12,7 +12,7 @@ export type Show = ((text: string) => void) | undefined
 
 export class KubectlMissing extends KubectlError {}
 
-/** A browser that a credential plug-in opened can keep kubectl's standard error open after kubectl exits. */
+/** A browser that a credential plugin opened can keep kubectl's standard error open after kubectl exits. */
 const LINGER_MS = 1000
 
 interface RunOptions {

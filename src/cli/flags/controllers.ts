@@ -126,7 +126,7 @@ function findServerMistake({ server: url, tokenFile, caFile }: OptionValues): st
 function findDeliverMistake(command: DeliverCommand, { once, timeout }: OptionValues): string | undefined {
   if (!isDnsSubdomain(command.group)) return `"${command.group}" is not a valid API group`
   if (command.consent === 'rbac' && command.namespaces.length !== 1)
-    return '--consent rbac needs exactly one --namespace: every Login there can then take any account that the helper may mint'
+    return '--consent rbac needs exactly one --namespace: every Login there can then take any account that the Login controller may mint'
   if (timeout !== undefined && !once) return '--timeout needs --once'
   return undefined
 }

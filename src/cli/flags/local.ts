@@ -69,7 +69,7 @@ export function declareDemo(program: Parser, onParsed: OnParsed<DemoCommand>): v
 
 export function declareDev(program: Parser, onParsed: OnParsed<DevCommand>): void {
   addClusterCommand(program, 'dev', {
-    summary: 'Serve on 127.0.0.1:8080: the sandbox, or a cluster with your rights',
+    summary: 'Serve on 127.0.0.1:8080: the sandbox, or a cluster with your permissions',
     details: `${READS_SETTINGS} PORT=0 takes any free port.`,
     example: '--context kind-kind',
     exitCodes: SERVER_EXIT_CODES,

@@ -54,7 +54,7 @@ const dryRunOption = (): Option => new Option('--dry-run', 'check everything, st
 
 export function declareSweep(program: Parser, onParsed: OnParsed<SweepCommand>): void {
   addClusterCommand(program, 'sweep', {
-    summary: 'Bring the account Secrets of all releases in step, once',
+    summary: 'Sync the account Secrets of all releases, once',
     details: `See docs/platform/keeping-in-step.md. ${RUNS_IN_POD} ${READS_SETTINGS}`,
     example: '--kubeconfig',
   }).action((flags) => onParsed({ is: 'sweep', cluster: clusterIfNamed(flags) }))

@@ -45,7 +45,7 @@ export function decideForPostgresql(found: PostgresqlFindings, request: Request)
   const movable = request.clients.filter((client) =>
     isMovable(client, roleOf(client.username), found, request),
   )
-  // The CRD takes an entry's name for its username, even if it has two users. So it must differ from the adopted users.
+  // The CRD treats the name of an entry as its username, even with two users. It must not match an adopted user.
   const adoptedNames = movable.map(({ username }) => username).filter((name) => !roleOf(name).isAdministrator)
   const nameEntry = createNamer([...adoptedNames, ...found.takenNames.filter((name) => /-[ab]$/.test(name))])
   const applications = toApplications(movable, nameEntry)
