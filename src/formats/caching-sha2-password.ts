@@ -3,8 +3,6 @@ import { passwordBytes, saltText } from './crypt64.ts'
 import type { Format } from './format.ts'
 
 const SALT_BYTES = 20
-/** In thousands, as three hexadecimal digits (`sql/auth/sha2_password.cc`). */
-const ITERATIONS = '005'
 const ROUNDS = 5000
 
 /**
@@ -26,9 +24,11 @@ export const cachingSha2Password: Format = {
 }
 
 /** Accepts any 20 bytes of salt, because MySQL's own salts are binary. */
-export async function literalOf(password: Uint8Array, salt: Uint8Array): Promise<string> {
+export async function literalOf(password: Uint8Array, salt: Uint8Array, rounds = ROUNDS): Promise<string> {
   const { shaCrypt } = await import('./sha-crypt.ts')
-  const digest = shaCrypt('sha256', password, salt, ROUNDS)
-  const bytes = Uint8Array.of(...utf8(`$A$${ITERATIONS}$`), ...salt, ...utf8(digest))
+  const digest = shaCrypt('sha256', password, salt, rounds)
+  // Three hexadecimal digits (`sql/auth/sha2_password.cc`).
+  const thousands = (rounds / 1000).toString(16).toUpperCase().padStart(3, '0')
+  const bytes = Uint8Array.of(...utf8(`$A$${thousands}$`), ...salt, ...utf8(digest))
   return `0x${toHex(bytes.buffer).toUpperCase()}`
 }

@@ -10,5 +10,8 @@ export const mysqlNative: Format = {
   name: 'mysql-native',
   storesPlaintext: false,
   canonical: /^\*[0-9A-F]{40}$/,
-  derive: async ({ password }) => `*${toHex(sha1(sha1(utf8(password)))).toUpperCase()}`,
+  derive: async ({ password }) => nativeVerifier(password),
 }
+
+export const nativeVerifier = (password: string): string =>
+  `*${toHex(sha1(sha1(utf8(password)))).toUpperCase()}`

@@ -22,14 +22,20 @@ export const scramSha256: Format = {
     /^SCRAM-SHA-256\$4096:[A-Za-z0-9+/]{21}[AQgw]==\$[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=:[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/,
   // Slightly broader than `get_password_type` in `src/backend/libpq/crypt.c`.
   takenForStored: /^(md5[0-9a-f]{32}$|SCRAM-SHA-256\$)/,
-  async derive({ password }, { randomBytes }) {
-    const bytes = await preparedBytes(password)
-    const salt = randomBytes(SALT_BYTES)
-    const salted = await pbkdf2Sha256(bytes, salt, ITERATIONS)
-    const storedKey = sha256(hmacSha256(salted, utf8('Client Key')))
-    const serverKey = hmacSha256(salted, utf8('Server Key'))
-    return `SCRAM-SHA-256$${ITERATIONS}:${toBase64(salt)}$${toBase64(storedKey)}:${toBase64(serverKey)}`
-  },
+  derive: async ({ password }, { randomBytes }) =>
+    scramVerifier(password, randomBytes(SALT_BYTES), ITERATIONS),
+}
+
+/** Accepts any salt and iteration count, because a server chooses its own. */
+export async function scramVerifier(
+  password: string,
+  salt: Uint8Array<ArrayBuffer>,
+  iterations: number,
+): Promise<string> {
+  const salted = await pbkdf2Sha256(await preparedBytes(password), salt, iterations)
+  const storedKey = sha256(hmacSha256(salted, utf8('Client Key')))
+  const serverKey = hmacSha256(salted, utf8('Server Key'))
+  return `SCRAM-SHA-256$${iterations}:${toBase64(salt)}$${toBase64(storedKey)}:${toBase64(serverKey)}`
 }
 
 /** Minted passwords are ASCII, so they never load SASLprep. */
