@@ -20,8 +20,8 @@ async function main(args: readonly string[]): Promise<number | undefined> {
       complain(command.message)
       return 2
     case 'import': {
-      const { runImportCommand } = await import('./cli/run/import.ts')
-      return runImportCommand(command)
+      const { runImport } = await import('./cli/run/import.ts')
+      return runImport(command)
     }
     case 'rotate': {
       const { runRotate } = await import('./cli/run/rotate.ts')

@@ -62,7 +62,9 @@ function normalise(program: Parser, args: readonly string[]): { parser: Parser; 
   const asksForHelp =
     bare?.value === undefined && flags.every(({ name }) => HELP_WITHOUT_COMMAND.includes(name))
   if (parser === program && operands.length === 0 && asksForHelp) return { parser, words: ['--help'] }
-  if (parser.commands.length > 0) return { parser, words: ['--', ...operands.map(({ value }) => value)] }
+  // `import` has subcommands, and is also a command itself.
+  const isOnlyGroup = parser === program || (parser.commands.length > 0 && parser.options.length === 0)
+  if (isOnlyGroup) return { parser, words: ['--', ...operands.map(({ value }) => value)] }
 
   // A command without operands finds its path anywhere, as in `sweep --kubeconfig --context kind PATH`.
   if (wantsPath && parser.registeredArguments.length === 0) path ??= operands.shift()

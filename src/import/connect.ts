@@ -20,6 +20,8 @@ export type Route = NonNullable<ReturnType<typeof findService>>
 export type OpenTunnel = (route: Route) => Promise<{ host: string; port: number; close: () => void }>
 
 export interface Target {
+  /** The AccountSet's. */
+  readonly namespace: string
   readonly endpoint: Endpoint
   /** `--database` first. */
   readonly databases: readonly [string, ...string[]]
@@ -28,6 +30,8 @@ export interface Target {
   /** Its pods, if it has no selector. */
   readonly endpointPods: readonly PodPort[]
   readonly adminSecret: Secret
+  /** The host of `spec.server.clientHost`, such as a pooler's. */
+  readonly clientHost: string | undefined
 }
 
 export async function findTarget(
@@ -57,7 +61,8 @@ export async function findTarget(
   if (own) throw new ImportError(`"${own}" is one of the server's own databases: give the application's`)
   const service = await findServiceOf(reader, endpoint.host)
   const endpointPods = service ? await findEndpointPods(reader, service, endpoint.port) : []
-  return { endpoint, databases, adminSecret, service, endpointPods }
+  const clientHost = server.clientHost?.replace(/:\d+$/, '')
+  return { namespace, endpoint, databases, adminSecret, service, endpointPods, clientHost }
 }
 
 /** A server that has accepted the admin credentials. */
@@ -68,7 +73,7 @@ export interface ConnectedServer {
 }
 
 /** Logs in as the operator would, runs `work`, and closes the tunnel. */
-export async function withServer<T>(
+export async function withConnection<T>(
   { endpoint, service }: Target,
   openTunnel: OpenTunnel,
   work: (connected: ConnectedServer) => Promise<T>,

@@ -19,6 +19,8 @@ export interface Sessions {
   /** Null on a Unix socket, and if the admin user may not see it. */
   readonly address: string | null
   readonly count: number
+  /** None of them is running a statement or a transaction. Undefined if the admin user may not see that. */
+  readonly isIdle?: boolean | null
 }
 
 export interface Findings {

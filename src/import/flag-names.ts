@@ -1,5 +1,6 @@
 /** Names the fields of an AccountSet's `spec.server` by the flags that set them, because the user of `import` has given only flags. */
 import { formatForCommand, type Message } from '../core/message.ts'
+import { shellWord } from '../core/text.ts'
 
 const kebabCase = (name: string): string => name.replace(/[A-Z]+/g, (letters) => `-${letters.toLowerCase()}`)
 
@@ -12,3 +13,6 @@ function toFlag(path: string): string {
 }
 
 export const inTermsOfFlags = (message: Message): string => formatForCommand(message, toFlag)
+
+export const skipAdvice = (username: string): string =>
+  `To leave that user and its clients alone, add --strategy ${shellWord(`${username}=skip`)}`

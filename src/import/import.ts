@@ -1,19 +1,15 @@
 /** `mintonce import`: inspects a database and its applications, writes a folder and prints the steps. It changes nothing else. */
 
 import { isAbsolute } from 'node:path'
-import { createClusterReader } from '../cluster/reader.ts'
-import type { Fetch } from '../core/deps.ts'
-import { ExplainedError, type Message } from '../core/message.ts'
+import { type ClusterReader, createClusterReader } from '../cluster/reader.ts'
+import type { Message } from '../core/message.ts'
 import { validate } from '../manifests/crd/validate.ts'
 import { ACCOUNT_SET_API_VERSION, type ServerSpec } from '../operator/account-set.ts'
 import { nameOf } from '../operator/servers/errors.ts'
 import { findManaged, isInstalled } from './cluster/account-sets.ts'
-import { type Clients, findClients } from './cluster/clients.ts'
-import { type ClusterInventory, readInventory } from './cluster/workloads.ts'
 import { findPasswordKey, findTarget, type Target } from './connect.ts'
-import type { Findings } from './findings.ts'
+import { planDeployments } from './deployment/deployments.ts'
 import { inTermsOfFlags } from './flag-names.ts'
-import type { Inspection } from './inspect.ts'
 import { toFiles } from './output/files.ts'
 import { writeFolder } from './output/folder.ts'
 import { describeDoubts, describeFindings, describeProposal, describeUnmanaged } from './output/report.ts'
@@ -21,9 +17,12 @@ import { toSteps } from './output/steps.ts'
 import { requireValid } from './output/validate.ts'
 import { toLabel } from './plan.ts'
 import type { Proposal, ServerPod } from './proposal.ts'
+import { type Choices, surveyClients, toRequest } from './request.ts'
+import type { ImportServer } from './server.ts'
+import { exitCodeOf, type ImportServices } from './services.ts'
 import { listOf, oneLine } from './wording.ts'
 
-export interface ImportOptions {
+export interface ImportOptions extends Choices {
   /** Defaults to the context's namespace. */
   readonly namespace: string | undefined
   /** The AccountSet's. Defaults to the database's name. */
@@ -33,32 +32,23 @@ export interface ImportOptions {
   readonly server: ServerSpec
 }
 
-export interface ImportServices {
-  readonly fetch: Fetch
-  /** The context's. */
-  readonly namespace: string
-  /** The flags that select this cluster for kubectl. */
-  readonly kubectlFlags: readonly string[]
-  readonly inspect: (target: Target) => Promise<Inspection>
-  readonly print: (line: string) => void
-  readonly complain: (line: string) => void
-}
-
 /** Returns the exit code. */
-export async function runImport(command: ImportOptions, services: ImportServices): Promise<0 | 1 | 2> {
+export async function runImport(command: ImportOptions, services: ImportServices): Promise<number> {
   const mistake = findMistake(command)
   if (mistake !== undefined) {
     services.complain(oneLine(inTermsOfFlags(mistake)))
     return 2
   }
-  try {
-    services.print((await importDatabase(command, services)).join('\n'))
+  async function run(): Promise<number> {
+    const reader = createClusterReader(services.fetch)
+    const target = await findTarget(reader, command.namespace ?? services.namespace, command.server)
+    const lines = await services.withServer(target, (server) =>
+      importDatabase(command, services, { reader, target, server }),
+    )
+    services.print(lines.join('\n'))
     return 0
-  } catch (error) {
-    if (!(error instanceof ExplainedError)) throw error
-    services.complain(oneLine(inTermsOfFlags(error.explanation)))
-    return 1
   }
+  return exitCodeOf(services, run())
 }
 
 /** The flags must make an AccountSet that the API server accepts, and commands that fit on a line. */
@@ -75,41 +65,67 @@ function findMistake({ server, output = '' }: ImportOptions): Message | undefine
   return validate('AccountSet', object)[0]
 }
 
+interface Sources {
+  readonly reader: ClusterReader
+  readonly target: Target
+  readonly server: ImportServer
+}
+
 /** Returns the lines to print. */
-async function importDatabase(command: ImportOptions, services: ImportServices): Promise<readonly string[]> {
-  const reader = createClusterReader(services.fetch)
-  const { server, namespace = services.namespace } = command
-  const target = await findTarget(reader, namespace, server)
-  const { databases } = target
+async function importDatabase(
+  command: ImportOptions,
+  services: ImportServices,
+  sources: Sources,
+): Promise<readonly string[]> {
+  const { reader, target, server } = sources
+  const { namespace, databases } = target
+  const { found, endpoint } = server
   const [database] = databases
-  const { found, decide, endpoint } = await services.inspect(target)
-  const inventory = await readInventory(reader, namespace, target)
-  const clients = matchClients(server, target, found, inventory)
-  const findings = describeFindings(`${nameOf(endpoint)}, database ${listOf(databases)}`, found, clients)
+  const survey = await surveyClients(reader, target, server, services.progress)
+  const findings = describeFindings(
+    `${nameOf(endpoint)}, database ${listOf(databases)}`,
+    found,
+    survey.clients,
+  )
 
   const { name = toLabel(database, 'database') } = command
   const markerOwners = found.users.map(({ managedBy }) => managedBy)
+  const isNamed = name === command.name
   const managed = await findManaged(reader, {
     namespace,
     name,
-    isNamed: name === command.name,
-    server,
+    isNamed,
+    server: command.server,
     database,
     markerOwners,
   })
-  if (managed) return [...findings, ...describeUnmanaged(managed, found, clients)]
+  if (managed) return [...findings, ...describeUnmanaged(managed, found, survey.clients)]
 
-  const plan = decide({ server, databases, clients: clients.clients })
+  services.progress('Comparing privileges')
+  const { request, exclusions, suspects } = await toRequest(
+    reader,
+    { ...command, name },
+    target,
+    found,
+    survey,
+  )
+  const plan = await server.plan(request)
+  const denied = survey.inventory.listDenied()
+  const gap = `Some clients may be missing here, because you may not ${listOf(denied)}. "import finish" will stop for that.`
+  const isPlanned = ({ username }: { username: string }) =>
+    plan.retirements.some((each) => each.username === username)
   const proposal: Proposal = {
+    ...request,
     ...plan,
-    name,
     namespace,
-    databases,
-    kubectlFlags: services.kubectlFlags,
-    server: { ...server, database },
+    cluster: services.cluster,
+    server: { ...command.server, database },
+    exclusions: [...exclusions, ...plan.exclusions],
+    suspects: suspects.filter((suspect) => isPlanned(suspect) || suspect.kind !== 'doubtful-copy'),
+    deployments: planDeployments(plan.applications, survey.inventory.releases),
     warnings: [
-      ...inventory.gaps,
-      ...describeDoubts({ ...plan, namespace, server }, clients),
+      ...(denied.length > 0 ? [gap] : []),
+      ...describeDoubts(plan, request, survey.clients, namespace),
       ...plan.warnings,
     ],
     folder: toPath(command.output ?? name),
@@ -126,23 +142,6 @@ async function importDatabase(command: ImportOptions, services: ImportServices):
 /** No command may take the path for a flag. */
 const toPath = (folder: string): string =>
   isAbsolute(folder) || /^[\w.]/.test(folder) ? folder : `./${folder}`
-
-function matchClients(
-  server: ServerSpec,
-  target: Target,
-  found: Findings,
-  inventory: ClusterInventory,
-): Clients {
-  const { endpoint, databases } = target
-  const clientHost = server.clientHost?.replace(/:\d+$/, '')
-  const hosts = [
-    endpoint.host,
-    ...endpoint.replicas.map(({ host }) => host),
-    ...(clientHost ? [clientHost] : []),
-  ]
-  const usernames = found.users.map(({ name }) => name)
-  return findClients(inventory, { hosts, databases, usernames, sessions: found.sessions })
-}
 
 function toAdminConnection(target: Target): Proposal['adminConnection'] {
   const { endpoint, service, adminSecret } = target

@@ -17,3 +17,14 @@ export const distinct = <T>(values: readonly T[]): readonly T[] => [...new Set(v
 /** Text that cannot end a line or move the cursor, in a terminal or in a file's comment. */
 export const oneLine = (text: string): string =>
   visible(text).replace(/[\u2028\u2029\ufeff\ufffe\uffff]/g, '\ufffd')
+
+const SUMMARIZED = 3
+
+/** The first few of some clauses, and how many more there are. */
+export function summarize(clauses: readonly string[]): string {
+  const more = clauses.length - SUMMARIZED
+  return [
+    ...clauses.slice(0, SUMMARIZED),
+    ...(more > 0 ? [`and ${more.toLocaleString('en')} more`] : []),
+  ].join('; ')
+}

@@ -3,7 +3,7 @@ import { Cron } from 'croner'
 
 export const GROUP = 'delivery.credentials.cozystack.io'
 export const LOGINS = { group: GROUP, version: 'v1alpha1', plural: 'logins' } as const
-export const LOGIN_API_VERSION = `${GROUP}/${LOGINS.version}`
+export const LOGIN_API_VERSION = `${GROUP}/${LOGINS.version}` as const
 
 /** Names a Login, a Credential or a Secret. */
 export interface Name {

@@ -1,31 +1,138 @@
 /** The flags and help of `mintonce import`. Most flags are the fields of an AccountSet's `spec.server`. */
 import { InvalidArgumentError, Option, type OptionValues, type Command as Parser } from 'commander'
 import type { ClusterOptions } from '../../cluster/connect.ts'
+import type { ImportAction } from '../../import/commands.ts'
 import type { ImportOptions } from '../../import/import.ts'
+import type { StrategyChoice } from '../../import/plan.ts'
 import type { ServerSpec } from '../../operator/account-set.ts'
-import { addClusterCommand, clusterOf, integer, label, type OnParsed, repeatable } from './shared.ts'
+import {
+  addClusterCommand,
+  clusterOf,
+  duration,
+  integer,
+  label,
+  type OnParsed,
+  repeatable,
+} from './shared.ts'
 
-export interface ImportCommand extends ImportOptions {
-  readonly is: 'import'
-  readonly cluster: ClusterOptions
-}
+export type ImportCommand = ImportAction & { readonly is: 'import'; readonly cluster: ClusterOptions }
+
+const REQUIRED_FLAGS = ['engine', 'admin-secret']
 
 export function declareImport(program: Parser, onParsed: OnParsed<ImportCommand>): void {
   const parser = addClusterCommand(program, 'import', {
-    summary: 'Write the manifests and steps for an existing database',
-    details: 'It changes nothing in the database or the cluster. See docs/existing-database.md.',
+    summary: 'Plan, verify and finish the migration of an existing database',
+    details: 'Without a command, it writes the plan and changes nothing else. See docs/existing-database.md.',
     example:
       '-n db --engine postgresql --admin-secret shop-postgresql --host shop-postgresql --database shop',
   })
     .option('-n, --namespace <NAME>', "that of the admin Secret (default: the context's)", label)
     .option('--name <NAME>', "of the AccountSet (default: the database's)", label)
     .option('-o, --output <FOLDER>', "where to write (default: the AccountSet's name)")
+    .addOption(
+      listOption(
+        '--strategy <[USER=]CHOICE>',
+        'new (users), keep (the user) or skip (default: the safest)',
+      ).argParser(addStrategy),
+    )
+    .addOption(acceptOption())
+    .helpCommand(false)
   for (const option of serverOptions()) parser.addOption(option)
 
-  parser.action(({ namespace, name, output, kubeconfig, context, ...serverFlags }) => {
-    const cluster = clusterOf({ kubeconfig, context })
-    onParsed({ is: 'import', cluster, namespace, name, output, server: toServerSpec(serverFlags) })
+  parser.action(
+    ({ namespace, name, output, strategy = [], accept = [], kubeconfig, context, ...serverFlags }) => {
+      // With makeOptionMandatory, the subcommands would require them too.
+      const missing = parser.options.find(
+        (each) => REQUIRED_FLAGS.includes(each.name()) && !serverFlags[each.attributeName()],
+      )
+      if (missing) parser.error(`required option '${missing.flags}' not specified`)
+      const cluster = clusterOf({ kubeconfig, context })
+      const server = toServerSpec(serverFlags)
+      onParsed({
+        is: 'import',
+        action: 'plan',
+        cluster,
+        namespace,
+        name,
+        output,
+        server,
+        strategies: strategy,
+        accepted: accept,
+      })
+    },
+  )
+  declareFolderCommands(parser, onParsed)
+}
+
+const DEFAULT_TIMEOUT_MS = 900_000
+
+function declareFolderCommands(parent: Parser, onParsed: OnParsed<ImportCommand>): void {
+  const add = (name: string, help: Omit<Parameters<typeof addClusterCommand>[2], 'example'>) =>
+    addClusterCommand(parent, name, { ...help, example: 'shop' }).argument(
+      '<FOLDER>',
+      'the folder that import has written',
+    )
+
+  add('prepare', {
+    summary: "Copy a kept user's current password into its Login's Secret",
+    details: 'Run it only if the steps include it. It is safe to repeat.',
+  }).action((folder, flags) =>
+    onParsed({ is: 'import', action: 'prepare', cluster: clusterOf(flags), folder }),
+  )
+
+  add('verify', {
+    summary: 'Compare the old and new credentials, and list what has the old password',
+    details: 'It changes nothing, and you can run it at any time.',
+    exitCodes: '0 the new credentials are equivalent, 1 they are not, or a failure',
   })
+    .option('--ready', 'also exit with 1 unless finish would proceed')
+    .addOption(acceptOption())
+    .action((folder, { ready = false, accept = [], ...flags }) =>
+      onParsed({
+        is: 'import',
+        action: 'verify',
+        cluster: clusterOf(flags),
+        folder,
+        requiresReady: ready,
+        accepted: accept,
+      }),
+    )
+
+  add('finish', {
+    summary: 'Verify again, and revoke the old password if nothing needs it',
+    details: 'It changes nothing while a check fails. It is safe to interrupt and repeat.',
+    exitCodes: '0 success, 1 a check has failed, or a failure',
+  })
+    .addOption(acceptOption())
+    .option(
+      '--timeout <TIME>',
+      "for old pods and a pooler's idle sessions, and then for the revocation (default: 15m)",
+      duration,
+    )
+    .action((folder, { accept = [], timeout = DEFAULT_TIMEOUT_MS, ...flags }) =>
+      onParsed({
+        is: 'import',
+        action: 'finish',
+        cluster: clusterOf(flags),
+        folder,
+        accepted: accept,
+        timeoutMs: timeout,
+      }),
+    )
+}
+
+const acceptOption = (): Option => listOption('--accept <ID>', 'waive the finding with this id')
+
+const STRATEGY_CHOICES: readonly StrategyChoice[] = ['new', 'keep', 'skip']
+
+function addStrategy(text: string, before: ImportOptions['strategies'] = []): ImportOptions['strategies'] {
+  const [, username, word] = /^(?:(.+)=)?([^=]*)$/s.exec(text) ?? []
+  const choice = STRATEGY_CHOICES.find((each) => each === word)
+  if (!choice)
+    throw new InvalidArgumentError(
+      `Give CHOICE or USER=CHOICE, where CHOICE is one of ${STRATEGY_CHOICES.join(', ')}.`,
+    )
+  return [...before, { username, choice }]
 }
 
 const listOption = (flags: string, about: string): Option =>
@@ -42,13 +149,8 @@ function addSecretKey(text: string, before: object = {}): object {
 }
 
 const serverOptions = (): readonly Option[] => [
-  new Option('--engine <KIND>', 'the kind of server (required)')
-    .choices(['postgresql', 'mysql', 'mariadb'])
-    .makeOptionMandatory(),
-  new Option(
-    '--admin-secret <NAME>',
-    "the Secret with an administrator's login (required)",
-  ).makeOptionMandatory(),
+  new Option('--engine <KIND>', 'the kind of server (required)').choices(['postgresql', 'mysql', 'mariadb']),
+  new Option('--admin-secret <NAME>', 'the Secret with the admin credentials (required)'),
   listOption('--admin-secret-keys <FIELD=KEY>', 'a key with an unusual name').argParser(addSecretKey),
   new Option('--admin-user <NAME>', 'the user, if the Secret has only a password'),
   new Option('--host <HOST>', "a Service or a host name (default: the Secret's)"),

@@ -30,9 +30,7 @@ export async function findManaged(reader: ClusterReader, target: ImportTarget): 
         `you may not ${error.permission}, so the folder could replace one. Ask for the ClusterRole mintonce:operator:edit there`,
       )
     })
-  const candidates = (sets as readonly AccountSet[]).filter(
-    (set) => !target.isNamed || set.metadata.name === name,
-  )
+  const candidates = sets.filter((set) => !target.isNamed || set.metadata.name === name)
   const set = candidates.find((each) => isForSameDatabase(each, target))
   if (set) {
     const oldPasswords = (set.status?.users ?? []).filter(({ hasOtherPassword }) => hasOtherPassword)

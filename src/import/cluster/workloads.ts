@@ -1,244 +1,184 @@
-/** Reads the cluster's workloads, with the values of their variables. Never show a value: it may be a password. */
-
+/** A workload is anything that has a pod template, or a pod that has no such controller. */
 import type * as k8s from '@kubernetes/client-node'
-import { type ClusterReader, ReadError } from '../../cluster/reader.ts'
 import type { Json } from '../../core/json.ts'
-import { decodeData } from '../../core/text.ts'
 import { findController, findTemplate } from '../../logins/consumers/consumers.ts'
-import type { Target } from '../connect.ts'
-import { distinct, listOf } from '../wording.ts'
+import { type Container, type Lookup, readContainers } from './inputs.ts'
+import { findManager, type Manager } from './managers.ts'
 
-export interface Container {
-  readonly name: string
-  readonly isInit: boolean
-  readonly image: string
-  /** In the order in which the container defines them. */
-  readonly variables: ReadonlyMap<string, string>
-}
-
-export interface Workload {
-  /** As kubectl names it, such as `deployment`. */
-  readonly kind: string
-  readonly namespace: string
-  readonly name: string
-  /** A patch of it leads to new pods, and no controller undoes that. */
-  readonly isPatchable: boolean
-  /** It is mintonce's operator. */
-  readonly isOperator: boolean
-  readonly containers: readonly Container[]
-  /** The contents of the Secrets and ConfigMaps that it mounts. */
-  readonly files: readonly string[]
-  readonly secrets: readonly string[]
-  /** Those of its pods. */
-  readonly addresses: readonly string[]
-  /** The label pod-template-hash of a Deployment's present pods. */
-  readonly podHashes: readonly string[]
-}
-
-export interface ClusterInventory {
-  /** Without the database server itself. */
-  readonly workloads: readonly Workload[]
-  /** The Services that lead to the server's pods. */
-  readonly services: readonly k8s.V1Service[]
-  /** What could not be read, as sentences. */
-  readonly gaps: readonly string[]
-}
-
-const KINDS = {
+/** The kinds that have a pod template, with their API resources. */
+export const WORKLOAD_KINDS = {
   Deployment: 'apps/v1/deployments',
   StatefulSet: 'apps/v1/statefulsets',
   DaemonSet: 'apps/v1/daemonsets',
   CronJob: 'batch/v1/cronjobs',
+  Job: 'batch/v1/jobs',
+  Rollout: 'argoproj.io/v1alpha1/rollouts',
+} as const
+
+/** A strategic merge patch can change the pod template of these. */
+const PATCHABLE_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet', 'CronJob']
+
+export interface Manifest extends k8s.KubernetesObject {
+  readonly spec?: {
+    readonly replicas?: number
+    readonly paused?: boolean
+    readonly updateStrategy?: {
+      readonly type?: string
+      readonly rollingUpdate?: { readonly partition?: number }
+    }
+  }
+  readonly status?: Partial<k8s.V1DeploymentStatus & k8s.V1DaemonSetStatus>
 }
 
-interface Manifest extends k8s.KubernetesObject {
-  readonly spec?: { readonly updateStrategy?: { readonly type?: string }; readonly paused?: boolean }
-}
-
-interface Found extends Pick<Workload, 'kind' | 'namespace' | 'name' | 'isPatchable'> {
+/** A pod that has not finished. */
+export interface Pod {
+  readonly namespace: string
+  readonly name: string
+  readonly labels: Readonly<Record<string, string>>
+  /** As kubectl names it, such as `deployment/web`. */
+  readonly controller: string | undefined
   readonly spec: k8s.V1PodSpec
-  readonly pods: k8s.V1Pod[]
+  /** Empty on the host's network, where the address is the node's. */
+  readonly addresses: readonly string[]
+  readonly nodeAddresses: readonly string[]
+  readonly isTerminating: boolean
 }
 
-/** How many workloads' Secrets are read at the same time. */
-const AT_ONCE = 8
-
-type Values = Readonly<Record<string, string>>
-type Source = 'secrets' | 'configmaps'
-type Lookup = (source: Source, name: string | undefined) => Values
-
-/** `service` is the server's. `namespace` is all that is searched if the user may not list the whole cluster. */
-export async function readInventory(
-  reader: ClusterReader,
-  namespace: string,
-  { service, endpointPods }: Pick<Target, 'service' | 'endpointPods'>,
-): Promise<ClusterInventory> {
-  const denied: string[] = []
-  const orNothing = (error: unknown): undefined => {
-    if (!(error instanceof ReadError) || error.permission === undefined) throw error
-    denied.push(error.permission)
-  }
-  async function list<K extends string>(resource: K) {
-    const inCluster = await reader.list(resource, undefined).catch(orNothing)
-    return inCluster ?? (await reader.list(resource, namespace).catch(orNothing)) ?? []
-  }
-
-  const pods = (await list('v1/pods')).filter(({ status }) => status?.phase === 'Running')
-  const isEndpoint = ({ metadata }: k8s.V1Pod) =>
-    metadata?.namespace === service?.metadata?.namespace &&
-    endpointPods.some(({ pod }) => pod === metadata?.name)
-  const serverPods = service ? pods.filter((pod) => selects(service, pod) || isEndpoint(pod)) : []
-  const listed: Found[] = []
-  for (const [kind, resource] of Object.entries(KINDS))
-    listed.push(...(await list(resource)).map((object) => toFound(kind, object)))
-  const isServer = (each: Found) => each.pods.some((pod) => serverPods.includes(pod)) || runsDatabase(each)
-  const found = withPods(listed, pods).filter((each) => !isServer(each))
-
-  const values = new Map<string, Promise<Values>>()
-  function readValues(source: Source, inNamespace: string, name: string): Promise<Values> {
-    const key = `${source}/${inNamespace}/${name}`
-    const reading =
-      values.get(key) ?? readData(reader, source, inNamespace, name).catch((error) => orNothing(error) ?? {})
-    values.set(key, reading)
-    return reading
-  }
-  const workloads: Workload[] = []
-  for (let start = 0; start < found.length; start += AT_ONCE) {
-    const batch = found.slice(start, start + AT_ONCE)
-    workloads.push(...(await Promise.all(batch.map((each) => toWorkload(each, readValues)))))
-  }
-
-  const neighbours = service
-    ? await reader.list('v1/services', service.metadata?.namespace).catch(orNothing)
-    : []
-  const services = (neighbours ?? []).filter((each) => serverPods.some((pod) => selects(each, pod)))
-  const gap = `Some applications may be missing here, because you may not ${listOf(distinct(denied))}.`
-  return { workloads, services: service ? [service, ...services] : [], gaps: denied.length > 0 ? [gap] : [] }
+/** A workload before its Secrets and ConfigMaps are read. */
+export interface Template {
+  /** Such as `Deployment`. */
+  readonly kind: string
+  readonly namespace: string
+  readonly name: string
+  readonly spec: k8s.V1PodSpec
+  readonly podLabels: Readonly<Record<string, string>>
+  readonly manager: Manager | undefined
+  /** Why a patch cannot change it, as a clause. */
+  readonly patchObstacle?: string | undefined
+  /** Why a changed template does not replace its pods, as a clause. */
+  readonly rolloutObstacle?: string | undefined
+  readonly isRollingOut?: boolean
+  /** Only a Helm release has this template. Helm creates the object during an operation. */
+  readonly isHook?: boolean
 }
 
-/** A replica's variables name the primary and the application's user, as those of an application do. */
-const runsDatabase = ({ kind, spec }: Found): boolean =>
-  kind === 'statefulset' &&
-  /(^|\/)(postgres(ql)?|mysql|mariadb)(-repmgr|-galera)?([:@]|$)/.test(spec.containers[0]?.image ?? '')
-
-const runsOperator = ({ metadata }: k8s.V1Pod): boolean =>
-  metadata?.labels?.['app.kubernetes.io/name'] === 'mintonce' &&
-  metadata.labels['app.kubernetes.io/component'] === 'operator'
-
-function selects({ metadata, spec }: k8s.V1Service, pod: k8s.V1Pod): boolean {
-  const selector = Object.entries(spec?.selector ?? {})
-  const hasLabels = selector.every(([key, value]) => pod.metadata?.labels?.[key] === value)
-  return selector.length > 0 && hasLabels && metadata?.namespace === pod.metadata?.namespace
+export interface Workload extends Template {
+  readonly containers: readonly Container[]
+  readonly pods: readonly Pod[]
 }
 
-function toFound(kind: string, object: Manifest): Found {
-  const { namespace = '', name = '', ownerReferences = [] } = object.metadata ?? {}
-  const { spec } = findTemplate(kind, object as Json) as k8s.V1PodTemplateSpec
-  const rolls = object.spec?.updateStrategy?.type !== 'OnDelete' && !object.spec?.paused
-  const isPatchable = rolls && !ownerReferences.some(({ controller }) => controller)
+export type WorkloadName = Pick<Template, 'kind' | 'namespace' | 'name'>
+
+/** As kubectl names it within its namespace. */
+export const resourceOf = ({ kind, name }: WorkloadName): string => `${kind.toLowerCase()}/${name}`
+
+export const titleOf = (workload: WorkloadName): string => `${workload.namespace}/${resourceOf(workload)}`
+
+export function toTemplate(kind: string, object: Manifest): Template {
+  const { metadata = {} } = object
+  const template = findTemplate(kind, object as Json) as k8s.V1PodTemplateSpec | undefined
   return {
-    kind: kind.toLowerCase(),
-    namespace,
-    name,
-    isPatchable,
-    spec: spec ?? { containers: [] },
-    pods: [],
+    kind,
+    namespace: metadata.namespace ?? '',
+    name: metadata.name ?? metadata.generateName ?? '',
+    // An Argo Rollout may refer to a Deployment's template.
+    spec: template?.spec ?? { containers: [] },
+    podLabels: template?.metadata?.labels ?? {},
+    manager: findManager(metadata),
+    patchObstacle: findPatchObstacle(kind, metadata),
+    rolloutObstacle: findRolloutObstacle(kind, object),
+    isRollingOut: isRollingOut(kind, object),
   }
 }
 
-/** Gives each pod to its workload. A pod of any other controller, or of none, stands for itself. */
-function withPods(listed: readonly Found[], pods: readonly k8s.V1Pod[]): readonly Found[] {
-  const byName = new Map(listed.map((each) => [`${each.namespace}/${each.kind}/${each.name}`, each]))
+function findPatchObstacle(kind: string, { ownerReferences }: k8s.V1ObjectMeta): string | undefined {
+  const owner = ownerReferences?.find(({ controller }) => controller)
+  if (owner) return `the ${owner.kind} ${owner.name} controls it`
+  return PATCHABLE_KINDS.includes(kind) ? undefined : `import cannot patch a ${kind}`
+}
+
+function findRolloutObstacle(kind: string, { spec }: Manifest): string | undefined {
+  if (kind === 'Rollout') return 'it is an Argo Rollout'
+  if (spec?.paused) return 'its rollout is paused'
+  if (spec?.updateStrategy?.type === 'OnDelete') return 'its update strategy is OnDelete'
+  return spec?.updateStrategy?.rollingUpdate?.partition ? 'its rolling update has a partition' : undefined
+}
+
+/** A rollout is complete when every pod has the current template, and is available. */
+function isRollingOut(kind: string, { metadata, spec, status }: Manifest): boolean {
+  if (status?.observedGeneration === undefined || kind === 'Job') return false
+  // An Argo Rollout reports its generation as text.
+  if ((metadata?.generation ?? 0) > Number(status.observedGeneration)) return true
+  const counts =
+    kind === 'DaemonSet'
+      ? [status.desiredNumberScheduled, status.updatedNumberScheduled, status.numberAvailable]
+      : [spec?.replicas ?? 1, status.replicas, status.updatedReplicas, status.availableReplicas]
+  return new Set(counts.map((count) => count ?? 0)).size > 1
+}
+
+export function isFinishedJob({ status }: Manifest): boolean {
+  const conditions = status?.conditions ?? []
+  return conditions.some(({ type, status }) => ['Complete', 'Failed'].includes(type) && status === 'True')
+}
+
+/** Undefined for a pod that has finished. */
+export function toPod(pod: k8s.V1Pod): Pod | undefined {
+  const { metadata = {}, spec = { containers: [] }, status = {} } = pod
+  if (status.phase === 'Succeeded' || status.phase === 'Failed') return undefined
+  const addressesOf = (all: readonly { ip: string }[] | undefined, first: string | undefined) =>
+    all?.map(({ ip }) => ip) ?? (first ? [first] : [])
+  return {
+    namespace: metadata.namespace ?? '',
+    name: metadata.name ?? '',
+    labels: metadata.labels ?? {},
+    controller: findController(pod as Json),
+    spec,
+    addresses: spec.hostNetwork ? [] : addressesOf(status.podIPs, status.podIP),
+    nodeAddresses: addressesOf(status.hostIPs, status.hostIP),
+    isTerminating: metadata.deletionTimestamp !== undefined,
+  }
+}
+
+type TemplateWithPods = Omit<Workload, 'containers'>
+
+/** Gives each pod to its workload. The first pod of any other controller, or of none, stands for a template. */
+export function assignPods(
+  templates: readonly Template[],
+  pods: readonly Pod[],
+): readonly TemplateWithPods[] {
+  const byTitle = new Map(templates.map((each) => [titleOf(each), { ...each, pods: [] as Pod[] }]))
   for (const pod of pods) {
-    const { namespace = '', name: podName } = pod.metadata ?? {}
-    const controller = findController(pod as Json) ?? `pod/${podName}`
-    const cronJob = controller.replace(/^job\/(.*)-\d+$/, 'cronjob/$1')
-    const owner = byName.get(`${namespace}/${controller}`) ?? byName.get(`${namespace}/${cronJob}`)
+    const { namespace, spec, labels, controller = `pod/${pod.name}` } = pod
+    const candidates = [
+      controller,
+      controller.replace(/^job\/(.*)-\d+$/, 'cronjob/$1'),
+      controller.replace(/^replicaset\/(.*)-\w+$/, 'rollout/$1'),
+    ]
+    const owner = candidates.map((name) => byTitle.get(`${namespace}/${name}`)).find(Boolean)
     if (owner) {
       owner.pods.push(pod)
       continue
     }
     const [kind = '', name = ''] = controller.split('/')
-    const spec = pod.spec ?? { containers: [] }
-    byName.set(`${namespace}/${controller}`, { kind, namespace, name, isPatchable: false, spec, pods: [pod] })
+    const obstacle = pod.controller ? `a ${kind} controls its pods` : 'it is a pod without a controller'
+    const template = { kind, namespace, name, spec, podLabels: labels, manager: undefined }
+    byTitle.set(titleOf(template), {
+      ...template,
+      patchObstacle: obstacle,
+      rolloutObstacle: obstacle,
+      pods: [pod],
+    })
   }
-  return [...byName.values()]
+  return [...byTitle.values()]
 }
 
-async function readData(
-  reader: ClusterReader,
-  source: Source,
-  namespace: string,
-  name: string,
-): Promise<Values> {
-  if (source === 'configmaps') return (await reader.get('v1/configmaps', name, namespace))?.data ?? {}
-  const { data = {} } = (await reader.get('v1/secrets', name, namespace)) ?? {}
-  return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, decodeData(value) ?? '']))
-}
+export const toWorkload = (template: Template, lookup: Lookup, pods: readonly Pod[] = []): Workload => ({
+  ...template,
+  pods,
+  containers: readContainers(template.spec, lookup),
+})
 
-async function toWorkload(
-  { spec, pods, ...names }: Found,
-  readValues: (source: Source, namespace: string, name: string) => Promise<Values>,
-): Promise<Workload> {
-  // The first pass only learns which objects the pod names.
-  const named: [Source, string][] = []
-  readInputs(spec, (source, name) => {
-    if (name) named.push([source, name])
-    return {}
-  })
-  const reading = named.map(
-    async ([source, name]) => [`${source}/${name}`, await readValues(source, names.namespace, name)] as const,
+export const readsSecret = (containers: readonly Container[], secret: string): boolean =>
+  containers.some(({ inputs }) =>
+    inputs.some(({ source }) => source?.kind === 'Secret' && source.name === secret),
   )
-  const values = new Map(await Promise.all(reading))
-  // A pod on the host's network shares its address with the whole node.
-  const addressed = spec.hostNetwork ? [] : pods
-  return {
-    ...names,
-    isOperator: pods.some(runsOperator),
-    ...readInputs(spec, (source, name) => values.get(`${source}/${name}`) ?? {}),
-    secrets: named.filter(([source]) => source === 'secrets').map(([, name]) => name),
-    addresses: addressed.flatMap(({ status }) => status?.podIPs?.map(({ ip }) => ip) ?? status?.podIP ?? []),
-    podHashes: distinct(pods.flatMap(({ metadata }) => metadata?.labels?.['pod-template-hash'] ?? [])),
-  }
-}
-
-function readInputs(spec: k8s.V1PodSpec, lookup: Lookup): Pick<Workload, 'containers' | 'files'> {
-  const toContainer = (isInit: boolean) => (container: k8s.V1Container) => ({
-    name: container.name,
-    isInit,
-    image: container.image ?? '',
-    variables: readVariables(container, lookup),
-  })
-  const mounted = (spec.volumes ?? []).flatMap(({ secret, configMap, projected }) => [
-    lookup('secrets', secret?.secretName),
-    lookup('configmaps', configMap?.name),
-    ...(projected?.sources ?? []).map((source) => lookup('secrets', source.secret?.name)),
-  ])
-  return {
-    containers: [
-      ...(spec.initContainers ?? []).map(toContainer(true)),
-      ...spec.containers.map(toContainer(false)),
-    ],
-    files: mounted.flatMap((values) => Object.values(values)),
-  }
-}
-
-/** As the kubelet does it: `env` wins over `envFrom`, and $(NAME) stands for an earlier variable. */
-function readVariables({ env = [], envFrom = [] }: k8s.V1Container, lookup: Lookup): Map<string, string> {
-  const variables = new Map<string, string>()
-  for (const { prefix = '', secretRef, configMapRef } of envFrom) {
-    const values = { ...lookup('configmaps', configMapRef?.name), ...lookup('secrets', secretRef?.name) }
-    for (const [key, value] of Object.entries(values)) variables.set(`${prefix}${key}`, value)
-  }
-  for (const { name, value, valueFrom: { secretKeyRef, configMapKeyRef } = {} } of env) {
-    const expanded = value?.replace(
-      /\$\(([-.\w]+)\)/g,
-      (whole, other: string) => variables.get(other) ?? whole,
-    )
-    const fromSecret = secretKeyRef && lookup('secrets', secretKeyRef.name)[secretKeyRef.key]
-    const fromConfigMap = configMapKeyRef && lookup('configmaps', configMapKeyRef.name)[configMapKeyRef.key]
-    variables.delete(name)
-    variables.set(name, expanded ?? fromSecret ?? fromConfigMap ?? `$(${name})`)
-  }
-  return variables
-}

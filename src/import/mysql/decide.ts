@@ -2,19 +2,19 @@
 import { ACCESS_LEVELS, type PrivilegeSpec } from '../../operator/account-set.ts'
 import { expandPrivilege, findUsernameProblem } from '../../operator/servers/index.ts'
 import { LEVEL_PRIVILEGES } from '../../operator/servers/mysql/access.ts'
-import { identifier } from '../../operator/servers/mysql/client.ts'
 import { PRIVILEGES } from '../../operator/servers/mysql/names.ts'
 import { ImportError } from '../findings.ts'
 import {
   type Application,
+  type ClientGroup,
   createNamer,
   deliveryOf,
   type Entry,
+  groupClients,
   type Plan,
   type Request,
   type Retirement,
   titlesOf,
-  toApplications,
 } from '../plan.ts'
 import { distinct, listOf } from '../wording.ts'
 import type { MysqlFindings, MysqlUser } from './inspect.ts'
@@ -29,33 +29,40 @@ export function decideForMysql(found: MysqlFindings, request: Request): Plan {
       all.find(({ host }) => host !== 'localhost') ??
       all[0]) as MysqlUser
   }
-  const clients = request.clients.filter(({ username, usesDatabase }) => {
-    const { managedBy, isAdministrator } = userOf(username)
-    return managedBy === undefined && (usesDatabase || !isAdministrator)
+  const clients = request.clients.filter(({ username, databases }) => {
+    const usesDatabase = databases.some((name) => request.databases.includes(name))
+    return usesDatabase || !userOf(username).isAdministrator
   })
-  const applications = toApplications(clients, createNamer())
+  const groups = groupClients(clients, request, createNamer())
+  const applications: Application[] = []
   const nameUser = createNamer(found.takenNames)
 
   const entries: Entry[] = []
   const retirements: Retirement[] = []
   const warnings: string[] = []
-  for (const [name, sharing] of Map.groupBy(applications, ({ username }) => username)) {
+  for (const [name, sharing] of Map.groupBy(groups, ({ username }) => username)) {
     const user = userOf(name)
     const obstacle = findObstacle(user, found, request)
     // Only one Login can have a user's passwords.
     const keepsUser = obstacle === undefined ? sharing[0] : undefined
     for (const application of sharing) {
       const isKept = application === keepsUser
+      applications.push({
+        ...application,
+        strategy: isKept ? 'dual-password' : 'replace',
+        dropsAdminPowers: user.isAdministrator,
+      })
       entries.push(toEntry(application, user, isKept ? name : nameUser(application.name), isKept))
     }
-    if (keepsUser) retirements.push({ by: 'rotation', username: name, application: keepsUser })
-    else if (!user.isAdministrator) retirements.push({ by: 'sql', username: name, statement: toLock(user) })
+    if (keepsUser) retirements.push({ by: 'rotation', username: name })
+    else if (!user.isAdministrator) retirements.push({ by: 'lock', username: name })
     const movers = sharing.filter((each) => each !== keepsUser).flatMap(titlesOf)
     warnings.push(...describeMove(user, movers, obstacle ?? 'can serve the Login of only one namespace'))
   }
   return {
     entries,
     applications,
+    exclusions: [],
     retirements,
     warnings,
     preparations: findPreparations(found, request, entries),
@@ -92,7 +99,7 @@ function findUnexpressed(user: MysqlUser): readonly string[] {
   return hasMore ? [...user.otherPrivileges, 'privileges on the additional databases'] : user.otherPrivileges
 }
 
-function toEntry(application: Application, user: MysqlUser, username: string, isKept: boolean): Entry {
+function toEntry(application: ClientGroup, user: MysqlUser, username: string, isKept: boolean): Entry {
   const { name } = application
   const otherPrivileges = findUnexpressed(user)
   const fate = isKept ? 'which it keeps' : 'which the new user does not get'
@@ -114,9 +121,6 @@ function toEntry(application: Application, user: MysqlUser, username: string, is
     ],
   }
 }
-
-const toLock = ({ name, host }: MysqlUser): string =>
-  `ALTER USER ${identifier(name)}@${identifier(host)} ACCOUNT LOCK;`
 
 /** `movers` are the workloads that get a new user. */
 function describeMove(user: MysqlUser, movers: readonly string[], why: string): readonly string[] {

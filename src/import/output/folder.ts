@@ -17,7 +17,7 @@ export async function writeFolder(folder: string, files: Files): Promise<void> {
     const path = join(folder, file)
     try {
       await mkdir(dirname(path), { recursive: true })
-      await writeFile(path, text, { flag: 'wx' })
+      await writeFile(path, text, { flag: 'wx', mode: text.startsWith('#!') ? 0o777 : 0o666 })
     } catch (error) {
       throw new ImportError(`${path} cannot be written (${codeOf(error)}): give another folder in --output`)
     }

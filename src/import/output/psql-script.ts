@@ -1,7 +1,7 @@
 /** The text of psql.sh, which runs handover.sql. The password never appears in a file or among a command's arguments. */
 import { shellWord } from '../../core/text.ts'
 import type { Proposal, ServerPod } from '../proposal.ts'
-import { kubectlOf } from './steps.ts'
+import { commandsFor } from './commands.ts'
 
 /** These would win over the variables and flags that choose the server, the database and the role. */
 const UNSET = 'unset PGSERVICE PGHOSTADDR PGOPTIONS'
@@ -16,7 +16,7 @@ const ASK = [
 /** The command that prints one value of a Secret. */
 function readSecret(proposal: Proposal, name: string, key: string): string {
   const template = `--output=go-template={{index .data "${key}" | base64decode}}`
-  return kubectlOf(proposal)('-n', proposal.namespace, 'get', 'secret', name, template)
+  return commandsFor(proposal).kubectl('-n', proposal.namespace, 'get', 'secret', name, template)
 }
 
 export function writePsqlScript(proposal: Proposal, user: string): string {
@@ -28,12 +28,14 @@ export function writePsqlScript(proposal: Proposal, user: string): string {
     'set -eu',
     `user=${shellWord(user)}`,
     ...(key === undefined ? ASK : [`PGPASSWORD=$(${readSecret(proposal, server.adminSecret, key)})`]),
-    ...(adminConnection.pod ? inPod(kubectlOf(proposal), adminConnection.pod) : onThisMachine(proposal)),
+    ...(adminConnection.pod
+      ? inPod(commandsFor(proposal).kubectl, adminConnection.pod)
+      : onThisMachine(proposal)),
   ].join('\n')}\n`
 }
 
 /** In a variable, a database's name is never taken for a connection string. */
-function inPod(kubectl: ReturnType<typeof kubectlOf>, pod: ServerPod) {
+function inPod(kubectl: (...words: readonly string[]) => string, pod: ServerPod) {
   const psql = `${UNSET}; IFS= read -r PGPASSWORD; export PGPASSWORD; PGUSER=$1 PGDATABASE=$2 exec psql -Xw -h 127.0.0.1 -p ${pod.port}`
   return [
     "# It uses the psql in the server's pod. The first line of its input is the password.",

@@ -1,34 +1,25 @@
 /** What `import` prints. It should fit on about one screen. */
 import { formatColumns } from '../../core/columns.ts'
-import type { Clients } from '../cluster/clients.ts'
-import type { Findings, User } from '../findings.ts'
-import { titleOf } from '../plan.ts'
+import { shellWord } from '../../core/text.ts'
+import { readsSecret, titleOf } from '../cluster/workloads.ts'
+import type { Evidence } from '../evidence/clients.ts'
+import { addressOf } from '../evidence/outside-sessions.ts'
+import type { Findings, Sessions, User } from '../findings.ts'
+import type { Plan, Request } from '../plan.ts'
 import type { Proposal } from '../proposal.ts'
 import { countOf, distinct, listOf, oneLine } from '../wording.ts'
+import { commandsFor, type Step } from './commands.ts'
+import { describeLeftOut, describeStrategies } from './explanations.ts'
 import type { Files } from './files.ts'
-import type { Step } from './steps.ts'
+import { bullets, section, wrap } from './layout.ts'
 
-const WIDTH = 110
 /** As in `status.otherUsers`. */
 const MAX_USERS = 20
 
-/** Breaks a paragraph at spaces. All lines start below the end of `first`. */
-function wrap(first: string, text: string): readonly string[] {
-  const lines: string[] = []
-  for (const word of oneLine(text).split(' ')) {
-    const last = lines.at(-1)
-    if (last !== undefined && first.length + last.length + word.length < WIDTH)
-      lines[lines.length - 1] = `${last} ${word}`
-    else lines.push(word)
-  }
-  return lines.map((line, index) => `${index === 0 ? first : ' '.repeat(first.length)}${line}`)
+export interface Clients extends Evidence {
+  /** The sessions that come from no client. */
+  readonly unmatchedSessions: readonly Sessions[]
 }
-
-const section = (title: string, lines: readonly string[]): readonly string[] =>
-  lines.length > 0 ? ['', oneLine(title), ...lines] : []
-
-const bullets = (sentences: readonly string[]): readonly string[] =>
-  sentences.flatMap((each) => wrap('  - ', each))
 
 export function describeFindings(where: string, found: Findings, clients: Clients): readonly string[] {
   const usesOf = (user: User) => describeUses(user, found, clients)
@@ -38,7 +29,7 @@ export function describeFindings(where: string, found: Findings, clients: Client
     const [first = '-', ...more] = usesOf(user)
     return [[user.account, user.privilegeSummary, first], ...more.map((use) => ['', '', use])]
   })
-  const table = formatColumns([['USER', 'RIGHTS', 'USED BY'], ...rows.map((row) => row.map(oneLine))])
+  const table = formatColumns([['USER', 'PRIVILEGES', 'USED BY'], ...rows.map((row) => row.map(oneLine))])
   const managed = Map.groupBy(found.users, ({ managedBy }) => managedBy)
   return [
     oneLine(`${found.version} at ${where}. Nothing was changed.`),
@@ -70,7 +61,7 @@ function describeUses(
   const own = clients.filter(({ username }) => username === user.name)
   const others = unmatchedSessions.filter(({ username }) => username === user.name)
   const count = others.reduce((sum, each) => sum + each.count, 0)
-  const addresses = distinct(others.map(({ address }) => address ?? 'an unknown address'))
+  const addresses = distinct(others.map(addressOf))
   return [
     ...own.map(
       ({ workload, sessions }) =>
@@ -82,40 +73,34 @@ function describeUses(
 
 /** What the search for applications has left open. */
 export function describeDoubts(
-  plan: Pick<Proposal, 'applications' | 'retirements' | 'namespace' | 'server'>,
-  clients: Clients,
+  { applications, retirements }: Plan,
+  { server, outsideAddresses }: Request,
+  { unclear }: Evidence,
+  namespace: string,
 ): readonly string[] {
-  const { applications, retirements, namespace, server } = plan
   const withAdminSecret = applications
     .flatMap(({ clients }) => clients.map(({ workload }) => workload))
-    .filter((workload) => workload.namespace === namespace && workload.secrets.includes(server.adminSecret))
-  const unpatched = applications
-    .flatMap((each) => each.clients)
-    .filter(({ variables }) => variables.length === 0)
-  const titlesWhere = (isPatchable: boolean) =>
-    distinct(
-      unpatched
-        .filter(({ workload }) => workload.isPatchable === isPatchable)
-        .map(({ workload }) => titleOf(workload)),
+    .filter(
+      (workload) => workload.namespace === namespace && readsSecret(workload.containers, server.adminSecret),
     )
-  const [unknown, controlled] = [titlesWhere(true), titlesWhere(false)]
-  const endangered = retirements.filter(({ username }) =>
-    clients.unmatchedSessions.some((each) => each.username === username),
-  )
+  const outside = retirements.flatMap(({ username, by }) => {
+    const addresses = outsideAddresses.get(username)
+    if (!addresses) return []
+    const effect =
+      by === 'revoke'
+        ? 'Its entry is commented out, so its password is not revoked'
+        : '"import finish" will stop for them'
+    const flag = `--accept ${shellWord(`outside-sessions:${username}`)}`
+    return `${username} has sessions from ${listOf(addresses)}, where import has found no client. ${effect}. If that is only a gateway or a proxy of the application, import again with ${flag}.`
+  })
   return [
     applications.length === 0 &&
       'No application was found that should move, so the AccountSet has no entries. docs/existing-database.md shows how to add one.',
-    unknown.length > 0 &&
-      `It is not certain which variables hold the login of ${listOf(unknown)}, so there is no patch.`,
-    controlled.length > 0 && `A patch would not replace the pods of ${listOf(controlled)}, so there is none.`,
-    clients.unclear.length > 0 &&
-      `The server's name appears in ${listOf(clients.unclear.map(titleOf))}, but not with a login that import can read. Check that before you revoke a password.`,
+    unclear.length > 0 &&
+      `The server's name appears in ${listOf(unclear.map(titleOf))}, but not with a user of this database. Check that before the last step.`,
     withAdminSecret.length > 0 &&
-      `The admin Secret is also read by ${listOf(distinct(withAdminSecret.map(titleOf)))}. A patch replaces only the login's own variables, so remove any other use of that Secret.`,
-    ...endangered.map(
-      ({ username }) =>
-        `${username} has sessions from an address that is not a pod's. That may be a node, or a client that the last step would lock out.`,
-    ),
+      `The admin Secret is also read by ${listOf(distinct(withAdminSecret.map(titleOf)))}. Only the application's credentials change, so remove any other use of that Secret.`,
+    ...outside,
   ].filter((doubt) => typeof doubt === 'string')
 }
 
@@ -130,6 +115,8 @@ export function describeProposal(
     ...lines.map((line) => `         ${oneLine(line)}`),
   ]
   return [
+    ...section('Strategy', bullets(describeStrategies(proposal))),
+    ...section('Not moved', bullets(describeLeftOut(proposal))),
     ...section('Before you start', bullets(proposal.warnings)),
     ...section(`Written to ${proposal.folder}`, wrap('  ', names.join(', '))),
     ...section('Steps', steps.flatMap(describeStep)),
@@ -137,10 +124,11 @@ export function describeProposal(
   ]
 }
 
-function describeRotation({ applications: [first] }: Proposal): readonly string[] {
+function describeRotation(proposal: Proposal): readonly string[] {
+  const [first] = proposal.applications
   if (first === undefined) return []
-  const rotate = `mintonce rotate ${first.login} -n ${first.namespace} --wait`
-  return ['  Remove the old passwords from their Secrets.', `  To rotate a Login: ${rotate}`]
+  const rotate = commandsFor(proposal).mintonce('rotate', first.login, '-n', first.namespace, '--wait')
+  return ['  Remove the old passwords from their Secrets.', `  To rotate a Login: ${oneLine(rotate)}`]
 }
 
 export interface Managed {

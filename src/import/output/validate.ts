@@ -19,7 +19,9 @@ export function requireValid(proposal: Proposal, files: Files): void {
 function findCrdProblems(files: Files): readonly string[] {
   const problems: string[] = []
   for (const [file, text] of files) {
-    const objects = file.endsWith('.yaml') ? parseManifests(text, () => undefined).filter(isObject) : []
+    const objects = /(accountset|logins)\.yaml$/.test(file)
+      ? parseManifests(text, () => undefined).filter(isObject)
+      : []
     for (const object of objects) {
       const { kind } = object
       if (kind !== 'AccountSet' && kind !== 'Login') continue

@@ -1,4 +1,5 @@
 /** Writes YAML with comments, in the manual's style. Any text stays text, also in YAML 1.1, which kubectl reads. */
+import { isObject } from '../../core/json.ts'
 import { oneLine } from '../wording.ts'
 
 const PLAIN = /^(?!(y|n|yes|no|on|off|true|false|null)$)([a-z][-\w./]*|\d+h)$/i
@@ -30,3 +31,22 @@ export const item = (lines: readonly string[]): readonly string[] =>
 
 export const under = (key: string, lines: readonly string[]): readonly string[] =>
   lines.length > 0 ? [`${key}:`, ...indent(lines)] : []
+
+const MAX_FLOW_LENGTH = 100
+
+/** Like `fields`, but a list of objects and a long value take several lines. */
+export function block(object: object): readonly string[] {
+  return Object.entries(object).flatMap(([key, value]) => {
+    const isObjectList = Array.isArray(value) && value.some((each) => typeof each === 'object')
+    if (isObjectList)
+      return under(
+        flow(key),
+        value.flatMap((each) => item(block(each))),
+      )
+    const text = flow(value)
+    const isNested = isObject(value) && (text.length > MAX_FLOW_LENGTH || text.includes('[{'))
+    return isNested ? under(flow(key), block(value)) : `${flow(key)}: ${text}`
+  })
+}
+
+export const textOf = (lines: readonly string[]): string => `${lines.join('\n')}\n`

@@ -1,21 +1,20 @@
 /** Chooses the owners and the entries for a PostgreSQL database. New users act as the role that the old one was. */
 import type { PrivilegeSpec } from '../../operator/account-set.ts'
-import { findUsernameProblem } from '../../operator/servers/index.ts'
-import { readDatabaseMarker, readMarker } from '../../operator/servers/ownership-marker.ts'
+import { readDatabaseMarker } from '../../operator/servers/ownership-marker.ts'
 import { roleNameOf } from '../../operator/servers/postgresql/level-roles.ts'
-import type { Client } from '../cluster/clients.ts'
 import { ImportError } from '../findings.ts'
 import {
   type Application,
   createNamer,
   deliveryOf,
   type Entry,
+  groupClients,
   type Handover,
+  type Namer,
   type Plan,
   type Request,
   type Retirement,
   titlesOf,
-  toApplications,
   toLabel,
 } from '../plan.ts'
 import { distinct, listOf } from '../wording.ts'
@@ -23,6 +22,8 @@ import { writeHandover } from './handover.ts'
 import type { PostgresqlFindings, Role } from './inspect.ts'
 import { findPreparations } from './preparations.ts'
 import { quoteName } from './quote.ts'
+import { selectClients } from './selection.ts'
+import { chooseStrategies, type Predict } from './strategy.ts'
 import { writeWarnings } from './warnings.ts'
 
 /** The CRD allows no more. */
@@ -38,44 +39,68 @@ interface Ownership {
   readonly handover: Handover | undefined
 }
 
-export function decideForPostgresql(found: PostgresqlFindings, request: Request): Plan {
+export async function decideForPostgresql(
+  found: PostgresqlFindings,
+  request: Request,
+  predict: Predict,
+): Promise<Plan> {
   const roles: Roles = new Map(found.roles.map((role) => [role.name, role]))
   const roleOf = (name: string) => roles.get(name) as Role
+  const { clients, exclusions } = selectClients(found, request)
+  const users = distinct(clients.map(({ username }) => username)).map(roleOf)
+  const ordinary = users.filter(({ managesUsers }) => !managesUsers)
 
-  const movable = request.clients.filter((client) =>
-    isMovable(client, roleOf(client.username), found, request),
-  )
   // The CRD treats the name of an entry as its username, even with two users. It must not match an adopted user.
-  const adoptedNames = movable.map(({ username }) => username).filter((name) => !roleOf(name).isAdministrator)
-  const nameEntry = createNamer([...adoptedNames, ...found.takenNames.filter((name) => /-[ab]$/.test(name))])
-  const applications = toApplications(movable, nameEntry)
-  const users = distinct(applications.map(({ username }) => username)).map(roleOf)
-  const { owners, ownerRole, handover } = planOwnership(found, request, roles, users)
+  const nameEntry = createNamer([
+    ...ordinary.map(({ name }) => name),
+    ...found.takenNames.filter((name) => /-[ab]$/.test(name)),
+  ])
+  const applications: Application[] = []
+  for (const [username, groups] of Map.groupBy(
+    groupClients(clients, request, nameEntry),
+    (group) => group.username,
+  ))
+    applications.push(...(await chooseStrategies(roleOf(username), groups, { found, request, predict })))
 
+  const { owners, ownerRole, handover } = planOwnership(found, request, roles, users)
   const newRoleOf = (user: Role) => findNewRole(user, roles) ?? ownerRole
   const ownerLevelRole = findRecordedOwnerRole(roles, request) ?? ownerRole
   const entries = applications.map((application) =>
-    toEntry(application, newRoleOf(roleOf(application.username)), ownerLevelRole),
+    application.strategy === 'keep'
+      ? toKeptEntry(application)
+      : toEntry(application, newRoleOf(roleOf(application.username)), ownerLevelRole),
   )
 
-  const adopted = users.filter(({ isAdministrator }) => !isAdministrator)
-  const retirements = adopted.map(({ name }) => ({
-    by: 'revoke' as const,
-    username: name,
-    entry: nameEntry(`old-${toLabel(name, 'user')}`),
-    waits: !failsRevoke(name, found, owners),
-  }))
-  const moves = users.map((user) => ({ user, role: roles.get(newRoleOf(user) ?? '') }))
+  const retirements = ordinary.map(({ name }) => planRetirement(name, applications, request, nameEntry))
+  const adopted = retirements.filter(({ by }) => by !== 'source').map(({ username }) => roleOf(username))
+  const replaced = distinct(
+    applications.filter(({ strategy }) => strategy === 'alternate').map(({ username }) => roleOf(username)),
+  )
+  const moves = replaced.map((user) => ({ user, role: roles.get(newRoleOf(user) ?? '') }))
 
   return {
     owners: owners.slice(0, MAX_OWNERS),
-    entries: [...entries, ...retirements.map(toAdoption)],
+    entries: [...entries, ...retirements.flatMap((retirement) => toAdoption(retirement, request))],
     applications,
+    exclusions,
     handover,
     retirements,
     preparations: findPreparations(found, request, { owners, adopted, moves, handover }),
-    warnings: writeWarnings(found, request, { owners, handover }, users),
+    warnings: writeWarnings(found, request, { owners, handover }, replaced),
   }
+}
+
+function planRetirement(
+  username: string,
+  applications: readonly Application[],
+  request: Request,
+  nameEntry: Namer,
+): Retirement {
+  if (applications.some((each) => each.username === username && each.strategy === 'keep'))
+    return { username, by: 'rotation' }
+  const advice = request.passwordManagers.get(username)?.advice
+  if (advice !== undefined) return { username, by: 'source', advice }
+  return { username, by: 'revoke', entry: nameEntry(`old-${toLabel(username, 'user')}`) }
 }
 
 function planOwnership(
@@ -118,34 +143,30 @@ function toEntry(
   }
 }
 
-/** The revoke reports Failed while the user owns SECURITY DEFINER code, unless it is one of the owners. */
-const failsRevoke = (name: string, { obstacles }: PostgresqlFindings, owners: readonly string[]): boolean =>
-  !owners.includes(name) && obstacles.some(({ kind, owner }) => kind === 'routine' && owner === name)
-
-const toAdoption = ({ entry, username }: Extract<Retirement, { by: 'revoke' }>): Entry => ({
-  account: { name: entry, username, adopt: true },
-  comments: [
-    'The present user. Its password works until you revoke it. The role then stays, and cannot log in.',
-  ],
+/** Without `access` or `role`, the operator leaves the user's privileges and settings alone. */
+const toKeptEntry = (application: Application): Entry => ({
+  account: {
+    name: application.name,
+    username: application.username,
+    adopt: true,
+    users: 1,
+    deliverTo: deliveryOf(application),
+  },
+  comments: [`For ${listOf(titlesOf(application))}. It keeps its user. Removing this entry locks that user.`],
 })
 
-/** An administrator also makes backups and collects metrics, which `owner` could not do. */
-function isMovable(
-  { usesDatabase }: Client,
-  role: Role,
-  found: PostgresqlFindings,
-  { server }: Request,
-): boolean {
-  if (readMarker(role.comment)) return false
-  const { reads = 0, writes = 0, owns = 0 } = found.tableAccess.find(({ name }) => name === role.name) ?? {}
-  if (!role.isAdministrator) {
-    // Every user may connect by default, also that of another database's application.
-    const owners = [...found.databaseOwners, ...found.owners.map(({ name }) => name)]
-    const belongsHere = usesDatabase || reads > 0 || writes > 0 || owners.includes(role.name)
-    return belongsHere && findUsernameProblem('postgresql', role.name) === undefined
+function toAdoption(retirement: Retirement, { outsideAddresses }: Request): readonly Entry[] {
+  if (retirement.by !== 'revoke') return []
+  const { entry, username } = retirement
+  const account = { name: entry, username, adopt: true }
+  const addresses = outsideAddresses.get(username)
+  if (!addresses) {
+    const comment =
+      'The current user. Its password works until "import finish". Removing this entry locks it too.'
+    return [{ account, comments: [comment] }]
   }
-  const isOwner = owns > 0 || role.isSuperuser || found.databaseOwners.includes(role.name)
-  return usesDatabase && isOwner && !server.owners?.includes(role.name)
+  const comment = `${username} also has sessions from ${listOf(addresses)}. Uncomment this entry once those clients have moved.`
+  return [{ account, comments: [comment], isCommentedOut: true }]
 }
 
 /** Ordinary roles come first, because `owner` acts as the first of them. */
@@ -172,7 +193,9 @@ function planHandover(
   users: readonly Role[],
 ): Handover | undefined {
   const ordinary = owners.filter(({ isAdministrator }) => !isAdministrator)
-  const inUse = users.filter(({ isAdministrator }) => isAdministrator)
+  const inUse = users.filter(
+    ({ managesUsers, actsAs }) => managesUsers && !ordinary.some(({ name }) => name === actsAs),
+  )
   const owningUser = inUse.find((user) => owners.includes(user))
   const administrator = owningUser ?? (ordinary.length === 0 ? (owners[0] ?? inUse[0]) : undefined)
   if (!administrator) return undefined

@@ -1,6 +1,6 @@
 /** Reads who owns what in PostgreSQL, and who can log in. It needs three queries, and five more for each database. */
 import { readMarker } from '../../operator/servers/ownership-marker.ts'
-import { openClient, type Query } from '../../operator/servers/postgresql/client.ts'
+import type { Query } from '../../operator/servers/postgresql/client.ts'
 import { PUBLIC_PRIVILEGES } from '../../operator/servers/postgresql/escalations.ts'
 import { isAdministrative, RELATIONS, SCHEMAS } from '../../operator/servers/postgresql/objects.ts'
 import { printSql } from '../../operator/servers/postgresql/printed-sql.ts'
@@ -9,6 +9,7 @@ import { locksOutCurrentUser } from '../../operator/servers/postgresql/rds-iam.t
 import type { ConnectedServer } from '../connect.ts'
 import { type Findings, ImportError, type Sessions, type User } from '../findings.ts'
 import { countOf, listOf } from '../wording.ts'
+import { APPLICATION_NAME, asAdmin } from './connection.ts'
 import { quoteName } from './quote.ts'
 
 export interface Role {
@@ -17,11 +18,15 @@ export interface Role {
   readonly canLogIn: boolean
   readonly isAdministrator: boolean
   readonly isSuperuser: boolean
+  /** It can become a superuser or create roles, so the operator never adopts it. */
+  readonly managesUsers: boolean
+  readonly replicates: boolean
+  /** It can read the statistics of all sessions. */
+  readonly monitors: boolean
   readonly comment: string | null
-  /** Null if it has none. */
-  readonly connectionLimit?: number | null
-  /** Its settings `role` and `search_path` in the first database. */
+  /** The role that its sessions act as in the first database, through its own setting or that of the database. */
   readonly actsAs: string | null
+  /** Its own setting in the first database. */
   readonly searchPath: string | null
   /** The databases, apart from the application's, that it owns or has tables in. */
   readonly otherDatabases: readonly string[]
@@ -35,6 +40,7 @@ export interface Role {
 interface AdminUser {
   readonly name: string
   readonly version: string
+  readonly isSuperuser: boolean
   /** From version 16 on, an admin user that is not a superuser needs ADMIN and SET on each role. */
   readonly needsAdmin: boolean
   readonly createsRoles: boolean
@@ -76,6 +82,8 @@ interface PublicPrivileges {
 export interface PostgresqlFindings extends Findings {
   readonly admin: AdminUser
   readonly roles: readonly Role[]
+  /** All databases of the server. */
+  readonly allDatabases: readonly string[]
   readonly databaseOwners: readonly string[]
   /** The one with the most tables comes first. */
   readonly owners: readonly Owner[]
@@ -91,7 +99,7 @@ interface Database {
 }
 
 const ADMIN_USER = `
-  SELECT rolname AS name, split_part(current_setting('server_version'), ' ', 1) AS version,
+  SELECT rolname AS name, split_part(current_setting('server_version'), ' ', 1) AS version, rolsuper AS "isSuperuser",
     current_setting('server_version_num')::int >= 160000 AND NOT rolsuper AS "needsAdmin",
     rolcreaterole OR rolsuper AS "createsRoles", pg_has_role('pg_read_all_stats', 'USAGE') AS "seesSessions",
     pg_has_role('pg_signal_backend', 'USAGE') AS "canTerminateSessions",
@@ -100,12 +108,12 @@ const ADMIN_USER = `
       FROM pg_database WHERE NOT datistemplate) AS databases
   FROM pg_roles WHERE rolname = current_user`
 
-/** A role's setting for the database wins over its setting for all databases. */
-const settingOf = (name: string): string => `(
+/** A role's setting overrides that of the database, and one for the database overrides one for all databases. */
+const settingOf = (name: string, roles: string): string => `(
   SELECT substr(setting, length('${name}=') + 1)
   FROM pg_db_role_setting LEFT JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting
-  WHERE setrole = r.oid AND starts_with(setting, '${name}=') AND (setdatabase = 0 OR datname = ($1::text[])[1])
-  ORDER BY setdatabase DESC LIMIT 1)`
+  WHERE setrole IN (${roles}) AND starts_with(setting, '${name}=') AND (setdatabase = 0 OR datname = ($1::text[])[1])
+  ORDER BY setrole DESC, setdatabase DESC LIMIT 1)`
 
 const ROLES = `
   WITH uses AS MATERIALIZED (
@@ -116,18 +124,23 @@ const ROLES = `
   SELECT rolname AS name, ${isAdministrative('r.oid')} AS "isAdministrator", rolsuper AS "isSuperuser",
     rolcanlogin AND EXISTS (SELECT FROM pg_database d
       WHERE datname = ANY($1::text[]) AND has_database_privilege(r.oid, d.oid, 'CONNECT')) AS "canLogIn",
-    shobj_description(r.oid, 'pg_authid') AS comment, nullif(rolconnlimit, -1) AS "connectionLimit",
-    nullif(${settingOf('role')}, 'none') AS "actsAs", ${settingOf('search_path')} AS "searchPath",
+    shobj_description(r.oid, 'pg_authid') AS comment, rolreplication AS replicates,
+    pg_has_role(r.oid, 'pg_read_all_stats', 'MEMBER') AS monitors,
+    EXISTS (SELECT FROM pg_roles a WHERE (a.rolsuper OR a.rolcreaterole) AND pg_has_role(r.oid, a.oid, 'MEMBER')) AS "managesUsers",
+    (SELECT a.rolname FROM pg_roles a
+      WHERE a.rolname = ${settingOf('role', 'r.oid, 0')} AND a.oid <> r.oid AND pg_has_role(r.oid, a.oid, 'MEMBER')) AS "actsAs",
+    ${settingOf('search_path', 'r.oid')} AS "searchPath",
     ARRAY(SELECT datname::text FROM uses WHERE role = r.oid ORDER BY 1) AS "otherDatabases",
     pg_has_role(r.oid, 'MEMBER WITH ADMIN OPTION') AS "adminHasAdminOption", pg_has_role(r.oid, $2::text) AS "adminMaySet",
     pg_has_role(r.oid, 'USAGE') AS "adminInherits", ${locksOutCurrentUser('r.oid')} AS "locksOutAdmin"
   FROM pg_roles r WHERE NOT starts_with(rolname, 'pg_') ORDER BY rolname`
 
 /** Without pg_read_all_stats, the address and the type of another user's session are null. */
-const SESSIONS = `
-  SELECT usename AS username, datname AS database, host(client_addr) AS address, count(*)::int AS count
+export const SESSIONS = `
+  SELECT usename AS username, datname AS database, host(client_addr) AS address, count(*)::int AS count,
+    bool_and(state = 'idle') AS "isIdle"
   FROM pg_stat_activity
-  WHERE usename IS NOT NULL AND datname IS NOT NULL AND application_name <> 'mintonce-operator'
+  WHERE usename IS NOT NULL AND datname IS NOT NULL AND application_name NOT IN ('mintonce-operator', '${APPLICATION_NAME}')
     AND coalesce(backend_type, 'client backend') = 'client backend'
   GROUP BY 1, 2, 3 ORDER BY 1, 2, 3`
 
@@ -149,7 +162,9 @@ const TABLE_ACCESS = `
     coalesce(sum(size) FILTER (WHERE has_table_privilege(r.oid, id, 'SELECT')), 0)::int AS reads,
     coalesce(sum(size) FILTER (WHERE has_table_privilege(r.oid, id, 'INSERT, UPDATE, DELETE')), 0)::int AS writes,
     coalesce(sum(size) FILTER (WHERE pg_has_role(r.oid, relowner, 'USAGE')), 0)::int AS owns
-  FROM pg_roles r JOIN alike ON has_schema_privilege(r.oid, relnamespace, 'USAGE') WHERE rolcanlogin GROUP BY 1`
+  FROM pg_roles r JOIN alike ON has_schema_privilege(r.oid, relnamespace, 'USAGE')
+  WHERE rolcanlogin OR rolname IN (SELECT substr(setting, length('role=') + 1) FROM pg_db_role_setting, unnest(setconfig) setting)
+  GROUP BY 1`
 
 const OBSTACLES = `
   SELECT kind, pg_get_userbyid(owner) AS owner, name FROM (${DEFINER_CODE}
@@ -162,17 +177,17 @@ export async function inspectPostgresql(
   connected: ConnectedServer,
   names: readonly string[],
 ): Promise<PostgresqlFindings> {
-  const { admin, databases, roles, sessions } = await within(connected, undefined, async (query) => {
+  const { admin, all, databases, roles, sessions } = await asAdmin(connected, undefined, async (query) => {
     const [row] = await query<AdminUser & { databases: readonly Database[] }>(ADMIN_USER)
     const { databases: all, ...admin } = row as NonNullable<typeof row>
     requireAdministrator(admin)
     const databases = names.map((name) => requireDatabase(all, name, admin))
     const roles = await query<Role>(ROLES, [names, admin.needsAdmin ? 'SET' : 'MEMBER'])
-    return { admin, databases, roles, sessions: await query<Sessions>(SESSIONS) }
+    return { admin, all, databases, roles, sessions: await query<Sessions>(SESSIONS) }
   })
 
   const insides = []
-  for (const name of names) insides.push(await within(connected, name, inspectDatabase))
+  for (const name of names) insides.push(await asAdmin(connected, name, inspectDatabase))
   const owners = sumByName(insides.flatMap((each) => each.owners)).toSorted(
     (a, b) => b.tables - a.tables || a.name.localeCompare(b.name),
   )
@@ -188,27 +203,10 @@ export async function inspectPostgresql(
     contents: owners.map(describeOwner),
     users: roles.filter(({ canLogIn }) => canLogIn).map((role) => toUser(role, tableAccess, relations)),
     takenNames: roles.map(({ name }) => name),
+    allDatabases: all.map(({ name }) => name),
     databaseOwners: databases.map(({ owner }) => owner),
     obstacles: insides.flatMap((each) => each.obstacles),
     publicPrivileges: insides.map((each) => each.publicPrivileges),
-  }
-}
-
-async function within<T>(
-  connected: ConnectedServer,
-  database: string | undefined,
-  read: (query: Query) => Promise<T>,
-) {
-  const { endpoint, host } = connected
-  const { query, close } = await openClient(
-    { ...endpoint, adminDatabase: database ?? endpoint.adminDatabase },
-    host,
-  )
-  try {
-    await query('SET default_transaction_read_only = on; SET jit = off')
-    return await read(query)
-  } finally {
-    close()
   }
 }
 

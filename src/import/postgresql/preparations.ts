@@ -48,7 +48,7 @@ function grantRoles({ admin, roles, databaseOwners }: PostgresqlFindings, { owne
     const isHandedOut = handedOut.includes(role)
     const lacksAdmin = !role.adminHasAdminOption && (isHandedOut || adopted.includes(role))
     const lacksSet = !role.adminMaySet && (isHandedOut || sources.includes(role.name))
-    if (role.isAdministrator || !(lacksAdmin || lacksSet)) return []
+    if ((role.isAdministrator && !adopted.includes(role)) || !(lacksAdmin || lacksSet)) return []
     if (role.locksOutAdmin) throw new ImportError(`${adviseOnIam(role.name)} Then run import again.`)
     // An application may log in as this admin user, so it keeps what it has.
     const options = [
@@ -61,9 +61,17 @@ function grantRoles({ admin, roles, databaseOwners }: PostgresqlFindings, { owne
 }
 
 /** A new user gets the settings of its role, and not those of the user that it replaces. */
-function copySearchPath({ user, role }: Move, database: string): readonly string[] {
+export function findSearchPathToCopy({ user, role }: Move): string | undefined {
   // A role that can log in has its own sessions, whose settings must not change.
-  if (!role || user.searchPath === null || role.searchPath !== null || role.canLogIn) return []
-  const list = splitList(user.searchPath).map(quoteText).join(', ') || "''"
-  return [`ALTER ROLE ${quoteName(role.name)} IN DATABASE ${quoteName(database)} SET search_path = ${list};`]
+  if (!role || role.searchPath !== null || role.canLogIn) return undefined
+  return user.searchPath ?? undefined
+}
+
+function copySearchPath(move: Move, database: string): readonly string[] {
+  const searchPath = findSearchPathToCopy(move)
+  if (searchPath === undefined || !move.role) return []
+  const list = splitList(searchPath).map(quoteText).join(', ') || "''"
+  return [
+    `ALTER ROLE ${quoteName(move.role.name)} IN DATABASE ${quoteName(database)} SET search_path = ${list};`,
+  ]
 }

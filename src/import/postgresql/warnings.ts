@@ -1,10 +1,10 @@
 /** What the user should know about a PostgreSQL database before the first step. */
 import { shellWord } from '../../core/text.ts'
-import type { Handover, Plan, Request } from '../plan.ts'
+import type { Plan, Request } from '../plan.ts'
 import { listOf } from '../wording.ts'
 import type { Obstacle, PostgresqlFindings, Role } from './inspect.ts'
 
-/** `users` are those whose applications move. */
+/** `users` are those that new users replace. */
 export function writeWarnings(
   found: PostgresqlFindings,
   request: Request,
@@ -19,11 +19,10 @@ export function writeWarnings(
   const isFirstOrdinary = !found.roles.some(({ name, isAdministrator }) => name === first && isAdministrator)
   const blockers = handover?.isStep ? namesOf(['routine', 'event trigger'], handover.administrator) : []
   const forced = handover?.isStep ? namesOf(['forced row security'], handover.administrator) : []
-  const differing = users.filter((user) => hasOtherSearchPath(user, found, first, handover))
 
   return [
     !found.admin.seesSessions &&
-      'The login may not see where sessions come from, so only variables show who is connected. Run import again after step 1.',
+      'The admin user may not see where sessions come from, so a client may be missing here. Step 1 grants that, and "import verify" then reports such clients.',
     others.length > 0 &&
       isFirstOrdinary &&
       !handover?.isStep &&
@@ -33,31 +32,13 @@ export function writeWarnings(
     blockers.length > 0 &&
       `handover.sql will stop at ${listOf(blockers)}, which would let the new owner run code as an administrator. It says what to do.`,
     forced.length > 0 &&
-      `Row security is forced on ${listOf(forced)}. Its policies will apply to the application, which may bypass them today.`,
-    ...differing.map(
-      ({ name, searchPath }) =>
-        `${name} has the search_path ${searchPath}, but its successors get that of the role that they act as. Make them equal first.`,
-    ),
+      `Row security is forced on ${listOf(forced)}. Its policies will apply to the application, which may bypass them today. "import verify" reports that.`,
     ...users.map((user) =>
       describeUser(user, owners.includes(user.name) ? [] : namesOf(['routine'], user.name)),
     ),
     ...users.map((user) => describeOtherDatabases(user, request)),
-    ...users.map(describeLimit),
     describePublicPrivileges(found, owners),
   ].filter((warning) => typeof warning === 'string')
-}
-
-/** True only where neither handover.sql nor a step can copy the setting. */
-function hasOtherSearchPath(
-  user: Role,
-  { roles }: PostgresqlFindings,
-  owner?: string,
-  handover?: Handover,
-): boolean {
-  if (user.searchPath === null || user.name === handover?.administrator) return false
-  const role = roles.find(({ name }) => name === (user.actsAs ?? (user.isAdministrator ? owner : user.name)))
-  if (!role || role.searchPath === user.searchPath) return false
-  return role.canLogIn || role.searchPath !== null
 }
 
 /** `definers` are the functions that would fail the user's revoke. Those of a role in `owners` do not. */
@@ -65,12 +46,8 @@ function describeUser({ name, isAdministrator }: Role, definers: readonly string
   if (isAdministrator)
     return `${name} is an administrator, so no step revokes its password. Change it afterwards, because the application has known it. As owner, the application cannot create roles or most extensions.`
   if (definers.length === 0) return undefined
-  return `${name} owns the SECURITY DEFINER code ${listOf(definers)}. The last step locks ${name}, but reports Failed until that code has another owner: see docs/guarantees.md#stored-code.`
+  return `${name} owns the SECURITY DEFINER code ${listOf(definers)}. "import finish" locks ${name}, but its Credential reports Failed until that code has another owner: see docs/guarantees.md#stored-code.`
 }
-
-const describeLimit = ({ name, connectionLimit }: Role): string | false =>
-  typeof connectionLimit === 'number' &&
-  `${name} has CONNECTION LIMIT ${connectionLimit}, and its successors have none. Set it on each of them with ALTER ROLE.`
 
 function describeOtherDatabases({ name, isAdministrator, otherDatabases }: Role, { server }: Request) {
   const [example] = otherDatabases

@@ -1,6 +1,6 @@
 /** What the tests of this folder share: a run of `import` against a real server, and the operator for its AccountSet. */
 import { expect } from 'vitest'
-import { inspectServer } from '../../../src/import/inspect.ts'
+import { serversThrough } from '../../../src/import/open-server.ts'
 import { parseManifests } from '../../../src/k8s/node-yaml.ts'
 import { type AccountSet, type AccountSpec, listCredentials } from '../../../src/operator/account-set.ts'
 import type { DatabaseServer, Login } from '../../support/databases/server.ts'
@@ -10,7 +10,7 @@ import { check } from '../../support/processes/check.ts'
 
 export const HOST = 'shop-db.db.svc'
 
-interface Run {
+export interface Run {
   readonly server: DatabaseServer
   readonly admin: Login
   readonly database: string
@@ -18,24 +18,30 @@ interface Run {
   readonly flags?: readonly string[]
 }
 
+/** The admin Secret, the server's Service and its pod. */
+export const serverObjectsOf = ({ server: { endpoint }, admin }: Run): readonly object[] => [
+  secret('db', 'shop-admin', { ...admin, 'ca.crt': endpoint.tls.ca ?? '' }),
+  ...databaseService('shop-db', endpoint.engine === 'postgresql' ? 5432 : 3306, endpoint.port),
+]
+
+export const flagsOf = ({ server, database, flags = [] }: Run): readonly string[] => [
+  `--engine=${server.endpoint.engine}`,
+  '--admin-secret=shop-admin',
+  '--host=shop-db',
+  `--database=${database}`,
+  '--tls-mode=verify-ca',
+  ...flags,
+]
+
+export const tunnelTo =
+  ({ endpoint }: DatabaseServer) =>
+  async () => ({ host: '127.0.0.1', port: endpoint.port, close: () => undefined })
+
 /** It may fail. */
-export function tryImport({ server: { endpoint }, admin, database, objects = [], flags = [] }: Run) {
-  const cluster = [
-    secret('db', 'shop-admin', { ...admin, 'ca.crt': endpoint.tls.ca ?? '' }),
-    ...databaseService('shop-db', endpoint.engine === 'postgresql' ? 5432 : 3306, endpoint.port),
-    ...objects,
-  ]
-  const where = [
-    '--admin-secret=shop-admin',
-    '--host=shop-db',
-    `--database=${database}`,
-    '--tls-mode=verify-ca',
-  ]
-  const openTunnel = async () => ({ host: '127.0.0.1', port: endpoint.port, close: () => undefined })
-  return importFrom(cluster, [`--engine=${endpoint.engine}`, ...where, ...flags], {
-    inspect: (target) => inspectServer(target, openTunnel),
+export const tryImport = (run: Run) =>
+  importFrom([...serverObjectsOf(run), ...(run.objects ?? [])], flagsOf(run), {
+    withServer: serversThrough(tunnelTo(run.server)),
   })
-}
 
 /** It must succeed, show none of the `passwords`, and write a folder that passes `check`. */
 export async function runImport(run: Run, passwords: readonly string[] = []) {

@@ -5,7 +5,8 @@ import { join, relative } from 'node:path'
 import { onTestFinished } from 'vitest'
 import { parseCommandLine } from '../../../src/cli/command-line.ts'
 import { encodeData } from '../../../src/core/text.ts'
-import { type ImportServices, runImport } from '../../../src/import/import.ts'
+import { runImportCommand } from '../../../src/import/commands.ts'
+import type { ImportServices } from '../../../src/import/services.ts'
 import type { Anything } from '../kube.ts'
 
 export const secret = (namespace: string, name: string, values: Readonly<Record<string, string>>) => ({
@@ -38,7 +39,11 @@ export function deployment(
   const ownerReferences = [{ kind: 'ReplicaSet', name: `${name}-6d5f8c7b9d`, controller: true }]
   const labels = { 'pod-template-hash': '6d5f8c7b9d' }
   return [
-    { kind: 'Deployment', metadata: { namespace, name }, spec: { template: { spec } } },
+    {
+      kind: 'Deployment',
+      metadata: { namespace, name },
+      spec: { template: { metadata: { labels: { app: name } }, spec } },
+    },
     {
       kind: 'Pod',
       metadata: { namespace, name: `${name}-6d5f8c7b9d-x2k4p`, labels, ownerReferences },
@@ -58,10 +63,17 @@ export const fetchOver =
     const { pathname } = new URL(request.url)
     if (forbidden?.test(pathname)) return Response.json({ message: 'forbidden' }, { status: 403 })
     const [, namespace, plural, name] = PATH.exec(pathname) ?? []
-    const items = objects.filter(
-      ({ kind, metadata }) =>
-        `${kind.toLowerCase()}s` === plural && (namespace ?? metadata.namespace) === metadata.namespace,
-    )
+    const labels = new URL(request.url).searchParams.get('labelSelector')?.split(',') ?? []
+    const isSelected = ({ metadata }: Anything) =>
+      labels.map((each) => each.split('=')).every(([key = '', value]) => metadata.labels?.[key] === value)
+    const resources = objects.map(({ kind }) => ({ name: `${kind.toLowerCase()}s` }))
+    if (!plural) return Response.json({ resources })
+    const items = objects
+      .filter(isSelected)
+      .filter(
+        ({ kind, metadata }) =>
+          `${kind.toLowerCase()}s` === plural && (namespace ?? metadata.namespace) === metadata.namespace,
+      )
     const found = name ? items.find(({ metadata }) => metadata.name === name) : { metadata: {}, items }
     return Response.json(found ?? { message: 'not found' }, { status: found ? 200 : 404 })
   }
@@ -82,27 +94,41 @@ async function readFolder(folder: string): Promise<Readonly<Record<string, strin
   return Object.fromEntries(await Promise.all(reading))
 }
 
-/** The context's namespace is `db`. */
+type Services = Pick<ImportServices, 'withServer'> & Partial<ImportServices>
+
+/** The context's namespace is `db`. The clock moves only while the command sleeps. */
+export async function runInProcess(args: readonly string[], services: Services) {
+  const command = parseCommandLine(args)
+  if (command.is !== 'import') throw new Error(JSON.stringify(command))
+  const printed = { stdout: '', stderr: '' }
+  let now = 0
+  const unexpected = () => Promise.reject(new TypeError('import has called the mint service'))
+  const code = await runImportCommand(command, {
+    fetch: fetchOver([]),
+    mintonce: { get: unexpected, revoke: unexpected },
+    namespace: 'db',
+    cluster: command.cluster,
+    print: (line) => (printed.stdout += `${line}\n`),
+    complain: (line) => (printed.stderr += `${line}\n`),
+    progress: () => undefined,
+    now: () => now,
+    sleep: async (milliseconds) => {
+      now += milliseconds
+    },
+    ...services,
+  })
+  return { code, ...printed }
+}
+
 export async function importFrom(
   objects: readonly Anything[],
   flags: readonly string[],
-  {
-    folder: wanted,
-    ...changes
-  }: Pick<ImportServices, 'inspect'> & Partial<ImportServices> & { readonly folder?: string },
+  { folder: wanted, ...services }: Services & { readonly folder?: string },
 ) {
   const folder = wanted ?? (await newFolder())
-  const command = parseCommandLine(['import', '--output', folder, ...flags])
-  if (command.is !== 'import') throw new Error(JSON.stringify(command))
-  const printed = { stdout: '', stderr: '' }
-  const world: ImportServices = {
+  const result = await runInProcess(['import', '--output', folder, ...flags], {
     fetch: fetchOver(objects),
-    namespace: 'db',
-    kubectlFlags: [],
-    print: (line) => (printed.stdout += `${line}\n`),
-    complain: (line) => (printed.stderr += `${line}\n`),
-    ...changes,
-  }
-  const code = await runImport(command, world)
-  return { code, ...printed, folder, files: await readFolder(folder) }
+    ...services,
+  })
+  return { ...result, folder, files: await readFolder(folder) }
 }

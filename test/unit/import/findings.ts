@@ -1,10 +1,12 @@
 /** What a look at a server could have found, and a run of `import` with it. */
-import type { ImportServices } from '../../../src/import/import.ts'
+
 import { decideForMysql } from '../../../src/import/mysql/decide.ts'
 import { readGrants } from '../../../src/import/mysql/grants.ts'
 import type { MysqlFindings, MysqlUser } from '../../../src/import/mysql/inspect.ts'
 import { decideForPostgresql } from '../../../src/import/postgresql/decide.ts'
 import type { PostgresqlFindings, Role } from '../../../src/import/postgresql/inspect.ts'
+import type { ImportServer } from '../../../src/import/server.ts'
+import type { ImportServices } from '../../../src/import/services.ts'
 import { parseManifests } from '../../../src/k8s/node-yaml.ts'
 import { PRIVILEGES } from '../../../src/operator/servers/mysql/names.ts'
 import {
@@ -26,6 +28,9 @@ export const role = (name: string, more: Partial<Role> = {}): Role => ({
     canLogIn: true,
     isAdministrator: false,
     isSuperuser: false,
+    managesUsers: false,
+    replicates: false,
+    monitors: false,
     comment: null,
     actsAs: null,
     searchPath: null,
@@ -34,10 +39,11 @@ export const role = (name: string, more: Partial<Role> = {}): Role => ({
   ...{ otherDatabases: [], adminHasAdminOption: true, adminMaySet: true, adminInherits: true, ...more },
 })
 
-const POSTGRES = role('postgres', { isAdministrator: true, isSuperuser: true })
+const POSTGRES = role('postgres', { isAdministrator: true, isSuperuser: true, managesUsers: true })
 export const LOGIN = {
   name: 'postgres',
   version: '18.6',
+  isSuperuser: true,
   needsAdmin: false,
   createsRoles: true,
   seesSessions: true,
@@ -56,7 +62,13 @@ export function postgresql(
     privilegeSummary: isAdministrator ? 'superuser' : 'owns all tables',
   })
   return {
-    ...{ version: 'PostgreSQL 18.6', admin: LOGIN, roles: all, databaseOwners: ['postgres'] },
+    ...{
+      version: 'PostgreSQL 18.6',
+      admin: LOGIN,
+      roles: all,
+      allDatabases: ['postgres', 'shop'],
+      databaseOwners: ['postgres'],
+    },
     contents: owners.map((name) => `${name} owns 12 tables`),
     owners: owners.map((name) => ({ name, tables: 12, views: 0, sequences: 0, schemas: 0 })),
     users: all.filter(({ canLogIn }) => canLogIn).map(toUser),
@@ -119,20 +131,39 @@ export const SERVER = [
   ...databaseService('shop-postgresql', 5432),
 ]
 
+/** Every user has the password `PASSWORD`, and a new user would be equivalent to any old one. */
+export const serverWith =
+  (
+    found: PostgresqlFindings | MysqlFindings,
+    changes: Partial<ImportServer> = {},
+  ): ImportServices['withServer'] =>
+  ({ endpoint }, work) =>
+    work({
+      endpoint,
+      found,
+      checkPassword: async ({ password }) => password === PASSWORD,
+      plan: async (request) =>
+        'roles' in found
+          ? decideForPostgresql(found, request, async () => [])
+          : decideForMysql(found, request),
+      compare: async () => ({ differences: [], skipped: [] }),
+      readSessions: async () => found.sessions,
+      canLogIn: async () => true,
+      ...changes,
+    })
+
 export async function importWith(
   found: PostgresqlFindings | MysqlFindings,
   objects: readonly object[],
   flags: readonly string[] = [],
   changes: Partial<ImportServices> & { readonly folder?: string } = {},
 ) {
-  const inspect: ImportServices['inspect'] = async ({ endpoint }) => ({
-    ...{ endpoint, found },
-    decide: (request) =>
-      'roles' in found ? decideForPostgresql(found, request) : decideForMysql(found, request),
-  })
   const engine = `--engine=${'roles' in found ? 'postgresql' : 'mariadb'}`
   const usual = [engine, '--admin-secret=shop-postgresql', '--host=shop-postgresql', '--database=shop']
-  const result = await importFrom([...SERVER, ...objects], [...usual, ...flags], { inspect, ...changes })
+  const result = await importFrom([...SERVER, ...objects], [...usual, ...flags], {
+    withServer: serverWith(found),
+    ...changes,
+  })
   const read = (file: string): readonly Anything[] =>
     parseManifests(result.files[file] ?? '', () => undefined)
   const stdout = result.stdout.replaceAll(result.folder, 'shop')

@@ -27,16 +27,15 @@ describe('on PostgreSQL', () => {
     )
   })
 
-  test("a workload with two users gets Logins that name them, and a user's connection limit gets a note", async () => {
+  test('a workload with two users gets Logins that name them', async () => {
     const uriOf = (user: string) => `postgres://${user}:${PASSWORD}@${HOST}/shop`
     const env = toEnv({ MIGRATE_URL: uriOf('flyway'), DATABASE_URL: uriOf('svc') })
-    const found = postgresql([role('flyway'), role('svc', { connectionLimit: 40 })], ['flyway'])
-    const { spec, text } = await importWith(found, deployment('shop/api', { env }))
+    const found = postgresql([role('flyway'), role('svc')], ['flyway'])
+    const { spec } = await importWith(found, deployment('shop/api', { env }))
     expect(spec.accounts.flatMap(({ deliverTo }: { deliverTo?: string }) => deliverTo ?? [])).toEqual([
       'shop/api-flyway-login',
       'shop/api-svc-login',
     ])
-    expect(text).toContain('svc has CONNECTION LIMIT 40')
   })
 
   test('a workload that reads the admin Secret gets a note', async () => {

@@ -1,6 +1,6 @@
 /** How `import` finds applications, and the variables that hold their login. */
 import { expect, test } from 'vitest'
-import { readConnectionString } from '../../../src/import/cluster/connection-strings.ts'
+import { parseConnectionString } from '../../../src/import/evidence/connection-strings.ts'
 import { deployment, fetchOver, secret, toEnv } from '../../support/in-memory/import-world.ts'
 import type { Anything } from '../../support/kube.ts'
 import { readObjects } from '../../support/pages/page.ts'
@@ -43,7 +43,7 @@ test.each([
   ['postgres://app:pw@db/shop?user=app&password=other', undefined],
   ['postgres://app:pw@db/shop redis://:other', undefined],
 ])('%s becomes %s', (value, template) => {
-  expect(readConnectionString(value)).toMatchObject({ username: 'app', template })
+  expect(parseConnectionString(value)).toMatchObject({ username: 'app', template })
 })
 
 test('it follows Secrets, ConfigMaps and references, and leaves the login of another server alone', async () => {

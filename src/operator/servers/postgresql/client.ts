@@ -33,7 +33,7 @@ const SETTINGS = {
   idle_session_timeout: `${IDLE_SECONDS}s`,
 }
 
-function tlsOf({ tls: { mode, ...pem } }: Endpoint, { host }: HostAndPort): ClientConfig['ssl'] {
+export function tlsOf({ tls: { mode, ...pem } }: Endpoint, { host }: HostAndPort): ClientConfig['ssl'] {
   if (mode === 'disable') return false
   return {
     ...pem,

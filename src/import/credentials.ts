@@ -1,0 +1,13 @@
+/** A user's credentials, and how the server is asked about them. */
+
+/** Never log or show this. */
+export interface UserCredentials {
+  readonly username: string
+  readonly password: string
+}
+
+/**
+ * Whether this is the user's password. Undefined if that cannot be known. `mayLogIn` allows a login attempt where the
+ * admin user cannot read the verifier.
+ */
+export type CheckPassword = (credentials: UserCredentials, mayLogIn: boolean) => Promise<boolean | undefined>

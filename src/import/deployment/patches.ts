@@ -1,0 +1,132 @@
+/** The strategic merge patches that point workloads at their Logins' Secrets. They hold only names, never a value. */
+import type * as k8s from '@kubernetes/client-node'
+import type { Workload } from '../cluster/workloads.ts'
+import type { Redirection } from '../evidence/changes.ts'
+import type { Application } from '../plan.ts'
+import { keysOf, redirectionsOf } from './secret-keys.ts'
+
+/** One for each workload, even if it has several users. */
+export interface Patch {
+  readonly workload: Workload
+  /** Within the folder. */
+  readonly file: string
+  readonly body: object
+}
+
+interface Change extends Pick<Redirection, 'container' | 'place'> {
+  readonly secretKeyRef: { readonly name: string; readonly key: string }
+}
+
+export function toPatches(applications: readonly Application[]): readonly Patch[] {
+  const all = applications.flatMap((application) => {
+    const keys = keysOf(application)
+    return application.clients.flatMap((client) =>
+      redirectionsOf(application, client).map(({ container, place, template }) => {
+        const secretKeyRef = { name: application.login, key: keys.get(template) ?? '' }
+        return { workload: client.workload, change: { container, place, secretKeyRef } }
+      }),
+    )
+  })
+  return [...Map.groupBy(all, ({ workload }) => workload)].map(([workload, own]) => ({
+    workload,
+    file: `patches/${workload.namespace}.${workload.kind.toLowerCase()}.${workload.name}.yaml`,
+    body: toBody(
+      workload,
+      own.map(({ change }) => change),
+    ),
+  }))
+}
+
+const API_VERSIONS: Readonly<Record<string, string>> = { CronJob: 'batch/v1', Job: 'batch/v1', Pod: 'v1' }
+
+function toBody({ kind, name, namespace, spec }: Workload, changes: readonly Change[]): object {
+  const lists = {
+    initContainers: patchContainers(
+      spec.initContainers,
+      changes.filter(({ container }) => container.isInit),
+    ),
+    containers: patchContainers(
+      spec.containers,
+      changes.filter(({ container }) => !container.isInit),
+    ),
+    volumes: (spec.volumes ?? []).flatMap((volume) => patchVolume(volume, changes) ?? []),
+  }
+  const pod = { spec: Object.fromEntries(Object.entries(lists).filter(([, list]) => list.length > 0)) }
+  const head = { apiVersion: API_VERSIONS[kind] ?? 'apps/v1', kind, metadata: { name, namespace } }
+  if (kind === 'Pod') return { ...head, ...pod }
+  const controller = { spec: { template: pod } }
+  return kind === 'CronJob' ? { ...head, spec: { jobTemplate: controller } } : { ...head, ...controller }
+}
+
+function patchContainers(
+  containers: readonly k8s.V1Container[] | undefined,
+  changes: readonly Change[],
+): readonly object[] {
+  return (containers ?? []).flatMap(({ name, env: existing }) => {
+    const variables = changes.flatMap(({ container, place, secretKeyRef }) =>
+      container.name === name && place.type === 'variable' ? { name: place.name, secretKeyRef } : [],
+    )
+    // A variable can refer only to earlier ones. So the added ones come first, and the others keep their order.
+    const positionOf = (variable: { name: string }) =>
+      existing?.findIndex((each) => each.name === variable.name) ?? -1
+    const env = variables
+      .toSorted((a, b) => positionOf(a) - positionOf(b))
+      // A variable may have only one source, so the nulls remove the current one.
+      .map(({ name, secretKeyRef }) => ({
+        name,
+        value: null,
+        valueFrom: { configMapKeyRef: null, secretKeyRef },
+      }))
+    return env.length > 0 ? { name, env } : []
+  })
+}
+
+/**
+ * The volume becomes a projected one, whose last source has the credentials at the same paths as before. That source
+ * overrides a key of a whole Secret, so the volume still follows that Secret's other keys.
+ */
+function patchVolume(volume: k8s.V1Volume, changes: readonly Change[]): object | undefined {
+  const files = new Map(
+    changes.flatMap(({ place, secretKeyRef }) =>
+      place.type === 'file' && place.volume === volume.name
+        ? [[place.pathInVolume, secretKeyRef] as const]
+        : [],
+    ),
+  )
+  if (files.size === 0) return undefined
+
+  const current = toProjected(volume)
+  const listed = current.sources.flatMap(({ secret, configMap }) => (secret ?? configMap)?.items ?? [])
+  const added = [...Map.groupBy(files, ([, { name }]) => name)].map(([name, own]) => {
+    const items = own.map(([path, { key }]) => {
+      const mode = listed.find((item) => item.path === path)?.mode
+      return { key, path, ...(mode !== undefined && { mode }) }
+    })
+    return { secret: { name, items } }
+  })
+  const kept = current.sources.flatMap((source) => withoutPaths(source, [...files.keys()]) ?? [])
+  return {
+    name: volume.name,
+    secret: null,
+    configMap: null,
+    projected: { ...current, sources: [...kept, ...added] },
+  }
+}
+
+function toProjected({ secret, configMap, projected }: k8s.V1Volume) {
+  if (projected) return { ...projected, sources: projected.sources ?? [] }
+  const { defaultMode, secretName, ...rest }: k8s.V1SecretVolumeSource = secret ?? configMap ?? {}
+  const source: k8s.V1VolumeProjection = secretName
+    ? { secret: { name: secretName, ...rest } }
+    : { configMap: rest }
+  return { ...(defaultMode !== undefined && { defaultMode }), sources: [source] }
+}
+
+/** Two sources may not list the same path. Undefined if no item is left, because an empty list means all keys. */
+function withoutPaths(source: k8s.V1VolumeProjection, paths: readonly string[]): object | undefined {
+  const type = source.secret ? 'secret' : 'configMap'
+  const object = source[type]
+  if (!object?.items?.length) return source
+  const items = object.items.filter(({ path }) => !paths.includes(path))
+  return items.length > 0 ? { [type]: { ...object, items } } : undefined
+}

@@ -1,0 +1,188 @@
+/** Decides which workloads are clients of which user. It takes a session or a confirmed password to be one. */
+import { describeInput, type Input } from '../cluster/inputs.ts'
+import type { Workload } from '../cluster/workloads.ts'
+import { distinct } from '../wording.ts'
+import { type Changes, findChanges } from './changes.ts'
+import { keepHarmlessSettings, parseConnectionString } from './connection-strings.ts'
+import { type Copy, findCopies, withKnownKeys } from './copies.ts'
+import { findSibling } from './parameters.ts'
+import { findPairs, type Pair, type Passwords } from './passwords.ts'
+import { hasSessionAs, isConfiguredAs, type Subject } from './search.ts'
+import { isPlaceholder } from './text.ts'
+import { isPooler, type Topology } from './topology.ts'
+
+/** What goes with one copy of the password. */
+interface ConnectionParameters {
+  /** Undefined if its configuration names none. */
+  readonly database?: string | undefined
+  /** The settings of PostgreSQL's `options` that are never secret. */
+  readonly options?: string | undefined
+}
+
+/** One workload that logs in as one user. */
+export interface Client {
+  readonly workload: Workload
+  readonly username: string
+  readonly sessions: number
+  /** Those of its sessions and its connection parameters. */
+  readonly databases: readonly string[]
+  readonly connections: readonly ConnectionParameters[]
+  /** Never show their values. */
+  readonly copies: readonly Copy[]
+  readonly changes: Changes
+  /** It also has credentials for another SQL database or user, which another import may move. */
+  readonly hasOtherCredentials: boolean
+}
+
+/** A workload that may depend on a user's password, and that `import` does not change. */
+export interface Suspect {
+  readonly workload: Workload
+  readonly username: string
+  /** `wrong-password` is the only kind that a revocation cannot harm. */
+  readonly kind: 'wrong-password' | 'unknown-password' | 'doubtful-copy' | 'sidecar' | 'pooler'
+  /** A clause about the workload, such as "its password is wrong". */
+  readonly reason: string
+}
+
+export interface Evidence {
+  readonly clients: readonly Client[]
+  readonly suspects: readonly Suspect[]
+  /** Workloads that name the server, but none of its users. */
+  readonly unclear: readonly Workload[]
+}
+
+/** `passwords` has an entry for each user to look for. */
+export function findClients(
+  subjects: readonly Subject[],
+  passwords: ReadonlyMap<string, Passwords>,
+  topology: Topology,
+): Evidence {
+  const clients: Client[] = []
+  const suspects: Suspect[] = []
+  const allPasswords = [...passwords.values()].flatMap(({ current }) => current)
+  for (const [username, own] of passwords) {
+    const isShared = (password: string) =>
+      allPasswords.indexOf(password) !== allPasswords.lastIndexOf(password)
+    const sought = own.current.map((password) => ({ username, password, isShared: isShared(password) }))
+    const found = subjects.map((subject) => ({
+      subject,
+      copies: sought.flatMap((each) => findCopies(subject, each)),
+    }))
+    const knownKeys = new Set(
+      found.flatMap(({ subject, copies }) =>
+        copies.flatMap(({ doubt, input }) => (doubt ? [] : (keyOf(subject, input) ?? []))),
+      ),
+    )
+    for (const { subject, copies } of found) {
+      const attributed = copies.map((copy) =>
+        withKnownKeys(copy, (input) => knownKeys.has(keyOf(subject, input) ?? '')),
+      )
+      const bystander = findBystander(subject, username, attributed, topology)
+      const client = bystander ? undefined : toClient(subject, username, attributed)
+      if (client) clients.push(client)
+      const suspect =
+        bystander ??
+        findDoubtfulCopy(attributed) ??
+        (client ? undefined : findUnconfirmed(subject, username, own))
+      if (suspect) suspects.push({ workload: subject.workload, username, ...suspect })
+    }
+  }
+
+  const position = new Map(subjects.map(({ workload }, index) => [workload, index]))
+  const explained = new Set([...clients, ...suspects].map(({ workload }) => workload))
+  const isUnclear = ({ workload, namesServer, containers }: Subject) =>
+    namesServer && !explained.has(workload) && !containers.every(isPooler)
+  return {
+    clients: clients.toSorted((a, b) => (position.get(a.workload) ?? 0) - (position.get(b.workload) ?? 0)),
+    suspects,
+    unclear: subjects.filter(isUnclear).map(({ workload }) => workload),
+  }
+}
+
+const keyOf = ({ workload }: Subject, { source }: Input): string | undefined =>
+  source && `${workload.namespace}/${source.kind}/${source.name}/${source.key}`
+
+type Reason = Pick<Suspect, 'kind' | 'reason'>
+
+export const describeCopy = ({ container, input }: Copy): string =>
+  `${describeInput(input)} of the container ${container.name}`
+
+/** A patch would restart the database, or lock out all clients of a pooler. */
+function findBystander(
+  subject: Subject,
+  username: string,
+  copies: readonly Copy[],
+  topology: Topology,
+): Reason | undefined {
+  const poolers = subject.containers.filter(isPooler)
+  const isListedIn = ({ value }: Input) => new RegExp(`^"${RegExp.escape(username)}"\\s`, 'm').test(value)
+  const listsUser = subject.namesServer && poolers.some(({ inputs }) => inputs.some(isListedIn))
+  if (listsUser || copies.some(({ container, doubt }) => !doubt && isPooler(container)))
+    return { kind: 'pooler', reason: "it is a connection pooler with its own copy of the user's credentials" }
+
+  const used = copies.find(({ parameter }) => !parameter?.isIncidental)
+  if (!used || !topology.isServer(subject.workload)) return undefined
+  return { kind: 'sidecar', reason: `it is a database server, and ${describeCopy(used)} has the password` }
+}
+
+function findDoubtfulCopy(copies: readonly Copy[]): Reason | undefined {
+  const copy = copies.find(({ doubt }) => doubt)
+  return (
+    copy && { kind: 'doubtful-copy', reason: `${describeCopy(copy)} has the password, but ${copy.doubt}` }
+  )
+}
+
+function findUnconfirmed(
+  subject: Subject,
+  username: string,
+  { current, rejected }: Passwords,
+): Reason | undefined {
+  if (!isConfiguredAs(subject, username) || subject.containers.every(isPooler)) return undefined
+  const paired = findPairs(subject).filter((each) => each.username === username)
+  const isWrong = ({ password }: { password: string }) =>
+    !isPlaceholder(password) && (rejected.has(password) || current.length > 0)
+  if (paired.length > 0 && paired.every(isWrong))
+    return { kind: 'wrong-password', reason: 'its password is wrong' }
+  const reason = paired.length > 0 ? 'its password cannot be checked' : 'import cannot find its password'
+  return { kind: 'unknown-password', reason: `it is configured as that user, but ${reason}` }
+}
+
+function toClient(subject: Subject, username: string, all: readonly Copy[]): Client | undefined {
+  const copies = all.filter(({ doubt }) => !doubt)
+  // A pooler logs in on behalf of its clients.
+  const isConnected = hasSessionAs(subject, username) && !subject.containers.every(isPooler)
+  if (copies.length === 0 && !isConnected) return undefined
+
+  const sessions = subject.sessions.filter((each) => each.username === username)
+  const used = copies.filter(({ parameter }) => !parameter?.isIncidental || parameter.field === 'password')
+  const connections = used.map(toConnection)
+  const passwords = copies.flatMap(({ parameter, string }) => parameter?.value ?? string?.passwords ?? [])
+  const isOwn = (pair: Pair) => pair.username === username && passwords.includes(pair.password)
+  return {
+    workload: subject.workload,
+    username,
+    sessions: sessions.reduce((sum, { count }) => sum + count, 0),
+    databases: distinct([...sessions, ...connections].flatMap(({ database }) => database ?? [])),
+    connections,
+    copies,
+    changes: findChanges(copies, username),
+    hasOtherCredentials: findPairs(subject).some((pair) => pair.isForDatabase && !isOwn(pair)),
+  }
+}
+
+function toConnection({ container: { parameters, inputs }, parameter, string }: Copy): ConnectionParameters {
+  const sibling = (field: 'database' | 'host' | 'options') =>
+    parameter && findSibling(parameters, parameter, field)?.value
+  const variable = (name: string) =>
+    inputs.find((input) => input.type === 'variable' && input.name === name)?.value
+  const address = string ?? parseConnectionString(sibling('host') ?? '')
+  const inCommandLine = inputs
+    .flatMap(({ type, value }) =>
+      type === 'command' ? (/\s(?:-d\s*|--dbname[= ])['"]?([-\w.]+)(?![-\w.:=])/.exec(value)?.[1] ?? []) : [],
+    )
+    .at(0)
+  return {
+    database: address?.database ?? sibling('database') ?? variable('PGDATABASE') ?? inCommandLine,
+    options: keepHarmlessSettings(address?.options ?? variable('PGOPTIONS') ?? '') || undefined,
+  }
+}

@@ -1,0 +1,159 @@
+/**
+ * Follows a password through a workload. People reuse passwords, so each copy is also attributed: it is for this user on
+ * this server, it is certainly for something else, or that is in doubt.
+ */
+import { type Input, referencesIn } from '../cluster/inputs.ts'
+import type { UserCredentials } from '../credentials.ts'
+import { type ConnectionString, findConnectionStrings, parseConnectionString } from './connection-strings.ts'
+import { findSibling, isForDatabase, isForOtherService, type Parameter } from './parameters.ts'
+import {
+  classifyHosts,
+  hasSessionAs,
+  hostsIn,
+  isConfiguredAs,
+  isSqlScheme,
+  namesOtherServer,
+  type Subject,
+  type SubjectContainer,
+} from './search.ts'
+import { containsPassword, findPasswordValues, isCommonPassword } from './text.ts'
+
+export interface Copy {
+  readonly container: SubjectContainer
+  readonly input: Input
+  /** Set if the password is the whole value. */
+  readonly parameter?: Parameter | undefined
+  /** Set if the password is part of a connection string. */
+  readonly string?: ConnectionString | undefined
+  /** The input gets the password only from another variable, through $(NAME). */
+  readonly isDerived: boolean
+  /** Why the copy may be for something else, as a clause. Undefined if it is for this user on this server. */
+  readonly doubt?: string | undefined
+}
+
+export interface Sought extends UserCredentials {
+  /** Another user of the server has the same password. */
+  readonly isShared?: boolean
+}
+
+type Place = Omit<Copy, 'doubt'>
+
+/** A doubt, undefined for none, or `ELSEWHERE`. */
+type Verdict = string | undefined | typeof ELSEWHERE
+const ELSEWHERE = Symbol('the copy is for another user or another server')
+const NO_SIGN = 'nothing shows which user or server it is for'
+
+export function findCopies(subject: Subject, sought: Sought): readonly Copy[] {
+  const places = subject.containers.flatMap((container) => findPlaces(container, sought))
+  const copies = places.flatMap((place) => {
+    const doubt = attribute(place, subject, sought, places)
+    return doubt === ELSEWHERE ? [] : { ...place, doubt }
+  })
+  // A variable is for whatever the connection string is for that includes it.
+  const isIncluded = ({ container, input }: Copy) =>
+    input.type === 'variable' &&
+    copies.some(
+      (other) =>
+        other.container === container && !other.doubt && referencesIn(other.input).includes(input.name),
+    )
+  return copies.map((copy) => (copy.doubt && isIncluded(copy) ? { ...copy, doubt: undefined } : copy))
+}
+
+/** Whoever reads the same Secret key as a client is a client too, unless something speaks against it. */
+export function withKnownKeys(copy: Copy, isKnownKey: (input: Input) => boolean): Copy {
+  return copy.doubt === NO_SIGN && isKnownKey(copy.input) ? { ...copy, doubt: undefined } : copy
+}
+
+function findPlaces(container: SubjectContainer, { username, password }: Sought): readonly Place[] {
+  const isCommon = isCommonPassword(password, username)
+  const holds = (text: string) =>
+    containsPassword(text, password) && (!isCommon || findPasswordValues(text).includes(password))
+
+  return container.inputs.flatMap((input): readonly Place[] => {
+    if (!containsPassword(input.value, password)) return []
+    const isDerived = referencesIn(input).length > 0 && !holds(input.literal)
+    const parameter = container.parameters.find((each) => each.input === input && each.value === password)
+    if (parameter) {
+      const isPassword =
+        !isCommon || parameter.field === 'password' || isIncludedAsPassword(parameter, container)
+      return isPassword ? [{ container, input, parameter, isDerived }] : []
+    }
+    if (!holds(input.value)) return []
+    const strings = findConnectionStrings(input.value).filter(({ passwords }) => passwords.includes(password))
+    return (strings.length > 0 ? strings : [undefined]).map((string) => ({
+      container,
+      input,
+      string,
+      isDerived,
+    }))
+  })
+}
+
+/** As in `postgres://app:$(NAME)@db/shop`. */
+const isIncludedAsPassword = ({ input }: Parameter, { inputs }: SubjectContainer): boolean =>
+  input.type === 'variable' &&
+  inputs.some(
+    (other) =>
+      referencesIn(other).length > 0 && findPasswordValues(other.literal).includes(`$(${input.name})`),
+  )
+
+/** What stands beside the password, if anything does. */
+interface Signs {
+  readonly username: string | undefined
+  readonly hosts: readonly string[]
+  readonly isForDatabase: boolean
+  readonly isForOtherService: boolean
+}
+
+function readSigns({ container, parameter, string }: Place): Signs {
+  if (string) {
+    const isSql = isSqlScheme(string.scheme)
+    return { username: string.username, hosts: string.hosts, isForDatabase: isSql, isForOtherService: !isSql }
+  }
+  if (!parameter) return { username: undefined, hosts: [], isForDatabase: true, isForOtherService: false }
+  const host = findSibling(container.parameters, parameter, 'host')
+  const user = findSibling(container.parameters, parameter, 'username')
+  return {
+    username: user?.value ?? (host && parseConnectionString(host.value)?.username),
+    hosts: host ? hostsIn(host) : [],
+    isForDatabase: isForDatabase(parameter),
+    isForOtherService: isForOtherService(parameter),
+  }
+}
+
+function attribute(place: Place, subject: Subject, sought: Sought, all: readonly Place[]): Verdict {
+  const signs = readSigns(place)
+  const hostKind = classifyHosts(subject, signs.hosts)
+  if (signs.username !== undefined && signs.username !== sought.username) return ELSEWHERE
+  if (hostKind === 'other' || (signs.isForOtherService && hostKind !== 'server')) return ELSEWHERE
+
+  const hasUsername = signs.username !== undefined
+  const isCommon = isCommonPassword(sought.password, sought.username)
+  const hasSession = hasSessionAs(subject, sought.username)
+  const isNearServer = hostKind === 'server' || subject.namesServer
+  // Many unrelated workloads have a password such as "postgres".
+  if (isCommon && !isNearServer && !hasSession && !hasUsername) return ELSEWHERE
+
+  if (hostKind === 'unknown') {
+    // Its sessions must come through this host, which may be an alias or a proxy in the pod.
+    const isOnlyRoute = hasSession && !subject.namesServer && (signs.isForDatabase || hasUsername)
+    return isOnlyRoute ? undefined : `its host, ${signs.hosts[0]}, is not known to be this server`
+  }
+
+  // A mounted Secret often has the passwords of other users too.
+  const identifiesUser = !isCommon && !sought.isShared && !place.parameter?.isIncidental
+  const isOnlyCopy = all.every(
+    ({ container, input }) => container !== place.container || input === place.input,
+  )
+  const signsOfServer = [isNearServer, hasSession, !isCommon && !namesOtherServer(subject)]
+  const signsOfUser = [
+    hasUsername,
+    hasSession,
+    isConfiguredAs(subject, sought.username),
+    identifiesUser && isNearServer,
+  ]
+  const signsOfDatabase = [hasUsername, hostKind === 'server', signs.isForDatabase, isOnlyCopy && !isCommon]
+  return [signsOfServer, signsOfUser, signsOfDatabase].every((some) => some.includes(true))
+    ? undefined
+    : NO_SIGN
+}

@@ -1,0 +1,33 @@
+/** Finds the sessions that none of a user's known clients accounts for. A revocation would lock such a client out. */
+import type { Workload } from '../cluster/workloads.ts'
+import type { Sessions } from '../findings.ts'
+import { isOperator, isPooler, type Topology } from './topology.ts'
+
+/** A pooler's sessions belong to its clients, and outlast them for a while. */
+export const isFromPooler = ({ address }: Sessions, topology: Topology): boolean =>
+  topology.workloadAt(address)?.containers.some(isPooler) === true
+
+export function isFromOperator({ address }: Sessions, topology: Topology): boolean {
+  const workload = topology.workloadAt(address)
+  return workload !== undefined && isOperator(workload)
+}
+
+/** `sessions` are those of one user. */
+export function findOutsideSessions(
+  sessions: readonly Sessions[],
+  clients: readonly Workload[],
+  topology: Topology,
+): readonly Sessions[] {
+  const pods = clients.flatMap((workload) => workload.pods)
+  // A server outside the cluster often sees the node's address in place of the pod's.
+  const own = new Set(pods.flatMap(({ addresses, nodeAddresses }) => [...addresses, ...nodeAddresses]))
+  const isDirect = ({ address }: Sessions) => own.has(address ?? '')
+  // If no session shows a client's address, a service mesh or a proxy may be hiding them all.
+  const mayBeHidden = !sessions.some(isDirect)
+  return sessions.filter((each) => {
+    if (isDirect(each) || isFromPooler(each, topology) || isFromOperator(each, topology)) return false
+    return !(mayBeHidden && topology.isOpaque(each.address))
+  })
+}
+
+export const addressOf = ({ address }: Sessions): string => address ?? 'an unknown address'

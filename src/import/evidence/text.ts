@@ -1,0 +1,52 @@
+/** Finds passwords and usernames in free text, such as a configuration file or a script. */
+import { findConnectionStrings, percentDecode } from './connection-strings.ts'
+
+const ASSIGNED_PASSWORD =
+  /(?:password|passwd|pass|pwd)['"]?(?:\s{0,8}(?:=>|[=:,>])\s{0,8}| )(?:"([^"\n]{1,256})"|'([^'\n]{1,256})'|([^\s"'<]{1,256}))/gi
+/** The form of the mysql client. */
+const ATTACHED_PASSWORD = /(?<=\s)-p(?:"([^"\n]{1,256})"|'([^'\n]{1,256})'|(\S{1,256}))/g
+
+/** The values that stand where a password would: in a connection string, or after a name such as `password`. */
+export function findPasswordValues(text: string): readonly string[] {
+  const assigned = [...text.matchAll(ASSIGNED_PASSWORD), ...text.matchAll(ATTACHED_PASSWORD)]
+    .map(([, double, single, bare]) => double ?? single ?? bare ?? '')
+    .flatMap((value) => [value, value.replace(/[,;&].*/, '')])
+  return [...new Set([...findConnectionStrings(text).flatMap(({ passwords }) => passwords), ...assigned])]
+}
+
+const MIN_DISTINCTIVE_LENGTH = 12
+
+/** Such a password also occurs by chance, for example as a username or within a hostname. */
+export const isCommonPassword = (password: string, username: string): boolean =>
+  password.length < MIN_DISTINCTIVE_LENGTH || /^[a-z]+$/.test(password) || username.includes(password)
+
+const escapeXml = (text: string): string =>
+  text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;')
+
+/** Whether the text has the password, also percent-encoded or escaped for JSON, YAML or XML. */
+export function containsPassword(text: string, password: string): boolean {
+  const forms = [
+    password,
+    JSON.stringify(password).slice(1, -1),
+    password.replaceAll("'", "''"),
+    escapeXml(password),
+  ]
+  return (
+    forms.some((form) => text.includes(form)) ||
+    (text.includes('%') && percentDecode(text).includes(password))
+  )
+}
+
+/** Whether the text has the name where a username would stand: after -U or a name such as `user`, or in a URI. */
+export function namesUser(text: string, username: string): boolean {
+  if (!text.includes(username)) return false
+  const name = RegExp.escape(username)
+  const before = String.raw`(?:\s-u\s*|(?:user|user_?name|login|uid)['"]?\s{0,8}(?:=>|[=:,> ])\s{0,8})['"]?`
+  const pattern = new RegExp(String.raw`${before}${name}(?![-\w.@])|//${name}[:@]|^"${name}" `, 'im')
+  // pg_isready does not log in.
+  return pattern.test(text.replace(/pg_isready[^;|&\n]*/g, ''))
+}
+
+/** A reference to a password that a webhook or a wrapper resolves, such as `vault:secret/shop#password`. */
+export const isPlaceholder = (value: string): boolean =>
+  /^(vault:|ref\+|secret:|sm:|gcp:|arn:|op:|<path:|\$[({A-Z_]|\{\{|%\()|@azurekeyvault/.test(value)

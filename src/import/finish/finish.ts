@@ -1,0 +1,57 @@
+/** `mintonce import finish`: verifies again, and revokes the old passwords only if nothing needs them. */
+import { wrap } from '../output/layout.ts'
+import { exitCodeOf, type ImportServices } from '../services.ts'
+import { assess, type FolderOptions } from '../verify/assess.ts'
+import { describeChecks, WAIVER } from '../verify/checklist.ts'
+import { readRecord } from '../verify/folder.ts'
+import { type State, withState } from '../verify/state.ts'
+import { retire } from './retire.ts'
+
+export interface FinishOptions extends FolderOptions {
+  /** For the findings that go away by themselves, and again for the revocation. */
+  readonly timeoutMs: number
+}
+
+/** Each round reads the whole cluster, so the pause grows. */
+const PAUSE = { firstMs: 1000, longestMs: 15_000, growth: 1.5 }
+
+/** Returns the exit code. */
+export function runFinish(options: FinishOptions, services: ImportServices): Promise<number> {
+  const { folder, accepted, timeoutMs } = options
+  const deadline = services.now() + timeoutMs
+
+  /** Undefined if it is worth another try. */
+  async function tryToFinish(state: State): Promise<number | undefined> {
+    const assessment = await assess(state, options, services)
+    const { blockers } = assessment
+    const [first] = blockers
+    if (first && blockers.every(({ isTransient }) => isTransient) && services.now() < deadline) {
+      services.progress(`Waiting: ${first.message}`)
+      return undefined
+    }
+    services.print(describeChecks(state, assessment, accepted).join('\n'))
+    if (first) {
+      services.complain(
+        `nothing was changed, because ${blockers.length === 1 ? 'a finding is' : `${blockers.length} findings are`} unresolved. ${WAIVER}`,
+      )
+      return 1
+    }
+    if (state.users.length === 0)
+      services.print('This import moves no application, so there is nothing to revoke.')
+    for (const user of state.users) {
+      const sentences = await retire(user, { folder, state, services, deadline: services.now() + timeoutMs })
+      services.print(sentences.flatMap((sentence) => wrap('', sentence)).join('\n'))
+    }
+    return 0
+  }
+
+  async function run(): Promise<number> {
+    const record = await readRecord(folder)
+    for (let pause = PAUSE.firstMs; ; pause = Math.min(pause * PAUSE.growth, PAUSE.longestMs)) {
+      const code = await withState(folder, record, services, tryToFinish)
+      if (code !== undefined) return code
+      await services.sleep(Math.min(pause, Math.max(deadline - services.now(), 0)))
+    }
+  }
+  return exitCodeOf(services, run(), ({ message }) => message)
+}

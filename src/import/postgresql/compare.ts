@@ -1,0 +1,213 @@
+/** Compares an old user with its successors: from the catalog before they exist, and in real sessions afterwards. */
+import type { Query } from '../../operator/servers/postgresql/client.ts'
+import type { ConnectedServer } from '../connect.ts'
+import type { UserCredentials } from '../credentials.ts'
+import type { Connection } from '../plan.ts'
+import type { Comparison, ComparisonResult, Difference } from '../server.ts'
+import { distinct } from '../wording.ts'
+import { asAdmin, type LoginFailure, logIn } from './connection.ts'
+import { diffHba, readHbaRules, readHbaUser } from './hba.ts'
+import { findJobs } from './jobs.ts'
+import { type Profile, readCatalogProfiles, readSessionProfile, type StoredUser } from './profile.ts'
+import { diffProfiles } from './profile-diff.ts'
+import { USERNAME_READERS } from './profile-sql.ts'
+import { readStoredSettings, type StoredSetting, toPlannedUser, toStoredUser } from './stored-settings.ts'
+
+/** An old user, and the users that the operator would create in its place. */
+export interface Prediction extends Pick<Comparison, 'oldUsername' | 'connections' | 'addresses'> {
+  readonly newUsernames: readonly string[]
+  /** The role that they would act as. */
+  readonly role: string
+  /** What the first step will set on that role. */
+  readonly addedSettings: readonly StoredSetting[]
+}
+
+const MAY_CONNECT = `
+  SELECT datname AS name FROM pg_database WHERE datallowconn AND has_database_privilege(oid, 'CONNECT')`
+
+const readServer = (connected: ConnectedServer) =>
+  asAdmin(connected, undefined, async (query) => ({
+    settings: await readStoredSettings(query),
+    hbaRules: await readHbaRules(query),
+    openDatabases: (await query<{ name: string }>(MAY_CONNECT)).map(({ name }) => name),
+  }))
+
+type Server = Awaited<ReturnType<typeof readServer>>
+
+export async function predictDifferences(
+  connected: ConnectedServer,
+  prediction: Prediction,
+): Promise<readonly Difference[]> {
+  const { oldUsername, newUsernames, role, addedSettings, connections, addresses } = prediction
+  const server = await readServer(connected)
+  const settings = [...server.settings, ...addedSettings]
+  const differences: Difference[] = []
+  for (const connection of connections) {
+    const old = toStoredUser(settings, oldUsername, connection)
+    const planned = newUsernames.map((username) => toPlannedUser(settings, username, role, connection))
+    await inDatabase(connected, server, connection, async (query) => {
+      const [before, after] = (await readCatalogProfiles(query, [old, ...planned.slice(0, 1)])) as [
+        Profile,
+        Profile,
+      ]
+      differences.push(
+        ...diffProfiles(before, after, false),
+        ...(await findUsernameReaders(query, before, after)),
+      )
+      differences.push(...(await compareHba(query, server, [old, ...planned], connection, addresses)))
+    })
+  }
+  differences.push(
+    ...(await findJobs(
+      connected,
+      oldUsername,
+      connections.map(({ database }) => database),
+    )),
+  )
+  return withoutRepeats(differences)
+}
+
+export async function compareUsers(
+  connected: ConnectedServer,
+  comparison: Comparison,
+): Promise<ComparisonResult> {
+  const { oldUsername, connections, dropsAdminPowers } = comparison
+  const server = await readServer(connected)
+  const results: ComparisonResult[] = []
+  for (const connection of connections)
+    results.push(await compareIn(connected, server, comparison, connection))
+  // An admin user is never locked.
+  const jobs = dropsAdminPowers
+    ? []
+    : await findJobs(
+        connected,
+        oldUsername,
+        connections.map(({ database }) => database),
+      )
+  const noHba = "pg_hba.conf was not checked for the pods' addresses, because the admin user may not read it."
+  return {
+    differences: withoutRepeats([...results.flatMap(({ differences }) => differences), ...jobs]),
+    skipped: distinct([...results.flatMap(({ skipped }) => skipped), ...(server.hbaRules ? [] : [noHba])]),
+  }
+}
+
+async function compareIn(
+  connected: ConnectedServer,
+  server: Server,
+  comparison: Comparison,
+  connection: Connection,
+): Promise<ComparisonResult> {
+  const { oldUsername, oldPassword, active, idleUsernames, addresses, dropsAdminPowers } = comparison
+  const ownSettings = distinct(server.settings.filter(({ isOwn }) => isOwn).map(({ name }) => name))
+  const inSession = (credentials: UserCredentials) =>
+    profileSession(connected, credentials, connection, ownSettings)
+  const before =
+    oldPassword === undefined ? undefined : await inSession({ username: oldUsername, password: oldPassword })
+  const after = await inSession(active)
+  const { differences, skipped } = judgeLogins(comparison, connection, before, after)
+
+  const users = [oldUsername, active.username, ...idleUsernames].map((name) =>
+    toStoredUser(server.settings, name, connection),
+  )
+  const fromCatalog = await inDatabase(connected, server, connection, async (query) => {
+    const hasSessions = isProfile(before) && isProfile(after)
+    const pair = hasSessions ? [before, after] : await readCatalogProfiles(query, users.slice(0, 2))
+    const [old, next] = pair as [Profile, Profile]
+    // The idle user has no password yet. It must equal the active one.
+    const [stored, ...idle] = (await readCatalogProfiles(query, users.slice(1))) as [Profile, ...Profile[]]
+    return [
+      ...diffProfiles(old, next, dropsAdminPowers),
+      ...(await findUsernameReaders(query, old, next)),
+      ...idle.flatMap((profile) => diffProfiles(stored, profile, false)),
+      ...(await compareHba(query, server, users, connection, addresses)),
+    ]
+  })
+  return { differences: [...differences, ...fromCatalog], skipped }
+}
+
+type SessionResult = Profile | LoginFailure
+
+const isProfile = (result: SessionResult | undefined): result is Profile =>
+  result !== undefined && 'grants' in result
+
+async function profileSession(
+  connected: ConnectedServer,
+  credentials: UserCredentials,
+  connection: Connection,
+  ownSettings: readonly string[],
+): Promise<SessionResult> {
+  const attempt = await logIn(connected, credentials, connection)
+  if (attempt.failure) return attempt.failure
+  try {
+    return await readSessionProfile(attempt.session.query, ownSettings)
+  } finally {
+    attempt.session.close()
+  }
+}
+
+const REJECTED_BY_HBA = '28000'
+
+function judgeLogins(
+  { oldUsername, active }: Comparison,
+  { database }: Connection,
+  before: SessionResult | undefined,
+  after: SessionResult,
+): ComparisonResult {
+  const onlyCatalog = (why: string) =>
+    `${oldUsername} and ${active.username} were compared only in the catalog, because ${why}.`
+  if (!isProfile(after)) {
+    const rejectsBoth =
+      after.code === REJECTED_BY_HBA && before && !isProfile(before) && before.code === REJECTED_BY_HBA
+    if (rejectsBoth)
+      return {
+        differences: [],
+        skipped: [onlyCatalog(`neither can log in from this machine: ${after.message}`)],
+      }
+    const text = `${active.username} cannot log in to the database ${database}: ${after.message}`
+    return { differences: [{ topic: 'login', text }], skipped: [] }
+  }
+  if (isProfile(before)) return { differences: [], skipped: [] }
+  const why = before
+    ? `${oldUsername} cannot log in: ${before.message}`
+    : 'the cluster no longer has the old password'
+  return { differences: [], skipped: [onlyCatalog(why)] }
+}
+
+/** Where the admin user may not connect, the shared catalogs still show settings, roles and CONNECT. */
+const inDatabase = <T>(
+  connected: ConnectedServer,
+  server: Server,
+  { database }: Connection,
+  read: (query: Query) => Promise<T>,
+) => asAdmin(connected, server.openDatabases.includes(database) ? database : undefined, read)
+
+async function findUsernameReaders(
+  query: Query,
+  old: Profile,
+  next: Profile,
+): Promise<readonly Difference[]> {
+  const rows = await query<{ name: string; reads: string }>(USERNAME_READERS)
+  return rows
+    .filter(({ reads }) => reads === 'session_user' || old.role !== next.role)
+    .map(({ name, reads }) => ({ topic: 'identity', text: `${name} depends on ${reads}, which changes` }))
+}
+
+/** The first user is the old one. */
+async function compareHba(
+  query: Query,
+  { hbaRules }: Server,
+  users: readonly StoredUser[],
+  { database }: Connection,
+  addresses: readonly string[],
+): Promise<readonly Difference[]> {
+  if (!hbaRules) return []
+  const read = []
+  for (const { username, plannedMemberOf } of users)
+    read.push(await readHbaUser(query, username, plannedMemberOf))
+  const [old, ...successors] = read
+  return successors.flatMap((next) => (old ? diffHba(hbaRules, [old, next], database, addresses) : []))
+}
+
+const withoutRepeats = (differences: readonly Difference[]): readonly Difference[] => [
+  ...new Map(differences.map((each) => [each.text, each])).values(),
+]

@@ -1,0 +1,126 @@
+/** import.json: what `verify`, `prepare` and `finish` need to know of the plan. It refers to Secrets, and holds no password. */
+import { parseJson } from '../core/json.ts'
+import { read } from '../engines/shape.ts'
+import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
+import type { KeyRef } from './cluster/inputs.ts'
+import { ImportError } from './findings.ts'
+import type { ReleaseRef } from './helm/releases.ts'
+import { type Connection, type Retirement, STRATEGIES, type Strategy } from './plan.ts'
+
+export const RECORD_FILE = 'import.json'
+const FORMAT_VERSION = 1
+
+/** `verify` prints these, and does not fail for them. */
+export type IntendedDifference = 'admin-powers' | 'query-cancellation'
+
+export interface RecordedApplication {
+  readonly namespace: string
+  /** The name of its Login, and of that Login's Secret. */
+  readonly login: string
+  /** The name of its entry in the AccountSet. */
+  readonly entry: string
+  readonly oldUsername: string
+  readonly strategy: Strategy
+  /** As KIND/NAME. */
+  readonly workloads: readonly string[]
+  readonly connections: readonly Connection[]
+  readonly intendedDifferences: readonly IntendedDifference[]
+}
+
+/** A key that had the old password at the time of the import. */
+export interface PasswordSource extends KeyRef {
+  readonly namespace: string
+  readonly isWholeValue: boolean
+}
+
+export interface RecordedUser {
+  readonly username: string
+  /** Undefined for an admin user. */
+  readonly retirement?: Retirement | undefined
+  readonly passwordSources: readonly PasswordSource[]
+  /** The addresses of the sessions that belonged to no client. */
+  readonly outsideAddresses: readonly string[]
+}
+
+export interface ImportRecord {
+  readonly accountSet: { readonly namespace: string; readonly name: string }
+  readonly applications: readonly RecordedApplication[]
+  readonly users: readonly RecordedUser[]
+  /** These revisions have the old password, also after an upgrade has deleted its Secret. */
+  readonly helmRevisions: readonly ReleaseRef[]
+}
+
+/** Any text in it stays on its line, and cannot control a terminal. */
+export const writeRecord = (record: ImportRecord): string =>
+  `${JSON.stringify({ formatVersion: FORMAT_VERSION, ...record }, undefined, 2).replace(
+    /[\u007f-\u009f\u2028-\u202e\u2066-\u2069\ufeff]/g,
+    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  )}\n`
+
+const NAME = { namespace: String, name: String }
+const STORED = {
+  formatVersion: Number,
+  accountSet: NAME,
+  applications: [
+    {
+      namespace: String,
+      login: String,
+      entry: String,
+      oldUsername: String,
+      strategy: String,
+      workloads: [String],
+      connections: [{ database: String, options: String }],
+      intendedDifferences: [String],
+    },
+  ],
+  users: [
+    {
+      username: String,
+      retirement: { username: String, by: String, entry: String, advice: String },
+      passwordSources: [{ ...NAME, kind: String, key: String, isWholeValue: Boolean }],
+      outsideAddresses: [String],
+    },
+  ],
+  helmRevisions: [{ ...NAME, storageNamespace: String, revision: Number }],
+}
+
+/** `path` is only for messages. */
+export function parseRecord(text: string, path: string): ImportRecord {
+  const { formatVersion, ...stored } = read(STORED, parseJson(text.replace(/^\ufeff/, '')))
+  if (formatVersion !== undefined && formatVersion > FORMAT_VERSION)
+    throw new ImportError(`${path} was written by a newer version of mintonce: use that version`)
+  const users = stored.users.map((user) => ({
+    ...user,
+    retirement: user.retirement.by ? user.retirement : undefined,
+  }))
+  const record = { ...stored, users } as ImportRecord
+  const damage = formatVersion === FORMAT_VERSION ? findDamage(record) : 'it is not JSON with a formatVersion'
+  if (damage === undefined) return record
+  throw new ImportError(`${path} is damaged: ${damage}. Restore the file as import wrote it`)
+}
+
+function findDamage({ accountSet, applications, users }: ImportRecord): string | undefined {
+  if (!isDnsLabel(accountSet.namespace) || !isDnsSubdomain(accountSet.name)) return 'accountSet is not valid'
+  const application = applications.findIndex(
+    ({ namespace, login, entry, oldUsername, strategy, connections }) =>
+      !isDnsLabel(namespace) ||
+      ![login, entry].every(isDnsSubdomain) ||
+      !STRATEGIES.includes(strategy) ||
+      connections.length === 0 ||
+      !users.some(({ username }) => username === oldUsername),
+  )
+  if (application >= 0) return `applications[${application}] is not valid`
+  const user = users.findIndex(
+    ({ username, retirement }) =>
+      !applications.some(({ oldUsername }) => oldUsername === username) ||
+      (retirement !== undefined && !isValidRetirement(retirement, username)),
+  )
+  return user >= 0 ? `users[${user}] is not valid` : undefined
+}
+
+function isValidRetirement(retirement: Retirement, username: string): boolean {
+  if (retirement.username !== username) return false
+  return retirement.by === 'revoke'
+    ? isDnsSubdomain(retirement.entry)
+    : ['rotation', 'lock', 'source'].includes(retirement.by)
+}

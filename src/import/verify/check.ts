@@ -1,0 +1,22 @@
+/** The results of `verify`. No text in here may quote a value from a workload or a Secret. */
+
+export interface Finding {
+  /** For `--accept`, as TOPIC:SUBJECT. */
+  readonly id: string
+  /** One or more sentences: what is wrong, and what to do. */
+  readonly message: string
+  /** The old user that must not be revoked meanwhile. Undefined for all of them. */
+  readonly username?: string
+  /** It goes away by itself, so `finish` waits for that. */
+  readonly isTransient?: boolean
+}
+
+export interface Check {
+  /** What holds if there is no finding. */
+  readonly title: string
+  /** A finding about the credentials makes it unsafe to deploy. One about the clients makes it unsafe to finish. */
+  readonly subject: 'credentials' | 'clients'
+  readonly findings: readonly Finding[]
+  /** Intended differences and skipped checks, as sentences. */
+  readonly notes?: readonly string[]
+}

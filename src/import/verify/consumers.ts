@@ -1,0 +1,112 @@
+/** Checks that every client takes its credentials from the Login's Secret, in its template and in each of its pods. */
+import { readContainers } from '../cluster/inputs.ts'
+import { type Pod, readsSecret, resourceOf, titleOf, type Workload } from '../cluster/workloads.ts'
+import { findPairs } from '../evidence/passwords.ts'
+import { toSubject } from '../evidence/search.ts'
+import { containsPassword, namesUser } from '../evidence/text.ts'
+import { changesUsername } from '../plan.ts'
+import { listOf } from '../wording.ts'
+import type { Check, Finding } from './check.ts'
+import type { ApplicationState, State } from './state.ts'
+
+/** Those that the import has found and that still exist, and any others that use the Secret. */
+export const workloadsOf = (
+  { inventory }: State,
+  { namespace, workloads, secretName }: ApplicationState,
+): readonly Workload[] =>
+  inventory.workloads.filter(
+    (each) =>
+      each.namespace === namespace &&
+      (workloads.includes(resourceOf(each)) || readsSecret(each.containers, secretName)),
+  )
+
+export const containersOf = ({ inventory }: State, pod: Pod) =>
+  readContainers(pod.spec, inventory.data.lookupIn(pod.namespace))
+
+/** `reported` has the titles of the workloads that another check has already listed. */
+export function checkConsumers(
+  state: State,
+  application: ApplicationState,
+  reported: ReadonlySet<string>,
+): Check {
+  const { namespace, secretName, oldUsername: username } = application
+  const secret = `${namespace}/${secretName}`
+  const workloads = workloadsOf(state, application)
+  const consumers = workloads.filter(({ containers }) => readsSecret(containers, secretName))
+  const findings = workloads.flatMap((workload): readonly Finding[] => {
+    const title = titleOf(workload)
+    if (consumers.includes(workload))
+      return findProblems(state, application, workload).map((finding) => ({ ...finding, username }))
+    return reported.has(title)
+      ? []
+      : [{ id: `not-moved:${title}`, message: `${title} does not use the Secret ${secret}.`, username }]
+  })
+  if (consumers.length === 0)
+    findings.push({
+      id: `unused-secret:${secret}`,
+      message: `Nothing uses the Secret ${secret} yet.`,
+      username,
+    })
+  return {
+    title: `Every pod of ${listOf(workloads.map(titleOf))} uses the Secret ${secret}.`,
+    subject: 'clients',
+    findings,
+  }
+}
+
+function findProblems(state: State, application: ApplicationState, workload: Workload): readonly Finding[] {
+  const title = titleOf(workload)
+  const findings: Finding[] = []
+  if (changesUsername(application.strategy) && hasOldUsername(state, application, workload)) {
+    const message = `${title} takes the new password, but not the new username. Take both from the Secret ${application.secretName}.`
+    findings.push({ id: `old-username:${title}`, message })
+  }
+  if (application.strategy === 'keep' && workload.rolloutObstacle) {
+    const message = `A rotation would lock out the pods of ${title}, because ${workload.rolloutObstacle}. Let a rolling update replace them.`
+    findings.push({ id: `no-restart:${title}`, message })
+  }
+
+  const oldPods = workload.pods.filter(
+    (pod) => !readsSecret(containersOf(state, pod), application.secretName),
+  )
+  // A Job ends by itself.
+  const isLeaving = (pod: Pod) => pod.isTerminating || pod.controller?.startsWith('job/') === true
+  if (oldPods.length > 0) {
+    const isTransient = oldPods.every(isLeaving)
+    const advice = isTransient
+      ? 'Wait until they have ended.'
+      : workload.rolloutObstacle
+        ? `Replace them manually, because ${workload.rolloutObstacle}.`
+        : 'Wait for its rollout.'
+    const message = `These pods of ${title} started with the old credentials: ${listOf(oldPods.map(({ name }) => name))}. ${advice}`
+    findings.push({ id: `rollout:${title}`, message, isTransient })
+  } else if (workload.isRollingOut) {
+    const message = `The rollout of ${title} is incomplete. If its new pods do not become ready, check whether they can log in.`
+    findings.push({ id: `rollout:${title}`, message })
+  }
+  return findings
+}
+
+function hasOldUsername(
+  { topology }: State,
+  { credentials, oldUsername }: ApplicationState,
+  workload: Workload,
+): boolean {
+  if (!credentials) return false
+  const subject = toSubject(workload, topology, [])
+  if (
+    findPairs(subject).some(
+      ({ username, password }) => username === oldUsername && password === credentials.password,
+    )
+  )
+    return true
+  const withPassword = subject.containers.filter(({ inputs }) =>
+    inputs.some(({ value }) => containsPassword(value, credentials.password)),
+  )
+  const inputs = withPassword.flatMap((container) => container.inputs)
+  const hasNewUsername = inputs.some(({ value }) => value.includes(credentials.username))
+  return (
+    inputs.length > 0 &&
+    (!hasNewUsername || inputs.some(({ type, value }) => type === 'command' && namesUser(value, oldUsername)))
+  )
+}
