@@ -37,10 +37,14 @@ export function declareImport(program: Parser, onParsed: OnParsed<ImportCommand>
     )
     .addOption(acceptOption())
     .helpCommand(false)
+    .allowExcessArguments()
   for (const option of serverOptions()) parser.addOption(option)
 
   parser.action(
     ({ namespace, name, output, strategy = [], accept = [], kubeconfig, context, ...serverFlags }) => {
+      const [word] = parser.args
+      if (word !== undefined)
+        parser.error(`unknown command '${word}': the commands are prepare, verify and finish`)
       // With makeOptionMandatory, the subcommands would require them too.
       const missing = parser.options.find(
         (each) => REQUIRED_FLAGS.includes(each.name()) && !serverFlags[each.attributeName()],
@@ -68,10 +72,9 @@ const DEFAULT_TIMEOUT_MS = 900_000
 
 function declareFolderCommands(parent: Parser, onParsed: OnParsed<ImportCommand>): void {
   const add = (name: string, help: Omit<Parameters<typeof addClusterCommand>[2], 'example'>) =>
-    addClusterCommand(parent, name, { ...help, example: 'shop' }).argument(
-      '<FOLDER>',
-      'the folder that import has written',
-    )
+    addClusterCommand(parent, name, { ...help, example: 'shop' })
+      .allowExcessArguments(false)
+      .argument('<FOLDER>', 'the folder that import has written')
 
   add('prepare', {
     summary: "Copy a kept user's current password into its Login's Secret",

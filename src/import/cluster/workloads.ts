@@ -30,7 +30,6 @@ export interface Manifest extends k8s.KubernetesObject {
   readonly status?: Partial<k8s.V1DeploymentStatus & k8s.V1DaemonSetStatus>
 }
 
-/** A pod that has not finished. */
 export interface Pod {
   readonly namespace: string
   readonly name: string
@@ -42,7 +41,12 @@ export interface Pod {
   readonly addresses: readonly string[]
   readonly nodeAddresses: readonly string[]
   readonly isTerminating: boolean
+  readonly isFinished: boolean
 }
+
+/** It is terminating, or belongs to a Job, which ends by itself. */
+export const isLeaving = ({ isTerminating, controller }: Pod): boolean =>
+  isTerminating || controller?.startsWith('job/') === true
 
 /** A workload before its Secrets and ConfigMaps are read. */
 export interface Template {
@@ -64,7 +68,10 @@ export interface Template {
 
 export interface Workload extends Template {
   readonly containers: readonly Container[]
+  /** Those that have not finished. */
   readonly pods: readonly Pod[]
+  /** The addresses of its finished pods. A Job can end between the listings of sessions and of pods. */
+  readonly pastAddresses?: readonly string[]
 }
 
 export type WorkloadName = Pick<Template, 'kind' | 'namespace' | 'name'>
@@ -121,10 +128,9 @@ export function isFinishedJob({ status }: Manifest): boolean {
   return conditions.some(({ type, status }) => ['Complete', 'Failed'].includes(type) && status === 'True')
 }
 
-/** Undefined for a pod that has finished. */
-export function toPod(pod: k8s.V1Pod): Pod | undefined {
+export function toPod(pod: k8s.V1Pod): Pod {
   const { metadata = {}, spec = { containers: [] }, status = {} } = pod
-  if (status.phase === 'Succeeded' || status.phase === 'Failed') return undefined
+  const isFinished = status.phase === 'Succeeded' || status.phase === 'Failed'
   const addressesOf = (all: readonly { ip: string }[] | undefined, first: string | undefined) =>
     all?.map(({ ip }) => ip) ?? (first ? [first] : [])
   return {
@@ -132,7 +138,8 @@ export function toPod(pod: k8s.V1Pod): Pod | undefined {
     name: metadata.name ?? '',
     labels: metadata.labels ?? {},
     controller: findController(pod as Json),
-    spec,
+    spec: isFinished ? { containers: [] } : spec,
+    isFinished,
     addresses: spec.hostNetwork ? [] : addressesOf(status.podIPs, status.podIP),
     nodeAddresses: addressesOf(status.hostIPs, status.hostIP),
     isTerminating: metadata.deletionTimestamp !== undefined,
@@ -146,7 +153,9 @@ export function assignPods(
   templates: readonly Template[],
   pods: readonly Pod[],
 ): readonly TemplateWithPods[] {
-  const byTitle = new Map(templates.map((each) => [titleOf(each), { ...each, pods: [] as Pod[] }]))
+  const byTitle = new Map(
+    templates.map((each) => [titleOf(each), { ...each, pods: [] as Pod[], pastAddresses: [] as string[] }]),
+  )
   for (const pod of pods) {
     const { namespace, spec, labels, controller = `pod/${pod.name}` } = pod
     const candidates = [
@@ -155,10 +164,10 @@ export function assignPods(
       controller.replace(/^replicaset\/(.*)-\w+$/, 'rollout/$1'),
     ]
     const owner = candidates.map((name) => byTitle.get(`${namespace}/${name}`)).find(Boolean)
-    if (owner) {
-      owner.pods.push(pod)
-      continue
-    }
+    if (pod.isFinished) owner?.pastAddresses.push(...pod.addresses)
+    else owner?.pods.push(pod)
+    if (owner || pod.isFinished) continue
+
     const [kind = '', name = ''] = controller.split('/')
     const obstacle = pod.controller ? `a ${kind} controls its pods` : 'it is a pod without a controller'
     const template = { kind, namespace, name, spec, podLabels: labels, manager: undefined }
@@ -167,6 +176,7 @@ export function assignPods(
       patchObstacle: obstacle,
       rolloutObstacle: obstacle,
       pods: [pod],
+      pastAddresses: [],
     })
   }
   return [...byTitle.values()]

@@ -5,7 +5,7 @@ import { distinct } from '../wording.ts'
 import { type Changes, findChanges } from './changes.ts'
 import { keepHarmlessSettings, parseConnectionString } from './connection-strings.ts'
 import { type Copy, findCopies, withKnownKeys } from './copies.ts'
-import { findSibling } from './parameters.ts'
+import { findDatabase, findSibling } from './parameters.ts'
 import { findPairs, type Pair, type Passwords } from './passwords.ts'
 import { hasSessionAs, isConfiguredAs, type Subject } from './search.ts'
 import { isPlaceholder } from './text.ts'
@@ -144,7 +144,7 @@ function findUnconfirmed(
   if (paired.length > 0 && paired.every(isWrong))
     return { kind: 'wrong-password', reason: 'its password is wrong' }
   const reason = paired.length > 0 ? 'its password cannot be checked' : 'import cannot find its password'
-  return { kind: 'unknown-password', reason: `it is configured as that user, but ${reason}` }
+  return { kind: 'unknown-password', reason: reason }
 }
 
 function toClient(subject: Subject, username: string, all: readonly Copy[]): Client | undefined {
@@ -170,19 +170,19 @@ function toClient(subject: Subject, username: string, all: readonly Copy[]): Cli
   }
 }
 
+const DATABASE_FLAG = /\s(?:-d\s*|--dbname[= ])['"]?([-\w.]+)(?![-\w.:=])/
+
 function toConnection({ container: { parameters, inputs }, parameter, string }: Copy): ConnectionParameters {
-  const sibling = (field: 'database' | 'host' | 'options') =>
-    parameter && findSibling(parameters, parameter, field)?.value
   const variable = (name: string) =>
     inputs.find((input) => input.type === 'variable' && input.name === name)?.value
-  const address = string ?? parseConnectionString(sibling('host') ?? '')
-  const inCommandLine = inputs
-    .flatMap(({ type, value }) =>
-      type === 'command' ? (/\s(?:-d\s*|--dbname[= ])['"]?([-\w.]+)(?![-\w.:=])/.exec(value)?.[1] ?? []) : [],
-    )
-    .at(0)
+  const host = parameter && findSibling(parameters, parameter, 'host')
+  const address = string ?? parseConnectionString(host?.value ?? '')
+  const [inCommandLine] = inputs.flatMap(({ type, value }) =>
+    type === 'command' ? (DATABASE_FLAG.exec(value)?.[1] ?? []) : [],
+  )
+  const separate = parameter ? (findDatabase(parameters, parameter) ?? inCommandLine) : variable('PGDATABASE')
   return {
-    database: address?.database ?? sibling('database') ?? variable('PGDATABASE') ?? inCommandLine,
+    database: address?.database ?? separate,
     options: keepHarmlessSettings(address?.options ?? variable('PGOPTIONS') ?? '') || undefined,
   }
 }

@@ -19,7 +19,7 @@ const MAX_LENGTH = 2048
 
 /** SCHEME://[USER[:PASSWORD]@]HOSTS[/DATABASE][?OPTIONS]. The last "@" ends the password. */
 const URI =
-  /^(?<start>(?:[a-z][\w+.-]*:)+\/\/)(?:(?<user>[^:@/?]+)(?::(?<password>.*))?@)?(?<place>[^@?;\s]*)(?<query>[?;].*)?$/is
+  /^(?<start>(?:[a-z][\w+.-]*:)+\/\/)(?:(?<user>[^:@/?]*)(?::(?<password>.*))?@)?(?<place>[^@?;\s]*)(?<query>[?;].*)?$/is
 /** The same for Go's MySQL driver. */
 const GO_DSN = /^(?<start>)(?<user>[^:@/]+):(?<password>.*)@(?<place>tcp\([^@?]*)(?<query>\?.*)?$/is
 /** A line of a .pgpass file. */
@@ -97,13 +97,14 @@ function parseUri(text: string): ConnectionString | undefined {
   const [authority = '', ...path] = place.replace(/^tcp\((.*)\)/, '$1').split('/')
   const options = parseOptions(query.slice(1), /[&;]/)
 
-  const userInfo = user === undefined ? '' : `{username}${password === undefined ? '' : ':{password}'}@`
+  const userInfo =
+    user === undefined ? '' : `${user && '{username}'}${password === undefined ? '' : ':{password}'}@`
   const isPlainPlace = /^[-\w.,:%/()[\]]*$/.test(place)
   const hasTwoPasswords = password !== undefined && options.passwords.length > 0
   const template = `${start}${userInfo}${place}${query.slice(0, 1)}${options.template}`
   return {
     scheme: start.replace(/:\/\/$/, '').toLowerCase(),
-    username: user === undefined ? options.username : percentDecode(user),
+    username: user ? percentDecode(user) : options.username,
     passwords: [...(password === undefined ? [] : bothForms(password)), ...options.passwords],
     hosts: [...authority.split(',').filter(Boolean).map(withoutPort), ...options.hosts],
     database: percentDecode(path.join('/')) || options.database,

@@ -20,7 +20,10 @@ export function findOutsideSessions(
 ): readonly Sessions[] {
   const pods = clients.flatMap((workload) => workload.pods)
   // A server outside the cluster often sees the node's address in place of the pod's.
-  const own = new Set(pods.flatMap(({ addresses, nodeAddresses }) => [...addresses, ...nodeAddresses]))
+  const own = new Set([
+    ...pods.flatMap(({ addresses, nodeAddresses }) => [...addresses, ...nodeAddresses]),
+    ...clients.flatMap(({ pastAddresses = [] }) => pastAddresses),
+  ])
   const isDirect = ({ address }: Sessions) => own.has(address ?? '')
   // If no session shows a client's address, a service mesh or a proxy may be hiding them all.
   const mayBeHidden = !sessions.some(isDirect)

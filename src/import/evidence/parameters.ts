@@ -12,9 +12,11 @@ export interface Parameter {
   readonly input: Variable | MountedFile
   /** Without the line break that ends many files. */
   readonly value: string
+  /** In capitals, and without separators. */
+  readonly name: string
   /** Undefined if its name has none of the usual endings. */
   readonly field: Field | undefined
-  /** Its name without that ending, in capitals and without separators. */
+  /** Its name without that ending. */
   readonly group: string
   /** Nothing in the pod's spec names it, so the container may not use it. */
   readonly isIncidental: boolean
@@ -32,18 +34,18 @@ const DATABASE_NAME = /DB|DATABASE|DATASOURCE|SQL|^PG|POSTGRES|MARIA|JDBC|FLYWAY
 const OTHER_SERVICE_NAME =
   /REDIS|VALKEY|SMTP|MAIL|AMQP|RABBIT|KAFKA|LDAP|MONGO|ELASTIC|OPENSEARCH|CLICKHOUSE|INFLUX|MINIO/
 
-/** The name suggests a SQL database. */
-export const isForDatabase = ({ group }: Parameter): boolean =>
-  DATABASE_NAME.test(group) && !OTHER_SERVICE_NAME.test(group)
-
 /** The name shows that it is for another kind of server. */
-export const isForOtherService = ({ group }: Parameter): boolean => OTHER_SERVICE_NAME.test(group)
+export const isForOtherService = ({ name }: Parameter): boolean => OTHER_SERVICE_NAME.test(name)
 
-function parseName(name: string): Pick<Parameter, 'field' | 'group'> {
-  const text = name.toUpperCase().replace(/[^A-Z0-9]/g, '')
+/** The name suggests a SQL database. */
+export const isForDatabase = (parameter: Parameter): boolean =>
+  DATABASE_NAME.test(parameter.name) && !isForOtherService(parameter)
+
+function parseName(text: string): Pick<Parameter, 'name' | 'field' | 'group'> {
+  const name = text.toUpperCase().replace(/[^A-Z0-9]/g, '')
   for (const [field, ending] of Object.entries(ENDINGS))
-    if (ending.test(text)) return { field: field as Field, group: text.replace(ending, '') }
-  return { field: undefined, group: text }
+    if (ending.test(name)) return { name, field: field as Field, group: name.replace(ending, '') }
+  return { name, field: undefined, group: name }
 }
 
 export function readParameters({ inputs }: Container): readonly Parameter[] {
@@ -75,10 +77,32 @@ export function readParameters({ inputs }: Container): readonly Parameter[] {
   return [...ofVariables, ...ofFiles]
 }
 
-/** The parameter of the same group that holds another field. */
-export const findSibling = (
+/** The parameter of the same group that holds another field. DB_NAME can be the NAME of DB, or the DB_NAME of no group. */
+export function findSibling(
   all: readonly Parameter[],
   { group, input }: Parameter,
   field: Field,
-): Parameter | undefined =>
-  all.find((other) => other.group === group && other.field === field && other.input !== input)
+): Parameter | undefined {
+  const isEnding = (rest: string) => ENDINGS[field].exec(rest)?.index === 0
+  return all.find(
+    (other) =>
+      other.input !== input && other.name.startsWith(group) && isEnding(other.name.slice(group.length)),
+  )
+}
+
+/** The database for a password. A script may combine PGPASSWORD with DB_NAME, so the only unclaimed name counts too. */
+export function findDatabase(all: readonly Parameter[], password: Parameter): string | undefined {
+  const sibling = findSibling(all, password, 'database')
+  if (sibling) return sibling.value
+  const claimed = all.flatMap((each) =>
+    each.field === 'password' && each.value !== password.value
+      ? (findSibling(all, each, 'database') ?? [])
+      : [],
+  )
+  const isDatabaseName = (each: Parameter) =>
+    /(DATABASE(NAME)?|DB(NAME)?)$/.test(each.name) && isForDatabase(each)
+  const names = new Set(
+    all.filter((each) => isDatabaseName(each) && !claimed.includes(each)).map(({ value }) => value),
+  )
+  return names.size === 1 ? [...names][0] : undefined
+}

@@ -2,10 +2,11 @@
 import { formatColumns } from '../../core/columns.ts'
 import { shellWord } from '../../core/text.ts'
 import { readsSecret, titleOf } from '../cluster/workloads.ts'
+import type { Redirection } from '../evidence/changes.ts'
 import type { Evidence } from '../evidence/clients.ts'
 import { addressOf } from '../evidence/outside-sessions.ts'
 import type { Findings, Sessions, User } from '../findings.ts'
-import type { Plan, Request } from '../plan.ts'
+import { type Plan, type Request, titlesOf } from '../plan.ts'
 import type { Proposal } from '../proposal.ts'
 import { countOf, distinct, listOf, oneLine } from '../wording.ts'
 import { commandsFor, type Step } from './commands.ts'
@@ -71,6 +72,9 @@ function describeUses(
   ]
 }
 
+const hasPlace = (redirections: readonly Redirection[], type: Redirection['place']['type']): boolean =>
+  redirections.some(({ place }) => place.type === type)
+
 /** What the search for applications has left open. */
 export function describeDoubts(
   { applications, retirements }: Plan,
@@ -83,6 +87,10 @@ export function describeDoubts(
     .filter(
       (workload) => workload.namespace === namespace && readsSecret(workload.containers, server.adminSecret),
     )
+  const withPasswordFile = applications
+    .filter(({ strategy }) => strategy === 'alternate')
+    .flatMap(({ clients }) => clients)
+    .filter(({ changes }) => hasPlace(changes.ofPassword, 'file') && hasPlace(changes.ofUsername, 'variable'))
   const outside = retirements.flatMap(({ username, by }) => {
     const addresses = outsideAddresses.get(username)
     if (!addresses) return []
@@ -100,6 +108,8 @@ export function describeDoubts(
       `The server's name appears in ${listOf(unclear.map(titleOf))}, but not with a user of this database. Check that before the last step.`,
     withAdminSecret.length > 0 &&
       `The admin Secret is also read by ${listOf(distinct(withAdminSecret.map(titleOf)))}. Only the application's credentials change, so remove any other use of that Secret.`,
+    withPasswordFile.length > 0 &&
+      `In ${listOf(titlesOf({ clients: withPasswordFile }))}, a rotation updates the password file of the old pods, but not their username variable. If the application reads that file again after it has started, import with --strategy keep.`,
     ...outside,
   ].filter((doubt) => typeof doubt === 'string')
 }

@@ -55,7 +55,7 @@ export async function assess(
     username === undefined ? pending.length > 0 : pending.includes(username)
   return {
     checks,
-    isEquivalent: openIn(ofCredentials).length === 0,
+    isEquivalent: openIn(checks.filter(({ subject }) => subject === 'credentials')).length === 0,
     blockers: openIn(checks).filter(matters),
   }
 }

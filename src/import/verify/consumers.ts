@@ -1,6 +1,6 @@
 /** Checks that every client takes its credentials from the Login's Secret, in its template and in each of its pods. */
 import { readContainers } from '../cluster/inputs.ts'
-import { type Pod, readsSecret, resourceOf, titleOf, type Workload } from '../cluster/workloads.ts'
+import { isLeaving, type Pod, readsSecret, resourceOf, titleOf, type Workload } from '../cluster/workloads.ts'
 import { findPairs } from '../evidence/passwords.ts'
 import { toSubject } from '../evidence/search.ts'
 import { containsPassword, namesUser } from '../evidence/text.ts'
@@ -69,8 +69,6 @@ function findProblems(state: State, application: ApplicationState, workload: Wor
   const oldPods = workload.pods.filter(
     (pod) => !readsSecret(containersOf(state, pod), application.secretName),
   )
-  // A Job ends by itself.
-  const isLeaving = (pod: Pod) => pod.isTerminating || pod.controller?.startsWith('job/') === true
   if (oldPods.length > 0) {
     const isTransient = oldPods.every(isLeaving)
     const advice = isTransient

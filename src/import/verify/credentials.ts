@@ -113,7 +113,7 @@ function describe(
     findings,
     notes: [
       ...(intended.length > 0
-        ? [`As planned, the application loses the powers of an admin user: ${summarize(intended)}.`]
+        ? [`As planned, the application loses the powers of an admin user: ${intended.join('; ')}.`]
         : []),
       ...(intendedDifferences.includes('query-cancellation') ? [QUERY_CANCELLATION] : []),
       ...(isRetired ? [] : skipped.map((sentence) => `Skipped: ${sentence}`)),

@@ -1,6 +1,6 @@
 /** Lists what still depends on an old password. */
 import { capitalize } from '../../core/text.ts'
-import { readsSecret, resourceOf, titleOf, type Workload } from '../cluster/workloads.ts'
+import { isLeaving, readsSecret, resourceOf, titleOf, type Workload } from '../cluster/workloads.ts'
 import { describeCopy, type Suspect } from '../evidence/clients.ts'
 import { type Copy, findCopies } from '../evidence/copies.ts'
 import { type Subject, toSubject } from '../evidence/search.ts'
@@ -112,7 +112,7 @@ function findInPods(state: State, user: UserState, workload: Workload, password:
   if (pods.length === 0) return undefined
   return {
     message: `These pods of ${titleOf(workload)} have ${password}: ${listOf(pods.map(({ name }) => name))}.`,
-    isTransient: pods.every(({ isTerminating }) => isTerminating),
+    isTransient: pods.every(isLeaving),
   }
 }
 

@@ -1,5 +1,5 @@
 /** Checks an old user's sessions. No session of a new user is required, because an idle application or a CronJob has none. */
-import { titleOf } from '../cluster/workloads.ts'
+import { isLeaving, titleOf } from '../cluster/workloads.ts'
 import { addressOf, findOutsideSessions, isFromOperator, isFromPooler } from '../evidence/outside-sessions.ts'
 import type { Sessions } from '../findings.ts'
 import { countOf, distinct, listOf } from '../wording.ts'
@@ -25,7 +25,7 @@ export function checkSessions(state: State, user: UserState): readonly Check[] {
       sessions.reduce((sum, each) => sum + each.count, 0),
       'session',
     )
-    const hasLeavingPods = workloads.some(({ pods }) => pods.some(({ isTerminating }) => isTerminating))
+    const hasLeavingPods = workloads.some(({ pods }) => pods.some(isLeaving))
     const areIdleInPooler = sessions.every((each) => each.isIdle !== false && isFromPooler(each, topology))
     const advice = areIdleInPooler
       ? 'A pooler closes its idle connections after a while.'

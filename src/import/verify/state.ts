@@ -36,6 +36,7 @@ export interface UserState extends RecordedUser {
 }
 
 export interface State {
+  readonly record: ImportRecord
   readonly reader: ClusterReader
   readonly target: Target
   readonly server: ImportServer
@@ -109,6 +110,7 @@ async function readState(
   })
   return {
     ...base,
+    record,
     server: { ...server, found: { ...server.found, sessions } },
     inventory,
     topology,

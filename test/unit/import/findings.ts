@@ -118,9 +118,9 @@ export function mysql(changes: Partial<MysqlUser> = {}): MysqlFindings {
 }
 
 /** A Deployment that logs in as this user, with three variables. */
-export const loggedInAs = (username: string, where = 'shop/web') =>
+export const loggedInAs = (username: string, where = 'shop/web', database = 'shop') =>
   deployment(where, {
-    env: toEnv({ DB_HOST: HOST, DB_USER: username, DB_PASSWORD: PASSWORD, DB_NAME: 'shop' }),
+    env: toEnv({ DB_HOST: HOST, DB_USER: username, DB_PASSWORD: PASSWORD, DB_NAME: database }),
   })
 
 export const SERVER = [

@@ -22,9 +22,7 @@ describe('on PostgreSQL', () => {
     ])
     expect(text).toContain('It cannot alter the tables of app and postgres')
     expect(files['handover.sql']).toBeUndefined()
-    expect(steps.at(-1)?.lines).toEqual(
-      ['app', 'migrator'].map((name) => `kubectl revoke -n db shop.old-${name} --wait=5m`),
-    )
+    expect(steps.at(-1)?.title).toContain('Revoke the old password of app and migrator.')
   })
 
   test('a workload with two users gets Logins that name them', async () => {
@@ -77,7 +75,8 @@ describe('on PostgreSQL', () => {
     ])
     expect([spec.server.owners, spec.accounts]).toEqual([['shop_owner'], [{ ...web, access: 'owner' }]])
     const handover = ['shop', 'queue'].map((name) => `sh shop/psql.sh ${name} shop/handover.sql`)
-    expect([steps[0]?.lines, steps.at(-1)?.lines, steps.length]).toEqual([handover, handover, 4])
+    expect([steps[0]?.lines, steps.at(-2)?.lines]).toEqual([handover, handover])
+    expect(steps.at(-1)?.title).toBe('Check that every client has moved.')
   })
 
   test('where the operator has chosen another role for owner, the application names its own', async () => {
@@ -137,13 +136,12 @@ describe('on PostgreSQL', () => {
   })
 
   test.each([
-    ['app', 'kubectl revoke -n db shop.old-app --wait=5m', false],
-    ['other', 'kubectl revoke -n db shop.old-app', true],
-  ])('with the owner %s, a user with definer code gets: %s', async (owner, revoke, isWarned) => {
+    ['app', false],
+    ['other', true],
+  ])('with the owner %s, a user with definer code gets a warning: %s', async (owner, isWarned) => {
     const obstacles = [{ kind: 'routine', owner: 'app', name: 'public.f()' }] as const
     const found = postgresql([role('app'), role('other')], [owner], { obstacles })
-    const { steps, text } = await importWith(found, loggedInAs('app'))
-    expect(steps.at(-1)?.lines).toEqual([revoke])
+    const { text } = await importWith(found, loggedInAs('app'))
     expect(text.includes('app owns the SECURITY DEFINER code public.f()')).toBe(isWarned)
   })
 
@@ -172,7 +170,7 @@ describe('on MySQL and MariaDB', () => {
       credentials: { namespace: 'db', names: ['shop.web-a', 'shop.web-b'] },
       rotation: { request: 1 },
     })
-    expect(steps.at(-1)?.lines[0]).toBe('cp shop/last-step/logins.yaml shop/logins.yaml')
+    expect(steps.at(-1)?.lines).toEqual(['mintonce import finish shop'])
   })
 
   test.each([

@@ -23,7 +23,11 @@ test("the guide shows the screen and the files, and the folder's README has the 
   const { stdout, files, steps, folder } = await importWith(FOUND, WEB, ['--tls-mode=disable'])
   expect(stdout.trim()).toBe(codeOf('#existing-output').trim())
   expect(files['accountset.yaml']?.trim()).toBe(codeOf('#existing-accountset').trim())
-  const blocks = [...(files['README.md'] ?? '').replaceAll(folder, 'shop').matchAll(/```sh\n(.*?)\n```/gs)]
+  const blocks = [
+    ...(/## Steps.*?\n## /s.exec(files['README.md'] ?? '')?.[0] ?? '')
+      .replaceAll(folder, 'shop')
+      .matchAll(/```sh\n(.*?)\n```/gs),
+  ]
   expect(blocks.map(([, text]) => text)).toEqual(steps.map(({ lines }) => lines.join('\n')))
   expect(codeOf('#existing-steps').trim()).toBe(steps.flatMap(({ lines }) => lines).join('\n'))
 })
@@ -143,7 +147,7 @@ test('odd names stay text in YAML, in the shell and on the screen', async () => 
     const isHandover = round % 3 === 1
     const { stdout, files, spec, steps } = await importWith(
       found,
-      loggedInAs(isHandover ? 'postgres' : user),
+      loggedInAs(isHandover ? 'postgres' : user, 'shop/web', database),
       [`--database=${database}`],
     )
 

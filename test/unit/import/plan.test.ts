@@ -75,7 +75,7 @@ test("a Service without a selector leads to its endpoint's pod, which is not tak
     { kind: 'Service', metadata: { namespace: 'db', name: 'patroni' }, spec: { ports: [{ port: 5432 }] } },
     {
       kind: 'EndpointSlice',
-      metadata: { namespace: 'db', name: 'patroni' },
+      metadata: { namespace: 'db', name: 'patroni', labels: { 'kubernetes.io/service-name': 'patroni' } },
       ports: [{ name: '', port: 7432 }],
       endpoints: [{ targetRef: { kind: 'Pod', name: 'patroni-1' } }],
     },
