@@ -1,11 +1,11 @@
 /** import.json: what `verify`, `prepare` and `finish` need to know of the plan. It refers to Secrets, and holds no password. */
-import { parseJson } from '../core/json.ts'
+import { isObject, own, parseJson } from '../core/json.ts'
 import { read } from '../engines/shape.ts'
 import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
 import type { KeyRef } from './cluster/inputs.ts'
 import { ImportError } from './findings.ts'
 import type { ReleaseRef } from './helm/releases.ts'
-import { type Connection, type Retirement, STRATEGIES, type Strategy } from './plan.ts'
+import { type Connection, changesUsername, type Retirement, STRATEGIES, type Strategy } from './plan.ts'
 
 export const RECORD_FILE = 'import.json'
 const FORMAT_VERSION = 1
@@ -86,17 +86,37 @@ const STORED = {
 
 /** `path` is only for messages. */
 export function parseRecord(text: string, path: string): ImportRecord {
-  const { formatVersion, ...stored } = read(STORED, parseJson(text.replace(/^\ufeff/, '')))
+  const damaged = (damage: string) =>
+    new ImportError(`${path} is damaged: ${damage}. Restore the file as import wrote it`)
+  const json = parseJson(text)
+  const { formatVersion, ...stored } = read(STORED, json)
   if (formatVersion !== undefined && formatVersion > FORMAT_VERSION)
     throw new ImportError(`${path} was written by a newer version of mintonce: use that version`)
+  if (formatVersion !== FORMAT_VERSION) throw damaged('it is not JSON with a formatVersion')
+
   const users = stored.users.map((user) => ({
     ...user,
-    retirement: user.retirement.by ? user.retirement : undefined,
+    retirement: user.retirement.by || user.retirement.username ? user.retirement : undefined,
   }))
   const record = { ...stored, users } as ImportRecord
-  const damage = formatVersion === FORMAT_VERSION ? findDamage(record) : 'it is not JSON with a formatVersion'
-  if (damage === undefined) return record
-  throw new ImportError(`${path} is damaged: ${damage}. Restore the file as import wrote it`)
+  const damage = findWrongType(json, stored, '') ?? findDamage(record)
+  if (damage !== undefined) throw damaged(damage)
+  return record
+}
+
+/** `read` replaces a value of the wrong type or a missing list with an empty one, which would turn off a check. */
+function findWrongType(json: unknown, typed: unknown, field: string): string | undefined {
+  const damage = `${field} is not valid`
+  if (Array.isArray(typed)) {
+    if (!Array.isArray(json)) return damage
+    return typed.map((item, index) => findWrongType(json[index], item, `${field}[${index}]`)).find(Boolean)
+  }
+  if (json === undefined) return undefined
+  if (!isObject(typed)) return json === typed ? undefined : damage
+  if (!isObject(json)) return damage
+  return Object.entries(typed)
+    .map(([key, value]) => findWrongType(own(json, key), value, field ? `${field}.${key}` : key))
+    .find(Boolean)
 }
 
 function findDamage({ accountSet, applications, users }: ImportRecord): string | undefined {
@@ -110,11 +130,16 @@ function findDamage({ accountSet, applications, users }: ImportRecord): string |
       !users.some(({ username }) => username === oldUsername),
   )
   if (application >= 0) return `applications[${application}] is not valid`
-  const user = users.findIndex(
-    ({ username, retirement }) =>
-      !applications.some(({ oldUsername }) => oldUsername === username) ||
-      (retirement !== undefined && !isValidRetirement(retirement, username)),
-  )
+  const user = users.findIndex(({ username, retirement }) => {
+    const strategies = applications.flatMap((each) => (each.oldUsername === username ? each.strategy : []))
+    // Any other way to revoke a kept user's password would lock its application out.
+    const isKept = !strategies.every(changesUsername)
+    return (
+      strategies.length === 0 ||
+      isKept !== (retirement?.by === 'rotation') ||
+      (retirement !== undefined && !isValidRetirement(retirement, username))
+    )
+  })
   return user >= 0 ? `users[${user}] is not valid` : undefined
 }
 

@@ -5,7 +5,7 @@ import { assess, type FolderOptions } from '../verify/assess.ts'
 import { describeChecks, WAIVER } from '../verify/checklist.ts'
 import { readRecord } from '../verify/folder.ts'
 import { type State, withState } from '../verify/state.ts'
-import { retire } from './retire.ts'
+import { requireRetirable, retire } from './retire.ts'
 
 export interface FinishOptions extends FolderOptions {
   /** For the findings that go away by themselves, and again for the revocation. */
@@ -38,8 +38,10 @@ export function runFinish(options: FinishOptions, services: ImportServices): Pro
     }
     if (state.users.length === 0)
       services.print('This import moves no application, so there is nothing to revoke.')
+    const context = { folder, state, services }
+    for (const user of state.users) await requireRetirable(user, context)
     for (const user of state.users) {
-      const sentences = await retire(user, { folder, state, services, deadline: services.now() + timeoutMs })
+      const sentences = await retire(user, { ...context, deadline: services.now() + timeoutMs })
       services.print(sentences.flatMap((sentence) => wrap('', sentence)).join('\n'))
     }
     return 0

@@ -1,18 +1,16 @@
 /** `mintonce import prepare`: copies a kept user's current password into its Login's Secret. The password stays in memory. */
-import { addressTemplates } from '../../core/server-address.ts'
 import { encodeData } from '../../core/text.ts'
-import { read } from '../../engines/shape.ts'
+import { LOGIN_API_VERSION } from '../../logins/login.ts'
 import { fill } from '../../logins/secret/placeholders.ts'
 import { LOGIN_LABEL } from '../../logins/secret/secret.ts'
 import { createClusterWriter } from '../cluster/writer.ts'
 import type { UserCredentials } from '../credentials.ts'
 import { ImportError } from '../findings.ts'
 import { exitCodeOf, type ImportServices } from '../services.ts'
-import { readLoginManifest, readRecord } from '../verify/folder.ts'
+import { readRecord } from '../verify/folder.ts'
 import { type ApplicationState, type State, type UserState, withState } from '../verify/state.ts'
 import { oneLine } from '../wording.ts'
-
-const LOGIN = { spec: { secret: { name: String, type: String, data: Object } } }
+import { type PostponedLogin, readPostponedLogin } from './postponed-login.ts'
 
 /** Returns the exit code. */
 export function runPrepare(
@@ -43,26 +41,24 @@ interface Task {
 /** Returns the line to print. */
 async function prepare(task: Task, services: ImportServices): Promise<string> {
   const { folder, state, user, application } = task
-  const { namespace, login, loginObject } = application
-  if (loginObject) return `The Login ${namespace}/${login} exists, and writes its own Secret.`
+  const { namespace, login } = application
+  // In this order, a Login that is created meanwhile either shows here, or makes the write below fail.
+  const existing = await state.reader.get('v1/secrets', login, namespace)
+  if (await state.reader.get(`${LOGIN_API_VERSION}/logins`, login, namespace))
+    return `The Login ${namespace}/${login} exists, and writes its own Secret.`
 
-  const { name, type, data } = read(LOGIN, await readLoginManifest(folder, application)).spec.secret
-  if (name && name !== login)
-    throw new ImportError(
-      `the Login ${namespace}/${login} names another Secret than the patches do: remove its spec.secret.name`,
-    )
+  const { type, templates, address } = await readPostponedLogin({ folder, state, services }, application)
   const [password] = user.oldPasswords
   if (password === undefined)
     throw new ImportError(
       `no workload has a working password of ${user.username}. Restore the application's Secret, and run this command again`,
     )
-  const existing = await state.reader.get('v1/secrets', login, namespace)
   if (existing && existing.metadata.labels?.[LOGIN_LABEL] !== login)
     throw new ImportError(
       `the Secret ${namespace}/${login} exists, and does not belong to this import. Delete the folder and import again, which chooses another name`,
     )
 
-  const values = await renderData(task, { username: user.username, password }, data, services)
+  const values = renderData(state, { username: user.username, password }, { templates, address })
   const writer = createClusterWriter(services.fetch)
   const secret = { namespace, name: login }
   if (existing)
@@ -80,30 +76,18 @@ async function prepare(task: Task, services: ImportServices): Promise<string> {
 }
 
 /** The keys that the Login will write. */
-async function renderData(
-  { state, user, application }: Task,
+function renderData(
+  state: State,
   credentials: UserCredentials,
-  data: Readonly<Record<string, unknown>>,
-  { mintonce }: ImportServices,
-): Promise<Readonly<Record<string, string>>> {
-  const [account] = application.accounts
-  const answer =
-    account && (await mintonce.get({ namespace: state.set.metadata.namespace, name: account.credential }))
-  if (!answer?.ok) {
-    const why = answer ? answer.failure.message : 'the AccountSet has no such entry'
-    throw new ImportError(
-      `the Credential for ${application.entry} cannot be read: ${why}. Apply the folder, and wait until the AccountSet is ready`,
-    )
-  }
-  const { address } = answer.value.spec
+  { templates, address }: Pick<PostponedLogin, 'templates' | 'address'>,
+): Readonly<Record<string, string>> {
   // A Login percent-encodes a password, which only a URI allows. A minted one needs no encoding, but the old one may.
   const copies = state.evidence.clients
-    .filter(({ username }) => username === user.username)
+    .filter(({ username }) => username === credentials.username)
     .flatMap((client) => client.copies)
   const render = (template: string) =>
     copies.find(({ string }) => string?.template === template)?.input.value ??
     fill(template, credentials, address)
-  const templates = { ...addressTemplates(address), ...data, username: '{username}', password: '{password}' }
   return Object.fromEntries(
     Object.entries(templates).map(([key, template]) => [key, encodeData(render(String(template)) ?? '')]),
   )

@@ -2,30 +2,44 @@
 import { capitalize } from '../../core/text.ts'
 import { findCondition, LOGIN_API_VERSION, readyCondition } from '../../logins/login.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../operator/account-set.ts'
+import { decodeSecretData } from '../cluster/object-data.ts'
 import { createClusterWriter } from '../cluster/writer.ts'
 import { ImportError } from '../findings.ts'
 import { pathIn } from '../output/commands.ts'
 import { LOGINS_FILE } from '../output/manifests.ts'
-import type { ImportServices } from '../services.ts'
-import { readLoginManifest } from '../verify/folder.ts'
-import {
-  type ApplicationState,
-  hasOldPassword,
-  keptApplicationOf,
-  type State,
-  type UserState,
-} from '../verify/state.ts'
-import { updateLoginsFile } from './logins-file.ts'
+import { type ApplicationState, hasOldPassword, keptApplicationOf, type UserState } from '../verify/state.ts'
+import { editLoginsFile, updateLoginsFile } from './logins-file.ts'
+import { createPostponedLogin, type FolderContext, requireSafeToCreate } from './postponed-login.ts'
 
-export interface RetireContext {
-  readonly folder: string
-  readonly state: State
-  readonly services: ImportServices
+interface RetireContext extends FolderContext {
   /** When to stop waiting. */
   readonly deadline: number
 }
 
 const POLL_MS = 500
+
+/** Throws if the folder or the AccountSet does not allow the revocation. Call it for every user before the first change. */
+export async function requireRetirable(user: UserState, context: FolderContext): Promise<void> {
+  const { username, retirement, isRetired, applications } = user
+  const { set, server } = context.state
+  const kept = keptApplicationOf(applications)
+  if (kept) await editLoginsFile(context.folder, kept)
+  if (kept && !kept.loginObject) await requireSafeToCreate(context, kept)
+  if (isRetired) return
+
+  const isAdminUser =
+    username === server.endpoint.username ||
+    server.found.users.some(({ name, isAdministrator }) => name === username && isAdministrator)
+  if (retirement?.by === 'lock' && isAdminUser)
+    throw new ImportError(`${username} is an admin user, which this command never locks. Nothing was changed`)
+  const account = set.spec.accounts?.find(
+    ({ name }) => retirement?.by === 'revoke' && name === retirement.entry,
+  )
+  if (account && (account.username ?? account.name) !== username)
+    throw new ImportError(
+      `the entry ${account.name} of the AccountSet is not for ${username}, so nothing was changed`,
+    )
+}
 
 /** Returns the sentences to print. */
 export async function retire(user: UserState, context: RetireContext): Promise<readonly string[]> {
@@ -66,17 +80,17 @@ async function waitUntil(
 async function revoke(username: string, entry: string, context: RetireContext): Promise<readonly string[]> {
   const { set, server } = context.state
   const { mintonce } = context.services
-  const account = set.spec.accounts?.find(({ name }) => name === entry)
-  if (!account)
+  if (!set.spec.accounts?.some(({ name }) => name === entry))
     return [`The old password of ${username} still works, because the AccountSet has no entry ${entry}.`]
-  if ((account.username ?? account.name) !== username)
-    throw new ImportError(
-      `the entry ${entry} of the AccountSet is not for ${username}, so nothing was revoked`,
-    )
 
   const credential = { namespace: set.metadata.namespace, name: `${set.metadata.name}.${entry}` }
   const answer = await mintonce.revoke(credential)
-  if (!answer.ok)
+  // Another run may have revoked it at the same moment.
+  const isRevoked = async () => {
+    const read = await mintonce.get(credential)
+    return read.ok && read.value.status.password?.origin === 'Revoked'
+  }
+  if (!answer.ok && !(await isRevoked()))
     throw new ImportError(
       `${credential.namespace}/${credential.name} cannot be revoked: ${answer.failure.message}`,
     )
@@ -118,11 +132,12 @@ async function rotate(
       : 'the operator still reports the old password'
   })
 
+  // If the rotation was already under way, the search may have taken the new password for an old one.
+  const secret = await state.reader.get('v1/secrets', application.secretName, namespace)
+  const oldPasswords = user.oldPasswords.filter((each) => each !== decodeSecretData(secret?.data).password)
   // The open connection has the verifiers from before the rotation.
   const verdicts = await services.withServer(state.target, ({ checkPassword }) =>
-    Promise.all(
-      user.oldPasswords.map((password) => checkPassword({ username: user.username, password }, true)),
-    ),
+    Promise.all(oldPasswords.map((password) => checkPassword({ username: user.username, password }, true))),
   )
   if (verdicts.includes(true))
     throw new ImportError(
@@ -136,18 +151,13 @@ async function rotate(
   ]
 }
 
-async function requestRotation(
-  application: ApplicationState,
-  { folder, services }: RetireContext,
-): Promise<void> {
+async function requestRotation(application: ApplicationState, context: RetireContext): Promise<void> {
   const { namespace, login: name, loginObject, accounts } = application
-  const writer = createClusterWriter(services.fetch)
-  if (!loginObject)
-    return writer.create('Login', { namespace, name }, await readLoginManifest(folder, application))
+  if (!loginObject) return createPostponedLogin(context, application)
   const names = accounts.map(({ credential }) => credential)
   // The request differs from each earlier one. Only the cluster has it, so that applying the folder does not undo a later one.
   const request = `import-${loginObject.metadata.generation}`
-  return writer.patch(
+  return createClusterWriter(context.services.fetch).patch(
     'Login',
     { namespace, name },
     { spec: { credentials: { names }, rotation: { request } } },

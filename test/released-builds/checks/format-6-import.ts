@@ -1,4 +1,4 @@
-/** Follows the steps in a folder that a released `mintonce import` wrote, with today's commands and controllers. */
+/** Follows the steps in a folder that a released `mintonce import` wrote, with today's commands and controllers. `verify` and `finish` must understand it too. */
 import { globSync } from 'node:fs'
 import { cp, mkdtemp, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
@@ -64,7 +64,11 @@ export async function expectImportApplies(cluster: RealCluster, server: StoredSe
   const check = `mintonce check ${IMPORTED}/accountset.yaml ${IMPORTED}/logins.yaml`
   const { username, password } = imported.applicationUser
   expect(await server.admits(username, password)).toBe(true)
-  for (const line of [check, ...(await readSteps())]) {
+  const steps = await readSteps()
+  const verify = `mintonce import verify ${IMPORTED} --kubeconfig=kubeconfig`
+  const move = steps.findIndex((line) => line.includes(' patch '))
+  const finish = `mintonce import finish ${IMPORTED} --kubeconfig=kubeconfig`
+  for (const line of [check, ...steps.toSpliced(move, 0, verify, `! ${finish}`), finish]) {
     const { code, stdout, stderr } = await bash('-c', `cd ${directory}; PATH=$PATH:${dirname(psql)}; ${line}`)
     expect(code, `${line}\n${stdout}${stderr}`).toBe(0)
   }
