@@ -1,12 +1,16 @@
 /** The folder's README: the plan and its steps, and how to back out. */
+import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
 import { listCredentials } from '../../operator/account-set.ts'
 import { toRollbackSteps } from '../deployment/steps.ts'
+import { deliveryOf, toLabel } from '../plan.ts'
 import type { Proposal } from '../proposal.ts'
 import { listOf, oneLine } from '../wording.ts'
-import { commandsFor, pathIn, type Step, shellStep } from './commands.ts'
+import { command, commandsFor, manualStep, pathIn, type Step, shellStep } from './commands.ts'
 import { describeLeftOut, describeStrategies } from './explanations.ts'
 import { FINAL_LOGINS_FILE, keepsUser, LOGINS_FILE } from './manifests.ts'
 import { flow } from './yaml.ts'
+
+const FORGOTTEN_ENTRY = 'forgotten-client'
 
 /** Names from the database must not become links, images or HTML. */
 const asMarkdown = (text: string): string => oneLine(text).replace(/[\\`*<>[\]&]|(?<!\w)_|_(?!\w)/g, '\\$&')
@@ -46,45 +50,69 @@ export function writeReadme(proposal: Proposal, steps: readonly Step[]): string 
   ].join('\n')
 }
 
+function waitForAccountSet(proposal: Proposal): string {
+  const { namespace, name } = proposal
+  const flags = ['--for=condition=Ready', '--timeout=5m']
+  return commandsFor(proposal).kubectl('-n', namespace, 'wait', ...flags, `accountset/${name}`)
+}
+
 function describeGitOps(proposal: Proposal): readonly string[] {
   const { folder, retirements, applications } = proposal
+  const { mintonce } = commandsFor(proposal)
   const entries = retirements.flatMap((retirement) => (retirement.by === 'revoke' ? retirement.entry : []))
-  const changes = [
-    ...(entries.length > 0
-      ? [`remove ${listOf(entries)} from accountset.yaml, which locks the old user`]
-      : []),
-    ...(applications.some(keepsUser) ? [`merge ${FINAL_LOGINS_FILE} into ${LOGINS_FILE}`] : []),
-  ]
-  if (changes.length === 0 || retirements.some(({ by }) => by === 'lock')) return []
+  const kept = applications.filter(keepsUser)
+  // Only `finish` can lock a user that the operator does not manage.
+  if (entries.length + kept.length === 0 || retirements.some(({ by }) => by === 'lock')) return []
   return [
-    ...paragraph('If Flux or Argo CD applies this folder, you can replace the last step with a commit.'),
+    ...paragraph('If Flux or Argo CD applies this folder, you can revoke the old password with a commit instead of the last step.'),
     ...numbered([
-      ...shellStep('Check that nothing needs the old password.', [
-        commandsFor(proposal).mintonce('import', 'verify', folder, '--ready'),
+      ...shellStep('Check that nothing needs the old password. Continue only if this succeeds.', [
+        mintonce('import', 'verify', folder, '--ready'),
       ]),
-      { title: `If that succeeds, ${changes.join(', and ')}. Commit the change.`, language: 'sh', lines: [] },
+      ...entries.map((entry) =>
+        manualStep(
+          `Remove the entry ${entry} from ${pathIn(folder, 'accountset.yaml')}. The operator will lock its user.`,
+        ),
+      ),
+      ...shellStep(
+        `Replace ${LOGINS_FILE} with its final version, which starts the first rotation. If you have edited ${LOGINS_FILE}, first make the same edits in ${FINAL_LOGINS_FILE}.`,
+        kept.length > 0
+          ? [command('cp', pathIn(folder, FINAL_LOGINS_FILE), pathIn(folder, LOGINS_FILE))]
+          : [],
+      ),
+      manualStep('Commit the folder, and wait until Flux or Argo CD has applied it.'),
+      ...shellStep(
+        'Confirm the result with the server. This changes nothing if the commit has taken effect. Otherwise it revokes the old password itself, for example if server-side apply has kept an entry that kubectl applied earlier.',
+        [waitForAccountSet(proposal), mintonce('import', 'finish', folder)],
+      ),
     ]),
   ]
 }
 
-function describeAbandoning(proposal: Proposal): readonly string[] {
-  const { namespace, name, applications, entries, handover } = proposal
-  const { kubectl } = commandsFor(proposal)
-  const revokes = applications.flatMap((application) => {
+/** The Credentials whose passwords the import has added. */
+function listNewCredentials({ name, applications, entries }: Proposal): readonly string[] {
+  return applications.flatMap((application) => {
     const account = entries.find((entry) => entry.account.name === application.name)?.account
-    const all = account && application.strategy !== 'keep' ? listCredentials(name, account) : []
-    // The first Credential of a kept MySQL user stands for its old password.
-    return all.slice(application.strategy === 'dual-password' ? 1 : 0).map(({ credential }) => credential)
+    const all = account ? listCredentials(name, account) : []
+    // The first Credential of a kept user stands for its old password.
+    return all.slice(keepsUser(application) ? 1 : 0).map(({ credential }) => credential)
   })
+}
+
+function describeAbandoning(proposal: Proposal): readonly string[] {
+  const { namespace, name, applications, handover } = proposal
+  const { kubectl } = commandsFor(proposal)
   const removeLogins = applications.map(({ namespace, login }) =>
     kubectl('-n', namespace, 'delete', '--ignore-not-found', `login/${login}`, `secret/${login}`),
   )
   const terminates = applications.some(({ strategy }) => strategy === 'dual-password')
+  const interruption =
+    ' This terminates all sessions of the kept user and briefly rejects new ones, so the application must reconnect.'
   return [
     ...paragraph(
-      'Until the last step, the old passwords work and you can back out. Skip what you have not done yet.',
+      'You can back out until you run the last step, because the old passwords still work. Skip any step below that undoes something you have not done. If Flux or Argo CD applies this folder, suspend that first.',
     ),
-    '> **Warning:** Do not remove an entry with `adopt: true` from the AccountSet, because that locks its user. Delete the whole AccountSet instead.',
+    '> **Warning:** Do not remove an entry with `adopt: true` from the AccountSet, because that locks its user. Delete the whole AccountSet instead, as shown below.',
     '',
     ...numbered([
       ...toRollbackSteps(proposal),
@@ -93,13 +121,20 @@ function describeAbandoning(proposal: Proposal): readonly string[] {
         removeLogins,
       ),
       ...shellStep(
-        `Revoke the new passwords.${terminates ? " This terminates the kept user's sessions, and the application reconnects." : ''}`,
-        revokes.map((credential) => kubectl('revoke', '-n', namespace, credential, '--wait=5m')),
+        `Revoke the new passwords.${terminates ? interruption : ''}`,
+        listNewCredentials(proposal).map((credential) =>
+          kubectl('revoke', '-n', namespace, credential, '--wait=5m'),
+        ),
       ),
-      ...shellStep('Delete the AccountSet. The old users stay as they are.', [
-        kubectl('-n', namespace, 'delete', `accountset/${name}`),
-      ]),
+      ...shellStep(
+        'Delete the AccountSet, and then its account Secrets. If you have added accounts or teams, revoke their passwords first, because they would keep working.',
+        [
+          kubectl('-n', namespace, 'delete', `accountset/${name}`),
+          kubectl('-n', namespace, 'delete', 'secrets', '-l', `${ACCOUNT_SET_LABEL}=${name}`),
+        ],
+      ),
     ]),
+    ...paragraph('The old users keep their passwords. Any new users remain on the server, and are locked.'),
     ...(handover?.isStep
       ? paragraph(
           `The tables stay with ${handover.owner}. As its member, ${handover.administrator} keeps all its privileges.`,
@@ -108,35 +143,56 @@ function describeAbandoning(proposal: Proposal): readonly string[] {
   ]
 }
 
-const describeStrategyChange = (): readonly string[] =>
-  paragraph(
-    'Abandon the import as above. Then run import again with another --output, and with --strategy keep or --strategy new. If you have applied nothing yet, only delete this folder first.',
-  )
+const describeStrategyChange = ({ namespace, name, folder }: Proposal): readonly string[] => [
+  ...paragraph('You can change the strategy until you run the last step.'),
+  ...numbered([
+    manualStep('If you have applied this folder, abandon the import as described above.'),
+    manualStep(`Delete the folder ${folder}.`),
+    manualStep(
+      `Run the same import command again, with --strategy keep to keep the existing user, or with --strategy new to create new users. Do not change the namespace or --name, because the existing user may still be marked as belonging to the AccountSet ${namespace}/${name}.`,
+    ),
+    manualStep('Follow the new steps.'),
+  ]),
+]
 
-function describeForgottenClient(proposal: Proposal): readonly string[] {
-  const { namespace, name, folder, applications, entries, server } = proposal
-  const { kubectl, mintonce } = commandsFor(proposal)
-  const [first] = applications
+/** An entry with the privileges of the first application. */
+function toForgottenEntry({ name, applications: [first], entries, server }: Proposal): object {
   const { access, role, privileges } =
     entries.find(({ account }) => account.name === first?.name)?.account ?? {}
-  const fallback = server.engine === 'postgresql' ? { role: first?.username } : { access: 'write' }
   const granted = Object.entries({ access, role, privileges }).filter(([, value]) => value !== undefined)
-  const entry = { name: 'forgotten', ...(granted.length > 0 ? Object.fromEntries(granted) : fallback) }
-  const secrets = listOf(applications.map((each) => `${each.namespace}/${each.login}`))
+  const fallback = server.engine === 'postgresql' ? { role: first?.username } : { access: 'write' }
+  return {
+    name: FORGOTTEN_ENTRY,
+    // All AccountSets of a server share its usernames.
+    username: `${toLabel(name, 'app')}-client`,
+    ...(granted.length > 0 ? Object.fromEntries(granted) : fallback),
+  }
+}
+
+function describeForgottenClient(proposal: Proposal): readonly string[] {
+  const { namespace, name, folder, applications } = proposal
+  const { kubectl, mintonce } = commandsFor(proposal)
+  const secrets = listOf(applications.map(deliveryOf))
   return [
     ...paragraph(
-      `A revoked password cannot be restored. "${mintonce('import', 'verify', folder)}" lists the workloads that still have it. A workload can take the username and the password from the Login's Secret in its own namespace: ${secrets}. Any other client needs its own user.`,
+      'A revoked password cannot be restored. If a client fails to log in after the last step, give it new credentials.',
     ),
     ...numbered([
+      ...shellStep('List the workloads that still have the revoked password.', [
+        mintonce('import', 'verify', folder),
+      ]),
+      manualStep(
+        `If the client is a workload in the same namespace as a Login's Secret (${secrets}), make it read the keys "username" and "password" from that Secret, and stop here. Any other client needs its own user.`,
+      ),
       {
-        title: `Add an entry under "accounts" in ${pathIn(folder, 'accountset.yaml')}, with the privileges that the client needs.`,
+        title: `Add an entry under "accounts" in ${pathIn(folder, 'accountset.yaml')}. Adjust its privileges to what the client needs.`,
         language: 'yaml',
-        lines: [`- ${flow(entry)}`],
+        lines: [`    - ${flow(toForgottenEntry(proposal))}`],
       },
-      ...shellStep('Create the user, and print its password once.', [
+      ...shellStep('Create the user, and mint its password. The password is shown only once.', [
         kubectl('apply', '-k', folder),
-        kubectl('-n', namespace, 'wait', '--for=condition=Ready', '--timeout=5m', `accountset/${name}`),
-        kubectl('mint', '-n', namespace, `${name}.forgotten`, '--wait=5m'),
+        waitForAccountSet(proposal),
+        kubectl('mint', '-n', namespace, `${name}.${FORGOTTEN_ENTRY}`, '--wait=5m'),
       ]),
     ]),
   ]
