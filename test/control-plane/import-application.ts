@@ -1,4 +1,4 @@
-/** An application for import.test.ts. The Deployment's controller is real. This file plays the ReplicaSets' controller and the kubelet. */
+/** An application for the tests of `import`. The Deployment's controller is real. This file plays the ReplicaSets' controller and the kubelet. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Client, type DatabaseServer, HOST } from '../support/databases/server.ts'
 import { type Admin, type Anything, decode } from '../support/kube.ts'
@@ -100,23 +100,27 @@ async function startPod(
   const pods = `/api/v1/namespaces/${namespace}/pods`
   const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name, uid, controller: true }]
   await admin.create(pods, {
-    metadata: { ...spec.template.metadata, name, ownerReferences },
+    // Without a node, only a finalizer keeps a pod while it terminates.
+    metadata: { ...spec.template.metadata, name, ownerReferences, finalizers: ['example.org/kubelet'] },
     spec: spec.template.spec,
   })
   const variables = await resolve(place, spec.template.spec.containers[0])
   await admin.change(`${pods}/${name}/status`, (pod) => Object.assign(pod, { status: RUNNING }))
   const connect = () => connectWith(server, variables)
   const stopWorking = keepWorking(connect, statements, failures)
+  const terminate = () => admin.remove(`${pods}/${name}`)
   async function stop(): Promise<void> {
+    await terminate()
     await stopWorking()
-    await admin.remove(`${pods}/${name}`)
+    await admin.change(`${pods}/${name}`, (pod) => Object.assign(pod.metadata, { finalizers: [] }))
   }
-  return { variables, connect, stop }
+  return { variables, connect, terminate, stop }
 }
 
 type Pod = Awaited<ReturnType<typeof startPod>>
 
-async function createDeployment(place: Place, workload: Workload): Promise<void> {
+/** Returns its manifest. */
+async function createDeployment(place: Place, workload: Workload): Promise<object> {
   const { admin, namespace } = place
   const { name } = workload
   const stringData = toVariables(place, workload)
@@ -124,7 +128,9 @@ async function createDeployment(place: Place, workload: Workload): Promise<void>
   const containers = [{ name: 'app', image: 'app', envFrom: [{ secretRef: { name } }] }]
   const template = { metadata: { labels: { app: name } }, spec: { containers } }
   const spec = { selector: { matchLabels: { app: name } }, template }
-  await admin.create(`/apis/apps/v1/namespaces/${namespace}/deployments`, { metadata: { name }, spec })
+  const deployment = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name, namespace }, spec }
+  await admin.create(`/apis/apps/v1/namespaces/${namespace}/deployments`, deployment)
+  return deployment
 }
 
 export type Application = Awaited<ReturnType<typeof deploy>>
@@ -141,6 +147,7 @@ export async function deploy(place: Place, workload: Workload, failures: string[
     const { replicas } = replicaSet.spec
     if (replicas > 0 && !pods.has(name)) pods.set(name, await startPod(place, replicaSet, workload, failures))
     // A pod stops counting as soon as it is told to stop, so a rollout ends before its old pod does.
+    if (replicas === 0) await pods.get(name)?.terminate()
     const status = {
       observedGeneration: generation,
       replicas,
@@ -160,11 +167,16 @@ export async function deploy(place: Place, workload: Workload, failures: string[
       if (each.status.observedGeneration !== each.metadata.generation) await scale(each)
   }
 
-  await createDeployment(place, workload)
+  const manifest = await createDeployment(place, workload)
   while (pods.size === 0) await scaleAll()
   const stopScaling = repeat(scaleAll)
   return {
+    manifest,
     newestPod: () => [...pods.values()].at(-1) as Pod,
+    /** Resolves when the old pods of the last rollout are gone. */
+    async settle(): Promise<void> {
+      while (pods.size > 1) await sleep(ROLLOUT_PAUSE_MS)
+    },
     stop: () => stopScaling().finally(() => Promise.all([...pods.values()].map((pod) => pod.stop()))),
   }
 }

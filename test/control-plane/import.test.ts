@@ -1,29 +1,31 @@
 /**
  * docs/existing-database.md for each layout of a database: `mintonce import` and its printed steps, a rotation, and a
- * team. The API server, the function, the helper, the operator, kubectl and the databases are real. The pods are imitated.
+ * team. The cluster is that of import-shop.ts.
  */
-import { readFile, writeFile } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { IS_USUAL_RUN } from '../sizes.ts'
-import {
-  type AccountSetPlace,
-  setsIn,
-  startAccountSetPlace,
-} from '../support/control-plane/account-set-place.ts'
-import { build } from '../support/control-plane/shipped.ts'
-import { succeed } from '../support/control-plane/stand-ins.ts'
-import { type Client, HOST, type Login, runOnce } from '../support/databases/server.ts'
+import { type Client, type Login, runOnce } from '../support/databases/server.ts'
 import type { Anything } from '../support/kube.ts'
-import { type PrintedStep, stepsIn } from '../support/pages/import-steps.ts'
-import { command } from '../support/processes/command.ts'
-import { type Running, startProgram } from '../support/processes/program.ts'
+import { stepsIn } from '../support/pages/import-steps.ts'
 import { timeFor } from '../support/soak.ts'
 import { type Application, deploy, keepWorking } from './import-application.ts'
 import { enter, type Family, type Host, type Layout, type Workload } from './import-layout.ts'
 import { MYSQL, startMysqlHost } from './import-mysql.ts'
 import { POSTGRESQL, startPostgresqlHost } from './import-postgresql.ts'
-import { buildPlugins, type Plugins } from './plugins.ts'
+import {
+  asAdministrator,
+  type Cluster,
+  createNamespace,
+  editFile,
+  follow,
+  importLineOf,
+  NO_LOGIN,
+  readSet,
+  run,
+  type Shop,
+  SOON,
+  startCluster,
+} from './import-shop.ts'
 
 interface Server {
   readonly name: string
@@ -59,94 +61,22 @@ const SERVERS: readonly Server[] = [
   { name: 'mysql', family: MYSQL, start: () => startMysqlHost('mysql') },
 ]
 
-const SOON = { timeout: 120_000, interval: 300 }
 const DENIED = /permission denied|must be owner|must be member|command denied|Access denied/
-const NO_LOGIN = /authentication failed|not permitted to log in|Access denied/
 
-// Each server and program has a listener that stops it when this process ends.
-process.setMaxListeners(20)
-
-let place: AccountSetPlace
-let plugins: Plugins
-let programs: readonly Running[] = []
-
-async function start(program: string, serviceAccount: string): Promise<Running> {
-  const config = JSON.parse(await readFile(place.kubeconfig, 'utf8'))
-  config.users[0].user.token = await place.plane.tokenOf('mintonce', serviceAccount)
-  const file = join(place.plane.folder, `${program}.kubeconfig`)
-  await writeFile(file, JSON.stringify(config))
-  return startProgram([join(plugins.bin, 'mintonce'), program, `--kubeconfig=${file}`], {
-    ready: /"event":"started"/,
-  })
-}
-
+let cluster: Cluster
 beforeAll(async () => {
-  ;[place, plugins] = await Promise.all([startAccountSetPlace(), buildPlugins()])
-  await place.plane.apply(await build('deploy/logins', place.plane))
-  await succeed(place.plane, ['wait', '--for=condition=Established', 'crd', '--all'])
-  programs = await Promise.all([start('deliver', 'mintonce-logins'), start('operator', 'mintonce-operator')])
+  cluster = await startCluster()
 })
-afterAll(async () => {
-  await Promise.all(programs.map((program) => program.stop()))
-  await Promise.all([plugins?.remove(), place?.stop()])
-})
-
-/** One layout on one server. `name` is that of its namespace, its AccountSet and its folder. */
-interface Shop {
-  readonly host: Host
-  readonly family: Family
-  readonly name: string
-  readonly database: string
-}
-
-const readSet = ({ name }: Shop) => place.admin.get(`${setsIn(name)}/${name}`)
-
-/** Runs a line in a shell, and returns what it prints. */
-async function run(shop: Shop, line: string): Promise<string> {
-  const { folder, kubeconfig, binaries } = place.plane
-  const env = {
-    PATH: [plugins.bin, dirname(binaries.kubectl), shop.host.bin, process.env.PATH].join(':'),
-    ...{ KUBECONFIG: kubeconfig, KUBECACHEDIR: join(folder, 'kubectl-cache'), KUBERC: 'off' },
-  }
-  const { code, stdout, stderr } = await command('sh', ['-c', line], { cwd: folder, env })
-  expect(code, `${line}\n${stdout}${stderr}`).toBe(0)
-  return stdout
-}
-
-const asAdministrator = async ({ host, database }: Shop, statements: readonly string[]) =>
-  runOnce(await enter(host, database, host.admin), ...statements)
-
-async function createNamespace({ host: { server, admin }, name }: Shop): Promise<void> {
-  const path = `/api/v1/namespaces/${name}`
-  await place.admin.create('/api/v1/namespaces', { metadata: { name } })
-  await vi.waitFor(() => place.admin.get(`${path}/serviceaccounts/default`), SOON)
-  const stringData = { ...admin, 'ca.crt': server.endpoint.tls.ca }
-  await place.admin.create(`${path}/secrets`, { metadata: { name: 'admin' }, stringData })
-}
+afterAll(() => cluster?.stop())
 
 function runImport(shop: Shop, { isOnlyForReaders }: Layout): Promise<string> {
-  const { engine, port } = shop.host.server.endpoint
-  const server = `--engine ${engine} --admin-secret admin --host ${HOST} --port ${port} --database ${shop.database}`
   const owners = isOnlyForReaders ? `--owners ${shop.host.admin.username}` : ''
-  return run(
-    shop,
-    `mintonce import -n ${shop.name} ${server} ${owners} --kubeconfig ${place.plane.kubeconfig}`,
-  )
-}
-
-async function follow(shop: Shop, steps: readonly PrintedStep[]): Promise<void> {
-  for (const { title, language, lines } of steps) {
-    expect(lines, `a step that only a person can do: ${title}`).not.toEqual([])
-    if (language === 'sql') await asAdministrator(shop, lines)
-    else for (const line of lines) await run(shop, line)
-  }
+  return run(shop, `mintonce ${importLineOf(shop)} ${owners}`)
 }
 
 /** Applies a change of the folder's AccountSet, and returns the teams' warnings. */
 async function editSet(shop: Shop, edit: (text: string) => string): Promise<readonly string[]> {
-  const file = join(place.plane.folder, shop.name, 'accountset.yaml')
-  await writeFile(file, edit(await readFile(file, 'utf8')))
-  await place.plane.apply(await readFile(file, 'utf8'))
+  await cluster.place.plane.apply(await editFile(shop, 'accountset.yaml', edit))
   await vi.waitFor(async () => {
     const { metadata, status } = await readSet(shop)
     const ready = { type: 'Ready', status: 'True', observedGeneration: metadata.generation }
@@ -190,7 +120,7 @@ async function expectNothingMissing(shop: Shop): Promise<void> {
 }
 
 async function mint(shop: Shop, team: string): Promise<Login> {
-  const member = `--as jane@example.org --as-group system:masters --kubeconfig ${place.plane.kubeconfig}`
+  const member = `--as jane@example.org --as-group system:masters ${cluster.flags}`
   const printed = await run(shop, `kubectl mint -n ${shop.name} ${shop.name}.${team} --wait=120s ${member}`)
   const [, username = '', password = ''] = /username: (.*)\npassword: (.*)/.exec(printed) ?? []
   return { username, password }
@@ -260,7 +190,7 @@ async function rotate(shop: Shop, application: Application, printed: string): Pr
   // Its name has a number if another layout's users have taken `web`.
   const [, login] = /login\/(web\S*)/.exec(printed) ?? []
   const before = application.newestPod()
-  await run(shop, `mintonce rotate ${login} -n ${shop.name} --wait --kubeconfig ${place.plane.kubeconfig}`)
+  await run(shop, `mintonce rotate ${login} -n ${shop.name} --wait ${cluster.flags}`)
   expect(application.newestPod().variables).not.toEqual(before.variables)
   await expect(before.connect()).rejects.toThrow(NO_LOGIN)
 }
@@ -271,7 +201,7 @@ async function takeOver(shop: Shop, layout: Layout): Promise<void> {
   await createNamespace(shop)
   const failures: string[] = []
   const applications: Application[] = []
-  const where = { admin: place.admin, server: host.server, namespace, database }
+  const where = { admin: cluster.place.admin, server: host.server, namespace, database }
   for (const workload of workloads) applications.push(await deploy(where, workload, failures))
   const web = applications[0] as Application
   const migrate = async (table: string) =>
@@ -316,7 +246,7 @@ describe.each(SERVERS.filter(({ usual }) => usual || !IS_USUAL_RUN))('$name', (s
     if (IS_USUAL_RUN && layout.name !== usual) continue
     const name = `${server.name}-${index}`
     test(layout.name, { timeout: timeFor(600_000) }, () =>
-      takeOver({ host, family, name, database: name.replaceAll('-', '_') }, layout),
+      takeOver({ cluster, host, family, name, database: name.replaceAll('-', '_') }, layout),
     )
   }
 })

@@ -1,0 +1,65 @@
+/** Today's `verify` and `finish`, on folders that version 0.5.0 writes during the test. They have no import.json. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test, vi } from 'vitest'
+import { readRecord } from '../../src/import/verify/folder.ts'
+import { stepsIn } from '../support/pages/import-steps.ts'
+import { timeFor } from '../support/soak.ts'
+import { buildRelease } from '../support/tools/releases.ts'
+import { type Migration, setUpMigrations } from './import-migration.ts'
+import { attempt, follow, importLineOf, pathOf, run } from './import-shop.ts'
+
+vi.setConfig({ testTimeout: timeFor(600_000) })
+
+const releasedCli = join(await buildRelease('4e1a3021'), 'dist/cli.js')
+const start = setUpMigrations()
+
+/** Follows the folder's steps until the application has moved. Returns what `finish` prints then. */
+async function finishReleasedImport({ shop, lineOf }: Migration): Promise<string> {
+  const steps = stepsIn(await run(shop, `${process.execPath} ${releasedCli} ${importLineOf(shop)}`))
+  expect(existsSync(pathOf(shop, 'import.json'))).toBe(false)
+  const move = steps.findIndex(({ title }) => title.startsWith('Move the applications'))
+  await follow(shop, steps.slice(0, move))
+
+  await run(shop, lineOf('verify'))
+  const early = await attempt(shop, lineOf('finish'))
+  expect(early.stdout).toContain(`[old-password:${shop.name}/deployment/${shop.name}-web]`)
+  expect(early.code).toBe(1)
+
+  await follow(shop, steps.slice(move, move + 1))
+  return run(shop, lineOf('finish'))
+}
+
+test('an ordinary owner on PostgreSQL is revoked', async () => {
+  const migration = await start('alternate')
+  expect(await finishReleasedImport(migration)).toContain('can no longer log in')
+  await migration.expectFinished()
+})
+
+test('a kept MariaDB user gets its first rotation, and logins.yaml loses its note', async () => {
+  const migration = await start('dual-password')
+  await finishReleasedImport(migration)
+  await migration.expectFinished()
+  const final = await migration.readFile('last-step/logins.yaml')
+  expect(await migration.readFile('logins.yaml')).toBe(final.replace(/^ *rotation: .*\n/m, ''))
+})
+
+test('a MariaDB user at a specific host is locked', async () => {
+  const migration = await start('dual-password', async ({ host, database }, { username, password }) => {
+    const account = `${username}_at@'127.0.0.1'`
+    await host.server.asAdmin(
+      `CREATE USER ${account} IDENTIFIED BY '${password}'; GRANT SELECT, INSERT ON ${database}.* TO ${account}`,
+    )
+    return { username: `${username}_at`, password }
+  })
+  expect(await finishReleasedImport(migration)).toContain('is locked at every host')
+  await migration.expectFinished()
+})
+
+test("MariaDB's root is never locked", async () => {
+  const migration = await start('dual-password', async ({ host }) => host.admin)
+  expect(await finishReleasedImport(migration)).toContain('root is an admin user')
+  expect((await readRecord(pathOf(migration.shop))).applications).toMatchObject([{ strategy: 'replace' }])
+  expect(await migration.canLogIn(migration.oldCredentials)).toBe(true)
+  expect(migration.failures).toEqual([])
+})
