@@ -14,6 +14,7 @@ import { session } from './session.ts'
 import { start } from './start.ts'
 import { tables } from './tables.ts'
 import { teams } from './teams.ts'
+import { verify } from './verify.ts'
 
 /** These run on the test node, in this order: `pods` replaces the installation of the others. */
 export const IN_PODS: Readonly<Record<string, Row>> = { standalone, wait, sets, session, pods }
@@ -33,6 +34,7 @@ export const IN_PROCESSES: Readonly<Record<string, Row>> = {
   teams,
   release,
   tables,
+  verify,
   list,
   expiry,
   sweep,
