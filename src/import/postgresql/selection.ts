@@ -1,5 +1,6 @@
 /** Decides which clients belong to this database, and which of them must stay as they are. */
 import { findUsernameProblem } from '../../operator/servers/index.ts'
+import { isAdminTool } from '../evidence/admin-tools.ts'
 import type { Client } from '../evidence/clients.ts'
 import { ImportError } from '../findings.ts'
 import { skipAdvice } from '../flag-names.ts'
@@ -71,16 +72,6 @@ function judgeUser(
     ? `${name} has REPLICATION, so only a superuser can change its password.`
     : undefined
 }
-
-/** These need more than the owner of the tables can do. */
-const ADMIN_TOOL = /exporter|backup|pg_dumpall|pg_basebackup|pg_recvlogical|pg_receivewal|debezium|pgadmin/i
-
-const isAdminTool = ({ copies }: Client): boolean =>
-  copies.some(({ container: { image, inputs } }) =>
-    [image, ...inputs.filter(({ type }) => type === 'command').map(({ literal }) => literal)].some((text) =>
-      ADMIN_TOOL.test(text),
-    ),
-  )
 
 /** An admin user's password is never revoked, so a client that stays is never harmed. */
 function judgeAdminClient(client: Client, role: Role, found: PostgresqlFindings, request: Request): Verdict {
