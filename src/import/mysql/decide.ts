@@ -1,136 +1,200 @@
 /** Chooses the entries for MySQL or MariaDB. An application keeps its user wherever the operator can adopt it. */
-import { ACCESS_LEVELS, type PrivilegeSpec } from '../../operator/account-set.ts'
-import { expandPrivilege, findUsernameProblem } from '../../operator/servers/index.ts'
-import { LEVEL_PRIVILEGES } from '../../operator/servers/mysql/access.ts'
-import { PRIVILEGES } from '../../operator/servers/mysql/names.ts'
+import { shellWord } from '../../core/text.ts'
+import type { PrivilegeSpec } from '../../operator/account-set.ts'
 import { ImportError } from '../findings.ts'
 import {
   type Application,
+  addressesOf,
   type ClientGroup,
   createNamer,
   deliveryOf,
   type Entry,
+  type Exclusion,
+  findFixedUsername,
   groupClients,
+  type Namer,
   type Plan,
   type Request,
   type Retirement,
   titlesOf,
 } from '../plan.ts'
 import { distinct, listOf } from '../wording.ts'
-import type { MysqlFindings, MysqlUser } from './inspect.ts'
+import { toTitle } from './accounts.ts'
+import { findExclusions, findKeepObstacle, findProfileToCopy, isAdminUser } from './assess.ts'
+import type { Catalog } from './catalog.ts'
+import { planCopy, toPrivilegeSpec } from './copy.ts'
+import type { MysqlFindings } from './inspect.ts'
 import { findPreparations } from './preparations.ts'
+import { findUnnamedDatabases, type Profile, readProfiles } from './profile.ts'
+import { findNameDependencies } from './stored-code.ts'
 
-export function decideForMysql(found: MysqlFindings, request: Request): Plan {
+/** The part of the plan that concerns one application. */
+interface Decision {
+  readonly application: Application
+  readonly entry: Entry
+  readonly completions: readonly string[]
+  readonly warnings: readonly string[]
+}
+
+interface Context {
+  readonly catalog: Catalog
+  readonly found: MysqlFindings
+  readonly request: Request
+  readonly nameUser: Namer
+}
+
+/** Otherwise a GRANT that runs too early would create the user without a password. */
+const NO_AUTO_CREATE_USER = "SET SESSION sql_mode = 'NO_AUTO_CREATE_USER';"
+
+export async function decideForMysql(
+  catalog: Catalog,
+  found: MysqlFindings,
+  request: Request,
+): Promise<Plan> {
   if (request.server.owners) throw new ImportError('--owners is only for PostgreSQL')
-  // A pod comes from another host than the server's own.
-  const userOf = (name: string) => {
-    const all = found.users.filter((user) => user.name === name)
-    return (all.find(({ host }) => host === '%') ??
-      all.find(({ host }) => host !== 'localhost') ??
-      all[0]) as MysqlUser
-  }
-  const clients = request.clients.filter(({ username, databases }) => {
-    const usesDatabase = databases.some((name) => request.databases.includes(name))
-    return usesDatabase || !userOf(username).isAdministrator
-  })
-  const groups = groupClients(clients, request, createNamer())
-  const applications: Application[] = []
-  const nameUser = createNamer(found.takenNames)
+  const exclusions: Exclusion[] = []
+  for (const [username, clients] of Map.groupBy(request.clients, (client) => client.username))
+    exclusions.push(...(await findExclusions(catalog, request, username, clients)))
+  const clients = request.clients.filter(
+    (client) => !exclusions.some((each) => each.clients.includes(client)),
+  )
 
-  const entries: Entry[] = []
+  const context = { catalog, found, request, nameUser: createNamer(found.takenNames) }
+  const decisions: Decision[] = []
   const retirements: Retirement[] = []
-  const warnings: string[] = []
-  for (const [name, sharing] of Map.groupBy(groups, ({ username }) => username)) {
-    const user = userOf(name)
-    const obstacle = findObstacle(user, found, request)
-    // Only one Login can have a user's passwords.
-    const keepsUser = obstacle === undefined ? sharing[0] : undefined
-    for (const application of sharing) {
-      const isKept = application === keepsUser
-      applications.push({
-        ...application,
-        strategy: isKept ? 'dual-password' : 'replace',
-        dropsAdminPowers: user.isAdministrator,
-      })
-      entries.push(toEntry(application, user, isKept ? name : nameUser(application.name), isKept))
-    }
-    if (keepsUser) retirements.push({ by: 'rotation', username: name })
-    else if (!user.isAdministrator) retirements.push({ by: 'lock', username: name })
-    const movers = sharing.filter((each) => each !== keepsUser).flatMap(titlesOf)
-    warnings.push(...describeMove(user, movers, obstacle ?? 'can serve the Login of only one namespace'))
+  for (const [username, groups] of Map.groupBy(
+    groupClients(clients, request, createNamer()),
+    (group) => group.username,
+  )) {
+    const own = await decideForUser(context, username, groups)
+    decisions.push(...own)
+    if (!isAdminUser(catalog, username)) retirements.push(toRetirement(request, username, own))
   }
+
+  const entries = decisions.map(({ entry }) => entry)
+  const completions = decisions.flatMap((decision) => decision.completions)
+  const needsMode = catalog.engine === 'mariadb' && completions.length > 0
   return {
     entries,
-    applications,
-    exclusions: [],
+    applications: decisions.map(({ application }) => application),
+    exclusions,
+    preparations: await findPreparations(catalog, found, request, entries),
+    completions: needsMode ? [NO_AUTO_CREATE_USER, ...completions] : completions,
     retirements,
-    warnings,
-    preparations: findPreparations(found, request, entries),
+    warnings: distinct(decisions.flatMap(({ warnings }) => warnings)),
   }
 }
 
-/** Why the operator cannot adopt the user with two passwords. */
-function findObstacle(user: MysqlUser, { accounts }: MysqlFindings, { server }: Request): string | undefined {
-  if (user.isAdministrator) return 'is an administrator'
-  if (accounts.some(({ User, Host }) => User === user.name && Host !== '%'))
-    return "exists at another host than '%'"
-  if (!user.hasUsualPlugin) return 'has an authentication plug-in that allows no second password'
-  return findUsernameProblem(server.engine, user.name)
-}
-
-/** A level only if the user has exactly its privileges, so that it neither gains nor loses one. */
-function toPrivilegeSpec({ privileges, isAdministrator }: MysqlUser): PrivilegeSpec {
-  if (isAdministrator) return { access: 'owner' }
-  const access = ACCESS_LEVELS.find((level) => {
-    const wanted = LEVEL_PRIVILEGES[level].flatMap((word) => expandPrivilege(PRIVILEGES, word))
-    return privileges.every(
-      (held) => held.length === wanted.length && wanted.every((each) => held.includes(each)),
+async function decideForUser(
+  context: Context,
+  username: string,
+  groups: readonly ClientGroup[],
+): Promise<readonly Decision[]> {
+  const { catalog, found, request } = context
+  const choice = request.choiceFor(username)
+  const obstacle = findKeepObstacle(catalog, found, request, username)
+  if (choice === 'keep' && obstacle)
+    throw new ImportError(
+      `the application cannot keep its user, because ${obstacle}. Use --strategy ${shellWord(`${username}=new`)}`,
     )
-  })
-  const [first = []] = privileges
-  if (access) return { access }
-  return first.length > 0 ? { privileges: first } : {}
+  const reason = obstacle ?? (choice === 'new' ? '--strategy asks for a new user' : undefined)
+  // Only one Login can deliver a user's passwords.
+  const keeper = reason ? undefined : (groups.find((group) => findFixedUsername(group)) ?? groups[0])
+
+  const decisions: Decision[] = []
+  for (const group of groups) {
+    const whyNew = reason ?? `the application in the namespace ${keeper?.namespace} keeps ${username}`
+    decisions.push(await (group === keeper ? keepUser(catalog, group) : replaceUser(context, group, whyNew)))
+  }
+  return decisions
 }
 
-/** Unlike `access`, `privileges` holds only in the first database. */
-function findUnexpressed(user: MysqlUser): readonly string[] {
-  if (user.isAdministrator) return []
-  const hasMore = !toPrivilegeSpec(user).access && user.privileges.slice(1).some(({ length }) => length > 0)
-  return hasMore ? [...user.otherPrivileges, 'privileges on the additional databases'] : user.otherPrivileges
+function toRetirement(
+  { passwordManagers }: Request,
+  username: string,
+  decisions: readonly Decision[],
+): Retirement {
+  if (decisions.some(({ application }) => application.strategy === 'dual-password'))
+    return { by: 'rotation', username }
+  const advice = passwordManagers.get(username)?.advice
+  return advice ? { by: 'source', username, advice } : { by: 'lock', username }
 }
 
-function toEntry(application: ClientGroup, user: MysqlUser, username: string, isKept: boolean): Entry {
-  const { name } = application
-  const otherPrivileges = findUnexpressed(user)
-  const fate = isKept ? 'which it keeps' : 'which the new user does not get'
+function toEntry(
+  group: ClientGroup,
+  username: string,
+  spec: PrivilegeSpec,
+  comments: readonly string[],
+): Entry {
+  const { name } = group
   return {
     account: {
       name,
       ...(username !== name && { username }),
-      ...(isKept && { adopt: true }),
+      ...(username === group.username && { adopt: true }),
       dualPassword: true,
-      ...toPrivilegeSpec(user),
-      deliverTo: deliveryOf(application),
+      ...spec,
+      deliverTo: deliveryOf(group),
     },
-    comments: [
-      `For ${listOf(titlesOf(application))}. ${isKept ? 'It keeps its user' : `A new user takes the place of ${user.account}`}.`,
-      ...otherPrivileges.map((privilege) => `${user.account} also has ${privilege}, ${fate}.`),
-      ...distinct(user.hiddenPrivileges).map(
-        (privilege) => `It loses ${privilege} on this database, which an entry cannot name.`,
-      ),
+    comments,
+  }
+}
+
+/** The entry lists only privileges that the user already has, so the operator grants nothing. */
+async function keepUser(catalog: Catalog, group: ClientGroup): Promise<Decision> {
+  const { username } = group
+  const [profile] = (await readProfiles(catalog, username, addressesOf(group))) as readonly [Profile]
+  const comments = [`For ${listOf(titlesOf(group))}. It keeps its user and all of its grants.`]
+  const spec = toPrivilegeSpec(catalog, profile)
+  if (!spec.access && !spec.privileges)
+    comments.push('Adding access or privileges here would hide any grant that the user has on a wildcard.')
+  return {
+    application: { ...group, strategy: 'dual-password' },
+    entry: toEntry(group, username, spec, comments),
+    completions: [],
+    warnings: [],
+  }
+}
+
+async function replaceUser(
+  { catalog, request, nameUser }: Context,
+  group: ClientGroup,
+  reason: string,
+): Promise<Decision> {
+  const isAdmin = isAdminUser(catalog, group.username)
+  const profile = await findProfileToCopy(catalog, request, group)
+  const username = nameUser(group.name)
+  const { spec, statements } = planCopy(catalog, profile, username)
+  const comments = [
+    `For ${listOf(titlesOf(group))}. A new user replaces ${toTitle(profile.account)}.`,
+    ...(statements.length > 0 ? ['The SQL in README.md gives it what an entry cannot express.'] : []),
+  ]
+  const dependencies = await findNameDependencies(catalog, group.username, isAdmin)
+  return {
+    application: { ...group, strategy: 'replace', reason, dropsAdminPowers: isAdmin },
+    entry: toEntry(group, username, spec, comments),
+    completions: statements,
+    warnings: [
+      ...(isAdmin ? warnOfAdminUser(catalog, profile, username) : []),
+      ...warnOfPlugin(catalog, profile, username),
+      ...dependencies.map(({ text }) => `verify will report that ${text}.`),
     ],
   }
 }
 
-/** `movers` are the workloads that get a new user. */
-function describeMove(user: MysqlUser, movers: readonly string[], why: string): readonly string[] {
-  if (movers.length === 0) return []
-  const move = `${user.account} ${why}, so a new user takes its place in ${listOf(movers)}.`
-  if (user.isAdministrator)
-    return [
-      `${move} No step revokes its password. Change it afterwards, because the application has known it.`,
-    ]
-  const lacking = findUnexpressed(user)
-  if (lacking.length === 0) return [move]
-  return [`${move} That user lacks ${listOf(lacking)}. Grant what it needs before you patch the application.`]
+function warnOfAdminUser(catalog: Catalog, profile: Profile, username: string): readonly string[] {
+  const { name } = profile.account
+  const others = findUnnamedDatabases(catalog, profile, catalog.visibleDatabases)
+  const examples = others.length > 0 ? `, such as ${listOf(others)}` : ''
+  return [
+    `${username} gets access: owner, without the admin privileges of ${name}. It cannot use other databases${examples}. If the application's queries name one, add it to --additional-databases.`,
+    `No step revokes the password of the admin user ${name}. Change it afterwards, because the application has known it.`,
+  ]
+}
+
+function warnOfPlugin({ engine }: Catalog, { account }: Profile, username: string): readonly string[] {
+  if (engine !== 'mysql' || account.hasUsualPlugin) return []
+  return [
+    `Unlike ${account.name}, ${username} uses the authentication plugin caching_sha2_password. The application's driver must support it, and must use TLS or the server's public key.`,
+  ]
 }

@@ -1,67 +1,90 @@
 /** The SQL that an administrator must run before the operator can serve the proposed AccountSet. */
-import { expandPrivilege } from '../../operator/servers/index.ts'
-import { LEVEL_PRIVILEGES } from '../../operator/servers/mysql/access.ts'
 import { identifier } from '../../operator/servers/mysql/client.ts'
 import { CREATE_TABLE } from '../../operator/servers/mysql/marker-table.ts'
-import { PRIVILEGES, patternOf } from '../../operator/servers/mysql/names.ts'
+import { accountOf, patternOf } from '../../operator/servers/mysql/names.ts'
 import type { Entry, Request } from '../plan.ts'
 import { distinct } from '../wording.ts'
-import { matches } from './grants.ts'
+import { toSql } from './accounts.ts'
+import { type Catalog, coversDatabase } from './catalog.ts'
+import { expandSpec } from './copy.ts'
+import type { Grant } from './grants.ts'
 import type { MysqlFindings } from './inspect.ts'
+import { toPrintable } from './sql.ts'
+
+/** A managed service has a procedure that terminates a session. */
+const SESSION = `
+  SELECT IFNULL(CURRENT_ROLE(), 'NONE') <> 'NONE' AS hasActiveRole,
+    EXISTS (SELECT 1 FROM information_schema.ROUTINES
+      WHERE ROUTINE_SCHEMA = 'mysql' AND ROUTINE_NAME IN ('rds_kill', 'az_kill')) AS hasKillProcedure`
+
+const includes = (grants: readonly Grant[], privilege: string): boolean =>
+  grants.some(({ privileges }) => privileges.includes(privilege) || privileges.includes('ALL PRIVILEGES'))
 
 /** The operator's own check would do, but it creates the table of ownership markers. */
-export function findPreparations(
-  { admin, hasWildcards }: MysqlFindings,
-  { server, databases }: Request,
+export async function findPreparations(
+  catalog: Catalog,
+  { hasMarkerTable }: MysqlFindings,
+  { server }: Request,
   entries: readonly Entry[],
-): readonly string[] {
-  const { account, grants } = admin
-  const global = grants.filter(({ pattern }) => pattern === undefined)
-  const has = (privilege: string) =>
-    global.some(({ privileges }) => privileges.includes(privilege) || privileges.includes('ALL'))
-  const on = (database: string) =>
-    grants.filter(({ pattern }) => pattern === undefined || matches(pattern, database, hasWildcards))
+): Promise<readonly string[]> {
+  const isMysql = catalog.engine === 'mysql'
+  const account = toSql(catalog.admin)
+  const [session] = await catalog.query<{ hasActiveRole: number; hasKillProcedure: number }>(SESSION)
+  const own = await catalog.readGrants()
+  const grants = own.grants.filter(({ isRevoke }) => !isRevoke)
+  const global = grants.filter(({ level }) => level === 'global')
+  const has = (privilege: string) => includes(global, privilege)
+  const on = (name: string) => [
+    ...global,
+    ...grants.filter(
+      ({ level, database = '' }) => level === 'database' && coversDatabase(catalog, database, name),
+    ),
+  ]
 
-  const connectionAdmin = server.engine === 'mysql' ? 'CONNECTION_ADMIN' : 'CONNECTION ADMIN'
+  const connectionAdmin = isMysql ? 'CONNECTION_ADMIN' : 'CONNECTION ADMIN'
   // From MariaDB 11 on, SUPER no longer includes that privilege.
-  const superKills = server.engine === 'mysql' && has('SUPER')
-  const needsKill = !superKills && !admin.hasKillProcedure && !server.allowOpenSessions
+  const superKills = isMysql && has('SUPER')
+  const needsKill = !superKills && !session?.hasKillProcedure && !server.allowOpenSessions
   const missing = ['CREATE USER', 'PROCESS', ...(needsKill ? [connectionAdmin] : [])].filter(
     (each) => !has(each),
   )
   const kills = !superKills && (needsKill || has(connectionAdmin))
-  const lacksRole = server.engine === 'mysql' && kills && !admin.hasActiveRole
-  const mayCreateMarkerTable = on('mintonce').some(({ privileges }) => privileges.includes('CREATE'))
+  const lacksRole = isMysql && kills && !session?.hasActiveRole
 
-  const words = entries.flatMap(({ account: { access, privileges } }) =>
-    access ? LEVEL_PRIVILEGES[access] : (privileges ?? []),
-  )
-  const handedOut = distinct(words.flatMap((word) => expandPrivilege(PRIVILEGES, word)))
+  const handedOut = distinct(entries.flatMap((entry) => expandSpec(entry.account)))
   const mayGrant = (database: string) =>
     on(database).some(({ hasGrantOption }) => hasGrantOption) &&
-    handedOut.every((each) => on(database).some(({ privileges }) => privileges.includes(each)))
-  const closed = handedOut.length > 0 ? databases.filter((database) => !mayGrant(database)) : []
+    handedOut.every((each) => includes(on(database), each))
+  const closed = handedOut.length > 0 ? catalog.databases.filter((database) => !mayGrant(database)) : []
+  const mayGrantRole = (role: string) =>
+    has('SUPER') ||
+    has('ROLE_ADMIN') ||
+    own.roles.some(({ name, hasAdminOption }) => name === role && hasAdminOption)
+  const closedRoles = distinct(entries.flatMap((entry) => entry.account.memberOf ?? [])).filter(
+    (role) => !mayGrantRole(role),
+  )
 
-  return [
-    ...(missing.length > 0 ? [`GRANT ${missing.join(', ')} ON *.* TO ${account};`] : []),
+  const statements = [
+    ...(missing.length > 0 ? [`GRANT ${missing.join(', ')} ON *.* TO ${account}`] : []),
     ...(lacksRole ? giveActiveRole(account) : []),
-    ...(admin.hasMarkerTable || mayCreateMarkerTable ? [] : createMarkerTable(account)),
+    ...(hasMarkerTable || includes(on('mintonce'), 'CREATE') ? [] : createMarkerTable(account)),
     ...closed.map(
-      (name) =>
-        `GRANT ALL ON ${identifier(patternOf({ hasWildcards }, name))}.* TO ${account} WITH GRANT OPTION;`,
+      (name) => `GRANT ALL ON ${identifier(patternOf(catalog, name))}.* TO ${account} WITH GRANT OPTION`,
     ),
+    ...closedRoles.map((role) => `GRANT ${accountOf(role)} TO ${account} WITH ADMIN OPTION`),
   ]
+  return statements.map(toPrintable)
 }
 
-/** Without one, ending a session can deadlock MySQL. */
+/** Without one, terminating a session can deadlock MySQL. */
 const giveActiveRole = (account: string): readonly string[] => [
-  'CREATE ROLE IF NOT EXISTS mintonce_role;',
-  `GRANT mintonce_role TO ${account};`,
-  `SET DEFAULT ROLE mintonce_role TO ${account};`,
+  'CREATE ROLE IF NOT EXISTS mintonce_role',
+  `GRANT mintonce_role TO ${account}`,
+  `SET DEFAULT ROLE mintonce_role TO ${account}`,
 ]
 
 const createMarkerTable = (account: string): readonly string[] => [
-  'CREATE DATABASE IF NOT EXISTS mintonce;',
-  `${CREATE_TABLE.replace(/\s+/g, ' ')};`,
-  `GRANT SELECT, INSERT, UPDATE ON mintonce.users TO ${account};`,
+  'CREATE DATABASE IF NOT EXISTS mintonce',
+  CREATE_TABLE.replace(/\s+/g, ' '),
+  `GRANT SELECT, INSERT, UPDATE ON mintonce.users TO ${account}`,
 ]

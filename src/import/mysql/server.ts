@@ -1,45 +1,64 @@
 /** MySQL and MariaDB behind the interface that `import`, `verify` and `finish` use. It never logs in as an application. */
-import { matchesServerVerifier } from '../../formats/server-verifier.ts'
 import { openClient, type Query } from '../../operator/servers/mysql/client.ts'
-import { accountOf } from '../../operator/servers/mysql/names.ts'
 import type { ConnectedServer } from '../connect.ts'
+import { ImportError } from '../findings.ts'
 import type { ImportServer } from '../server.ts'
+import { readStoredPasswords, toSql } from './accounts.ts'
+import { isAdminUser } from './assess.ts'
+import { type Catalog, readCatalog } from './catalog.ts'
+import { compareUsers } from './compare.ts'
 import { decideForMysql } from './decide.ts'
-import { inspectMysql } from './inspect.ts'
-
-const VERIFIERS = `
-  SELECT User AS name, IF(plugin = 'caching_sha2_password', CONCAT('0x', HEX(authentication_string)), authentication_string) AS verifier
-  FROM mysql.user`
+import { inspectMysql, readSessions } from './inspect.ts'
+import { checkPassword } from './passwords.ts'
+import { accountsOf } from './profile.ts'
 
 export async function openMysql(
-  connected: ConnectedServer,
+  { endpoint, host }: ConnectedServer,
   databases: readonly string[],
 ): Promise<ImportServer> {
-  async function asAdmin<T>(work: (query: Query) => Promise<T>): Promise<T> {
-    const { query, close } = await openClient(connected.endpoint, connected.host)
-    return work(query).finally(close)
+  const engine = endpoint.engine === 'mysql' ? 'mysql' : 'mariadb'
+
+  /** Each piece of work has its own connection, because `finish` can wait for minutes between two of them. */
+  async function asAdmin<T>(
+    work: (query: Query) => Promise<T>,
+    mode: 'READ ONLY' | 'READ WRITE' = 'READ ONLY',
+  ): Promise<T> {
+    const { query, close } = await openClient(endpoint, host)
+    try {
+      // These settings decide how SHOW GRANTS quotes a name.
+      await query("SET NAMES utf8mb4, SESSION sql_mode = '', SESSION sql_quote_show_create = 1")
+      await query(`SET SESSION TRANSACTION ${mode}`)
+      return await work(query)
+    } finally {
+      close()
+    }
   }
-  const found = await inspectMysql(connected, databases)
-  const verifiers = await asAdmin((query) => query<{ name: string; verifier: string }>(VERIFIERS))
+  const withCatalog = <T>(work: (catalog: Catalog) => Promise<T>, mode?: 'READ WRITE') =>
+    asAdmin(async (query) => work(await readCatalog(query, engine, databases)), mode)
+
+  const { found, stored } = await withCatalog(async (catalog) => ({
+    found: await inspectMysql(catalog),
+    stored: await readStoredPasswords(catalog.query, engine),
+  }))
   return {
-    endpoint: connected.endpoint,
+    endpoint,
     found,
-    async checkPassword(credentials) {
-      const own = verifiers.filter(({ name }) => name === credentials.username)
-      const verdicts = await Promise.all(
-        own.map(({ verifier }) => matchesServerVerifier(String(verifier), credentials)),
-      )
-      return verdicts.includes(true) || (verdicts.includes(undefined) ? undefined : false)
-    },
-    plan: async (request) => decideForMysql(found, request),
-    compare: async () => ({ differences: [], skipped: ['The privileges were not compared.'] }),
-    readSessions: async () => (await inspectMysql(connected, databases)).sessions,
-    canLogIn: async (username) =>
-      (await inspectMysql(connected, databases)).users.some(({ name }) => name === username),
-    lock: (username) =>
-      asAdmin(async (query) => {
-        for (const { Host } of found.accounts.filter(({ User }) => User === username))
-          await query(`ALTER USER ${accountOf(username, Host)} ACCOUNT LOCK`)
-      }),
+    checkPassword: (credentials) => checkPassword(stored, credentials),
+    plan: (request) => withCatalog((catalog) => decideForMysql(catalog, found, request)),
+    compare: (comparison) => withCatalog((catalog) => compareUsers(catalog, comparison)),
+    readSessions: () => asAdmin(readSessions),
+    canLogIn: (username) =>
+      withCatalog(async (catalog) => accountsOf(catalog, username).some(({ isLocked }) => !isLocked)),
+    lock: (username) => withCatalog((catalog) => lockEverywhere(catalog, username), 'READ WRITE'),
   }
+}
+
+async function lockEverywhere(catalog: Catalog, username: string): Promise<void> {
+  // The user may have been promoted since the plan was written.
+  if (isAdminUser(catalog, username))
+    throw new ImportError(
+      `${username} is an admin user, which import never locks. Change its password manually`,
+    )
+  for (const account of accountsOf(catalog, username))
+    await catalog.query(`ALTER USER ${toSql(account)} ACCOUNT LOCK`)
 }

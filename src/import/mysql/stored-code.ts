@@ -1,0 +1,58 @@
+/** Finds the views, routines, triggers and events that depend on the name of a user. */
+import { isOwnDatabase } from '../../operator/servers/access.ts'
+import { identifier } from '../../operator/servers/mysql/client.ts'
+import { bytes } from '../../operator/servers/mysql/names.ts'
+import type { Difference } from '../server.ts'
+import { listOf } from '../wording.ts'
+import type { Catalog } from './catalog.ts'
+import { accountsOf } from './profile.ts'
+
+interface CodeRow {
+  readonly kind: string
+  readonly db: string
+  readonly name: string
+}
+
+const SOURCES = [
+  "SELECT 'view' AS kind, TABLE_SCHEMA AS db, TABLE_NAME AS name FROM information_schema.VIEWS",
+  'SELECT LOWER(ROUTINE_TYPE) AS kind, ROUTINE_SCHEMA AS db, ROUTINE_NAME AS name FROM information_schema.ROUTINES',
+  "SELECT 'trigger' AS kind, TRIGGER_SCHEMA AS db, TRIGGER_NAME AS name FROM information_schema.TRIGGERS",
+  "SELECT 'event' AS kind, EVENT_SCHEMA AS db, EVENT_NAME AS name FROM information_schema.EVENTS",
+] as const
+
+/** The server stores a view in a normal form, in which USER, SESSION_USER and CURRENT_USER all end like this. */
+const CALLS_USER = `${SOURCES[0]} WHERE TABLE_SCHEMA IN (?) AND VIEW_DEFINITION LIKE '%user()%' ORDER BY 2, 3`
+
+const describe = (rows: readonly CodeRow[]): string =>
+  listOf(rows.map(({ kind, db, name }) => `the ${kind} ${identifier(db)}.${identifier(name)}`))
+
+/**
+ * What changes for stored code when the application gets another username. The admin user sees only the code on which
+ * it has a privilege. If the old user is an admin user, code in other databases belongs to other applications.
+ */
+export async function findNameDependencies(
+  catalog: Catalog,
+  username: string,
+  isAdministrator: boolean,
+): Promise<readonly Difference[]> {
+  const { query, databases } = catalog
+  const definers = accountsOf(catalog, username).map(({ name, host }) => `${name}@${host}`)
+  const found: CodeRow[] = []
+  for (const source of SOURCES)
+    found.push(
+      ...(await query<CodeRow>(`${source} WHERE ${bytes('DEFINER')} IN (?) ORDER BY 2, 3`, [definers])),
+    )
+  const defined = found.filter(({ db }) => (isAdministrator ? databases.includes(db) : !isOwnDatabase(db)))
+  const filtering = await query<CodeRow>(CALLS_USER, [databases])
+
+  const differences: Difference[] = []
+  if (defined.length > 0) {
+    const text = `${username} is the definer of ${describe(defined)}, which a new user may be unable to alter or dump. Such code keeps working while its definer is locked, but not if that user is dropped. Create it again with the new user as its definer`
+    differences.push({ topic: 'identity', text })
+  }
+  if (filtering.length > 0) {
+    const text = `a new user may see other rows in ${describe(filtering)}, because the definition uses USER() or CURRENT_USER()`
+    differences.push({ topic: 'row-security', text })
+  }
+  return differences
+}
