@@ -21,7 +21,7 @@ export interface AccountName {
   readonly host: string
 }
 
-export interface RoleGrant extends AccountName {
+interface RoleGrant extends AccountName {
   readonly hasAdminOption: boolean
 }
 

@@ -74,7 +74,7 @@ export async function readProfile(
 const isOnDatabase = (grant: Grant): boolean => grant.level === 'database' && !grant.isRevoke
 
 /** The one database that a grant names, if it has no wildcard. */
-export function exactDatabaseOf({ hasWildcards }: Catalog, grant: Grant): string | undefined {
+function exactDatabaseOf({ hasWildcards }: Catalog, grant: Grant): string | undefined {
   if (!isOnDatabase(grant) || grant.database === undefined) return undefined
   if (!hasWildcards) return grant.database
   return hasWildcard(grant.database) ? undefined : withoutEscapes(grant.database)

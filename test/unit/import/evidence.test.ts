@@ -3,17 +3,8 @@ import { describe, expect, test } from 'vitest'
 import { deployment, fetchOver, secret, toEnv } from '../../support/in-memory/import-world.ts'
 import type { Anything } from '../../support/kube.ts'
 import { readObjects } from '../../support/pages/page.ts'
-import {
-  HOST,
-  importWith,
-  loggedInAs,
-  mysql,
-  PASSWORD,
-  postgresql,
-  role,
-  SERVER,
-  serverWith,
-} from './findings.ts'
+import { HOST, importWith, loggedInAs, PASSWORD, postgresql, role, SERVER, serverWith } from './findings.ts'
+import { mysql } from './mysql-catalog.ts'
 
 const FOUND = postgresql([role('app')], ['app'])
 const sessionFrom = (address: string) => ({ username: 'app', database: 'shop', address, count: 2 })

@@ -1,14 +1,10 @@
 /** What a look at a server could have found, and a run of `import` with it. */
 
-import { decideForMysql } from '../../../src/import/mysql/decide.ts'
-import { readGrants } from '../../../src/import/mysql/grants.ts'
-import type { MysqlFindings, MysqlUser } from '../../../src/import/mysql/inspect.ts'
 import { decideForPostgresql } from '../../../src/import/postgresql/decide.ts'
 import type { PostgresqlFindings, Role } from '../../../src/import/postgresql/inspect.ts'
 import type { ImportServer } from '../../../src/import/server.ts'
 import type { ImportServices } from '../../../src/import/services.ts'
 import { parseManifests } from '../../../src/k8s/node-yaml.ts'
-import { PRIVILEGES } from '../../../src/operator/servers/mysql/names.ts'
 import {
   databaseService,
   deployment,
@@ -18,6 +14,7 @@ import {
 } from '../../support/in-memory/import-world.ts'
 import type { Anything } from '../../support/kube.ts'
 import { stepsIn } from '../../support/pages/import-steps.ts'
+import { type MysqlServer, planForMysql } from './mysql-catalog.ts'
 
 export const PASSWORD = 'made-by-hand'
 export const HOST = 'shop-postgresql.db.svc'
@@ -77,46 +74,6 @@ export function postgresql(
   }
 }
 
-export function mysql(changes: Partial<MysqlUser> = {}): MysqlFindings {
-  const user: MysqlUser = {
-    ...{
-      name: 'app',
-      host: '%',
-      account: 'app@%',
-      isAdministrator: false,
-      privilegeSummary: 'ALL',
-      managedBy: undefined,
-    },
-    ...{
-      hasUsualPlugin: true,
-      privileges: [PRIVILEGES],
-      otherPrivileges: [],
-      hiddenPrivileges: [],
-      ...changes,
-    },
-  }
-  const grants = readGrants(['GRANT ALL PRIVILEGES ON *.* TO `root`@`%` WITH GRANT OPTION'])
-  return {
-    ...{
-      version: 'MariaDB 10.11',
-      contents: [],
-      users: [user],
-      sessions: [],
-      takenNames: [user.name],
-      hasWildcards: true,
-    },
-    accounts: [{ User: user.name, Host: user.host }],
-    admin: {
-      name: 'root',
-      account: '`root`@`%`',
-      grants,
-      hasActiveRole: false,
-      hasKillProcedure: false,
-      hasMarkerTable: false,
-    },
-  }
-}
-
 /** A Deployment that logs in as this user, with three variables. */
 export const loggedInAs = (username: string, where = 'shop/web', database = 'shop') =>
   deployment(where, {
@@ -134,7 +91,7 @@ export const SERVER = [
 /** Every user has the password `PASSWORD`, and a new user would be equivalent to any old one. */
 export const serverWith =
   (
-    found: PostgresqlFindings | MysqlFindings,
+    found: PostgresqlFindings | MysqlServer,
     changes: Partial<ImportServer> = {},
   ): ImportServices['withServer'] =>
   ({ endpoint }, work) =>
@@ -143,9 +100,7 @@ export const serverWith =
       found,
       checkPassword: async ({ password }) => password === PASSWORD,
       plan: async (request) =>
-        'roles' in found
-          ? decideForPostgresql(found, request, async () => [])
-          : decideForMysql(found, request),
+        'roles' in found ? decideForPostgresql(found, request, async () => []) : planForMysql(found, request),
       compare: async () => ({ differences: [], skipped: [] }),
       readSessions: async () => found.sessions,
       canLogIn: async () => true,
@@ -153,7 +108,7 @@ export const serverWith =
     })
 
 export async function importWith(
-  found: PostgresqlFindings | MysqlFindings,
+  found: PostgresqlFindings | MysqlServer,
   objects: readonly object[],
   flags: readonly string[] = [],
   changes: Partial<ImportServices> & { readonly folder?: string } = {},

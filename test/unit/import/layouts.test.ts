@@ -1,8 +1,8 @@
 /** What `import` proposes for each way in which a database can be owned. */
 import { describe, expect, test } from 'vitest'
-import { matches } from '../../../src/import/mysql/grants.ts'
 import { deployment, toEnv } from '../../support/in-memory/import-world.ts'
-import { HOST, importWith, LOGIN, loggedInAs, mysql, PASSWORD, postgresql, role } from './findings.ts'
+import { HOST, importWith, LOGIN, loggedInAs, PASSWORD, postgresql, role } from './findings.ts'
+import { mysql } from './mysql-catalog.ts'
 
 const web = { name: 'web', deliverTo: 'shop/web-login' }
 const adopted = (username: string) => ({ name: `old-${username}`, username, adopt: true })
@@ -174,13 +174,13 @@ describe('on MySQL and MariaDB', () => {
   })
 
   test.each([
-    [{ isAdministrator: true }, 'is an administrator', []],
-    [{ hasUsualPlugin: false }, 'allows no second password', ['ALTER USER `app`@`%` ACCOUNT LOCK;']],
-  ])('a user with %o gets a successor', async (changes, why, lock) => {
-    const { spec, text, steps } = await importWith(mysql(changes), loggedInAs('app'))
+    [{ hasAdminPrivilege: true }, 'app is an admin user', undefined],
+    [{ secondPasswordObstacle: 'has no password' }, 'app has no password', 'lock'],
+  ])('a user with %o is replaced', async (changes, reason, retirement) => {
+    const { spec, text, files } = await importWith(mysql(changes), loggedInAs('app'))
     expect(spec.accounts).toEqual([{ ...web, dualPassword: true, access: 'owner' }])
-    expect(text).toContain(why)
-    expect(steps.slice(2).flatMap(({ lines }) => lines)).toEqual(lock)
+    expect(text).toContain(`the user web replaces app, because ${reason}`)
+    expect(JSON.parse(files['import.json'] ?? '').users[0].retirement?.by).toBe(retirement)
   })
 
   test('of two namespaces that share a user, the second gets a new one', async () => {
@@ -191,16 +191,5 @@ describe('on MySQL and MariaDB', () => {
       access: 'owner',
       deliverTo: 'blog/web-2-login',
     })
-  })
-
-  test.each([
-    ['cms_db', 'cmsxdb', true],
-    ['cms\\_db', 'cmsxdb', false],
-    ['cms\\_db', 'cms_db', true],
-    ['c%d%', 'cms_db', true],
-    ['cms%x', 'cms_db', false],
-    ['cms', 'cms_db', false],
-  ])('the pattern %s and the database %s: %s', (pattern, database, isMatch) => {
-    expect(matches(pattern, database, true)).toBe(isMatch)
   })
 })

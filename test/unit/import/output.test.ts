@@ -9,7 +9,8 @@ import { seeded } from '../../support/fuzz/http.ts'
 import { deployment, toEnv } from '../../support/in-memory/import-world.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import { check } from '../../support/processes/check.ts'
-import { HOST, importWith, LOGIN, loggedInAs, mysql, PASSWORD, postgresql, role } from './findings.ts'
+import { HOST, importWith, LOGIN, loggedInAs, PASSWORD, postgresql, role } from './findings.ts'
+import { mysql } from './mysql-catalog.ts'
 
 const FOUND = postgresql([role('app')], ['app'], {
   contents: ['app owns 10 tables, 10 sequences and 1 schema'],
@@ -142,7 +143,7 @@ test('odd names stay text in YAML, in the shell and on the screen', async () => 
       postgresql(roles, ['postgres', owner], {
         sessions: [{ username: 'postgres', database, address: '10.244.0.7', count: 1 }],
       }),
-      mysql({ name: user, account: user, otherPrivileges: [owner] }),
+      mysql({ name: user }),
     ][round % 3] as ReturnType<typeof mysql>
     const isHandover = round % 3 === 1
     const { stdout, files, spec, steps } = await importWith(

@@ -4,7 +4,8 @@ import { createClusterReader } from '../../../src/cluster/reader.ts'
 import { findServiceOf } from '../../../src/import/cluster/service.ts'
 import { findRejections } from '../../../src/manifests/crd/validate.ts'
 import { databaseService, fetchOver, toEnv } from '../../support/in-memory/import-world.ts'
-import { importWith, loggedInAs, mysql, postgresql, role } from './findings.ts'
+import { importWith, loggedInAs, postgresql, role } from './findings.ts'
+import { mysql } from './mysql-catalog.ts'
 
 describe('the host', () => {
   const coreDns = (zones: string) => ({
