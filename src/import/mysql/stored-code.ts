@@ -1,5 +1,6 @@
 /** Finds the views, routines, triggers and events that depend on the name of a user. */
 import { isOwnDatabase } from '../../operator/servers/access.ts'
+import { Rejection } from '../../operator/servers/errors.ts'
 import { identifier } from '../../operator/servers/mysql/client.ts'
 import { bytes } from '../../operator/servers/mysql/names.ts'
 import type { Difference } from '../server.ts'
@@ -18,10 +19,35 @@ const SOURCES = [
   'SELECT LOWER(ROUTINE_TYPE) AS kind, ROUTINE_SCHEMA AS db, ROUTINE_NAME AS name FROM information_schema.ROUTINES',
   "SELECT 'trigger' AS kind, TRIGGER_SCHEMA AS db, TRIGGER_NAME AS name FROM information_schema.TRIGGERS",
   "SELECT 'event' AS kind, EVENT_SCHEMA AS db, EVENT_NAME AS name FROM information_schema.EVENTS",
-] as const
+]
 
 /** The server stores a view in a normal form, in which USER, SESSION_USER and CURRENT_USER all end like this. */
-const CALLS_USER = `${SOURCES[0]} WHERE TABLE_SCHEMA IN (?) AND VIEW_DEFINITION LIKE '%user()%' ORDER BY 2, 3`
+const USER_CALL = 'user()'
+
+/** MySQL 8.0.22 shows an empty definition here even to a user who may run SHOW CREATE VIEW. */
+const VIEWS = `
+  SELECT 'view' AS kind, TABLE_SCHEMA AS db, TABLE_NAME AS name, VIEW_DEFINITION = '' AS isHidden
+  FROM information_schema.VIEWS
+  WHERE TABLE_SCHEMA IN (?) AND (VIEW_DEFINITION LIKE '%${USER_CALL}%' OR VIEW_DEFINITION = '') ORDER BY 2, 3`
+
+/** A view whose definition cannot be read counts too. */
+async function findViewsCallingUser({ query, databases }: Catalog): Promise<readonly CodeRow[]> {
+  async function mayCallUser({ db, name }: CodeRow): Promise<boolean> {
+    try {
+      const [row] = await query<{ 'Create View': string }>(
+        `SHOW CREATE VIEW ${identifier(db)}.${identifier(name)}`,
+      )
+      return row?.['Create View'].includes(USER_CALL) ?? true
+    } catch (error) {
+      if (error instanceof Rejection) return true
+      throw error
+    }
+  }
+  const views: CodeRow[] = []
+  for (const view of await query<CodeRow & { isHidden: number }>(VIEWS, [databases]))
+    if (!view.isHidden || (await mayCallUser(view))) views.push(view)
+  return views
+}
 
 const describe = (rows: readonly CodeRow[]): string =>
   listOf(rows.map(({ kind, db, name }) => `the ${kind} ${identifier(db)}.${identifier(name)}`))
@@ -43,7 +69,7 @@ export async function findNameDependencies(
       ...(await query<CodeRow>(`${source} WHERE ${bytes('DEFINER')} IN (?) ORDER BY 2, 3`, [definers])),
     )
   const defined = found.filter(({ db }) => (isAdministrator ? databases.includes(db) : !isOwnDatabase(db)))
-  const filtering = await query<CodeRow>(CALLS_USER, [databases])
+  const filtering = await findViewsCallingUser(catalog)
 
   const differences: Difference[] = []
   if (defined.length > 0) {
@@ -51,7 +77,7 @@ export async function findNameDependencies(
     differences.push({ topic: 'identity', text })
   }
   if (filtering.length > 0) {
-    const text = `a new user may see other rows in ${describe(filtering)}, because the definition uses USER() or CURRENT_USER()`
+    const text = `a new user may see other rows in ${describe(filtering)}, because the definition uses USER() or CURRENT_USER(), or is hidden from the admin user`
     differences.push({ topic: 'row-security', text })
   }
   return differences
