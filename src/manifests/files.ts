@@ -14,6 +14,14 @@ export interface Found {
   readonly object: Json
 }
 
+/** Starts each comment that `mintonce import` writes about something that `import finish` adds. */
+export const UNTIL_FINISH = '# Until "import finish":'
+
+/** The file has only such comments, so it is meant to be empty. */
+export class PostponedFileError extends Error {
+  override readonly message = 'is empty until "mintonce import finish" has run'
+}
+
 const EMPTY = 'is empty, or has only comments. If a command has written it, check that the command succeeded'
 const ENCRYPTED = 'is encrypted by SOPS: pass the output of "sops --decrypt" instead'
 const isEncrypted = (value: unknown): boolean =>
@@ -26,13 +34,15 @@ export async function readFiles(
 ) {
   const all: Found[] = []
   const errors = new Map<string, string>()
+  const postponed = new Set<string>()
   for (const file of files) {
     try {
       const documents = await readDocuments(file)
       if (documents.length === 0) errors.set(file, EMPTY)
       for (const object of documents.flatMap(itemsOf)) all.push({ file, object })
     } catch (error) {
-      errors.set(file, error instanceof Error ? error.message : 'cannot be read')
+      if (error instanceof PostponedFileError && files.length > 1) postponed.add(file)
+      else errors.set(file, error instanceof Error ? error.message : 'cannot be read')
     }
   }
   for (const { file, object } of all) if (isEncrypted(object.kind)) errors.set(file, ENCRYPTED)
@@ -40,7 +50,7 @@ export async function readFiles(
   /** Complains of each file that has added nothing to `used`. `wanted` names the kinds that it should have had. */
   function areAllUsed(used: readonly Found[], wanted: string): boolean {
     const usedFiles = new Set(used.map(({ file }) => file))
-    const useless = files.filter((file) => !usedFiles.has(file))
+    const useless = files.filter((file) => !usedFiles.has(file) && !postponed.has(file))
     for (const file of useless) complain(`${file}: ${errors.get(file) ?? `holds no ${wanted}`}`)
     return useless.length === 0
   }

@@ -1,10 +1,12 @@
 /** Brings logins.yaml up to date for a kept user, so that applying the folder again changes nothing. It keeps the user's edits. */
+
 import { rename, writeFile } from 'node:fs/promises'
 import { isNode, parseAllDocuments } from 'yaml'
 import { codeOf } from '../../core/error-code.ts'
+import { UNTIL_FINISH } from '../../manifests/files.ts'
 import { ImportError } from '../findings.ts'
 import { pathIn } from '../output/commands.ts'
-import { FINAL_LOGINS_FILE, LOGINS_FILE, UNTIL_FINISH } from '../output/manifests.ts'
+import { FINAL_LOGINS_FILE, LOGINS_FILE } from '../output/manifests.ts'
 import { flow } from '../output/yaml.ts'
 import { isLoginOf, readIfPresent, readLoginManifest } from '../verify/folder.ts'
 import type { ApplicationState } from '../verify/state.ts'

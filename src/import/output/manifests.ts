@@ -1,4 +1,5 @@
 /** The AccountSet and the Logins of the folder. */
+import { UNTIL_FINISH } from '../../manifests/files.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../operator/account-set.ts'
 import { titleOf } from '../cluster/workloads.ts'
 import { secretDataOf } from '../deployment/secret-keys.ts'
@@ -10,9 +11,6 @@ import { comment, fields, flow, item, textOf, under } from './yaml.ts'
 export const LOGINS_FILE = 'logins.yaml'
 /** The Logins as they are after `finish`. It exists if an application keeps its user. */
 export const FINAL_LOGINS_FILE = 'last-step/logins.yaml'
-
-/** Each comment about something that `finish` adds starts with this, and `finish` removes it. */
-export const UNTIL_FINISH = '# Until "import finish":'
 
 const headOf = (kind: string, name: string, namespace: string): readonly string[] =>
   fields({ apiVersion: ACCOUNT_SET_API_VERSION, kind, metadata: { name, namespace } })

@@ -5,6 +5,8 @@ export interface Finding {
   readonly id: string
   /** One or more sentences: what is wrong, and what to do. */
   readonly message: string
+  /** A command that resolves it. */
+  readonly command?: string | undefined
   /** The old user that must not be revoked meanwhile. Undefined for all of them. */
   readonly username?: string
   /** It goes away by itself, so `finish` waits for that. */

@@ -7,17 +7,19 @@ import type { Check, Finding } from './check.ts'
 import type { State } from './state.ts'
 
 const MAX_FINDINGS_PER_CHECK = 25
+const LABEL_WIDTH = 12
 
-const line = (label: string, text: string): readonly string[] => wrap(`  ${label.padEnd(10)}`, text)
+const line = (label: string, text: string): readonly string[] => wrap(`  ${label}`.padEnd(LABEL_WIDTH), text)
 
 export function describeChecks(
   { server, set }: State,
   { checks }: Assessment,
   accepted: readonly string[],
 ): readonly string[] {
-  function describeFinding({ id, message }: Finding, { subject }: Check): readonly string[] {
+  function describeFinding({ id, message, command }: Finding, { subject }: Check): readonly string[] {
     const label = subject === 'credentials' ? 'FAILED' : 'to do'
-    return line(accepted.includes(id) ? 'accepted' : label, `${message} [${id}]`)
+    const remedy = command === undefined ? [] : [`${' '.repeat(LABEL_WIDTH)}Run: ${oneLine(command)}`]
+    return [...line(accepted.includes(id) ? 'accepted' : label, `${message} [${id}]`), ...remedy]
   }
   function describeCheck(check: Check): readonly string[] {
     const { title, findings } = check

@@ -23,14 +23,15 @@ export async function checkCredentials(
   const title = changesUsername(strategy)
     ? `${listOf(newUsernames)} ${newUsernames.length > 1 ? 'are' : 'is'} equivalent to ${user.username}.`
     : `The Secret ${namespace}/${application.secretName} has a working password of ${user.username}.`
-  const failure = (message: string): Check => ({
+  const failure = (message: string, command?: string): Check => ({
     title,
     subject: 'credentials',
-    findings: [{ id: `credentials:${subject}`, message, username: user.username }],
+    findings: [{ id: `credentials:${subject}`, message, command, username: user.username }],
   })
 
-  const problem = findSetupProblem(state, application, prepare)
-  if (problem !== undefined || !credentials) return failure(problem ?? '')
+  const problem = findSetupProblem(state, application)
+  if (problem !== undefined) return failure(problem)
+  if (!credentials) return failure(`The Secret ${subject} has no password yet.`, prepare)
   if (strategy === 'keep') {
     // The server has the new password a moment before the Secret does.
     const isWrong =
@@ -38,7 +39,7 @@ export async function checkCredentials(
       !user.oldPasswords.includes(credentials.password) &&
       (await state.server.checkPassword(credentials, true)) === false
     return isWrong
-      ? failure(`The Secret ${subject} has a wrong password. Run: ${prepare}`)
+      ? failure(`The Secret ${subject} has a wrong password.`, prepare)
       : { title, subject: 'credentials', findings: [] }
   }
   return {
@@ -48,11 +49,7 @@ export async function checkCredentials(
   }
 }
 
-function findSetupProblem(
-  { set }: State,
-  application: ApplicationState,
-  prepare: string,
-): string | undefined {
+function findSetupProblem({ set }: State, application: ApplicationState): string | undefined {
   const { namespace, login, entry, strategy, loginObject, accounts, credentials } = application
   const name = `${namespace}/${login}`
   if (accounts.length === 0) return `The AccountSet has no entry ${entry}. Apply the folder.`
@@ -64,7 +61,8 @@ function findSetupProblem(
     names.every((each) => accounts.some(({ credential }) => credential === each))
   if (loginObject && !isForEntry)
     return `The Login ${name} delivers ${listOf(names)}, and not the entry ${entry}. Another import may have replaced it. Import again with another --name.`
-  if (!credentials && !loginObject) return `The Secret ${name} has no password yet. Run: ${prepare}`
+  // Until `finish`, a kept user has only its Secret.
+  if (!credentials && !loginObject) return undefined
   if (!credentials) {
     const { message = 'no Login controller has seen it' } = (loginObject && readyCondition(loginObject)) ?? {}
     return `The Login ${name} has delivered no password yet: ${message}.`
