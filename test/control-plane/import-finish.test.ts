@@ -149,7 +149,7 @@ test('a kept PostgreSQL user has no Login until finish, and then rotates', async
   expect(unapplied.stderr).toContain(`kubectl apply -k ${name} ${cluster.flags}`)
   await follow(shop, steps.slice(0, prepare))
   const unprepared = await attempt(shop, lineOf('verify'))
-  expect(unprepared.stdout.replace(/\s+/g, ' ')).toContain(lineOf('prepare'))
+  expect(unprepared.stdout).toContain(`${lineOf('prepare')}\n`)
   expect(unprepared.code).toBe(1)
   await run(shop, lineOf('prepare'))
   await follow(shop, steps.slice(prepare, -1))

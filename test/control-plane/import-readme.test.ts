@@ -23,7 +23,7 @@ async function followSection(
   actions: readonly Action[] = [],
 ): Promise<readonly string[]> {
   const section = readme.split(/^## /m).find((each) => each.startsWith(`${heading}\n`)) ?? ''
-  const steps = [...section.matchAll(/^\*\*\d+\.\*\* (.*)\n(?:\n```(\w+)\n([^`]*)\n```)?/gm)]
+  const steps = [...section.matchAll(/^\*\*\d+\.\*\* (.*)\n(?:\n```(\w+)\n([\s\S]*?)\n```)?/gm)]
   expect(steps, heading).not.toEqual([])
   const printed: string[] = []
   for (const [, title = '', language, code] of steps) {

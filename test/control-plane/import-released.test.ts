@@ -1,7 +1,9 @@
 /** Today's `verify` and `finish`, on folders that version 0.5.0 writes during the test. They have no import.json. */
 import { existsSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
+import { writeRecord } from '../../src/import/record.ts'
 import { readRecord } from '../../src/import/verify/folder.ts'
 import { stepsIn } from '../support/pages/import-steps.ts'
 import { timeFor } from '../support/soak.ts'
@@ -59,7 +61,15 @@ test('a MariaDB user at a specific host is locked', async () => {
 test("MariaDB's root is never locked", async () => {
   const migration = await start('dual-password', async ({ host }) => host.admin)
   expect(await finishReleasedImport(migration)).toContain('root is an admin user')
-  expect((await readRecord(pathOf(migration.shop))).applications).toMatchObject([{ strategy: 'replace' }])
+
+  // Not even if import.json asks for it.
+  const { shop, lineOf } = migration
+  const record = await readRecord(pathOf(shop))
+  const users = record.users.map((user) => ({ ...user, retirement: { by: 'lock', username: 'root' } as const }))
+  await writeFile(pathOf(shop, 'import.json'), writeRecord({ ...record, users }))
+  const { code, stdout, stderr } = await attempt(shop, `${lineOf('finish')} --accept sessions:root`)
+  expect(stderr, stdout).toContain('root is an admin user, which this command never locks')
+  expect(code).toBe(1)
   expect(await migration.canLogIn(migration.oldCredentials)).toBe(true)
   expect(migration.failures).toEqual([])
 })
