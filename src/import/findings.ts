@@ -32,6 +32,8 @@ export interface Findings {
   readonly users: readonly User[]
   /** In all databases, because a revoke ends them all. */
   readonly sessions: readonly Sessions[]
+  /** Undefined if the server may hide some from the admin user. */
+  readonly allDatabases?: readonly string[]
   /** The names of all users and roles of the server. */
   readonly takenNames: readonly string[]
 }

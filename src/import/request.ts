@@ -42,13 +42,26 @@ export async function surveyClients(
   const subjects = toSubjects(inventory.workloads, topology, found.sessions)
   const usernames = distinct(found.users.map(({ name }) => name))
   const passwords = await findPasswords({ subjects, usernames, checkPassword, progress })
-  const evidence = findClients(subjects, passwords, topology)
+  const all = findClients(subjects, passwords, topology)
+  const evidence = { ...all, clients: all.clients.map((client) => withoutUnknownDatabases(client, found)) }
   const clientWorkloads = new Set(evidence.clients.map(({ workload }) => workload))
   const unmatchedSessions = found.sessions.filter((sessions) => {
     const workload = topology.workloadAt(sessions.address)
     return !(workload && clientWorkloads.has(workload)) && !isFromOperator(sessions, topology)
   })
   return { inventory, topology, clients: { ...evidence, unmatchedSessions } }
+}
+
+/** A setting such as DB_NAME, or the flag -d of some command, may mean something else. */
+function withoutUnknownDatabases(client: Client, { allDatabases }: Findings): Client {
+  const exists = (name: string | undefined) => name !== undefined && (allDatabases?.includes(name) ?? true)
+  return {
+    ...client,
+    databases: client.databases.filter(exists),
+    connections: client.connections.map((each) =>
+      exists(each.database) ? each : { ...each, database: undefined },
+    ),
+  }
 }
 
 export async function toRequest(

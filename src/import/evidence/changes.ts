@@ -1,4 +1,5 @@
 /** What must change in a client, so that it takes its credentials from a Login's Secret. It never rewrites a command line. */
+import { percentEncode } from '../../core/template.ts'
 import { type Container, describeInput, type Input, referencesIn } from '../cluster/inputs.ts'
 import { distinct } from '../wording.ts'
 import { parseConnectionString } from './connection-strings.ts'
@@ -56,8 +57,12 @@ export function findChanges(copies: readonly Copy[], username: string): Changes 
 
 const NO_USERNAME = 'import cannot see where it takes the username from'
 
-const templateOf = ({ parameter, string }: Copy): string | undefined =>
-  parameter ? '{password}' : string?.template
+function templateOf({ parameter, string }: Copy): string | undefined {
+  if (parameter) return '{password}'
+  // A Login percent-encodes the username, which only a URI decodes again.
+  const { scheme, username = '', template } = string ?? {}
+  return scheme === '' && percentEncode(username) !== username ? undefined : template
+}
 
 /** A derived value follows its variables. Only a username that is written in it needs a template. */
 function needsRedirection(copy: Copy, username: string): boolean {

@@ -170,6 +170,11 @@ function toClient(subject: Subject, username: string, all: readonly Copy[]): Cli
   }
 }
 
+/** The plan records this name, and a variable such as DATABASE can also hold a whole connection string. */
+const isDatabaseName = (text: string | undefined): boolean =>
+  text !== undefined && text.length <= MAX_DATABASE_LENGTH && !/^$|^\$[({]|:.*@|(password|pwd)=/i.test(text)
+
+const MAX_DATABASE_LENGTH = 64
 const DATABASE_FLAG = /\s(?:-d\s*|--dbname[= ])['"]?([-\w.]+)(?![-\w.:=])/
 
 function toConnection({ container: { parameters, inputs }, parameter, string }: Copy): ConnectionParameters {
@@ -182,7 +187,7 @@ function toConnection({ container: { parameters, inputs }, parameter, string }: 
   )
   const separate = parameter ? (findDatabase(parameters, parameter) ?? inCommandLine) : variable('PGDATABASE')
   return {
-    database: address?.database ?? separate,
+    database: [address?.database ?? separate].find(isDatabaseName),
     options: keepHarmlessSettings(address?.options ?? variable('PGOPTIONS') ?? '') || undefined,
   }
 }

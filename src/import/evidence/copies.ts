@@ -41,6 +41,7 @@ type Place = Omit<Copy, 'doubt'>
 /** A doubt, undefined for none, or `ELSEWHERE`. */
 type Verdict = string | undefined | typeof ELSEWHERE
 const ELSEWHERE = Symbol('the copy is for another user or another server')
+export const UNKNOWN_HOST = 'its host'
 const NO_SIGN = 'nothing shows which user or server it is for'
 
 export function findCopies(subject: Subject, sought: Sought): readonly Copy[] {
@@ -136,8 +137,11 @@ function attribute(place: Place, subject: Subject, sought: Sought, all: readonly
 
   if (hostKind === 'unknown') {
     // Its sessions must come through this host, which may be an alias or a proxy in the pod.
-    const isOnlyRoute = hasSession && !subject.namesServer && (signs.isForDatabase || hasUsername)
-    return isOnlyRoute ? undefined : `its host, ${signs.hosts[0]}, is not known to be this server`
+    const hosts = new Set(all.flatMap((each) => readSigns(each).hosts.slice(0, 1)))
+    const isOnlyRoute = hasSession && !subject.namesServer && hosts.size === 1
+    return isOnlyRoute && (signs.isForDatabase || hasUsername)
+      ? undefined
+      : describeUnknownHost(signs, sought)
   }
 
   // A mounted Secret often has the passwords of other users too.
@@ -156,4 +160,11 @@ function attribute(place: Place, subject: Subject, sought: Sought, all: readonly
   return [signsOfServer, signsOfUser, signsOfDatabase].every((some) => some.includes(true))
     ? undefined
     : NO_SIGN
+}
+
+/** What looks like a host may be a piece of a connection string that has an unknown form. */
+function describeUnknownHost({ hosts: [host = ''] }: Signs, { username, password }: Sought): string {
+  const isPiece =
+    !isCommonPassword(password, username) && (host.includes(password) || password.includes(host))
+  return `${UNKNOWN_HOST}${/^[-\w.]+$/.test(host) && !isPiece ? `, ${host},` : ''} is not known to be this server`
 }

@@ -1,5 +1,7 @@
 /** The sentences that explain a plan. The screen and the folder's README share them. */
+
 import { titleOf } from '../cluster/workloads.ts'
+import { UNKNOWN_HOST } from '../evidence/copies.ts'
 import { type Application, titlesOf } from '../plan.ts'
 import type { Proposal } from '../proposal.ts'
 import { listOf } from '../wording.ts'
@@ -43,7 +45,7 @@ export function describeLeftOut({ exclusions, suspects, retirements }: Proposal)
     ...exclusions.map((exclusion) => `${listOf(titlesOf(exclusion))}: ${exclusion.reason}`),
     ...suspects.map(({ workload, username, kind, reason }) => {
       const stops = kind !== 'wrong-password' && isRetired(username)
-      const advice = reason.includes('its host')
+      const advice = reason.includes(UNKNOWN_HOST)
         ? ' If that is a replica or a pooler, import again with --replicas or --client-host.'
         : ''
       return `${titleOf(workload)} may use ${username}, but ${reason}.${advice}${stops ? ' "import finish" will stop for it.' : ''}`

@@ -159,6 +159,27 @@ describe('a copy of the password', () => {
     ])
   })
 
+  test('in a string of an unknown form is never shown as a host or a database', async () => {
+    const string = `app:${PASSWORD}@db.example.org`
+    const { text } = await plan([
+      ...web({ DB_USER: 'app', DB_PASSWORD: PASSWORD, DB_HOST: string }),
+      ...loggedInAs('app', 'shop/api', string),
+    ])
+    expect(text).toContain('but its host is not known to be this server')
+  })
+
+  test('for two unknown hosts is in doubt, although a session shows that one of them is this server', async () => {
+    const urls = { A_URL: URL.replace(HOST, 'proxy'), B_URL: URL.replace(HOST, 'archive') }
+    expect((await plan(web({ A_URL: urls.A_URL }), CONNECTED)).keys).toEqual({ A_URL: 'A_URL' })
+    expect((await plan(web(urls), CONNECTED)).pod).toBeUndefined()
+  })
+
+  test('is not templated where a Login would percent-encode the username', async () => {
+    const objects = web({ DSN: `host=${HOST} dbname=shop user=app+1 password=${PASSWORD}` })
+    const { text } = await importWith(postgresql([role('app+1')], ['app+1']), objects)
+    expect(text).toContain('Move shop/deployment/web manually')
+  })
+
   test("for another namespace's own database is not a client", async () => {
     const labels = { app: 'pg' }
     const spec = {

@@ -22,7 +22,9 @@ const WEB = deployment('shop/web', {
 
 test("the guide shows the screen and the files, and the folder's README has the same steps", async () => {
   const { stdout, files, steps, folder } = await importWith(FOUND, WEB, ['--tls-mode=disable'])
-  expect(stdout.trim()).toBe(codeOf('#existing-output').trim())
+  // The temporary folder's longer path moves the line breaks.
+  const wordsOf = (text: string) => text.trim().split(/\s+/)
+  expect(wordsOf(stdout)).toEqual(wordsOf(codeOf('#existing-output')))
   expect(files['accountset.yaml']?.trim()).toBe(codeOf('#existing-accountset').trim())
   const blocks = [
     ...(/## Steps.*?\n## /s.exec(files['README.md'] ?? '')?.[0] ?? '')
@@ -139,8 +141,9 @@ test('odd names stay text in YAML, in the shell and on the screen', async () => 
     const [user, owner, database] = [`u${odd(printable)}u`, odd(PIECES), odd(printable)]
     const roles = [role(user), role(owner, { adminMaySet: false })]
     const found = [
-      postgresql(roles, [owner, user], { admin: { ...LOGIN, needsAdmin: true } }),
+      postgresql(roles, [owner, user], { admin: { ...LOGIN, needsAdmin: true }, allDatabases: [database] }),
       postgresql(roles, ['postgres', owner], {
+        allDatabases: [database],
         sessions: [{ username: 'postgres', database, address: '10.244.0.7', count: 1 }],
       }),
       mysql({ name: user }),
