@@ -67,8 +67,11 @@ export const LAYERS: Readonly<Record<string, string>> = {
   manifests: 'core k8s k8s/node-* engines operator/account-set.ts node:* @bufbuild/* yaml',
   cluster: `${RESOURCES} k8s/node-* config controller @kubernetes/*`,
 
+  // The table of public Helm charts.
+  charts: 'core',
+
   // The commands. Of these, only `import` logs in to a database.
-  check: `${INSPECTION} manifests operator/servers node:path`,
+  check: `${INSPECTION} charts manifests operator/servers node:path`,
   doctor: `${INSPECTION} check manifests cluster config kubectl node platform/sync node:net @kubernetes/*`,
   import: `${RESOURCES} ${DATABASE} operator/servers operator/admin-secret k8s/node-* cluster manifests kubectl logins node:* @kubernetes/*`,
   rotate: `${RESOURCES} client controller kubectl logins`,

@@ -1,6 +1,7 @@
 /** `npm run docs:reference` writes the generated pages of the manual. A test fails if they are stale. */
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { CHARTS_PAGE, chartsPage } from './charts-page.ts'
 import { commandsPage } from './commands-page.ts'
 import { KIND_PAGES } from './kind-pages.ts'
 import { type Page, render, table } from './markdown.ts'
@@ -27,7 +28,7 @@ const CONTENTS: Omit<Page, 'subject'> = {
 /** The text of each page, by its path in the repository. */
 export function generatePages(): ReadonlyMap<string, string> {
   const reference = [CONTENTS, ...PAGES].map((page) => [`${FOLDER}/${page.file}`, render(page)] as const)
-  return new Map([...reference, ['docs/commands.md', commandsPage()]])
+  return new Map([...reference, ['docs/commands.md', commandsPage()], [CHARTS_PAGE, chartsPage()]])
 }
 
 if (import.meta.main) {

@@ -3,6 +3,7 @@ import { posix } from 'node:path'
 import { at, type Json } from '../core/json.ts'
 import { read, SECRET_KEY, type Shaped } from '../engines/shape.ts'
 import { findTemplate } from '../logins/consumers/consumers.ts'
+import { readSavingContainers, type SavingContainer } from './saved-passwords.ts'
 
 const ITEMS = [{ key: String }]
 const CONTAINER = {
@@ -35,6 +36,7 @@ interface RepeatedVariable {
 export interface ContainerInputs {
   readonly wantedFiles: readonly WantedFile[]
   readonly repeatedVariables: readonly RepeatedVariable[]
+  readonly savingContainers: readonly SavingContainer[]
 }
 
 export function readContainerInputs(kind: string, object: Json): ContainerInputs {
@@ -44,6 +46,7 @@ export function readContainerInputs(kind: string, object: Json): ContainerInputs
   return {
     wantedFiles: containers.flatMap((container) => findWantedFiles(container, secretsByVolume)),
     repeatedVariables: containers.flatMap(findRepeatedVariables),
+    savingContainers: readSavingContainers(kind, object),
   }
 }
 

@@ -4,6 +4,7 @@ import { quote } from '../manifests/sentences.ts'
 import type { Entry } from './entry.ts'
 import type { Input } from './input.ts'
 import type { LoginManifest } from './login-manifest.ts'
+import { describeSavedPassword } from './saved-passwords.ts'
 import { entriesAt } from './secret-manifest.ts'
 
 /** `mayWrite` says whether the Login may put a key into its Secret. */
@@ -39,4 +40,18 @@ export function warnOfContainers(
 
   const workloads = input.workloads(secretName, namespace)
   return [...workloads.flatMap(warnOfMissingFiles), ...workloads.flatMap(warnOfRepeatedVariables)]
+}
+
+/** Warns of workloads that read the Login's Secret but keep using a password that they saved earlier. */
+export function warnOfSavedPasswords(
+  { secretName, namespace, data }: LoginManifest,
+  input: Input,
+): readonly string[] {
+  const secret = { name: secretName, mayHave: (key: string) => Object.hasOwn(data, key) }
+  return input.workloads(secretName, namespace).flatMap(({ kind, name, containerInputs }) =>
+    (containerInputs?.savingContainers ?? []).flatMap((container) => {
+      const problem = describeSavedPassword(container, secret)
+      return problem ? `${kind} ${quote(name)} ${problem}` : []
+    }),
+  )
 }

@@ -15,7 +15,7 @@ import { findConsentProblem } from './consent.ts'
 import { type Entry, findHookWeight, type Located } from './entry.ts'
 import { type Account, findAccounts } from './find-accounts.ts'
 import { FEW, type Input } from './input.ts'
-import { warnOfContainers } from './login-containers.ts'
+import { warnOfContainers, warnOfSavedPasswords } from './login-containers.ts'
 import { warnOfEngines } from './login-engines.ts'
 import { fullName, isClearedByController, type LoginManifest } from './login-manifest.ts'
 import { mayBeSame } from './namespaces.ts'
@@ -55,6 +55,7 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
       ...warnOfEngines(login, input),
       ...tableOwner.warnings,
       ...obstacles.map(({ message }) => message),
+      ...warnOfSavedPasswords(login, input),
       // Of a cluster's other Secrets, `doctor` does not know the keys.
       ...(input.isLive ? [] : warnOfContainers(login, (key) => mayWrite(key, keys, accounts), input)),
       // In a cluster, the Login exists already.

@@ -7,10 +7,11 @@ import { readText } from '../../support/pages/page.ts'
 import { check } from '../../support/processes/check.ts'
 
 const page = await readText('docs/charts.md')
-const recipes = page
+const sections = page
   .split('\n### ')
   .slice(1)
   .map((text) => ({ title: text.split('\n')[0] ?? '', text }))
+const recipes = sections.filter(({ text }) => text.includes('#charts-values'))
 
 /** A patch, and one chart's variables, are YAML in a string. */
 function findSecretKeyRefs(value: Anything): readonly Anything[] {
@@ -19,10 +20,10 @@ function findSecretKeyRefs(value: Anything): readonly Anything[] {
   return value.secretKeyRef ? [value.secretKeyRef] : Object.values(value).flatMap(findSecretKeyRefs)
 }
 
-test('the table has a row for each recipe', () => {
+test('the table has a row for each section', () => {
   const linked = [...page.matchAll(/^\| \[.+?\]\(#(.+?)\)/gm)].map(([, anchor]) => anchor)
   expect(linked.length).toBeGreaterThanOrEqual(12)
-  expect(linked).toEqual(recipes.map(({ title }) => title.toLowerCase().replaceAll(/\W+/g, '-')))
+  expect(linked).toEqual(sections.map(({ title }) => title.toLowerCase().replaceAll(/\W+/g, '-')))
 })
 
 test.for(recipes)('$title: its Login is valid, and writes the keys that it names', async ({ text }) => {
