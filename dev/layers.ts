@@ -73,7 +73,7 @@ export const LAYERS: Readonly<Record<string, string>> = {
   // The commands. Of these, only `import` logs in to a database.
   check: `${INSPECTION} charts manifests operator/servers node:path`,
   doctor: `${INSPECTION} check manifests cluster config kubectl node platform/sync node:net @kubernetes/*`,
-  import: `${RESOURCES} ${DATABASE} client controller formats operator/converge pg yaml operator/servers operator/admin-secret k8s/node-* cluster engines formats manifests kubectl logins node:* @kubernetes/*`,
+  import: `${RESOURCES} ${DATABASE} charts client controller formats operator/converge pg yaml operator/servers operator/admin-secret k8s/node-* cluster engines formats manifests kubectl logins node:* @kubernetes/*`,
   rotate: `${RESOURCES} client controller kubectl logins`,
   'platform/jobs': `${ACCOUNTS} ${PLATFORM} platform platform/conversion`,
   'local-server': `${LOCAL} handlers app.ts services.ts`,

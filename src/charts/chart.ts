@@ -76,6 +76,6 @@ export type Override = { readonly name: string } & (
   | { readonly value: string }
   /** A key of the Login's Secret. */
   | { readonly key: 'username' | 'password' }
-  /** Another variable of the container. */
-  | { readonly sameAs: string }
+  /** Another variable of the container. Its value fits only if it has this prefix. */
+  | { readonly sameAs: string; readonly prefix: string }
 )

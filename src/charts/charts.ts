@@ -162,7 +162,7 @@ const OTHER_CHARTS: readonly Chart[] = [
       place: 'the table Configurations',
       image: /(^|\/)mattermost-(team|enterprise)-edition$/,
       variables: ['MM_CONFIG'],
-      overrides: [{ name: 'MM_SQLSETTINGS_DATASOURCE', sameAs: 'MM_CONFIG' }],
+      overrides: [{ name: 'MM_SQLSETTINGS_DATASOURCE', sameAs: 'MM_CONFIG', prefix: 'postgres' }],
     },
     notes: [
       'The chart builds the URL in `MM_CONFIG` from its values and accepts no existing Secret, so both variables need a patch.',

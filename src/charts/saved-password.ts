@@ -10,14 +10,15 @@ interface ContainerFacts {
   readonly image: string
   /** The names of its variables. */
   readonly variables: readonly string[]
-  /** The labels of its workload. */
+  /** The labels of its workload or its pod. */
   readonly labels: Readonly<Record<string, unknown>>
 }
 
 const repositoryOf = (image: string): string => image.replace(/@.*$/, '').replace(/:[^/]*$/, '')
 
-/** Helm's convention for the label is NAME-VERSION. */
+/** By Helm's convention, one label has the chart's name and another has NAME-VERSION. */
 function isFromChart({ name }: Chart, labels: ContainerFacts['labels']): boolean {
+  if (labels['app.kubernetes.io/name'] === name) return true
   const label = labels['helm.sh/chart'] ?? labels.chart
   return (
     typeof label === 'string' && label.startsWith(`${name}-`) && /^v?\d/.test(label.slice(name.length + 1))

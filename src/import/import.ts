@@ -8,7 +8,8 @@ import { ACCOUNT_SET_API_VERSION, type ServerSpec } from '../operator/account-se
 import { nameOf } from '../operator/servers/errors.ts'
 import { findManaged, isInstalled } from './cluster/account-sets.ts'
 import { findPasswordKey, findTarget, type Target } from './connect.ts'
-import { planDeployments } from './deployment/deployments.ts'
+import { planWithDeployments } from './deployment/planning.ts'
+import { setAsideSavingClients } from './deployment/saved-passwords.ts'
 import { inTermsOfFlags } from './flag-names.ts'
 import { toFiles } from './output/files.ts'
 import { writeFolder } from './output/folder.ts'
@@ -109,7 +110,8 @@ async function importDatabase(
     found,
     survey,
   )
-  const plan = await server.plan(request)
+  const saving = setAsideSavingClients(request.clients, found.users)
+  const plan = await planWithDeployments({ ...request, clients: saving.clients }, { reader, server, survey })
   const denied = survey.inventory.listDenied()
   const gap = `Some clients may be missing here, because you may not ${listOf(denied)}. "import finish" will stop for that.`
   const isPlanned = ({ username }: { username: string }) =>
@@ -120,9 +122,8 @@ async function importDatabase(
     namespace,
     cluster: services.cluster,
     server: { ...command.server, database },
-    exclusions: [...exclusions, ...plan.exclusions],
+    exclusions: [...exclusions, ...saving.exclusions, ...plan.exclusions],
     suspects: suspects.filter((suspect) => isPlanned(suspect) || suspect.kind !== 'doubtful-copy'),
-    deployments: planDeployments(plan.applications, survey.inventory.releases),
     warnings: [
       ...(denied.length > 0 ? [gap] : []),
       ...describeDoubts(plan, request, survey.clients, namespace),

@@ -2,6 +2,7 @@
 import type { Endpoint } from '../operator/database.ts'
 import { resourceOf } from './cluster/workloads.ts'
 import type { Deployment } from './deployment/deployments.ts'
+import type { DeployedApplication } from './deployment/secret-keys.ts'
 import type { Suspect } from './evidence/clients.ts'
 import { type Application, connectionsOf, type Plan, type Request } from './plan.ts'
 import type { ImportRecord, IntendedDifference, PasswordSource } from './record.ts'
@@ -14,6 +15,7 @@ export interface Proposal extends Plan, Pick<Request, 'name' | 'server' | 'datab
   readonly folder: string
   readonly cluster: ImportServices['cluster']
   readonly isInstalled: boolean
+  readonly applications: readonly DeployedApplication[]
   readonly deployments: readonly Deployment[]
   readonly suspects: readonly Suspect[]
   /** How psql can reach the server as the admin user. */
@@ -55,7 +57,7 @@ export function toRecord(proposal: Proposal): ImportRecord {
       outsideAddresses: proposal.outsideAddresses.get(username) ?? [],
     })),
     helmRevisions: deployments.flatMap((deployment) => {
-      if (!('release' in deployment) || !deployment.release) return []
+      if (deployment.by !== 'helm') return []
       const { namespace, name, revision, storageNamespace } = deployment.release
       return { namespace, name, revision, storageNamespace }
     }),

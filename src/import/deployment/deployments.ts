@@ -1,64 +1,83 @@
-/** Decides how each change reaches the cluster. A tool that deploys a workload would undo a patch of the live object. */
-import { describeManager, type Manager } from '../cluster/managers.ts'
-import { writePostRenderer } from '../helm/post-renderer.ts'
-import { findRelease, type Release } from '../helm/releases.ts'
+/** How each change reaches the cluster, and its files. A tool that deploys a workload would undo a patch of the live object. */
+import type { Json } from '../../core/json.ts'
+import type { Manager } from '../cluster/managers.ts'
+import type { Workload } from '../cluster/workloads.ts'
+import { toTargetedPatches, writePostRenderer } from '../helm/post-renderer.ts'
+import type { FullRelease } from '../helm/releases.ts'
 import { block, comment, item, textOf, under } from '../output/yaml.ts'
-import type { Application } from '../plan.ts'
 import { componentFolderOf, listPatches, writeComponent } from './kustomize.ts'
-import { type Patch, toPatches } from './patches.ts'
+import type { Patch } from './patches.ts'
 
-export type Deployment = { readonly patches: readonly Patch[] } & (
-  | { readonly by: 'kubectl' }
-  | { readonly by: 'helm'; readonly release: Release }
-  /** A person commits the change. `release` is set if Flux runs Helm. */
-  | { readonly by: 'git'; readonly manager: Manager; readonly release?: Release | undefined }
-)
-
-export function planDeployments(
-  applications: readonly Application[],
-  releases: readonly Release[],
-): readonly Deployment[] {
-  // A hook has none of the labels that Flux puts on the release's objects.
-  const keyOf = ({ workload: { manager } }: Patch) =>
-    manager?.tool === 'helm' ? JSON.stringify(manager.release) : manager && describeManager(manager)
-  return [...Map.groupBy(toPatches(applications), keyOf).values()].map((patches): Deployment => {
-    const managers = patches.flatMap(({ workload }) => workload.manager ?? [])
-    const manager = managers.find((each) => each.tool === 'helm' && each.flux) ?? managers[0]
-    if (!manager) return { by: 'kubectl', patches }
-    const release = findRelease(releases, manager)
-    const isPlainHelm = manager.tool === 'helm' && !manager.flux
-    return isPlainHelm && release
-      ? { by: 'helm', release, patches }
-      : { by: 'git', manager, release, patches }
-  })
+interface Change {
+  /** Those that it changes. */
+  readonly workloads: readonly Workload[]
+  /** Empty if values make the change. */
+  readonly patches: readonly Patch[]
 }
 
-export const fluxFileOf = ({ namespace, name }: { namespace: string; name: string }): string =>
+export interface HelmDeployment extends Change {
+  readonly by: 'helm'
+  readonly release: FullRelease
+  /** The HelmRelease, if Flux runs Helm. */
+  readonly flux: { readonly namespace: string; readonly name: string } | undefined
+  /** A known chart's values for the credentials. Undefined if a post-renderer applies the patches instead. */
+  readonly values: Json | undefined
+  /** Why a known chart gets the post-renderer, as a clause. */
+  readonly reason: string | undefined
+  /** The paths of the values that hold the old password. */
+  readonly oldValues: readonly string[]
+  /** The Deployments that must restart afterwards, because they get the credentials from another pod. */
+  readonly indirectClients: readonly Workload[]
+}
+
+export type Deployment =
+  | (Change & { readonly by: 'kubectl' })
+  /** A person changes the source. The manager is Helm only if its record of the release cannot be read. */
+  | (Change & { readonly by: 'source'; readonly manager: Manager })
+  | HelmDeployment
+
+export const fluxFileOf = ({ namespace, name }: NonNullable<HelmDeployment['flux']>): string =>
   `flux/${namespace}.${name}.yaml`
+
+/** The namespace is part of the name only if two releases would share the file. */
+export function valuesFileOf({ release }: HelmDeployment, all: readonly Deployment[]): string {
+  const namesakes = all.filter((each) => each.by === 'helm' && each.release.name === release.name)
+  return `values/${namesakes.length > 1 ? `${release.namespace}.` : ''}${release.name}.yaml`
+}
 
 /** The files by their paths within the folder. */
 export function writeDeploymentFiles(deployments: readonly Deployment[]): ReadonlyMap<string, string> {
-  const files = new Map<string, string>()
-  for (const { file, body } of deployments.flatMap(({ patches }) => patches))
+  const files = new Map(
+    deployments.flatMap((each) => (each.by === 'helm' ? [...writeHelmFiles(each, deployments)] : [])),
+  )
+  const patches = deployments.flatMap((each) => (each.by === 'helm' ? [] : each.patches))
+  for (const { file, body } of patches)
     files.set(file, textOf([comment('A strategic merge patch.'), ...block(body)]))
-
-  const forKustomize: Patch[] = []
-  for (const deployment of deployments) {
-    const { patches } = deployment
-    const flux =
-      deployment.by === 'git' && deployment.manager.tool === 'helm' ? deployment.manager.flux : undefined
-    if (deployment.by === 'helm')
-      for (const [file, text] of writePostRenderer(deployment.release, patches)) files.set(file, text)
-    else if (flux) files.set(fluxFileOf(flux), writeHelmReleasePart(patches))
-    else forKustomize.push(...patches)
-  }
-  for (const [namespace, patches] of Map.groupBy(forKustomize, ({ workload }) => workload.namespace))
-    files.set(`${componentFolderOf(namespace)}/kustomization.yaml`, writeComponent(patches))
+  for (const [namespace, own] of Map.groupBy(patches, ({ workload }) => workload.namespace))
+    files.set(`${componentFolderOf(namespace)}/kustomization.yaml`, writeComponent(own))
   return files
 }
 
-const writeHelmReleasePart = (patches: readonly Patch[]): string =>
-  textOf([
-    comment('Add this post-renderer to the HelmRelease.'),
-    ...under('spec', under('postRenderers', item(under('kustomize', listPatches(patches))))),
+function writeHelmFiles(deployment: HelmDeployment, all: readonly Deployment[]): ReadonlyMap<string, string> {
+  const { release, flux, values, patches } = deployment
+  if (flux) return new Map([[fluxFileOf(flux), writeHelmReleasePart(deployment)]])
+  if (!values) return writePostRenderer(release, patches)
+  const lines = [
+    comment("These values change only the credentials. Merge them into the release's values."),
+    ...block(values),
+  ]
+  return new Map([[valuesFileOf(deployment, all), textOf(lines)]])
+}
+
+function writeHelmReleasePart({ release, values, patches }: HelmDeployment): string {
+  if (values)
+    return textOf([
+      comment('Merge these values into the HelmRelease.'),
+      ...under('spec', under('values', block(values))),
+    ])
+  const postRenderer = item(under('kustomize', listPatches(toTargetedPatches(release, patches))))
+  return textOf([
+    comment('Add this post-renderer to the HelmRelease, after any others.'),
+    ...under('spec', under('postRenderers', postRenderer)),
   ])
+}

@@ -2,17 +2,24 @@
 import { block, comment, fields, item, textOf, under } from '../output/yaml.ts'
 import type { Patch } from './patches.ts'
 
-/** Each has a target without a namespace. A kustomization often sets that only after its patches have run. */
-export const listPatches = (patches: readonly Patch[]): readonly string[] =>
+export interface TargetedPatch {
+  /** The name is a regular expression. There is no namespace, because a kustomization may set that after its patches. */
+  readonly target: { readonly kind: string; readonly name: string }
+  readonly body: object
+}
+
+export const toPattern = (name: string): string => name.replaceAll('.', '\\.')
+
+export const withTarget = ({ workload, body }: Patch, name = toPattern(workload.name)): TargetedPatch => ({
+  target: { kind: workload.kind, name },
+  body,
+})
+
+export const listPatches = (patches: readonly TargetedPatch[]): readonly string[] =>
   under(
     'patches',
-    patches.flatMap(({ workload: { kind, name }, body }) =>
-      // The name of a target is a regular expression.
-      item([
-        ...fields({ target: { kind, name: name.replaceAll('.', '\\.') } }),
-        'patch: |',
-        ...block(body).map((line) => `  ${line}`),
-      ]),
+    patches.flatMap(({ target, body }) =>
+      item([...fields({ target }), 'patch: |', ...block(body).map((line) => `  ${line}`)]),
     ),
   )
 
@@ -23,5 +30,5 @@ export const writeComponent = (patches: readonly Patch[]): string =>
   textOf([
     comment('List this folder under "components" in the kustomization that deploys these workloads.'),
     ...fields({ apiVersion: 'kustomize.config.k8s.io/v1alpha1', kind: 'Component' }),
-    ...listPatches(patches),
+    ...listPatches(patches.map((patch) => withTarget(patch))),
   ])

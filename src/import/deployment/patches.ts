@@ -2,7 +2,9 @@
 import type * as k8s from '@kubernetes/client-node'
 import type { Workload } from '../cluster/workloads.ts'
 import type { Redirection } from '../evidence/changes.ts'
+import type { Client } from '../evidence/clients.ts'
 import type { Application } from '../plan.ts'
+import { findMissingOverrides } from './saved-passwords.ts'
 import { keysOf, redirectionsOf } from './secret-keys.ts'
 
 /** One for each workload, even if it has several users. */
@@ -14,19 +16,38 @@ export interface Patch {
 }
 
 interface Change extends Pick<Redirection, 'container' | 'place'> {
-  readonly secretKeyRef: { readonly name: string; readonly key: string }
+  /** A key of the Login's Secret. Only a variable can have a literal value instead. */
+  readonly source: { readonly name: string; readonly key: string } | string
+}
+
+function changesOf(application: Application, client: Client): readonly Change[] {
+  const keys = keysOf(application)
+  const fromSecret = (key = '') => ({ name: application.login, key })
+  const redirected = redirectionsOf(application, client).map(({ container, place, template }) => ({
+    container,
+    place,
+    source: fromSecret(keys.get(template)),
+  }))
+  if (redirected.length === 0) return []
+
+  const overrides = findMissingOverrides(client).flatMap(({ container, override }): readonly Change[] => {
+    const place = { type: 'variable', name: override.name } as const
+    if ('value' in override) return [{ container, place, source: override.value }]
+    if ('key' in override) return [{ container, place, source: fromSecret(override.key) }]
+    return redirected
+      .filter((each) => each.container.name === container.name)
+      .filter((each) => each.place.type === 'variable' && each.place.name === override.sameAs)
+      .map(({ source }) => ({ container, place, source }))
+  })
+  return [...redirected, ...overrides]
 }
 
 export function toPatches(applications: readonly Application[]): readonly Patch[] {
-  const all = applications.flatMap((application) => {
-    const keys = keysOf(application)
-    return application.clients.flatMap((client) =>
-      redirectionsOf(application, client).map(({ container, place, template }) => {
-        const secretKeyRef = { name: application.login, key: keys.get(template) ?? '' }
-        return { workload: client.workload, change: { container, place, secretKeyRef } }
-      }),
-    )
-  })
+  const all = applications.flatMap((application) =>
+    application.clients.flatMap((client) =>
+      changesOf(application, client).map((change) => ({ workload: client.workload, change })),
+    ),
+  )
   return [...Map.groupBy(all, ({ workload }) => workload)].map(([workload, own]) => ({
     workload,
     file: `patches/${workload.namespace}.${workload.kind.toLowerCase()}.${workload.name}.yaml`,
@@ -63,8 +84,8 @@ function patchContainers(
   changes: readonly Change[],
 ): readonly object[] {
   return (containers ?? []).flatMap(({ name, env: existing }) => {
-    const variables = changes.flatMap(({ container, place, secretKeyRef }) =>
-      container.name === name && place.type === 'variable' ? { name: place.name, secretKeyRef } : [],
+    const variables = changes.flatMap(({ container, place, source }) =>
+      container.name === name && place.type === 'variable' ? { name: place.name, source } : [],
     )
     // A variable can refer only to earlier ones. So the added ones come first, and the others keep their order.
     const positionOf = (variable: { name: string }) =>
@@ -72,11 +93,11 @@ function patchContainers(
     const env = variables
       .toSorted((a, b) => positionOf(a) - positionOf(b))
       // A variable may have only one source, so the nulls remove the current one.
-      .map(({ name, secretKeyRef }) => ({
-        name,
-        value: null,
-        valueFrom: { configMapKeyRef: null, secretKeyRef },
-      }))
+      .map(({ name, source }) =>
+        typeof source === 'string'
+          ? { name, value: source, valueFrom: null }
+          : { name, value: null, valueFrom: { configMapKeyRef: null, secretKeyRef: source } },
+      )
     return env.length > 0 ? { name, env } : []
   })
 }
@@ -87,9 +108,9 @@ function patchContainers(
  */
 function patchVolume(volume: k8s.V1Volume, changes: readonly Change[]): object | undefined {
   const files = new Map(
-    changes.flatMap(({ place, secretKeyRef }) =>
-      place.type === 'file' && place.volume === volume.name
-        ? [[place.pathInVolume, secretKeyRef] as const]
+    changes.flatMap(({ place, source }) =>
+      place.type === 'file' && place.volume === volume.name && typeof source !== 'string'
+        ? [[place.pathInVolume, source] as const]
         : [],
     ),
   )

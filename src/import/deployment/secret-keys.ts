@@ -38,10 +38,16 @@ export function keysOf({ clients }: Application): ReadonlyMap<string, string> {
   return keys
 }
 
+export interface DeployedApplication extends Application {
+  /** The additional keys that its charts' values need. */
+  readonly chartKeys?: Readonly<Record<string, string>>
+}
+
 /** The Login's `spec.secret.data`. */
-export const secretDataOf = (application: Application): Readonly<Record<string, string>> =>
-  Object.fromEntries(
-    [...keysOf(application)].flatMap(([template, key]) =>
-      USUAL_KEYS.has(template) ? [] : [[key, template]],
-    ),
-  )
+export function secretDataOf(application: DeployedApplication): Readonly<Record<string, string>> {
+  const additional = [...keysOf(application)].filter(([template]) => !USUAL_KEYS.has(template))
+  return {
+    ...Object.fromEntries(additional.map(([template, key]) => [key, template])),
+    ...application.chartKeys,
+  }
+}

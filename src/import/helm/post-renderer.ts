@@ -1,8 +1,10 @@
 /** A Helm post-renderer that applies patches with kustomize. Helm 4 loads its folder as a plugin, and Helm 3 runs its script. */
-import { listPatches } from '../deployment/kustomize.ts'
+import { listPatches, type TargetedPatch, withTarget } from '../deployment/kustomize.ts'
 import type { Patch } from '../deployment/patches.ts'
 import { block, fields, textOf } from '../output/yaml.ts'
-import type { ReleaseRef } from './releases.ts'
+import { readAppliedPatches, withAnnotation } from './applied-patches.ts'
+import { toHookPattern } from './hook-names.ts'
+import type { FullRelease, ReleaseRef } from './releases.ts'
 
 /** For HELM_PLUGINS, so that nothing needs to be installed. */
 export const PLUGINS_FOLDER = 'post-renderers'
@@ -10,22 +12,65 @@ export const PLUGINS_FOLDER = 'post-renderers'
 export const pluginNameOf = ({ namespace, name }: ReleaseRef): string =>
   `${namespace}-${name}`.replaceAll('.', '-')
 
-const SCRIPT = `#!/bin/sh
+export const scriptOf = (release: ReleaseRef): string => `${PLUGINS_FOLDER}/${pluginNameOf(release)}/run.sh`
+
+export const toTargetedPatches = (
+  release: FullRelease,
+  patches: readonly Patch[],
+): readonly TargetedPatch[] =>
+  patches.map((patch) =>
+    withTarget(patch, patch.workload.isHook ? toHookPattern(patch.workload, release) : undefined),
+  )
+
+/** Helm 3 does not pass hooks to a post-renderer. */
+export const needsHelm4 = (release: FullRelease, patches: readonly Patch[]): boolean =>
+  patches.some(({ workload }) => workload.isHook) ||
+  readAppliedPatches({ ...release, manifest: release.hooks }).length > 0
+
+const REQUIRE_HELM_4 = `if [ -z "\${HELM_PLUGIN_DIR:-}" ]; then
+  echo 'This post-renderer patches hooks, which Helm 3 does not pass to it. Use Helm 4.' >&2
+  exit 1
+fi
+`
+
+const writeScript = (guard: string): string => String.raw`#!/bin/sh
 # Applies the patches in kustomization.yaml to the manifests that Helm has rendered.
 set -eu
+${guard}
 # The manifests can hold passwords, so only this user can read the temporary folder.
 umask 077
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 trap 'exit 1' HUP INT TERM
-cat > "$folder/rendered.yaml"
 cp "$(dirname "$0")/kustomization.yaml" "$folder"
-kubectl kustomize "$folder"
+: > "$folder/workloads.yaml"
+
+# Only workloads go through kustomize. It requires a name, so one with only a generateName gets a temporary one.
+WORKLOADS="$folder/workloads.yaml" awk '
+  function flush() {
+    if (!isOther && prefix != "" && !hasName)
+      sub(/\nmetadata: *\n/, "&  name: " prefix "unnamed" NR "x\n", document)
+    if (isOther) printf "---%s", document
+    else printf "---%s", document > ENVIRON["WORKLOADS"]
+    document = "\n"; prefix = ""; isOther = hasName = inMetadata = 0
+  }
+  BEGIN { document = "\n" }
+  /^---( |$)/ { flush(); next }
+  /^[a-z]/ { inMetadata = /^metadata:/ }
+  /^kind:/ { isOther = !/[ "\047](Deployment|StatefulSet|DaemonSet|CronJob|Job|Pod)([^A-Za-z]|$)/ }
+  inMetadata && /^  name:/ { hasName = 1 }
+  inMetadata && /^  generateName:/ { prefix = $2; gsub(/["\047]/, "", prefix) }
+  { document = document $0 "\n" }
+  END { flush() }
+'
+kubectl kustomize "$folder" > "$folder/patched.yaml"
+echo ---
+sed '/^  name: .*unnamed[0-9]*x$/d' "$folder/patched.yaml"
 `
 
-/** The files by their paths within the import's folder. */
+/** The files by their paths within the import's folder. The patches of earlier imports come first. */
 export function writePostRenderer(
-  release: ReleaseRef,
+  release: FullRelease,
   patches: readonly Patch[],
 ): ReadonlyMap<string, string> {
   const name = pluginNameOf(release)
@@ -42,14 +87,12 @@ export function writePostRenderer(
   const kustomization = {
     apiVersion: 'kustomize.config.k8s.io/v1beta1',
     kind: 'Kustomization',
-    resources: ['rendered.yaml'],
+    resources: ['workloads.yaml'],
   }
+  const all = [...readAppliedPatches(release), ...toTargetedPatches(release, patches)].map(withAnnotation)
   return new Map([
     [`${PLUGINS_FOLDER}/${name}/plugin.yaml`, textOf(block(plugin))],
-    [`${PLUGINS_FOLDER}/${name}/run.sh`, SCRIPT],
-    [
-      `${PLUGINS_FOLDER}/${name}/kustomization.yaml`,
-      textOf([...fields(kustomization), ...listPatches(patches)]),
-    ],
+    [scriptOf(release), writeScript(needsHelm4(release, patches) ? REQUIRE_HELM_4 : '')],
+    [`${PLUGINS_FOLDER}/${name}/kustomization.yaml`, textOf([...fields(kustomization), ...listPatches(all)])],
   ])
 }

@@ -1,12 +1,13 @@
 /** Reads Helm's own record of a release, which is the only place that has its hooks. It can hold passwords. */
 import { gunzipSync } from 'node:zlib'
 import type { ClusterReader } from '../../cluster/reader.ts'
-import { parseJson } from '../../core/json.ts'
+import { type Json, parseJson } from '../../core/json.ts'
 import { decodeData } from '../../core/text.ts'
 import { read } from '../../engines/shape.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
 import type { Manager } from '../cluster/managers.ts'
-import { parseRendered, type Rendered } from './rendered.ts'
+import type { Template } from '../cluster/workloads.ts'
+import { parseRendered, type Rendered, splitDocuments } from './rendered.ts'
 
 export interface ReleaseRef {
   readonly namespace: string
@@ -18,24 +19,31 @@ export interface ReleaseRef {
 
 export interface Release extends ReleaseRef {
   readonly chart: { readonly name: string; readonly version: string }
+  /** Also the Jobs that each revision creates under a new name. */
   readonly hooks: Rendered
 }
 
 /** What only a release with a client needs. It is too large to keep for every release of a cluster. */
 export interface FullRelease extends Release {
   /** The values that the user has supplied. */
-  readonly values: Readonly<Record<string, unknown>>
+  readonly values: Json
+  /** The chart's values.yaml. */
+  readonly defaults: Json
+  /** The text of the chart's templates, and the paths of its hooks. Helm does not store the templates of subcharts. */
+  readonly source: string
   readonly manifest: Rendered
+  readonly isFromHelm4: boolean
 }
 
 const RECORD = {
   name: String,
   namespace: String,
   version: Number,
-  chart: { metadata: { name: String, version: String } },
+  chart: { metadata: { name: String, version: String }, values: Object, templates: [{ data: String }] },
+  apply_method: String,
   config: Object,
   manifest: String,
-  hooks: [{ manifest: String }],
+  hooks: [{ manifest: String, path: String }],
 }
 
 /** A Secret holds at most 1 MiB, and manifests compress to about a twentieth. */
@@ -53,9 +61,18 @@ function decode({ data }: StoredSecret) {
 
 type StoredRecord = NonNullable<ReturnType<typeof decode>>
 
+/** Such a Job has usually finished or been deleted, and the next upgrade runs it again. */
+function findJobsOfRevision({ manifest, version, namespace }: StoredRecord): readonly string[] {
+  const hasRevision = ({ kind, name }: Template) =>
+    kind === 'Job' && name.split('-').includes(String(version))
+  return splitDocuments(manifest)
+    .filter((text) => /^kind: *["']?Job\b/m.test(text))
+    .filter((text) => parseRendered([text], namespace, { manager: undefined }).templates.some(hasRevision))
+}
+
 function toRelease(secret: StoredSecret, record: StoredRecord): Release {
   const { name, version: revision = 0, chart, hooks } = record
-  const texts = hooks.map(({ manifest }) => manifest)
+  const texts = [...hooks.map(({ manifest }) => manifest), ...findJobsOfRevision(record)]
   return {
     namespace: record.namespace,
     storageNamespace: secret.metadata.namespace ?? record.namespace,
@@ -93,7 +110,15 @@ export async function readRelease(reader: ClusterReader, ref: ReleaseRef): Promi
   const record = secret && decode(secret)
   if (!record) return undefined
   const manifest = parseRendered([record.manifest], record.namespace, { manager: managerOf(record) })
-  return { ...toRelease(secret, record), values: record.config, manifest }
+  const templates = record.chart.templates.map(({ data }) => Buffer.from(data, 'base64').toString())
+  return {
+    ...toRelease(secret, record),
+    values: record.config,
+    defaults: record.chart.values,
+    source: [...templates, ...record.hooks.map(({ path }) => path)].join('\n'),
+    manifest,
+    isFromHelm4: record.apply_method !== '',
+  }
 }
 
 export function findRelease<R extends ReleaseRef>(

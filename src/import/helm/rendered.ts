@@ -8,6 +8,8 @@ import { type Manifest, type Template, toTemplate, WORKLOAD_KINDS } from '../clu
 
 export interface Rendered {
   readonly templates: readonly Template[]
+  /** The annotations of the workloads, each as a name and a value. */
+  readonly annotations: readonly (readonly [string, unknown])[]
   /** Prefers the rendered Secrets and ConfigMaps, because Helm applies them at its next operation. */
   readonly overlay: (namespace: string, live: Lookup) => Lookup
 }
@@ -21,7 +23,7 @@ const IS_RELEVANT = new RegExp(
 
 const OBJECT = {
   kind: String,
-  metadata: { name: String, namespace: String },
+  metadata: { name: String, namespace: String, annotations: Object },
   data: Object,
   stringData: Object,
 }
@@ -38,16 +40,17 @@ function parseDocument(text: string): unknown {
 const asText = (data: object): Data =>
   Object.fromEntries(Object.entries(data).map(([key, value]) => [key, String(value ?? '')]))
 
+export const splitDocuments = (manifest: string): readonly string[] => manifest.split(/^---.*$/m)
+
 /** `namespace` is the release's, for the objects that name none. */
 export function parseRendered(
   manifests: readonly string[],
   namespace: string,
   origin: Pick<Template, 'manager' | 'isHook'>,
 ): Rendered {
-  const documents = manifests
-    .flatMap((text) => text.split(/^---.*$/m))
-    .filter((text) => IS_RELEVANT.test(text))
+  const documents = manifests.flatMap(splitDocuments).filter((text) => IS_RELEVANT.test(text))
   const templates: Template[] = []
+  const annotations: [string, unknown][] = []
   const dataById = new Map<string, Data>()
   for (const object of documents.map(parseDocument).filter(isObject)) {
     const { kind, metadata, data, stringData } = read(OBJECT, object)
@@ -56,12 +59,14 @@ export function parseRendered(
     if (kind === 'ConfigMap') dataById.set(id, asText(data))
     if (kind === 'Secret') dataById.set(id, { ...decodeSecretData(asText(data)), ...asText(stringData) })
     if (!TEMPLATE_KINDS.includes(kind)) continue
+    annotations.push(...Object.entries(metadata.annotations))
     const template = { ...toTemplate(kind, object as Manifest), ...origin, namespace: ownNamespace }
     // Helm creates a hook anew each time, so a patch of a Job or a pod takes effect too.
     templates.push(origin.isHook ? { ...template, patchObstacle: undefined } : template)
   }
   return {
     templates,
+    annotations,
     overlay: (inNamespace, live) => (object) =>
       dataById.get(`${object.kind}/${inNamespace}/${object.name}`) ?? live(object),
   }

@@ -1,5 +1,6 @@
 /** The files of the folder. None holds a password. */
 import { writeDeploymentFiles } from '../deployment/deployments.ts'
+import { describeLaterUpgrades } from '../helm/upgrade.ts'
 import { type Proposal, toRecord } from '../proposal.ts'
 import { RECORD_FILE, writeRecord } from '../record.ts'
 import type { Step } from './commands.ts'
@@ -23,7 +24,7 @@ export function toFiles(proposal: Proposal, steps: readonly Step[]): Files {
     files.set('psql.sh', writePsqlScript(proposal, proposal.handover.runsAs))
   }
   files.set(RECORD_FILE, writeRecord(toRecord(proposal)))
-  return files.set('README.md', writeReadme(proposal, steps))
+  return files.set('README.md', [writeReadme(proposal, steps), ...describeLaterUpgrades(proposal)].join('\n'))
 }
 
 const writeKustomization = (resources: readonly string[]): string =>

@@ -1,0 +1,85 @@
+/** Some applications save their password at the first start, and ignore a changed variable afterwards. */
+import type { Override } from '../../charts/chart.ts'
+import { findSavingApplication, isSwitchedOn, type SavingApplication } from '../../charts/saved-password.ts'
+import type { Container, Variable } from '../cluster/inputs.ts'
+import { titleOf, type Workload } from '../cluster/workloads.ts'
+import type { Client } from '../evidence/clients.ts'
+import type { User } from '../findings.ts'
+import type { Application, Exclusion } from '../plan.ts'
+import { distinct } from '../wording.ts'
+
+interface SavingContainer {
+  readonly container: Container
+  readonly application: SavingApplication
+}
+
+const variablesOf = ({ inputs }: Container): readonly Variable[] =>
+  inputs.filter((input) => input.type === 'variable')
+
+export const findVariable = (container: Container, name: string): Variable | undefined =>
+  variablesOf(container).find((variable) => variable.name === name)
+
+export const findSavingContainers = ({ containers, podLabels }: Workload): readonly SavingContainer[] =>
+  containers.flatMap((container) => {
+    const variables = variablesOf(container).map(({ name }) => name)
+    const application = findSavingApplication({ image: container.image, variables, labels: podLabels })
+    return application ? { container, application } : []
+  })
+
+/** Empty if only a sidecar has this user's password. Otherwise they all count, because they share the saved file. */
+function savingContainersOf({ workload, copies }: Client): readonly SavingContainer[] {
+  const all = findSavingContainers(workload)
+  const hasCopy = ({ container }: SavingContainer) =>
+    copies.some((copy) => copy.container.name === container.name)
+  return copies.length === 0 || all.some(hasCopy) ? all : []
+}
+
+/** An existing variable that holds the credentials is redirected like any other. */
+export function findMissingOverrides(client: Client): readonly (SavingContainer & { override: Override })[] {
+  return savingContainersOf(client).flatMap(({ container, application }) =>
+    application.overrides.flatMap((override) => {
+      const existing = findVariable(container, override.name)
+      const isSet = existing !== undefined && (!('value' in override) || isSwitchedOn(existing.value))
+      return isSet ? [] : { container, application, override }
+    }),
+  )
+}
+
+/** The application whose saved password no patch can replace. */
+function findUnmovable(client: Client): SavingApplication | undefined {
+  const withoutOverride = savingContainersOf(client).find(
+    ({ application }) => application.overrides.length === 0,
+  )
+  const withOtherSyntax = findMissingOverrides(client).find(
+    ({ container, override }) =>
+      'sameAs' in override &&
+      findVariable(container, override.sameAs)?.value.startsWith(override.prefix) === false,
+  )
+  return (withoutOverride ?? withOtherSyntax)?.application
+}
+
+/** The password of an ordinary user would be revoked, so all of its clients stay. That of an admin user stays valid. */
+export function setAsideSavingClients(all: readonly Client[], users: readonly User[]) {
+  const exclusions: Exclusion[] = []
+  for (const [username, own] of Map.groupBy(all, (client) => client.username)) {
+    const unmovable = own.filter(findUnmovable)
+    const [first] = unmovable
+    const application = first && findUnmovable(first)
+    if (!application) continue
+    const isAdmin = users.some(({ name, isAdministrator }) => name === username && isAdministrator)
+    const reason = `${application.title} in ${titleOf(first.workload)} has saved the password of ${username} in ${application.place}, and import knows no setting that replaces it. A new password would lock it out.`
+    exclusions.push({ username, clients: isAdmin ? unmovable : own, reason })
+  }
+  const excluded = new Set(exclusions.flatMap(({ clients }) => clients))
+  return { clients: all.filter((client) => !excluded.has(client)), exclusions }
+}
+
+export function warnOfSavedPasswords(applications: readonly Application[]): readonly string[] {
+  const missing = applications.flatMap(({ clients }) => clients).flatMap(findMissingOverrides)
+  return distinct(
+    missing.map(
+      ({ application: { title, place, overrides } }) =>
+        `${title} has saved its credentials in ${place}, so the change also sets ${overrides.map(({ name }) => name).join(' and ')}. If you have edited the database settings there, first make its variables match them.`,
+    ),
+  )
+}
