@@ -30,7 +30,7 @@ export async function planWithDeployments(request: Request, sources: Sources): P
     targets.flatMap((target) => target.clients.map((client) => [client, target] as const)),
   )
   const originals = new Map(
-    request.clients.map((client) => [asMovedByValues(client, targetOf.get(client)), client]),
+    request.clients.map((client) => [asMovedByValues(client, targetOf.get(client), request), client]),
   )
   const plan = await server.plan({ ...request, clients: [...originals.keys()] })
 
@@ -72,10 +72,13 @@ export async function planWithDeployments(request: Request, sources: Sources): P
 }
 
 /** The client as the choice of a strategy should see it. */
-function asMovedByValues(client: Client, target: HelmTarget | undefined): Client {
+function asMovedByValues(client: Client, target: HelmTarget | undefined, request: Request): Client {
   if (!target?.recipe) return client
   const fixedUsername = target.recipe.setsUsername ? undefined : client.changes.fixedUsername
-  return { ...client, changes: { ...client.changes, manual: [], fixedUsername } }
+  // A known chart always names its database, possibly in a configuration file. It never defaults to the username.
+  const [fallback = request.databases[0]] = client.databases
+  const connections = client.connections.map((each) => ({ ...each, database: each.database ?? fallback }))
+  return { ...client, connections, changes: { ...client.changes, manual: [], fixedUsername } }
 }
 
 function withStrategy(target: HelmTarget, { strategy }: Application): HelmTarget {

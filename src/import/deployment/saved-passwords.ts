@@ -1,12 +1,17 @@
 /** Some applications save their password at the first start, and ignore a changed variable afterwards. */
 import type { Override } from '../../charts/chart.ts'
-import { findSavingApplication, isSwitchedOn, type SavingApplication } from '../../charts/saved-password.ts'
+import {
+  describeOverride,
+  findSavingApplication,
+  isSwitchedOn,
+  type SavingApplication,
+} from '../../charts/saved-password.ts'
 import type { Container, Variable } from '../cluster/inputs.ts'
-import { titleOf, type Workload } from '../cluster/workloads.ts'
+import { readsSecret, titleOf, type Workload } from '../cluster/workloads.ts'
 import type { Client } from '../evidence/clients.ts'
 import type { User } from '../findings.ts'
 import type { Application, Exclusion } from '../plan.ts'
-import { distinct } from '../wording.ts'
+import { distinct, listOf } from '../wording.ts'
 
 interface SavingContainer {
   readonly container: Container
@@ -16,10 +21,10 @@ interface SavingContainer {
 const variablesOf = ({ inputs }: Container): readonly Variable[] =>
   inputs.filter((input) => input.type === 'variable')
 
-export const findVariable = (container: Container, name: string): Variable | undefined =>
+const findVariable = (container: Container, name: string): Variable | undefined =>
   variablesOf(container).find((variable) => variable.name === name)
 
-export const findSavingContainers = ({ containers, podLabels }: Workload): readonly SavingContainer[] =>
+const findSavingContainers = ({ containers, podLabels }: Workload): readonly SavingContainer[] =>
   containers.flatMap((container) => {
     const variables = variablesOf(container).map(({ name }) => name)
     const application = findSavingApplication({ image: container.image, variables, labels: podLabels })
@@ -82,4 +87,47 @@ export function warnOfSavedPasswords(applications: readonly Application[]): read
         `${title} has saved its credentials in ${place}, so the change also sets ${overrides.map(({ name }) => name).join(' and ')}. If you have edited the database settings there, first make its variables match them.`,
     ),
   )
+}
+
+function isInEffect(container: Container, override: Override, secret: string): boolean {
+  const variable = findVariable(container, override.name)
+  if ('value' in override) return isSwitchedOn(variable?.value ?? '')
+  if ('key' in override) return variable?.source?.name === secret
+  const original = findVariable(container, override.sameAs)
+  return (
+    original?.source?.name !== secret || (variable !== undefined && original.value.endsWith(variable.value))
+  )
+}
+
+const claimsOf = ({ spec }: Workload): readonly string[] =>
+  (spec.volumes ?? []).flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? [])
+
+/**
+ * The workloads that would go on using the saved password, each with a sentence. A workload without any credentials,
+ * such as a CronJob, can read the saved ones from the volume of a workload that has `moved`.
+ */
+export function findSavedPasswordUsers(all: readonly Workload[], moved: readonly Workload[], secret: string) {
+  const saving = moved.filter((workload) =>
+    findSavingContainers(workload).some(({ container }) => readsSecret([container], secret)),
+  )
+  const sharesVolume = (workload: Workload) =>
+    saving.some(
+      (each) =>
+        each.namespace === workload.namespace &&
+        claimsOf(each).some((claim) => claimsOf(workload).includes(claim)),
+    )
+  return distinct([...saving, ...all.filter(sharesVolume)]).flatMap((workload) => {
+    const problems = findSavingContainers(workload).flatMap(
+      ({ container, application: { title, place, overrides } }) => {
+        const missing = overrides.filter((override) => !isInEffect(container, override, secret))
+        if (overrides.length > 0 && missing.length === 0) return []
+        const remedy =
+          missing.length > 0
+            ? `Set ${listOf(missing.map((each) => describeOverride(each)))}.`
+            : 'No setting replaces it.'
+        return `${title} in the container ${container.name} of ${titleOf(workload)} uses the password that it has saved in ${place}. ${remedy}`
+      },
+    )
+    return problems.length > 0 ? { workload, message: problems.join(' ') } : []
+  })
 }

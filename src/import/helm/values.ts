@@ -27,7 +27,8 @@ export const isEmpty = (value: unknown): boolean =>
 
 /** Whether this version of the chart, from this publisher, has the value. An empty map accepts any key. */
 export function hasValue({ defaults, source }: FullRelease, path: Leaf['path']): boolean {
-  const keys = path.slice(0, path.includes(0) ? path.indexOf(0) : undefined).map(String)
+  const firstItem = path.findIndex((key) => typeof key === 'number')
+  const keys = path.slice(0, firstItem < 0 ? undefined : firstItem).map(String)
   const isInOpenMap = keys.some((_, length) => {
     const parent = at(defaults, ...keys.slice(0, length))
     return length > 0 && isObject(parent) && isEmpty(parent)

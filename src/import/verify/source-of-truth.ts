@@ -1,11 +1,13 @@
 /** Checks that the next deployment keeps the change. Helm, Flux and Argo CD undo a patch of the live object. */
 import type { V1ObjectMeta } from '@kubernetes/client-node'
 import { at } from '../../core/json.ts'
-import { listReferences } from '../cluster/inputs.ts'
+import { describeInput, listReferences } from '../cluster/inputs.ts'
 import { describeManager, FIELD_MANAGERS } from '../cluster/managers.ts'
 import { readsSecret, titleOf, toWorkload, WORKLOAD_KINDS, type Workload } from '../cluster/workloads.ts'
+import { findSavedPasswordUsers } from '../deployment/saved-passwords.ts'
 import { describeCopy } from '../evidence/clients.ts'
 import { toSubject } from '../evidence/search.ts'
+import { describeReleaseChange } from '../helm/changed-release.ts'
 import { findRelease, type Release, readRelease } from '../helm/releases.ts'
 import { distinct, listOf } from '../wording.ts'
 import type { Check, Finding } from './check.ts'
@@ -15,8 +17,53 @@ import type { ApplicationState, State, UserState } from './state.ts'
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
 
-/** Empty if nothing records how the application's workloads are deployed. */
 export async function checkSourceOfTruth(
+  state: State,
+  user: UserState,
+  application: ApplicationState,
+  reported: ReadonlySet<string>,
+): Promise<readonly Check[]> {
+  const { username, isRetired } = user
+  const toChecks = (
+    title: string,
+    subject: Check['subject'],
+    findings: readonly Finding[],
+  ): readonly Check[] =>
+    findings.length > 0 ? [{ title, subject, findings: findings.map((each) => ({ ...each, username })) }] : []
+  const changed = isRetired ? [] : await findChangedReleases(state, application)
+  const saved = findSavedPasswordUsers(
+    state.inventory.workloads,
+    workloadsOf(state, application),
+    application.secretName,
+  ).map(({ workload, message }) => ({ id: `saved-password:${titleOf(workload)}`, message }))
+  return [
+    ...toChecks('The printed upgrade fits the release.', 'credentials', changed),
+    ...toChecks('No application uses a saved password.', 'clients', saved),
+    ...(await checkManagers(state, user, application, reported)),
+  ]
+}
+
+/** Only a release that is yet to be upgraded with the printed command counts. */
+async function findChangedReleases(state: State, application: ApplicationState): Promise<readonly Finding[]> {
+  const { reader, inventory, record } = state
+  const findings: Finding[] = []
+  const releaseOf = ({ manager }: Workload) => findRelease(inventory.releases, manager)
+  for (const [ref, own] of Map.groupBy(workloadsOf(state, application), releaseOf)) {
+    const planned = findRelease(record.helmRevisions, own[0]?.manager)
+    if (!ref || !planned || planned.revision === ref.revision) continue
+    const isPending = own.every(
+      ({ manager, containers }) =>
+        manager?.tool === 'helm' && !manager.flux && !readsSecret(containers, application.secretName),
+    )
+    const current = isPending && (await readRelease(reader, ref))
+    const message = current && describeReleaseChange(await readRelease(reader, planned), current)
+    if (message) findings.push({ id: `changed-release:${ref.namespace}/${ref.name}`, message })
+  }
+  return findings
+}
+
+/** Empty if nothing records how the application's workloads are deployed. */
+async function checkManagers(
   state: State,
   user: UserState,
   application: ApplicationState,
@@ -31,6 +78,11 @@ export async function checkSourceOfTruth(
     workloads.flatMap(({ manager }) => findRelease(state.inventory.releases, manager) ?? []),
   ))
     findings.push(...(await checkRelease(state, user, application, release, moved)))
+  for (const { manager, ...workload } of moved) {
+    if (manager?.tool !== 'helm' || findRelease(state.inventory.releases, manager)) continue
+    const message = `Helm's record of ${describeManager(manager)} was not found in a Secret, so the change to ${titleOf(workload)} may be only a patch of the live object. Check "helm get manifest" and "helm get hooks", and then accept this finding.`
+    findings.push({ id: `unread-release:${titleOf(workload)}`, message })
+  }
   for (const workload of moved.filter(({ manager }) => manager?.tool !== 'helm')) {
     if (await isChangeInSource(state, workload, application.secretName)) continue
     if (workload.manager) findings.push(toLivePatchFinding(workload))
@@ -63,6 +115,14 @@ function toLivePatchFinding(workload: Workload): Finding {
   return { id: `live-patch:${titleOf(workload)}`, message }
 }
 
+/** The variables and files that come from the Secret. */
+const listUses = ({ containers }: Workload, secret: string): readonly string[] =>
+  containers.flatMap(({ name, inputs }) =>
+    inputs
+      .filter(({ source }) => source?.kind === 'Secret' && source.name === secret)
+      .map((input) => `${name}: ${describeInput(input)}`),
+  )
+
 /** The hooks are workloads of the inventory already. */
 async function checkRelease(
   { reader, inventory, topology }: State,
@@ -87,7 +147,9 @@ async function checkRelease(
       overlay(template.namespace, inventory.data.lookupIn(template.namespace)),
     )
     const live = moved.find((each) => titleOf(each) === title)
-    if (live && !readsSecret(rendered.containers, secretName)) return toLivePatchFinding(live)
+    const inRelease = listUses(rendered, secretName)
+    if (live && listUses(live, secretName).some((use) => !inRelease.includes(use)))
+      return toLivePatchFinding(live)
     const copies =
       isAffected(user, rendered) && !topology.isServer(rendered)
         ? findOldCopies(toSubject(rendered, topology, []), user)
