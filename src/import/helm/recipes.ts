@@ -33,7 +33,8 @@ function findValuesObstacle(recipe: Recipe, release: FullRelease): string | unde
     return 'the release already needs the post-renderer of an earlier import'
   if (Object.entries(bundledIf).some(([path, value]) => effectiveValue(release, path) === value))
     return 'the release runs its own database server'
-  if (!leavesOf(credentials('secret')).every(({ path }) => hasValue(release, path)))
+  // Clearing a value that the chart lacks does no harm.
+  if (!leavesOf(credentials('secret')).every(({ path, value }) => value === '' || hasValue(release, path)))
     return 'this chart lacks some of the values that import would set'
   const occupied = requiresEmpty.find((path) => !isEmpty(effectiveValue(release, path)))
   return occupied && `the value ${occupied} is in use`
