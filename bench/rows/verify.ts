@@ -93,7 +93,12 @@ async function importDatabases(bench: Bench, site: Site, tableCounts: Readonly<R
     await addWorkload(site, { namespace: NAMESPACE, name: database, login })
     const flags = `-n ${NAMESPACE} --engine=postgresql --admin-secret=admin --tls-ca-secret=ca --database=${database}`
     const output = join(folder, `verify-${database}`)
-    await succeed(process.execPath, cliOf(site, 'import', ...flags.split(' '), `--output=${output}`))
+    // The user of the other database has privileges in this one too.
+    const strategy = ['--strategy=skip', `--strategy=${login.username}=new`]
+    await succeed(
+      process.execPath,
+      cliOf(site, 'import', ...flags.split(' '), ...strategy, `--output=${output}`),
+    )
     await kubectl(place.plane, ['apply', '-k', output])
   }
 
@@ -102,7 +107,7 @@ async function importDatabases(bench: Bench, site: Site, tableCounts: Readonly<R
   )
   const stop = () => Promise.all(controllers.map((controller) => controller.stop()))
   bench.atEnd(stop)
-  const wait = ['wait', '-n', NAMESPACE, '--for=condition=Ready', '--timeout=10m', '--all']
+  const wait = ['wait', '-n', NAMESPACE, '--for=condition=Ready', '--timeout=2m', '--all']
   for (const kind of ['logins', 'accountsets']) await kubectl(place.plane, [...wait, kind])
   // They would take CPU time from the measurement.
   await stop()

@@ -101,7 +101,9 @@ describe.each(STRATEGIES)('%s', (strategy) => {
     if (second?.code !== 0) expect(second?.stderr).toContain('nothing was changed')
     await migration.expectFinished()
     const { metadata, status } = await migration.readLogin()
-    expect([metadata.generation, status.active.revision]).toEqual(strategy === 'dual-password' ? [2, 2] : [1, 1])
+    expect([metadata.generation, status.active.revision]).toEqual(
+      strategy === 'dual-password' ? [2, 2] : [1, 1],
+    )
   })
 })
 

@@ -65,7 +65,10 @@ test("MariaDB's root is never locked", async () => {
   // Not even if import.json asks for it.
   const { shop, lineOf } = migration
   const record = await readRecord(pathOf(shop))
-  const users = record.users.map((user) => ({ ...user, retirement: { by: 'lock', username: 'root' } as const }))
+  const users = record.users.map((user) => ({
+    ...user,
+    retirement: { by: 'lock', username: 'root' } as const,
+  }))
   await writeFile(pathOf(shop, 'import.json'), writeRecord({ ...record, users }))
   const { code, stdout, stderr } = await attempt(shop, `${lineOf('finish')} --accept sessions:root`)
   expect(stderr, stdout).toContain('root is an admin user, which this command never locks')

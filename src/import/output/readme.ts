@@ -64,7 +64,9 @@ function describeGitOps(proposal: Proposal): readonly string[] {
   // Only `finish` can lock a user that the operator does not manage.
   if (entries.length + kept.length === 0 || retirements.some(({ by }) => by === 'lock')) return []
   return [
-    ...paragraph('If Flux or Argo CD applies this folder, you can revoke the old password with a commit instead of the last step.'),
+    ...paragraph(
+      'If Flux or Argo CD applies this folder, you can revoke the old password with a commit instead of the last step.',
+    ),
     ...numbered([
       ...shellStep('Check that nothing needs the old password. Continue only if this succeeds.', [
         mintonce('import', 'verify', folder, '--ready'),
