@@ -42,7 +42,9 @@ export function namesUser(text: string, username: string): boolean {
   if (!text.includes(username)) return false
   const name = RegExp.escape(username)
   const before = String.raw`(?:\s-u\s*|(?:user|user_?name|login|uid)['"]?\s{0,8}(?:=>|[=:,> ])\s{0,8})['"]?`
-  const pattern = new RegExp(String.raw`${before}${name}(?![-\w.@])|//${name}[:@]|^"${name}" `, 'im')
+  // In http://NAME:3000, the name is a host.
+  const inUri = String.raw`//${name}(?:@|:(?!\d+(?:[/\s"']|$)))`
+  const pattern = new RegExp(String.raw`${before}${name}(?![-\w.@])|${inUri}|^"${name}" `, 'im')
   // pg_isready does not log in.
   return pattern.test(text.replace(/pg_isready[^;|&\n]*/g, ''))
 }

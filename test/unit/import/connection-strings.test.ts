@@ -81,6 +81,8 @@ test.each([
   ['pg_dump --username=app', true],
   ['username: "app"', true],
   ['postgres://app@db/shop', true],
+  ['postgres://app:$(PASSWORD)@db/shop', true],
+  ['http://app:3000/login', false],
   ['pg_isready -U app && run', false],
   ['pg_dump -U app-a app', false],
   ['cd /app && ./app', false],
