@@ -1,16 +1,17 @@
 /** Compares an old user with its successors: from the catalog before they exist, and in real sessions afterwards. */
+import type { Endpoint } from '../../operator/database.ts'
 import type { Query } from '../../operator/servers/postgresql/client.ts'
 import type { ConnectedServer } from '../connect.ts'
 import type { UserCredentials } from '../credentials.ts'
 import type { Connection } from '../plan.ts'
 import type { Comparison, ComparisonResult, Difference } from '../server.ts'
 import { distinct } from '../wording.ts'
+import { type AdminPower, describeAdminPowers } from './admin-powers.ts'
 import { asAdmin, type LoginFailure, logIn } from './connection.ts'
 import { diffHba, readHbaRules, readHbaUser } from './hba.ts'
 import { findJobs } from './jobs.ts'
 import { type Profile, readCatalogProfiles, readSessionProfile, type StoredUser } from './profile.ts'
-import { diffProfiles } from './profile-diff.ts'
-import { USERNAME_READERS } from './profile-sql.ts'
+import { diffProfiles, type ProfileDifference } from './profile-diff.ts'
 import { readStoredSettings, type StoredSetting, toPlannedUser, toStoredUser } from './stored-settings.ts'
 
 /** An old user, and the users that the operator would create in its place. */
@@ -25,8 +26,35 @@ export interface Prediction extends Pick<Comparison, 'oldUsername' | 'connection
 const MAY_CONNECT = `
   SELECT datname AS name FROM pg_database WHERE datallowconn AND has_database_privilege(oid, 'CONNECT')`
 
-const readServer = (connected: ConnectedServer) =>
+/** The databases $2, and unless $3 is true, those in which the user $1 has an object, a privilege or a setting. */
+const USED_DATABASES = `
+  SELECT datname AS name FROM pg_database d, pg_roles r
+  WHERE rolname = $1::name AND datallowconn AND NOT datistemplate AND has_database_privilege(r.oid, d.oid, 'CONNECT')
+    AND (datname = ANY($2::text[]) OR NOT $3::boolean AND (datdba = r.oid
+      OR d.oid IN (SELECT dbid FROM pg_shdepend WHERE refobjid = r.oid)
+      OR d.oid IN (SELECT setdatabase FROM pg_db_role_setting WHERE setrole = r.oid)))
+  ORDER BY 1`
+
+type OldUser = Pick<Comparison, 'oldUsername' | 'connections' | 'dropsAdminPowers'>
+
+/**
+ * An application can use a database that neither its sessions nor its configuration have shown. That of an admin user
+ * is meant to keep only the AccountSet's databases.
+ */
+async function listConnections(
+  query: Query,
+  { database, additionalDatabases = [] }: Endpoint,
+  { oldUsername, connections, dropsAdminPowers }: OldUser,
+): Promise<readonly Connection[]> {
+  const values = [oldUsername, [database, ...additionalDatabases], dropsAdminPowers]
+  const used = await query<{ name: string }>(USED_DATABASES, values)
+  const others = used.filter(({ name }) => !connections.some((each) => each.database === name))
+  return [...connections, ...others.map(({ name }) => ({ database: name }))]
+}
+
+const readServer = (connected: ConnectedServer, oldUser: OldUser) =>
   asAdmin(connected, undefined, async (query) => ({
+    connections: await listConnections(query, connected.endpoint, oldUser),
     settings: await readStoredSettings(query),
     hbaRules: await readHbaRules(query),
     openDatabases: (await query<{ name: string }>(MAY_CONNECT)).map(({ name }) => name),
@@ -38,8 +66,9 @@ export async function predictDifferences(
   connected: ConnectedServer,
   prediction: Prediction,
 ): Promise<readonly Difference[]> {
-  const { oldUsername, newUsernames, role, addedSettings, connections, addresses } = prediction
-  const server = await readServer(connected)
+  const { oldUsername, newUsernames, role, addedSettings, addresses } = prediction
+  const server = await readServer(connected, { ...prediction, dropsAdminPowers: false })
+  const { connections } = server
   const settings = [...server.settings, ...addedSettings]
   const differences: Difference[] = []
   for (const connection of connections) {
@@ -50,10 +79,7 @@ export async function predictDifferences(
         Profile,
         Profile,
       ]
-      differences.push(
-        ...diffProfiles(before, after, false),
-        ...(await findUsernameReaders(query, before, after)),
-      )
+      differences.push(...diffProfiles(before, after))
       differences.push(...(await compareHba(query, server, [old, ...planned], connection, addresses)))
     })
   }
@@ -71,9 +97,10 @@ export async function compareUsers(
   connected: ConnectedServer,
   comparison: Comparison,
 ): Promise<ComparisonResult> {
-  const { oldUsername, connections, dropsAdminPowers } = comparison
-  const server = await readServer(connected)
-  const results: ComparisonResult[] = []
+  const { oldUsername, dropsAdminPowers } = comparison
+  const server = await readServer(connected, comparison)
+  const { connections } = server
+  const results: DatabaseResult[] = []
   for (const connection of connections)
     results.push(await compareIn(connected, server, comparison, connection))
   // An admin user is never locked.
@@ -85,10 +112,20 @@ export async function compareUsers(
         connections.map(({ database }) => database),
       )
   const noHba = "pg_hba.conf was not checked for the pods' addresses, because the admin user may not read it."
+  const all = results.flatMap(({ differences }) => differences)
+  // The application keeps the databases of its connections.
+  const isKept = ({ kind, subject }: AdminPower) =>
+    kind === 'databases' && connections.some(({ database }) => database === subject)
+  const powers = dropsAdminPowers ? all.flatMap(({ power }) => (power && !isKept(power) ? power : [])) : []
+  const unintended = all.filter(({ power }) => !(dropsAdminPowers && power))
   return {
-    differences: withoutRepeats([...results.flatMap(({ differences }) => differences), ...jobs]),
+    differences: [...withoutRepeats([...unintended, ...jobs]), ...describeAdminPowers(powers)],
     skipped: distinct([...results.flatMap(({ skipped }) => skipped), ...(server.hbaRules ? [] : [noHba])]),
   }
+}
+
+interface DatabaseResult extends ComparisonResult {
+  readonly differences: readonly ProfileDifference[]
 }
 
 async function compareIn(
@@ -96,8 +133,8 @@ async function compareIn(
   server: Server,
   comparison: Comparison,
   connection: Connection,
-): Promise<ComparisonResult> {
-  const { oldUsername, oldPassword, active, idleUsernames, addresses, dropsAdminPowers } = comparison
+): Promise<DatabaseResult> {
+  const { oldUsername, oldPassword, active, idleUsernames, addresses } = comparison
   const ownSettings = distinct(server.settings.filter(({ isOwn }) => isOwn).map(({ name }) => name))
   const inSession = (credentials: UserCredentials) =>
     profileSession(connected, credentials, connection, ownSettings)
@@ -116,13 +153,18 @@ async function compareIn(
     // The idle user has no password yet. It must equal the active one.
     const [stored, ...idle] = (await readCatalogProfiles(query, users.slice(1))) as [Profile, ...Profile[]]
     return [
-      ...diffProfiles(old, next, dropsAdminPowers),
-      ...(await findUsernameReaders(query, old, next)),
-      ...idle.flatMap((profile) => diffProfiles(stored, profile, false)),
+      ...diffProfiles(old, next),
+      ...idle.flatMap((profile) => diffProfiles(stored, profile)).map(({ topic, text }) => ({ topic, text })),
       ...(await compareHba(query, server, users, connection, addresses)),
     ]
   })
-  return { differences: [...differences, ...fromCatalog], skipped }
+  const { database } = connection
+  const isUnread = !server.openDatabases.includes(database)
+  const unread = `The admin user may not connect to the database ${database}, so only a login could compare its objects.`
+  return {
+    differences: [...differences, ...fromCatalog],
+    skipped: [...skipped, ...(isUnread ? [unread] : [])],
+  }
 }
 
 type SessionResult = Profile | LoginFailure
@@ -180,17 +222,6 @@ const inDatabase = <T>(
   { database }: Connection,
   read: (query: Query) => Promise<T>,
 ) => asAdmin(connected, server.openDatabases.includes(database) ? database : undefined, read)
-
-async function findUsernameReaders(
-  query: Query,
-  old: Profile,
-  next: Profile,
-): Promise<readonly Difference[]> {
-  const rows = await query<{ name: string; reads: string }>(USERNAME_READERS)
-  return rows
-    .filter(({ reads }) => reads === 'session_user' || old.role !== next.role)
-    .map(({ name, reads }) => ({ topic: 'identity', text: `${name} depends on ${reads}, which changes` }))
-}
 
 /** The first user is the old one. */
 async function compareHba(

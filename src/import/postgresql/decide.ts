@@ -77,6 +77,7 @@ export async function decideForPostgresql(
     applications.filter(({ strategy }) => strategy === 'alternate').map(({ username }) => roleOf(username)),
   )
   const moves = replaced.map((user) => ({ user, role: roles.get(newRoleOf(user) ?? '') }))
+  requirePrintable([...owners, ...moves.flatMap(({ role }) => role?.name ?? [])])
 
   return {
     owners: owners.slice(0, MAX_OWNERS),
@@ -86,8 +87,17 @@ export async function decideForPostgresql(
     handover,
     retirements,
     preparations: findPreparations(found, request, { owners, adopted, moves, handover }),
-    warnings: writeWarnings(found, request, { owners, handover }, replaced),
+    warnings: writeWarnings(found, request, { owners, handover, applications }, replaced),
   }
+}
+
+/** The operator would reject the AccountSet. */
+function requirePrintable(roleNames: readonly string[]): void {
+  const name = roleNames.find((each) => /\p{Cc}/u.test(each))
+  if (name !== undefined)
+    throw new ImportError(
+      `nothing was written, because the operator cannot use a role with a control character in its name. Rename it, and then correct each setting "role" that names it: ALTER ROLE ${quoteName(name)} RENAME TO new_name`,
+    )
 }
 
 function planRetirement(
@@ -205,6 +215,11 @@ function planHandover(
   if (existing && readDatabaseMarker(existing.comment)?.is !== 'owner')
     throw new ImportError(
       `the objects of ${quoteName(administrator.name)} need the new owner ${quoteName(owner)}, but a role of that name exists that the operator did not create. Rename that role, or name the owners in --owners`,
+    )
+  // The handover would make the admin user a member of that role, so a comparison would show no gain afterwards.
+  if (inUse.length > 0 && !administrator.inheritsNewOwner && found.owners.some(({ name }) => name === owner))
+    throw new ImportError(
+      `nothing was written, because ${quoteName(owner)} already owns the objects of another admin user, and a handover would let each application change the other's tables. Make ${quoteName(administrator.name)} an ordinary user first: remove SUPERUSER and CREATEROLE, and revoke the roles that have those`,
     )
   const { name: admin } = found.admin
   const otherOwners = ordinary.map(({ name }) => name).filter((name) => name !== owner)

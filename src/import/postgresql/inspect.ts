@@ -1,7 +1,8 @@
-/** Reads who owns what in PostgreSQL, and who can log in. It needs three queries, and five more for each database. */
+/** Reads who owns what in PostgreSQL, and who can log in. It needs a few queries, and five more for each database. */
 import { readMarker } from '../../operator/servers/ownership-marker.ts'
 import type { Query } from '../../operator/servers/postgresql/client.ts'
 import { PUBLIC_PRIVILEGES } from '../../operator/servers/postgresql/escalations.ts'
+import { roleNameOf } from '../../operator/servers/postgresql/level-roles.ts'
 import { isAdministrative, RELATIONS, SCHEMAS } from '../../operator/servers/postgresql/objects.ts'
 import { printSql } from '../../operator/servers/postgresql/printed-sql.ts'
 import { DEFINER_CODE, openFunctionsFor } from '../../operator/servers/postgresql/privileged-code.ts'
@@ -10,6 +11,7 @@ import type { ConnectedServer } from '../connect.ts'
 import { type Findings, ImportError, type Sessions, type User } from '../findings.ts'
 import { countOf, listOf } from '../wording.ts'
 import { APPLICATION_NAME, asAdmin } from './connection.ts'
+import { readVerifiers } from './password-check.ts'
 import { quoteName } from './quote.ts'
 
 export interface Role {
@@ -30,6 +32,8 @@ export interface Role {
   readonly searchPath: string | null
   /** The databases, apart from the application's, that it owns or has tables in. */
   readonly otherDatabases: readonly string[]
+  /** It has the privileges of the role that a handover creates. */
+  readonly inheritsNewOwner: boolean
   readonly adminHasAdminOption: boolean
   readonly adminMaySet: boolean
   readonly adminInherits: boolean
@@ -85,6 +89,8 @@ export interface PostgresqlFindings extends Findings {
   /** All databases of the server. */
   readonly allDatabases: readonly string[]
   readonly databaseOwners: readonly string[]
+  /** The users with an md5 verifier, if the admin user may read that. */
+  readonly md5Users: readonly string[]
   /** The one with the most tables comes first. */
   readonly owners: readonly Owner[]
   readonly tableAccess: readonly TableAccess[]
@@ -131,6 +137,7 @@ const ROLES = `
       WHERE a.rolname = ${settingOf('role', 'r.oid, 0')} AND a.oid <> r.oid AND pg_has_role(r.oid, a.oid, 'MEMBER')) AS "actsAs",
     ${settingOf('search_path', 'r.oid')} AS "searchPath",
     ARRAY(SELECT datname::text FROM uses WHERE role = r.oid ORDER BY 1) AS "otherDatabases",
+    EXISTS (SELECT FROM pg_roles o WHERE o.rolname = $3::name AND pg_has_role(r.oid, o.oid, 'USAGE')) AS "inheritsNewOwner",
     pg_has_role(r.oid, 'MEMBER WITH ADMIN OPTION') AS "adminHasAdminOption", pg_has_role(r.oid, $2::text) AS "adminMaySet",
     pg_has_role(r.oid, 'USAGE') AS "adminInherits", ${locksOutCurrentUser('r.oid')} AS "locksOutAdmin"
   FROM pg_roles r WHERE NOT starts_with(rolname, 'pg_') ORDER BY rolname`
@@ -175,16 +182,26 @@ const OPEN_FUNCTIONS = `SELECT p.oid::regprocedure::text AS name FROM ${openFunc
 
 export async function inspectPostgresql(
   connected: ConnectedServer,
-  names: readonly string[],
+  names: readonly [string, ...string[]],
 ): Promise<PostgresqlFindings> {
-  const { admin, all, databases, roles, sessions } = await asAdmin(connected, undefined, async (query) => {
-    const [row] = await query<AdminUser & { databases: readonly Database[] }>(ADMIN_USER)
-    const { databases: all, ...admin } = row as NonNullable<typeof row>
-    requireAdministrator(admin)
-    const databases = names.map((name) => requireDatabase(all, name, admin))
-    const roles = await query<Role>(ROLES, [names, admin.needsAdmin ? 'SET' : 'MEMBER'])
-    return { admin, all, databases, roles, sessions: await query<Sessions>(SESSIONS) }
-  })
+  const { admin, all, databases, roles, md5Users, sessions } = await asAdmin(
+    connected,
+    undefined,
+    async (query) => {
+      const [row] = await query<AdminUser & { databases: readonly Database[] }>(ADMIN_USER)
+      const { databases: all, ...admin } = row as NonNullable<typeof row>
+      requireAdministrator(admin)
+      const databases = names.map((name) => requireDatabase(all, name, admin))
+      const roles = await query<Role>(ROLES, [
+        names,
+        admin.needsAdmin ? 'SET' : 'MEMBER',
+        roleNameOf(names[0], 'owner'),
+      ])
+      const verifiers = await readVerifiers(query)
+      const md5Users = [...verifiers.keys()].filter((name) => verifiers.get(name)?.startsWith('md5'))
+      return { admin, all, databases, roles, md5Users, sessions: await query<Sessions>(SESSIONS) }
+    },
+  )
 
   const insides = []
   for (const name of names) insides.push(await asAdmin(connected, name, inspectDatabase))
@@ -202,6 +219,7 @@ export async function inspectPostgresql(
     version: `PostgreSQL ${admin.version}`,
     contents: owners.map(describeOwner),
     users: roles.filter(({ canLogIn }) => canLogIn).map((role) => toUser(role, tableAccess, relations)),
+    md5Users,
     takenNames: roles.map(({ name }) => name),
     allDatabases: all.map(({ name }) => name),
     databaseOwners: databases.map(({ owner }) => owner),

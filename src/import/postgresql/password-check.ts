@@ -1,5 +1,6 @@
 /** Checks a password against the stored verifier, or with a login if the admin user cannot read that. */
 import { matchesServerVerifier } from '../../formats/server-verifier.ts'
+import type { Query } from '../../operator/servers/postgresql/client.ts'
 import type { ConnectedServer } from '../connect.ts'
 import type { CheckPassword, UserCredentials } from '../credentials.ts'
 import { asAdmin, logIn } from './connection.ts'
@@ -11,13 +12,13 @@ const WRONG_PASSWORD = '28P01'
 /** The server checks these only after the password: CONNECT, whether the database exists, and the connection limits. */
 const AFTER_AUTHENTICATION = ['42501', '3D000', '53300']
 
-const readVerifiers = (connected: ConnectedServer) =>
-  asAdmin(connected, undefined, async (query) => {
-    const mayRead = (await query("SELECT WHERE has_table_privilege('pg_authid', 'SELECT')")).length > 0
-    const sql = 'SELECT rolname AS name, rolpassword AS verifier FROM pg_authid WHERE rolpassword IS NOT NULL'
-    const rows = mayRead ? await query<{ name: string; verifier: string }>(sql) : []
-    return new Map(rows.map(({ name, verifier }) => [name, verifier]))
-  })
+/** By username. Empty if the admin user may not read them. */
+export async function readVerifiers(query: Query): Promise<ReadonlyMap<string, string>> {
+  const mayRead = (await query("SELECT WHERE has_table_privilege('pg_authid', 'SELECT')")).length > 0
+  const sql = 'SELECT rolname AS name, rolpassword AS verifier FROM pg_authid WHERE rolpassword IS NOT NULL'
+  const rows = mayRead ? await query<{ name: string; verifier: string }>(sql) : []
+  return new Map(rows.map(({ name, verifier }) => [name, verifier]))
+}
 
 export function createPasswordCheck(connected: ConnectedServer, database: string): CheckPassword {
   let verifiers: Promise<ReadonlyMap<string, string>> | undefined
@@ -38,7 +39,7 @@ export function createPasswordCheck(connected: ConnectedServer, database: string
   return async (credentials, mayLogIn) => {
     const { username, password } = connected.endpoint
     if (credentials.username === username && password !== undefined) return credentials.password === password
-    verifiers ??= readVerifiers(connected)
+    verifiers ??= asAdmin(connected, undefined, readVerifiers)
     const verifier = (await verifiers).get(credentials.username)
     const verdict = verifier === undefined ? undefined : await matchesServerVerifier(verifier, credentials)
     return verdict ?? (mayLogIn ? checkByLogin(credentials) : undefined)

@@ -1,24 +1,27 @@
 /** Compares two profiles. A privilege that the new user gains counts as much as one that it loses. */
 import type { Difference } from '../server.ts'
 import { listOf } from '../wording.ts'
+import type { AdminPower } from './admin-powers.ts'
 import type { Grant, Profile } from './profile.ts'
 
-/** With `dropsAdminPowers`, the loss of what only an admin user can do is marked as intended. */
-export function diffProfiles(old: Profile, next: Profile, dropsAdminPowers: boolean): readonly Difference[] {
-  const differences = [
-    ...diffRoles(old, next),
-    ...diffTraits(old, next),
-    ...diffSettings(old, next),
-    ...diffGrants(old, next),
-  ]
-  return differences.map((each) => ({ ...each, isIntended: dropsAdminPowers && each.isIntended === true }))
+export interface ProfileDifference extends Difference {
+  /** Set if an application that stops using an admin user is meant to lose this. */
+  readonly power?: AdminPower | undefined
 }
 
-function diffRoles(old: Profile, next: Profile): readonly Difference[] {
-  const differences: Difference[] = []
+export const diffProfiles = (old: Profile, next: Profile): readonly ProfileDifference[] => [
+  ...diffRoles(old, next),
+  ...diffTraits(old, next),
+  ...diffSettings(old, next),
+  ...diffGrants(old, next),
+  ...findUsernameReaders(old, next),
+]
+
+function diffRoles(old: Profile, next: Profile): readonly ProfileDifference[] {
+  const differences: ProfileDifference[] = []
   if (old.role !== next.role) {
     const text = `${next.username} acts as ${next.role}, and ${old.username} as ${old.role}`
-    differences.push({ topic: 'identity', text, isIntended: true })
+    differences.push({ topic: 'identity', text, power: { kind: 'identity', subject: next.role } })
   }
   const [before, after] = [old, next].map(({ schemas }) => schemas.join(', ') || 'no schema')
   if (before !== after) {
@@ -28,16 +31,23 @@ function diffRoles(old: Profile, next: Profile): readonly Difference[] {
   return differences
 }
 
-function diffTraits(old: Profile, next: Profile): readonly Difference[] {
-  const onlyIn = (one: Profile, other: Profile) => {
+const findUsernameReaders = (old: Profile, next: Profile): readonly Difference[] =>
+  next.usernameReaders
+    .filter(({ reads }) => reads === 'session_user' || old.role !== next.role)
+    .map(({ name, reads }) => ({ topic: 'identity', text: `${name} depends on ${reads}, which changes` }))
+
+function diffTraits(old: Profile, next: Profile): readonly ProfileDifference[] {
+  function onlyIn(one: Profile, other: Profile) {
     const texts = new Set(other.traits.map(({ text }) => text))
-    return one.traits.filter(({ text }) => !texts.has(text))
+    // To act as a role includes being its member.
+    const isImplied = (power: string | null, subject: string) => power === 'roles' && subject === other.role
+    return one.traits.filter(({ text, power, subject }) => !texts.has(text) && !isImplied(power, subject))
   }
   return [
-    ...onlyIn(old, next).map(({ topic, text, isAdminPower }) => ({
+    ...onlyIn(old, next).map(({ topic, text, power, subject }) => ({
       topic,
       text: `only ${old.username} ${text}`,
-      isIntended: isAdminPower,
+      power: power === null ? undefined : { kind: power, subject },
     })),
     ...onlyIn(next, old).map(({ topic, text }) => ({ topic, text: `only ${next.username} ${text}` })),
   ]
@@ -59,20 +69,32 @@ function diffSettings(old: Profile, next: Profile): readonly Difference[] {
 /** An application alters and refreshes these, so it needs to own them. */
 const MIGRATED_KINDS = ['table', 'materialized view', 'sequence']
 
+/** Undefined if an application can be expected to need what it has lost. */
+function toAdminPower(
+  { kind, name, extension, isSystem }: Grant,
+  lost: readonly string[],
+): AdminPower | undefined {
+  if (extension !== null) return { kind: 'extensions', subject: extension }
+  if (isSystem && kind === 'function') return { kind: 'server functions', subject: name }
+  const isOnlyOwnership = lost.join() === 'ownership'
+  if (isSystem && !isOnlyOwnership) return { kind: 'views', subject: name }
+  const isNeeded = !isOnlyOwnership || (MIGRATED_KINDS.includes(kind) && !isSystem)
+  return isNeeded ? undefined : { kind: 'ownership', subject: `the ${kind} ${name}` }
+}
+
 /** An object that a migration has created or dropped between the two profiles is left out. */
-function diffGrants(old: Profile, next: Profile): readonly Difference[] {
+function diffGrants(old: Profile, next: Profile): readonly ProfileDifference[] {
   const keyOf = ({ kind, id }: Grant) => `${kind}/${id}`
   const after = new Map(next.grants.map((grant) => [keyOf(grant), grant.privileges]))
   return old.grants.flatMap((grant) => {
-    const { kind, name, isSystem, privileges } = grant
+    const { kind, name, privileges } = grant
     const now = after.get(keyOf(grant)) ?? privileges
     const lost = privileges.filter((each) => !now.includes(each))
     const gained = now.filter((each) => !privileges.includes(each))
     const describe = (verb: string, some: readonly string[]) =>
       `${next.username} ${verb} ${listOf(some)} on the ${kind} ${name}`
-    const isAdminPower = isSystem || (lost.join() === 'ownership' && !MIGRATED_KINDS.includes(kind))
     return [
-      ...(lost.length > 0 ? [{ text: describe('lacks', lost), isIntended: isAdminPower }] : []),
+      ...(lost.length > 0 ? [{ text: describe('lacks', lost), power: toAdminPower(grant, lost) }] : []),
       ...(gained.length > 0 ? [{ text: describe('gains', gained) }] : []),
     ].map((each) => ({ topic: 'privileges' as const, ...each }))
   })

@@ -2,21 +2,31 @@
 import type { Query } from '../../operator/servers/postgresql/client.ts'
 import { splitList } from '../../operator/servers/postgresql/settings.ts'
 import type { Difference } from '../server.ts'
-import { GRANTS, TRAITS, USABLE_SCHEMAS } from './profile-sql.ts'
+import type { AdminPower } from './admin-powers.ts'
+import { GRANTS, TRAITS, USABLE_SCHEMAS, USERNAME_READERS } from './profile-sql.ts'
 
 export interface Grant {
   /** Such as `table`. */
   readonly kind: string
   readonly id: string
   readonly name: string
+  readonly extension: string | null
   readonly isSystem: boolean
   readonly privileges: readonly string[]
 }
 
-export interface Trait {
+interface Trait {
   readonly topic: Difference['topic']
   readonly text: string
-  readonly isAdminPower: boolean
+  /** Set if an admin user is meant to lose it. */
+  readonly power: AdminPower['kind'] | null
+  readonly subject: string
+}
+
+/** Stored code, such as a policy, whose result can depend on a user's name. */
+interface UsernameReader {
+  readonly name: string
+  readonly reads: 'session_user' | 'current_user'
 }
 
 export interface Profile {
@@ -29,6 +39,7 @@ export interface Profile {
   readonly settings: ReadonlyMap<string, string | null>
   readonly grants: readonly Grant[]
   readonly traits: readonly Trait[]
+  readonly usernameReaders: readonly UsernameReader[]
 }
 
 /** These differ for another reason, or the profile has their effect instead. */
@@ -64,6 +75,7 @@ export async function readSessionProfile(query: Query, ownSettings: readonly str
     settings: withoutIgnored(Object.entries(settings)),
     grants: await query<Grant>(GRANTS, [role]),
     traits: await query<Trait>(TRAITS, [role, username, false]),
+    usernameReaders: await query<UsernameReader>(USERNAME_READERS),
   }
 }
 
@@ -87,7 +99,7 @@ export async function readCatalogProfiles(
   query: Query,
   users: readonly StoredUser[],
 ): Promise<readonly Profile[]> {
-  const profiles: Omit<Profile, 'grants'>[] = []
+  const profiles: Omit<Profile, 'grants' | 'usernameReaders'>[] = []
   for (const { username, plannedMemberOf, settings } of users) {
     const member = plannedMemberOf ?? username
     const [acting] = await query<{ name: string }>(CURRENT_USER, [member, settings.get('role') ?? member])
@@ -107,10 +119,12 @@ export async function readCatalogProfiles(
   const roles = new Set(profiles.map(({ role }) => role))
   const grants = new Map<string, readonly Grant[]>()
   if (roles.size > 1) for (const role of roles) grants.set(role, await query<Grant>(GRANTS, [role]))
+  const usernameReaders = await query<UsernameReader>(USERNAME_READERS)
   const settingNames = profiles.flatMap(({ settings }) => [...settings.keys()])
   return profiles.map((profile) => ({
     ...profile,
     settings: new Map(settingNames.map((name) => [name, profile.settings.get(name) ?? null])),
     grants: grants.get(profile.role) ?? [],
+    usernameReaders,
   }))
 }

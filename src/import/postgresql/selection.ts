@@ -6,6 +6,7 @@ import { ImportError } from '../findings.ts'
 import { skipAdvice } from '../flag-names.ts'
 import type { Exclusion, Request } from '../plan.ts'
 import { distinct, listOf } from '../wording.ts'
+import { findImplicitDatabase } from './implicit-database.ts'
 import type { PostgresqlFindings, Role } from './inspect.ts'
 
 export interface Selection {
@@ -89,6 +90,8 @@ function judgeAdminClient(client: Client, role: Role, found: PostgresqlFindings,
   if (request.server.owners?.includes(name))
     return `${name} is an admin user, and --owners lets it keep its objects.`
   if (isAdminTool(client)) return `${name} is an admin user, and backups and monitoring need its powers.`
+  const implicit = findImplicitDatabase([client], found)
+  if (implicit !== undefined) return `${implicit}. If it does name one, add --strategy ${name}=new.`
 
   const isOrdinary = (roleName: string | null) =>
     found.roles.some((each) => each.name === roleName && !each.isAdministrator)

@@ -1,5 +1,4 @@
 /** Chooses two alternating users where they would be equivalent to the old one, and keeps the user otherwise. */
-import { titleOf } from '../cluster/workloads.ts'
 import { ImportError } from '../findings.ts'
 import { skipAdvice } from '../flag-names.ts'
 import {
@@ -13,6 +12,7 @@ import {
 import type { Difference } from '../server.ts'
 import { listOf, summarize } from '../wording.ts'
 import type { Prediction } from './compare.ts'
+import { findImplicitDatabase, requireNamedDatabase } from './implicit-database.ts'
 import type { PostgresqlFindings, Role } from './inspect.ts'
 import { findSearchPathToCopy } from './preparations.ts'
 
@@ -30,12 +30,17 @@ export async function chooseStrategies(
   groups: readonly ClientGroup[],
   context: Context,
 ): Promise<readonly Application[]> {
+  const choice = context.request.choiceFor(user.name)
+  if (choice === 'new')
+    requireNamedDatabase(
+      groups.flatMap(({ clients }) => clients),
+      context.found,
+    )
   if (user.managesUsers)
     return groups.map((group) => ({ ...group, strategy: 'alternate', dropsAdminPowers: true }))
 
   const judged = []
   for (const group of groups) judged.push({ ...group, reason: await findReasonToKeep(user, group, context) })
-  const choice = context.request.choiceFor(user.name)
   if (choice === 'new' && !actsAsAdministrativeRole(user, context.found))
     return judged.map((group) => ({ ...group, strategy: 'alternate' }))
 
@@ -69,24 +74,7 @@ async function findReasonToKeep(user: Role, group: ClientGroup, { found, request
   })
   if (differences.length > 0)
     return `a new user would not be equivalent: ${summarize(differences.map(({ text }) => text))}`
-  return findImplicitDatabase(group, found) ?? findFixedUsername(group)
-}
-
-/** A client that names no database connects to the one with its user's name. */
-function findImplicitDatabase(
-  { username, clients }: ClientGroup,
-  found: PostgresqlFindings,
-): string | undefined {
-  if (!found.allDatabases.includes(username)) return undefined
-  const client = clients.find(
-    ({ connections, databases }) =>
-      connections.some(({ database }) => database === undefined) &&
-      databases.every((name) => name === username),
-  )
-  return (
-    client &&
-    `${titleOf(client.workload)} names no database, so a new user would look for one with its own name`
-  )
+  return findImplicitDatabase(group.clients, found) ?? findFixedUsername(group)
 }
 
 type Judged = ClientGroup & Pick<Application, 'reason'>

@@ -8,7 +8,7 @@ import type { Obstacle, PostgresqlFindings, Role } from './inspect.ts'
 export function writeWarnings(
   found: PostgresqlFindings,
   request: Request,
-  { owners = [], handover }: Pick<Plan, 'owners' | 'handover'>,
+  { owners = [], handover, applications }: Pick<Plan, 'owners' | 'handover' | 'applications'>,
   users: readonly Role[],
 ): readonly string[] {
   const namesOf = (kinds: readonly Obstacle['kind'][], owner: string) =>
@@ -19,8 +19,11 @@ export function writeWarnings(
   const isFirstOrdinary = !found.roles.some(({ name, isAdministrator }) => name === first && isAdministrator)
   const blockers = handover?.isStep ? namesOf(['routine', 'event trigger'], handover.administrator) : []
   const forced = handover?.isStep ? namesOf(['forced row security'], handover.administrator) : []
+  const md5Users = found.md5Users.filter((name) => applications.some(({ username }) => username === name))
 
   return [
+    md5Users.length > 0 &&
+      `The password of ${listOf(md5Users)} is stored as md5, but mintonce stores every new password as SCRAM-SHA-256. Check that the application's driver supports SCRAM, or it cannot log in with a new password.`,
     !found.admin.seesSessions &&
       'The admin user may not see where sessions come from, so a client may be missing here. Step 1 grants that, and "import verify" then reports such clients.',
     others.length > 0 &&
