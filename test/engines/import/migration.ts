@@ -19,7 +19,10 @@ interface Setup extends Omit<Run, 'server'> {
   /** Runs the printed SQL. The default is the server's superuser. */
   readonly sqlUser?: Login
   /** Runs a line that starts with `sh`, such as a handover. */
-  readonly runScript?: (line: string, folder: string) => Promise<{ code: number | null; stderr: string }>
+  readonly runScript?: (imported: {
+    steps: readonly PrintedStep[]
+    folder: string
+  }) => Promise<{ code: number | null; stderr: string }>
 }
 
 export type Migration = Awaited<ReturnType<typeof startMigration>>
@@ -76,7 +79,9 @@ export async function startMigration(setup: Setup) {
     if (program === 'mintonce')
       return command(words[1] ?? '').then(({ code, text }) => (code === 0 ? undefined : text))
     if (program === 'sh')
-      return setup.runScript?.(line, folder).then(({ code, stderr }) => (code === 0 ? undefined : stderr))
+      return setup
+        .runScript?.({ steps, folder })
+        .then(({ code, stderr }) => (code === 0 ? undefined : stderr))
     if (line.startsWith('kubectl apply -k')) return apply().then(() => undefined)
     const [, namespace = '', verb, ...rest] = words
     if (verb === 'patch') await cluster.patch(namespace, rest[0] ?? '', rest[2] ?? '')
@@ -100,12 +105,20 @@ export async function startMigration(setup: Setup) {
     return undefined
   }
 
+  async function rotateAll(): Promise<void> {
+    for (const login of cluster.objects.filter(({ kind }) => kind === 'Login')) await cluster.rotate(login)
+  }
+
+  const comparison = steps.findIndex(({ lines }) => lines[0]?.startsWith('mintonce import verify'))
   const record = JSON.parse(imported.files['import.json'] ?? '{"applications": []}')
   return {
     ...imported,
     text: `${imported.stdout} ${imported.stderr}`.replace(/\s+/g, ' '),
     strategies: record.applications.map(({ strategy }: Anything) => strategy) as readonly string[],
-    ...{ cluster, steps, read, command, apply, follow },
+    /** These leave the application untouched. */
+    stepsBeforeVerify: comparison < 0 ? steps : steps.slice(0, comparison),
+    stepsFromVerify: comparison < 0 ? [] : steps.slice(comparison),
+    ...{ cluster, steps, read, command, apply, follow, rotateAll },
   }
 }
 

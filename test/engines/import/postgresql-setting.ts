@@ -1,11 +1,13 @@
 /** The PostgreSQL servers of this folder's tests. A stand-in for kubectl runs "the pod's psql" on this machine. */
 import { spawn } from 'node:child_process'
-import { writeFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { afterAll, beforeAll } from 'vitest'
+import { afterAll, beforeAll, onTestFinished } from 'vitest'
 import { shellWord } from '../../../src/core/text.ts'
+import { IS_USUAL_RUN } from '../../sizes.ts'
 import { installPostgresql, startPostgresql } from '../../support/databases/postgresql.ts'
-import { type DatabaseServer, type Login, newPassword } from '../../support/databases/server.ts'
+import { type DatabaseServer, type Login, newPassword, runOnce } from '../../support/databases/server.ts'
+import { eventually } from '../../support/eventually.ts'
 import { deployment, toEnv } from '../../support/in-memory/import-world.ts'
 import { ended } from '../../support/processes/cli.ts'
 import { createKit } from '../account-sets/kit.ts'
@@ -16,18 +18,47 @@ export const SERVERS = [
   { name: 'PostgreSQL 18 as the master of an imitation of RDS', source: 'conda-forge', isMaster: true },
 ] as const
 
-export const web = ({ username, password }: Login, database: string) =>
-  deployment(`shop/${database}`, {
+/** The usual CI run has the second server only for the tests in which the kind of admin user matters most. */
+export const SERVERS_OF_RUN = IS_USUAL_RUN ? SERVERS.slice(0, 1) : SERVERS
+
+export const web = ({ username, password }: Login, database: string, name = database) =>
+  deployment(`shop/${name}`, {
     env: toEnv({ DATABASE_URL: `postgres://${username}:${password}@${HOST}/${database}` }),
   })
 
+interface ServerKind {
+  readonly source: (typeof SERVERS)[number]['source']
+  readonly isMaster: boolean
+}
+
 type Imported = Awaited<ReturnType<typeof runImport>>
 
-export function setUp({ source, isMaster }: (typeof SERVERS)[number]) {
+/** Puts the rules at the top of pg_hba.conf until the test ends. */
+async function addRulesForTest({ asAdmin }: DatabaseServer, rules: string): Promise<void> {
+  const file = String((await asAdmin('SHOW hba_file'))[0]?.hba_file)
+  const readLoadTime = async () => (await asAdmin('SELECT pg_conf_load_time()::text AS time'))[0]?.time
+  async function load(text: string): Promise<void> {
+    const before = await readLoadTime()
+    await writeFile(file, text)
+    await asAdmin('SELECT pg_reload_conf()')
+    await eventually('the server has reloaded its files', async () => (await readLoadTime()) !== before)
+  }
+  const original = await readFile(file, 'utf8')
+  onTestFinished(() => load(original))
+  await load(`${rules}\n${original}`)
+}
+
+/** The master user can otherwise read pg_authid, so `import` would never confirm a password with a login. */
+export function hideVerifiersFromMaster({ isMaster, kit }: Setting): void {
+  if (isMaster) beforeAll(async () => void (await kit.asAdmin('REVOKE pg_read_all_data FROM rds_superuser')))
+}
+
+/** `readSettings` returns more settings for the server. */
+export function setUp({ source, isMaster }: ServerKind, readSettings = async () => ({})) {
   const state = {} as { server: DatabaseServer; admin: Login }
   beforeAll(async () => {
     // On a busy machine, the script may need more than the usual second to give up a lock.
-    const settings = { deadlock_timeout: '20s' }
+    const settings = { deadlock_timeout: '20s', ...(await readSettings()) }
     const server = await startPostgresql(source, { imitatesRds: isMaster, settings })
     const admin = server.master ?? { username: 'postgres', password: newPassword() }
     if (!isMaster) await server.asAdmin(`ALTER ROLE postgres PASSWORD '${admin.password}'`)
@@ -52,8 +83,15 @@ export function setUp({ source, isMaster }: (typeof SERVERS)[number]) {
     return user
   }
 
+  let superuser: Promise<Login> | undefined
+  /** Runs SQL in any database, and closes the session. */
+  async function asSuperuser(database: string, sql: string): Promise<void> {
+    superuser ??= createSuperuser('setup')
+    await runOnce(await enter(database, await superuser), 'SET ROLE NONE', sql)
+  }
+
   /** Runs the first step that hands objects over, exactly as printed. */
-  async function handOver({ steps, folder }: Imported, env: object = {}) {
+  async function handOver({ steps, folder }: Pick<Imported, 'steps' | 'folder'>, env: object = {}) {
     const [command, words] = (await installPostgresql(source)).commandOf('psql', [])
     const programs = {
       psql: `exec ${[command, ...words].map(shellWord).join(' ')} "$@"`,
@@ -73,7 +111,19 @@ export function setUp({ source, isMaster }: (typeof SERVERS)[number]) {
     const { engine, adminSecret, host, tls, ...fields } = spec.server
     return kit.open({ ...login, ...(fields as object) })
   }
-  return { state, kit, enter, createDatabase, createSuperuser, handOver, operatorFor }
+  const addHbaRules = (rules: string) => addRulesForTest(state.server, rules)
+  return {
+    isMaster,
+    addHbaRules,
+    state,
+    kit,
+    enter,
+    createDatabase,
+    createSuperuser,
+    asSuperuser,
+    handOver,
+    operatorFor,
+  }
 }
 
 export type Setting = ReturnType<typeof setUp>

@@ -31,7 +31,7 @@ function testHandover({ state, kit, enter, createDatabase, handOver, operatorFor
     const imported = await runImport({ ...state, database: 'shop', objects: web(admin, 'shop') })
     expect(imported.stdout).toContain(`${admin.username} owns 7 tables, 4 views, 6 sequences and 1 schema`)
     expect(imported.set.spec.server.owners).toEqual(['shop_owner'])
-    expect(imported.stdout).not.toContain('kubectl revoke')
+    expect(imported.stdout).not.toContain('Revoke the old password')
 
     const stops = [keepRunning(await enter('shop'), QUERIES), keepRunning(await enter('shop'), MIGRATIONS)]
     const first = await handOver(imported)
@@ -198,7 +198,7 @@ function testOrdinaryOwner({ state, kit, enter, createDatabase, operatorFor }: S
         { name: 'old-shop-app', username: app.username, adopt: true },
       ],
     })
-    expect(imported.steps.at(-1)?.lines).toEqual(['kubectl revoke -n db plain.old-shop-app --wait=5m'])
+    expect(imported.steps.at(-1)?.lines).toEqual([`mintonce import finish ${imported.folder}`])
 
     const stop = keepRunning(old, [...QUERIES, ...MIGRATIONS])
     for (const sql of imported.steps
