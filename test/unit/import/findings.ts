@@ -33,6 +33,7 @@ export const role = (name: string, more: Partial<Role> = {}): Role => ({
     searchPath: null,
   },
   locksOutAdmin: false,
+  inheritsNewOwner: false,
   ...{ otherDatabases: [], adminHasAdminOption: true, adminMaySet: true, adminInherits: true, ...more },
 })
 
@@ -70,6 +71,7 @@ export function postgresql(
     owners: owners.map((name) => ({ name, tables: 12, views: 0, sequences: 0, schemas: 0 })),
     users: all.filter(({ canLogIn }) => canLogIn).map(toUser),
     takenNames: all.map(({ name }) => name),
+    md5Users: [],
     ...{ sessions: [], tableAccess: [], obstacles: [], publicPrivileges: [], ...more },
   }
 }

@@ -137,8 +137,10 @@ test('odd names stay text in YAML, in the shell and on the screen', async () => 
   const odd = (pieces: readonly string[]) =>
     Array.from({ length: 4 }, () => pieces[Math.floor(random() * pieces.length)]).join('')
   const printable = PIECES.filter((piece) => !/[\p{C}\p{Zl}]/u.test(piece))
+  // `import` stops at an owner whose name has a control character.
+  const forRoles = PIECES.filter((piece) => !/\p{Cc}/u.test(piece))
   for (let round = 0; round < 12; round++) {
-    const [user, owner, database] = [`u${odd(printable)}u`, odd(PIECES), odd(printable)]
+    const [user, owner, database] = [`u${odd(printable)}u`, odd(forRoles), odd(printable)]
     const roles = [role(user), role(owner, { adminMaySet: false })]
     const found = [
       postgresql(roles, [owner, user], { admin: { ...LOGIN, needsAdmin: true }, allDatabases: [database] }),
