@@ -6,7 +6,7 @@ import { type Anything, decode } from '../support/kube.ts'
 import { timeFor } from '../support/soak.ts'
 import { enter } from './import-layout.ts'
 import { type Migration, type Strategy, setUpMigrations } from './import-migration.ts'
-import { editFile, follow, pathOf, run, SOON } from './import-shop.ts'
+import { asAdministrator, editFile, follow, pathOf, run, SOON } from './import-shop.ts'
 
 vi.setConfig({ testTimeout: timeFor(600_000) })
 
@@ -136,6 +136,9 @@ describe.each([
 
   test('"Abandoning the import", as part of "Changing the strategy"', async () => {
     const { migration, readme } = await startAndDeploy()
+    // `verify` would stop at the code that has the old user as its definer.
+    if (next === 'replace')
+      await asAdministrator(migration.shop, ['DROP VIEW summary', 'DROP FUNCTION twice', 'DROP TRIGGER note'])
     await followSection(migration, readme, 'Changing the strategy', [
       [/abandon the import as described above/, () => abandon(migration, readme, strategy)],
       [/^Delete the folder/, () => rm(pathOf(migration.shop), { recursive: true })],
