@@ -67,7 +67,9 @@ export async function expectImportApplies(cluster: RealCluster, server: StoredSe
   const steps = await readSteps()
   const verify = `mintonce import verify ${IMPORTED} --kubeconfig=kubeconfig`
   const move = steps.findIndex((line) => line.includes(' patch '))
-  const finish = `mintonce import finish ${IMPORTED} --kubeconfig=kubeconfig`
+  // Without a node, the rollout stays incomplete. That still counts for the admin user, which is never revoked.
+  const waiver = `--accept=rollout:${IMPORTED}/deployment/editor`
+  const finish = `mintonce import finish ${IMPORTED} ${waiver} --kubeconfig=kubeconfig`
   for (const line of [check, ...steps.toSpliced(move, 0, verify, `! ${finish}`), finish]) {
     const { code, stdout, stderr } = await bash('-c', `cd ${directory}; PATH=$PATH:${dirname(psql)}; ${line}`)
     expect(code, `${line}\n${stdout}${stderr}`).toBe(0)
