@@ -9,6 +9,7 @@ import { codeOf } from '../../support/pages/code.ts'
 import type { Followed } from '../../support/pages/follow.ts'
 import { stepsIn } from '../../support/pages/import-steps.ts'
 import { readText } from '../../support/pages/page.ts'
+import { asSuperuser, psql, rejectedLogins, startPostgresql } from '../existing/postgresql.ts'
 import { followSteps, paste, start } from '../existing/steps.ts'
 import { request, underLoad, urlOf } from '../load.ts'
 import { expectSample } from '../samples.ts'
@@ -21,20 +22,12 @@ const OLD_URI = 'postgresql://app:django-by-hand@127.0.0.1/shop'
 let guide: Followed
 let site: string
 
-/** Returns what the statements print, or the error. */
-const psql = (uri: string, ...statements: readonly string[]) =>
-  kubectl(
-    `-n db exec shop-postgresql-0 -- psql ${uri} -qAt`,
-    ...statements.flatMap((sql) => ['-c', sql]),
-  ).then((text) => text.trim(), String)
-const asSuperuser = (sql: string) => psql('postgresql://postgres@/shop', sql)
-const refusals = async () =>
-  (await kubectl('-n db logs shop-postgresql-0')).match(/.*FATAL: .*"(app|web-.)".*/g) ?? []
+const rejections = () => rejectedLogins('app', 'web-a', 'web-b')
 
 async function startApplication(): Promise<void> {
-  await start('postgresql.yaml', 'db', 'statefulset/shop-postgresql')
-  const printed = await psql(
-    'postgresql://postgres@/postgres',
+  await startPostgresql()
+  const printed = await asSuperuser(
+    'postgres',
     "create role app login password 'django-by-hand'",
     'create database shop owner app',
     'alter role app set search_path = store',
@@ -70,29 +63,29 @@ test('no request fails during the import, its printed steps and a rotation', {
     const steps = stepsIn(printed)
     expectSample(`${steps.flatMap(({ lines }) => lines).join('\n')}\n`, '#existing-steps')
 
-    await followSteps(guide.folder, steps.slice(0, -1))
+    expectSample(await followSteps(guide.folder, steps.slice(0, -1)), '#existing-verify')
     expect(await psql(OLD_URI, 'select user')).toBe('app')
-    await followSteps(guide.folder, steps.slice(-1))
+    expectSample(await followSteps(guide.folder, steps.slice(-1)), '#existing-finish')
 
     expect(await readText(GUIDE)).toContain(ROTATE)
     await paste(guide.folder, ROTATE)
   })
   expect(answers.filter(({ status }) => status !== 200)).toEqual([])
   expect([...new Set(answers.map(({ body }) => body))]).toEqual(['app', 'web-a', 'web-b'])
-  expect(await refusals()).toEqual([])
+  expect(await rejections()).toEqual([])
 })
 
-test('the old password has ended, and the log does show a refusal', async () => {
+test('the old password is revoked, and the server logs a rejected login', async () => {
   expect(await psql(OLD_URI, 'select user')).toContain('FATAL')
-  await retry(async () => expect(await refusals()).not.toEqual([]))
+  await retry(async () => expect(await rejections()).not.toEqual([]))
 })
 
 test('the new users have found the old tables, and have migrated no second set', async () => {
   expect(await kubectl('-n shop logs deployment/web -c migrate')).toContain('No migrations to apply')
   const tables =
     "select schemaname, tableowner, count(*) from pg_tables where tableowner <> 'postgres' group by 1, 2"
-  expect(await asSuperuser(tables)).toBe('store|app|10')
-  expect(await asSuperuser('select distinct author from store.notes_note order by 1')).toBe(
+  expect(await asSuperuser('shop', tables)).toBe('store|app|10')
+  expect(await asSuperuser('shop', 'select distinct author from store.notes_note order by 1')).toBe(
     'app\nweb-a\nweb-b',
   )
 })

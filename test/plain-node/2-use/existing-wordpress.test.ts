@@ -62,12 +62,20 @@ test('no request fails during the import, its printed steps and a rotation', {
   const answers = await underLoad(site, async () => {
     const printed = await paste(folder, IMPORT)
     const steps = stepsIn(printed)
-    expect(steps).toHaveLength(3)
+    expect(steps.map(({ lines }) => lines[0])).toEqual([
+      'kubectl apply -k blog',
+      'mintonce import verify blog',
+      expect.stringContaining('patch deployment/blog'),
+      'mintonce import finish blog',
+    ])
 
     await followSteps(folder, steps.slice(0, -1))
     expect(await mariadb('wordpress', OLD_PASSWORD)).toBe('1')
     replaced.push(await passwordIn('blog-login', 'password'))
-    await followSteps(folder, steps.slice(-1))
+    expect(await followSteps(folder, steps.slice(-1))).toContain('has replaced the password of wordpress')
+    // Applying the folder again must not undo the last step.
+    await paste(folder, 'kubectl apply -k blog')
+    expect((await get('-n shop login blog-login')).spec.credentials.names).toHaveLength(2)
 
     replaced.push(await passwordIn('blog-login', 'password'))
     await paste(folder, 'mintonce rotate blog-login -n shop --wait')

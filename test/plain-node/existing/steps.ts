@@ -3,7 +3,10 @@ import { join } from 'node:path'
 import { expect } from 'vitest'
 import { get, kubectl } from '../../support/node/cluster.ts'
 import type { PrintedStep } from '../../support/pages/import-steps.ts'
-import { succeed } from '../../support/processes/command.ts'
+import { command } from '../../support/processes/command.ts'
+
+/** The printed `helm upgrade` takes the chart's source from this variable. */
+const CHART = join(import.meta.dirname, 'chart')
 
 /** Applies one of the manifests, and waits for its workload. */
 export async function start(file: string, namespace: string, workload: string): Promise<void> {
@@ -11,17 +14,23 @@ export async function start(file: string, namespace: string, workload: string): 
   await kubectl(`-n ${namespace} rollout status --timeout=5m ${workload}`)
 }
 
-/** Runs commands in a shell, and returns what they print. Throws at the first failure. */
-export const paste = (folder: string, ...lines: readonly string[]): Promise<string> =>
-  succeed('sh', ['-ec', lines.join('\n')], { cwd: folder })
+/** Runs commands in a shell, and returns what they print, with stderr last. Throws at the first failure. */
+export async function paste(folder: string, ...lines: readonly string[]): Promise<string> {
+  const script = lines.join('\n')
+  const { code, stdout, stderr } = await command('sh', ['-ec', script], { cwd: folder, env: { CHART } })
+  if (code !== 0) throw new Error(`ended with ${code}:\n${script}\n${stdout}${stderr}`)
+  return `${stdout}${stderr}`
+}
 
-/** Fails at a step that is not only commands for a shell. */
-export async function followSteps(folder: string, steps: readonly PrintedStep[]): Promise<void> {
+/** Returns what the steps print. Fails at a step that is not only commands for a shell. */
+export async function followSteps(folder: string, steps: readonly PrintedStep[]): Promise<string> {
+  let printed = ''
   for (const { title, language, lines } of steps) {
     expect(language, title).toBe('sh')
     expect(lines, title).not.toEqual([])
-    await paste(folder, ...lines)
+    printed += await paste(folder, ...lines)
   }
+  return printed
 }
 
 export const passwordIn = async (secret: string, key: string): Promise<string> =>
