@@ -54,7 +54,7 @@ export const READY_REASONS: Readonly<Record<State['reason'], Advice>> = {
   Invalid: ['The schedule or the time zone is wrong. Deliveries and requests still work.', 'Correct it.'],
   SecretUnusable: [
     'The Secret belongs to somebody else, cannot be changed, or is invalid for the API server.',
-    'Follow the message. You can [hand over an existing Secret](../moving-to-a-login.md#take-over-an-existing-secret).',
+    'Follow the message. You can [hand over an existing Secret](../existing-database.md#take-over-an-existing-secret).',
   ],
   Revoked: [
     'Somebody has revoked the active account. The schedule does not undo that.',

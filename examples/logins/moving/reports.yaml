@@ -1,4 +1,5 @@
-# Follow docs/moving-to-a-login.md: it also sets this account's role, and locks app.
+# Follow docs/existing-database.md#an-application-that-reads-its-roles-secret,
+# which also sets this account's role and locks app.
 apiVersion: v1
 kind: Secret
 type: kubernetes.io/basic-auth

@@ -147,10 +147,10 @@ test("an application moves from its role's Secret to a Login without a refused l
   // Without its Deployment, the Login would have a warning in the later tests of doctor.
   onTestFinished(async () => void (await kubectl('-n db scale --replicas=0 deployment reports')))
   await kubectl('-n db rollout status deployment/reports --timeout=3m')
-  const guide = await openAfterReadme('docs/moving-to-a-login.md')
+  const guide = await openAfterReadme('docs/existing-database.md')
   onTestFinished(guide.remove)
   await guide.run('#logins-move')
-  expect(guide.left()).toEqual([])
+  expect(guide.left('logins')).toEqual([])
   expect(await kubectl('-n db logs deployment/reports')).toMatch(/^(reports\|app\n)+$/)
   expect(await refusals('db')).toEqual([])
   const old = atob((await get('-n db secret orders-app')).data.uri)

@@ -37,6 +37,7 @@ const MOVED = [
   'install-apiservice.md',
   'install-release.md',
   'keeping-in-step.md',
+  'moving-to-a-login.md',
   'restore.md',
   'trust-anchor.md',
 ]
