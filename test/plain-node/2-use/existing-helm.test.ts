@@ -106,10 +106,10 @@ describe('with two alternating users', () => {
     expect(await logInWithOldPassword(shop)).toBe('app')
   }
 
-  /** The command from the folder's README, with a new value. */
+  /** The command that the folder's README gives for later upgrades, with a new value. */
   async function upgradeAgain(): Promise<void> {
     const readme = await readFile(join(folder, 'shop/README.md'), 'utf8')
-    const [upgrade = ''] = /^.*helm upgrade .*$/m.exec(readme) ?? []
+    const upgrade = readme.split('\n').findLast((line) => line.includes('helm upgrade '))
     expect(upgrade).toBe(codeOf('#existing-helm').trim())
     await run(`${upgrade} --set-string migration=0002`, 'kubectl -n shop rollout status deployment/web')
   }
