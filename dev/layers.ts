@@ -67,10 +67,13 @@ export const LAYERS: Readonly<Record<string, string>> = {
   manifests: 'core k8s k8s/node-* engines operator/account-set.ts node:* @bufbuild/* yaml',
   cluster: `${RESOURCES} k8s/node-* config controller @kubernetes/*`,
 
+  // The table of public Helm charts.
+  charts: 'core',
+
   // The commands. Of these, only `import` logs in to a database.
-  check: `${INSPECTION} manifests operator/servers node:path`,
+  check: `${INSPECTION} charts manifests operator/servers node:path`,
   doctor: `${INSPECTION} check manifests cluster config kubectl node platform/sync node:net @kubernetes/*`,
-  import: `${RESOURCES} ${DATABASE} client controller formats operator/converge pg yaml operator/servers operator/admin-secret k8s/node-* cluster engines formats manifests kubectl logins node:* @kubernetes/*`,
+  import: `${RESOURCES} ${DATABASE} charts client controller formats operator/converge pg yaml operator/servers operator/admin-secret k8s/node-* cluster engines formats manifests kubectl logins node:* @kubernetes/*`,
   rotate: `${RESOURCES} client controller kubectl logins`,
   'platform/jobs': `${ACCOUNTS} ${PLATFORM} platform platform/conversion`,
   'local-server': `${LOCAL} handlers app.ts services.ts`,
