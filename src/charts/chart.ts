@@ -34,7 +34,7 @@ export interface Chart {
   readonly notes?: readonly string[]
 }
 
-/** The values that connect a chart to a Login. */
+/** The values that connect a chart to a Login. The chart must name its database, and never default to the username. */
 export interface Recipe {
   readonly engine: 'postgresql' | 'mysql'
   /** The values that select the database in a new installation. `import` never writes them. */

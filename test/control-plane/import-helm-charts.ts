@@ -13,7 +13,8 @@ spec:
     spec: ${pod}
 `
 
-const ADDRESS = '{name: DB_HOST, value: "{{ .Values.host }}"}, {name: DB_NAME, value: "{{ .Values.database }}"}'
+const ADDRESS =
+  '{name: DB_HOST, value: "{{ .Values.host }}"}, {name: DB_NAME, value: "{{ .Values.database }}"}'
 const LITERAL_USER = '{name: DB_USER, value: "{{ .Values.user }}"}'
 
 const hook = (name: string) => `---

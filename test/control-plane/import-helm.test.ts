@@ -38,11 +38,18 @@ async function start(name: string, serviceAccount: string): Promise<Running> {
   config.users[0].user.token = await place.plane.tokenOf('mintonce', serviceAccount)
   const file = join(place.plane.folder, `${name}.kubeconfig`)
   await writeFile(file, JSON.stringify(config))
-  return startProgram([join(plugins.bin, 'mintonce'), name, `--kubeconfig=${file}`], { ready: /"event":"started"/ })
+  return startProgram([join(plugins.bin, 'mintonce'), name, `--kubeconfig=${file}`], {
+    ready: /"event":"started"/,
+  })
 }
 
 beforeAll(async () => {
-  ;[place, plugins, server, helm] = await Promise.all([startAccountSetPlace(), buildPlugins(), startPostgresql('conda-forge'), program('helm')])
+  ;[place, plugins, server, helm] = await Promise.all([
+    startAccountSetPlace(),
+    buildPlugins(),
+    startPostgresql('conda-forge'),
+    program('helm'),
+  ])
   await server.asAdmin(`ALTER ROLE postgres PASSWORD '${ADMIN.password}'`)
   await place.plane.apply(await build('deploy/logins', place.plane))
   await succeed(place.plane, ['wait', '--for=condition=Established', 'crd', '--all'])
@@ -73,11 +80,14 @@ async function logIn(namespace: string, { containers: [{ env }], volumes = [] }:
   const read = async ({ name, key }: Anything) =>
     decode((await place.admin.get(`/api/v1/namespaces/${namespace}/secrets/${name}`)).data[key])
   const variables: Record<string, string> = {}
-  for (const { name, value, valueFrom } of env) variables[name] = value ?? (await read(valueFrom.secretKeyRef))
+  for (const { name, value, valueFrom } of env)
+    variables[name] = value ?? (await read(valueFrom.secretKeyRef))
   const file = volumes[0]?.projected.sources.at(-1).secret
   const url = URL.parse(variables.DATABASE_URL ?? '')
   const username = url?.username ?? variables.DB_USER ?? variables.PGUSER ?? ''
-  const password = file ? await read({ ...file, ...file.items[0] }) : (url?.password ?? variables.DB_PASSWORD ?? variables.PGPASSWORD ?? '')
+  const password = file
+    ? await read({ ...file, ...file.items[0] })
+    : (url?.password ?? variables.DB_PASSWORD ?? variables.PGPASSWORD ?? '')
   const database = url?.pathname.slice(1) ?? variables.DB_NAME ?? variables.PGDATABASE ?? ''
   await runOnce(await server.connect(username, password, { database }), 'TABLE orders')
   return username
@@ -89,7 +99,11 @@ async function completeJobs(namespace: string): Promise<readonly Anything[]> {
   const jobs = (await place.admin.get(path)).items.filter(({ status }: Anything) => !status.completionTime)
   for (const { metadata } of jobs) {
     const conditions = ['SuccessCriteriaMet', 'Complete'].map((type) => ({ type, status: 'True' }))
-    const status = { conditions, startTime: metadata.creationTimestamp, completionTime: metadata.creationTimestamp }
+    const status = {
+      conditions,
+      startTime: metadata.creationTimestamp,
+      completionTime: metadata.creationTimestamp,
+    }
     await place.admin.change(`${path}/${metadata.name}/status`, (job) => Object.assign(job, { status }))
   }
   return jobs.map(({ spec }: Anything) => spec.template.spec)
@@ -103,7 +117,10 @@ async function install(namespace: string, chart: Readonly<Record<string, string>
   await writeFiles(folder, { 'values.json': JSON.stringify(values), 'tmp/.keep': '' })
   await place.admin.create('/api/v1/namespaces', { metadata: { name: namespace } })
   const stringData = { ...ADMIN, 'ca.crt': server.endpoint.tls.ca }
-  await place.admin.create(`/api/v1/namespaces/${namespace}/secrets`, { metadata: { name: 'admin' }, stringData })
+  await place.admin.create(`/api/v1/namespaces/${namespace}/secrets`, {
+    metadata: { name: 'admin' },
+    stringData,
+  })
   const env = {
     PATH: [plugins.bin, dirname(binaries.kubectl), dirname(helm), process.env.PATH].join(':'),
     HOME: root,
@@ -131,7 +148,9 @@ async function install(namespace: string, chart: Readonly<Record<string, string>
   /** Follows the printed steps up to the deployment, and returns the commands that are left. */
   async function prepare(database: string) {
     const flags = `--engine postgresql --admin-secret admin --host ${HOST} --port ${server.endpoint.port}`
-    const { stdout } = await run(`mintonce import -n ${namespace} ${flags} --database ${database} --kubeconfig ${kubeconfig}`)
+    const { stdout } = await run(
+      `mintonce import -n ${namespace} ${flags} --database ${database} --kubeconfig ${kubeconfig}`,
+    )
     const lines = stepsIn(stdout).flatMap((step) => step.lines)
     const position = lines.findIndex((line) => /helm upgrade|kubectl .* patch/.test(line))
     for (const line of lines.slice(0, position)) await run(line)
@@ -158,7 +177,10 @@ test('the post-renderer lasts through a rotation, later upgrades and a second im
   const { deploy, finish } = await prepare('shop')
 
   const { patches } = parse(await read('shop/post-renderers/shop-store/kustomization.yaml'))
-  await writeFile(join(folder, 'live.yaml'), patches.find(({ target }: Anything) => target.name === 'web').patch)
+  await writeFile(
+    join(folder, 'live.yaml'),
+    patches.find(({ target }: Anything) => target.name === 'web').patch,
+  )
   await run(`kubectl patch deployment/web --patch-file live.yaml ${cluster}`)
   const { text } = await run(finish, 1)
   expect(text).toContain('[live-patch:shop/deployment/web]')
@@ -168,7 +190,8 @@ test('the post-renderer lasts through a rotation, later upgrades and a second im
   await run(finish)
   await expect(server.connect(old.user, old.password, { database: 'shop' })).rejects.toThrow()
   await run(`mintonce rotate web-login --wait ${cluster}`)
-  const [later = ''] = /^.*helm upgrade.*$/m.exec((await read('shop/README.md')).split('## Later upgrades')[1] ?? '') ?? []
+  const [later = ''] =
+    /^.*helm upgrade.*$/m.exec((await read('shop/README.md')).split('## Later upgrades')[1] ?? '') ?? []
   expect((await run(later)).hookUsers).toEqual(['web-b', 'web-b'])
   expect(await userOf('web')).toBe('web-b')
 
@@ -182,8 +205,12 @@ test('the post-renderer patches a hook with a generateName, and leaves it withou
   const old = await createDatabase('generated')
   const { run } = await install('generated', SHOP, { ...old, generatesName: true })
   const flags = `--engine postgresql --admin-secret admin --host ${HOST} --port ${server.endpoint.port}`
-  await run(`mintonce import -n generated ${flags} --database generated --kubeconfig ${place.plane.kubeconfig}`)
-  const { stdout } = await run('HELM_PLUGINS=generated/post-renderers helm template store ./chart -f values.json --post-renderer generated-store')
+  await run(
+    `mintonce import -n generated ${flags} --database generated --kubeconfig ${place.plane.kubeconfig}`,
+  )
+  const { stdout } = await run(
+    'HELM_PLUGINS=generated/post-renderers helm template store ./chart -f values.json --post-renderer generated-store',
+  )
   const objects = parseAllDocuments(stdout).map((document) => document.toJS())
   const { metadata, spec } = objects.find((object) => object?.metadata.generateName)
   expect(metadata.name).toBeUndefined()
@@ -194,29 +221,37 @@ test('the post-renderer patches a hook with a generateName, and leaves it withou
 test.for([
   ['bundled', true, '--post-renderer'],
   ['external', false, '-f external/values/store.yaml'],
-] as const)('the upgrade of a known chart neither disables nor moves its %s database', LONG, async ([name, enabled, flag]) => {
-  const old = await createDatabase(name)
-  const { run, prepare, get, userOf } = await install(name, BUNDLING, { ...old, postgresql: { enabled } })
-  const readDatabase = async () => ({
-    servers: (await get('statefulsets')).items.map(({ metadata, spec }: Anything) => [metadata.uid, spec]),
-    address: (await get('deployments/web')).spec.template.spec.containers[0].env.filter(({ name }: Anything) => /HOST|DATABASE/.test(name)),
-  })
-  const before = await readDatabase()
-  expect(before.servers).toHaveLength(enabled ? 1 : 0)
+] as const)(
+  'the upgrade of a known chart neither disables nor moves its %s database',
+  LONG,
+  async ([name, enabled, flag]) => {
+    const old = await createDatabase(name)
+    const { run, prepare, get, userOf } = await install(name, BUNDLING, { ...old, postgresql: { enabled } })
+    const readDatabase = async () => ({
+      servers: (await get('statefulsets')).items.map(({ metadata, spec }: Anything) => [metadata.uid, spec]),
+      address: (await get('deployments/web')).spec.template.spec.containers[0].env.filter(
+        ({ name }: Anything) => /HOST|DATABASE/.test(name),
+      ),
+    })
+    const before = await readDatabase()
+    expect(before.servers).toHaveLength(enabled ? 1 : 0)
 
-  const { deploy, finish } = await prepare(name)
-  expect(deploy).toContain(flag)
-  await run(deploy)
-  await run(finish)
-  expect(await readDatabase()).toEqual(before)
-  expect(await userOf('web')).toMatch(/^web.*-a$/)
-})
+    const { deploy, finish } = await prepare(name)
+    expect(deploy).toContain(flag)
+    await run(deploy)
+    await run(finish)
+    expect(await readDatabase()).toEqual(before)
+    expect(await userOf('web')).toMatch(/^web.*-a$/)
+  },
+)
 
 test('the component works in a kustomization that sets the namespace', LONG, async () => {
   const old = await createDatabase('plain')
   const { folder, run, prepare, userOf } = await install('plain', BUNDLING, old)
   const cluster = `--kubeconfig ${place.plane.kubeconfig}`
-  await run(`helm uninstall store -n plain ${cluster} && helm template store ./chart -f values.json > base.yaml`)
+  await run(
+    `helm uninstall store -n plain ${cluster} && helm template store ./chart -f values.json > base.yaml`,
+  )
   const kustomize = async (components: readonly string[]) => {
     const kustomization = { namespace: 'plain', resources: ['base.yaml'], components }
     await writeFile(join(folder, 'kustomization.yaml'), JSON.stringify(kustomization))
