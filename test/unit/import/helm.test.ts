@@ -3,8 +3,9 @@ import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { deployment, fetchOver, runInProcess, secret, toEnv } from '../../support/in-memory/import-world.ts'
 import type { Anything } from '../../support/kube.ts'
-import { HOST, importWith, mysql, PASSWORD, postgresql, role, SERVER, serverWith } from './findings.ts'
+import { HOST, importWith, PASSWORD, postgresql, role, SERVER, serverWith } from './findings.ts'
 import { DB_ENV, helmRecord, helmRelease, job, managedDeployment, type ReleaseSpec } from './helm-release.ts'
+import { mysql } from './mysql-catalog.ts'
 
 const FOUND = postgresql([role('app'), role('other')], ['app', 'other'])
 const KUSTOMIZATION = 'post-renderers/shop-store/kustomization.yaml'
