@@ -8,6 +8,8 @@ export interface User {
   readonly isAdministrator: boolean
   /** What it may do in the application's databases, in a few words. */
   readonly privilegeSummary: string
+  /** It has no privilege on the tables here, so it is probably another database's user. */
+  readonly canOnlyConnect?: boolean
   /** The AccountSet in its ownership marker. */
   readonly managedBy: string | undefined
 }

@@ -10,13 +10,14 @@ import { findManaged, isInstalled } from './cluster/account-sets.ts'
 import { findPasswordKey, findTarget, type Target } from './connect.ts'
 import { planWithDeployments } from './deployment/planning.ts'
 import { setAsideSavingClients } from './deployment/saved-passwords.ts'
+import type { Findings } from './findings.ts'
 import { inTermsOfFlags } from './flag-names.ts'
 import { toFiles } from './output/files.ts'
 import { writeFolder } from './output/folder.ts'
 import { describeDoubts, describeFindings, describeProposal, describeUnmanaged } from './output/report.ts'
 import { toSteps } from './output/steps.ts'
 import { requireValid } from './output/validate.ts'
-import { toLabel } from './plan.ts'
+import { type Plan, toLabel } from './plan.ts'
 import type { Proposal, ServerPod } from './proposal.ts'
 import { type Choices, surveyClients, toRequest } from './request.ts'
 import type { ImportServer } from './server.ts'
@@ -114,8 +115,6 @@ async function importDatabase(
   const plan = await planWithDeployments({ ...request, clients: saving.clients }, { reader, server, survey })
   const denied = survey.inventory.listDenied()
   const gap = `Some clients may be missing here, because you may not ${listOf(denied)}. "import finish" will stop for that.`
-  const isPlanned = ({ username }: { username: string }) =>
-    plan.retirements.some((each) => each.username === username)
   const proposal: Proposal = {
     ...request,
     ...plan,
@@ -123,7 +122,7 @@ async function importDatabase(
     cluster: services.cluster,
     server: { ...command.server, database },
     exclusions: [...exclusions, ...saving.exclusions, ...plan.exclusions],
-    suspects: suspects.filter((suspect) => isPlanned(suspect) || suspect.kind !== 'doubtful-copy'),
+    suspects: suspects.filter(({ username }) => isApplicationUser(username, found, plan)),
     warnings: [
       ...(denied.length > 0 ? [gap] : []),
       ...describeDoubts(plan, request, survey.clients, namespace),
@@ -139,6 +138,11 @@ async function importDatabase(
   await writeFolder(proposal.folder, files)
   return [...findings, ...describeProposal(proposal, files, steps)]
 }
+
+/** An admin user's password is never revoked, and most users that can only connect belong to other databases. */
+const isApplicationUser = (username: string, { users }: Findings, { retirements }: Plan): boolean =>
+  retirements.some((each) => each.username === username) ||
+  users.some((user) => user.name === username && !user.isAdministrator && !user.canOnlyConnect)
 
 /** No command may take the path for a flag. */
 const toPath = (folder: string): string =>

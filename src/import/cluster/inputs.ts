@@ -33,7 +33,7 @@ export interface Variable extends Value {
 }
 
 /** A whole command line: that of the container, or of a probe or a lifecycle hook. */
-export interface CommandLine extends Value {
+interface CommandLine extends Value {
   readonly type: 'command'
 }
 

@@ -159,7 +159,7 @@ export function describeUnmanaged(
   const sentences = [
     ...oldPasswords.map(
       ({ username, credential }) =>
-        `${username} still has its old password. A revoke or a mint of ${credential} ends it.`,
+        `${username} still has its old password, as the Credential ${credential}. "import finish" revokes it.`,
     ),
     ...(users.length > 0 ? [`No AccountSet manages ${listOf(users.map(({ account }) => account))}.`] : []),
     ...left.map(({ workload, username }) => `${titleOf(workload)} still logs in as ${username}.`),

@@ -290,6 +290,7 @@ function toUser(role: Role, tableAccess: readonly TableAccess[], relations: numb
     account: name,
     isAdministrator,
     privilegeSummary: isAdministrator ? title : privileges,
+    canOnlyConnect: !actsAs && (access?.reads ?? 0) + (access?.writes ?? 0) === 0,
     managedBy,
   }
 }

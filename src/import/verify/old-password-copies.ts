@@ -10,7 +10,7 @@ import { containersOf } from './consumers.ts'
 import type { State, UserState } from './state.ts'
 
 /** A kept user's old password is also in its Login's Secret, where a rotation replaces it. */
-export function withoutLoginSecrets(
+function withoutLoginSecrets(
   copies: readonly Copy[],
   { namespace }: Workload,
   { applications }: UserState,

@@ -143,10 +143,7 @@ export const keptApplicationOf = (applications: readonly ApplicationState[]): Ap
   applications.find(({ strategy }) => strategy === 'keep' || strategy === 'dual-password')
 
 /** Whether the Login of a kept user lists every Credential, and has been asked to replace the old password. */
-export function hasRotationBegun(
-  { strategy, loginObject, accounts }: ApplicationState,
-  set: AccountSet,
-): boolean {
+function hasRotationBegun({ strategy, loginObject, accounts }: ApplicationState, set: AccountSet): boolean {
   const names = loginObject?.spec.credentials.names ?? []
   if (accounts.length === 0 || !accounts.every(({ credential }) => names.includes(credential))) return false
   if (strategy === 'keep') return true

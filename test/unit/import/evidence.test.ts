@@ -168,6 +168,12 @@ describe('a copy of the password', () => {
     expect(text).toContain('but its host is not known to be this server')
   })
 
+  test('behind an unknown alias is explained, although no client is found', async () => {
+    const { moved, text } = await plan(web({ URL: URL.replace(HOST, 'db.example.org') }))
+    expect(moved).toEqual([])
+    expect(text).toContain('its host, db.example.org, is not known to be this server')
+  })
+
   test('for two unknown hosts is in doubt, although a session shows that one of them is this server', async () => {
     const urls = { A_URL: URL.replace(HOST, 'proxy'), B_URL: URL.replace(HOST, 'archive') }
     expect((await plan(web({ A_URL: urls.A_URL }), CONNECTED)).keys).toEqual({ A_URL: 'A_URL' })

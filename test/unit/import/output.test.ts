@@ -114,7 +114,7 @@ test('a second run says what is still unmanaged, and never replaces an AccountSe
   const { text, files } = await importWith({ ...found, users }, [set, ...loggedInAs('reports')])
   expect(files).toEqual({})
   expect(text).toContain(
-    'Still unmanaged - app still has its old password. A revoke or a mint of main.old-app ends it. - No AccountSet manages postgres and reports. - shop/deployment/web still logs in as reports.',
+    'Still unmanaged - app still has its old password, as the Credential main.old-app. "import finish" revokes it. - No AccountSet manages postgres and reports. - shop/deployment/web still logs in as reports.',
   )
   const other = await importWith(found, [set], ['--name=main', '--database=other'])
   expect(other.stderr).toContain('the AccountSet db/main exists, and is for another database')
