@@ -74,8 +74,8 @@ const OF_ADMIN_USER: readonly Change[] = [
     difference: 'only :app grants SELECT on its new tables to :db_other',
   },
   {
-    sql: 'REVOKE :db_owner FROM :app CASCADE',
-    undo: 'GRANT :db_owner TO :app',
+    sql: 'CREATE ROLE :db_wider IN ROLE :db_owner, :db_other ROLE ":db-a"; ALTER ROLE ":db-a" SET role = :db_wider',
+    undo: 'ALTER ROLE ":db-a" SET role = :db_owner; DROP ROLE :db_wider',
     topic: 'privileges',
     difference: ':db-a gains',
   },
