@@ -34,6 +34,8 @@ export interface Findings {
   readonly users: readonly User[]
   /** In all databases, because a revoke ends them all. */
   readonly sessions: readonly Sessions[]
+  /** It lets some clients on the network in without a password, so a wrong one may work too. */
+  readonly trustsClients?: boolean
   /** Undefined if the server may hide some from the admin user. */
   readonly allDatabases?: readonly string[]
   /** The names of all users and roles of the server. */

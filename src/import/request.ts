@@ -42,7 +42,7 @@ export async function surveyClients(
   const subjects = toSubjects(inventory.workloads, topology, found.sessions)
   const usernames = distinct(found.users.map(({ name }) => name))
   const passwords = await findPasswords({ subjects, usernames, checkPassword, progress })
-  const all = findClients(subjects, passwords, topology)
+  const all = findClients(subjects, passwords, topology, found)
   const evidence = { ...all, clients: all.clients.map((client) => withoutUnknownDatabases(client, found)) }
   const clientWorkloads = new Set(evidence.clients.map(({ workload }) => workload))
   const unmatchedSessions = found.sessions.filter((sessions) => {

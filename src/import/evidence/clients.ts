@@ -1,6 +1,7 @@
 /** Decides which workloads are clients of which user. It takes a session or a confirmed password to be one. */
 import { describeInput, type Input } from '../cluster/inputs.ts'
 import type { Workload } from '../cluster/workloads.ts'
+import type { Findings } from '../findings.ts'
 import { distinct } from '../wording.ts'
 import { type Changes, findChanges } from './changes.ts'
 import { keepHarmlessSettings, parseConnectionString } from './connection-strings.ts'
@@ -56,6 +57,7 @@ export function findClients(
   subjects: readonly Subject[],
   passwords: ReadonlyMap<string, Passwords>,
   topology: Topology,
+  { trustsClients = false }: Pick<Findings, 'trustsClients'>,
 ): Evidence {
   const clients: Client[] = []
   const suspects: Suspect[] = []
@@ -83,7 +85,7 @@ export function findClients(
       const suspect =
         bystander ??
         findDoubtfulCopy(attributed) ??
-        (client ? undefined : findUnconfirmed(subject, username, own))
+        (client ? undefined : findUnconfirmed(subject, username, own, trustsClients))
       if (suspect) suspects.push({ workload: subject.workload, username, ...suspect })
     }
   }
@@ -136,13 +138,17 @@ function findUnconfirmed(
   subject: Subject,
   username: string,
   { current, rejected }: Passwords,
+  trustsClients: boolean,
 ): Reason | undefined {
   if (!isConfiguredAs(subject, username) || subject.containers.every(isPooler)) return undefined
   const paired = findPairs(subject).filter((each) => each.username === username)
   const isWrong = ({ password }: { password: string }) =>
     !isPlaceholder(password) && (rejected.has(password) || current.length > 0)
-  if (paired.length > 0 && paired.every(isWrong))
-    return { kind: 'wrong-password', reason: 'its password is wrong' }
+  if (paired.length > 0 && paired.every(isWrong)) {
+    return trustsClients
+      ? { kind: 'unknown-password', reason: 'its password is wrong, and a trust rule may let it in anyway' }
+      : { kind: 'wrong-password', reason: 'its password is wrong' }
+  }
   const reason = paired.length > 0 ? 'its password cannot be checked' : 'import cannot find its password'
   return { kind: 'unknown-password', reason: reason }
 }

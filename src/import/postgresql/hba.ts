@@ -31,6 +31,10 @@ export async function readHbaRules(query: Query): Promise<readonly HbaRule[] | u
   return (await query(mayRead)).length > 0 ? query<HbaRule>(RULES) : undefined
 }
 
+/** The official image trusts the loopback addresses, which no other pod can have. */
+export const trustsNetwork = ({ method, address }: HbaRule): boolean =>
+  method === 'trust' && !/^(127\.|::1$|localhost$|samehost$)/.test(address ?? '')
+
 /** Here, a superuser is a member only of the roles that it was granted. */
 const ROLES = `
   WITH RECURSIVE roles (id) AS (

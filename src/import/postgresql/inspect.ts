@@ -11,6 +11,7 @@ import type { ConnectedServer } from '../connect.ts'
 import { type Findings, ImportError, type Sessions, type User } from '../findings.ts'
 import { countOf, listOf } from '../wording.ts'
 import { APPLICATION_NAME, asAdmin } from './connection.ts'
+import { readHbaRules, trustsNetwork } from './hba.ts'
 import { readVerifiers } from './password-check.ts'
 import { quoteName } from './quote.ts'
 
@@ -184,25 +185,10 @@ export async function inspectPostgresql(
   connected: ConnectedServer,
   names: readonly [string, ...string[]],
 ): Promise<PostgresqlFindings> {
-  const { admin, all, databases, roles, md5Users, sessions } = await asAdmin(
-    connected,
-    undefined,
-    async (query) => {
-      const [row] = await query<AdminUser & { databases: readonly Database[] }>(ADMIN_USER)
-      const { databases: all, ...admin } = row as NonNullable<typeof row>
-      requireAdministrator(admin)
-      const databases = names.map((name) => requireDatabase(all, name, admin))
-      const roles = await query<Role>(ROLES, [
-        names,
-        admin.needsAdmin ? 'SET' : 'MEMBER',
-        roleNameOf(names[0], 'owner'),
-      ])
-      const verifiers = await readVerifiers(query)
-      const md5Users = [...verifiers.keys()].filter((name) => verifiers.get(name)?.startsWith('md5'))
-      return { admin, all, databases, roles, md5Users, sessions: await query<Sessions>(SESSIONS) }
-    },
+  const { databases, ...ofServer } = await asAdmin(connected, undefined, (query) =>
+    inspectServer(query, names),
   )
-
+  const { roles } = ofServer
   const insides = []
   for (const name of names) insides.push(await asAdmin(connected, name, inspectDatabase))
   const owners = sumByName(insides.flatMap((each) => each.owners)).toSorted(
@@ -211,20 +197,36 @@ export async function inspectPostgresql(
   const tableAccess = sumByName(insides.flatMap((each) => each.tableAccess))
   const relations = owners.reduce((sum, { tables, views }) => sum + tables + views, 0)
   return {
-    admin,
-    roles,
-    sessions,
+    ...ofServer,
     owners,
     tableAccess,
-    version: `PostgreSQL ${admin.version}`,
+    version: `PostgreSQL ${ofServer.admin.version}`,
     contents: owners.map(describeOwner),
     users: roles.filter(({ canLogIn }) => canLogIn).map((role) => toUser(role, tableAccess, relations)),
-    md5Users,
     takenNames: roles.map(({ name }) => name),
-    allDatabases: all.map(({ name }) => name),
     databaseOwners: databases.map(({ owner }) => owner),
     obstacles: insides.flatMap((each) => each.obstacles),
     publicPrivileges: insides.map((each) => each.publicPrivileges),
+  }
+}
+
+async function inspectServer(query: Query, names: readonly [string, ...string[]]) {
+  const [row] = await query<AdminUser & { databases: readonly Database[] }>(ADMIN_USER)
+  const { databases: all, ...admin } = row as NonNullable<typeof row>
+  requireAdministrator(admin)
+  const verifiers = await readVerifiers(query)
+  return {
+    admin,
+    databases: names.map((name) => requireDatabase(all, name, admin)),
+    allDatabases: all.map(({ name }) => name),
+    roles: await query<Role>(ROLES, [
+      names,
+      admin.needsAdmin ? 'SET' : 'MEMBER',
+      roleNameOf(names[0], 'owner'),
+    ]),
+    md5Users: [...verifiers.keys()].filter((name) => verifiers.get(name)?.startsWith('md5')),
+    trustsClients: (await readHbaRules(query))?.some(trustsNetwork) ?? false,
+    sessions: await query<Sessions>(SESSIONS),
   }
 }
 

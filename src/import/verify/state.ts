@@ -116,7 +116,7 @@ async function readState(
     topology,
     subjects,
     users: users.map((user) => ({ ...user, oldPasswords: passwords.get(user.username)?.current ?? [] })),
-    evidence: findClients(subjects, passwords, topology),
+    evidence: findClients(subjects, passwords, topology, server.found),
   }
 }
 

@@ -10,7 +10,7 @@ import { startContainer } from './kubelet.ts'
 import { type Migration, startMigration } from './migration.ts'
 import { SERVERS, setUp } from './postgresql-setting.ts'
 
-const { state, kit, enter } = setUp(SERVERS[0])
+const { state, kit, enter, addHbaRules } = setUp(SERVERS[0])
 
 let shops = 0
 
@@ -282,6 +282,14 @@ describe('the last step stops', () => {
     migration.cluster.rollOut(migration.cluster.find('StatefulSet', 'shop', shop.database))
     expect((await migration.command('finish')).code).toBe(0)
     expect(await shop.hasOldPassword()).toBe(false)
+  })
+
+  test('for a workload with a wrong password that a trust rule lets in', async () => {
+    const shop = await createShop()
+    await addHbaRules(`host all ${shop.user.username} 10.244.0.0/16 trust`)
+    const stale = deployment('other/web', { env: toEnv({ ...shop.variables, PGPASSWORD: 'outdated' }) })
+    const migration = await shop.migrate([...shop.web(), ...stale])
+    await expectStopped(shop, migration, 'a trust rule may let it in anyway')
   })
 
   test('for a client that appears after the plan, until its finding is accepted', async () => {
