@@ -28,7 +28,10 @@ const findSavingContainers = ({ containers, podLabels }: Workload): readonly Sav
   containers.flatMap((container) => {
     const variables = variablesOf(container).map(({ name }) => name)
     const application = findSavingApplication({ image: container.image, variables, labels: podLabels })
-    return application ? { container, application } : []
+    if (!application) return []
+    // An init container without the application's variables only uses the image to prepare files.
+    const hasVariable = variables.some((name) => application.variables.includes(name.replace(/_FILE$/, '')))
+    return container.isInit && !hasVariable ? [] : { container, application }
   })
 
 /** Empty if only a sidecar has this user's password. Otherwise they all count, because they share the saved file. */

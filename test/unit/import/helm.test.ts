@@ -290,6 +290,14 @@ describe('verify', () => {
     expect(await verify([helmRecord({}), ...helmRelease(MOVED)], '--ready')).toEqual({ code: 0, ids: [] })
   })
 
+  test("is ready although an init container has the application's image and no override", async () => {
+    const env = [...NEW_ENV, { name: 'WORDPRESS_OVERRIDE_DATABASE_SETTINGS', value: 'yes' }]
+    const container = { image: 'bitnami/wordpress', env }
+    const initContainers = [{ name: 'prepare', image: container.image }]
+    const objects = deployment('shop/web', container, { initContainers })
+    expect(await verify(objects, '--ready')).toEqual({ code: 0, ids: [] })
+  })
+
   const passwordOnly = [...toEnv({ DB_HOST: HOST, DB_USER: 'app' }), fromSecret('DB_PASSWORD', 'password')]
   const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }]
   const overrides = [fromSecret('NC_dbuser', 'username'), fromSecret('NC_dbpassword', 'password')]
