@@ -3,8 +3,9 @@ import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { deployment, fetchOver, runInProcess, secret, toEnv } from '../../support/in-memory/import-world.ts'
 import type { Anything } from '../../support/kube.ts'
-import { HOST, importWith, mysql, PASSWORD, postgresql, role, SERVER, serverWith } from './findings.ts'
+import { HOST, importWith, PASSWORD, postgresql, role, SERVER, serverWith } from './findings.ts'
 import { DB_ENV, helmRecord, helmRelease, job, managedDeployment, type ReleaseSpec } from './helm-release.ts'
+import { mysql } from './mysql-catalog.ts'
 
 const FOUND = postgresql([role('app'), role('other')], ['app', 'other'])
 const KUSTOMIZATION = 'post-renderers/shop-store/kustomization.yaml'
@@ -287,6 +288,14 @@ describe('verify', () => {
 
   test('is ready once the release has the change', async () => {
     expect(await verify([helmRecord({}), ...helmRelease(MOVED)], '--ready')).toEqual({ code: 0, ids: [] })
+  })
+
+  test("is ready although an init container has the application's image and no override", async () => {
+    const env = [...NEW_ENV, { name: 'WORDPRESS_OVERRIDE_DATABASE_SETTINGS', value: 'yes' }]
+    const container = { image: 'bitnami/wordpress', env }
+    const initContainers = [{ name: 'prepare', image: container.image }]
+    const objects = deployment('shop/web', container, { initContainers })
+    expect(await verify(objects, '--ready')).toEqual({ code: 0, ids: [] })
   })
 
   const passwordOnly = [...toEnv({ DB_HOST: HOST, DB_USER: 'app' }), fromSecret('DB_PASSWORD', 'password')]
