@@ -71,11 +71,7 @@ function findProblems(state: State, application: ApplicationState, workload: Wor
   )
   if (oldPods.length > 0) {
     const isTransient = oldPods.every(isLeaving)
-    const advice = isTransient
-      ? 'Wait until they have ended.'
-      : workload.rolloutObstacle
-        ? `Replace them manually, because ${workload.rolloutObstacle}.`
-        : 'Wait for its rollout.'
+    const advice = isTransient ? 'Wait until they have ended.' : adviseOnOldPods(workload)
     const message = `These pods of ${title} started with the old credentials: ${listOf(oldPods.map(({ name }) => name))}. ${advice}`
     findings.push({ id: `rollout:${title}`, message, isTransient })
   } else if (workload.isRollingOut) {
@@ -84,6 +80,9 @@ function findProblems(state: State, application: ApplicationState, workload: Wor
   }
   return findings
 }
+
+const adviseOnOldPods = ({ rolloutObstacle }: Workload): string =>
+  rolloutObstacle ? `Replace them manually, because ${rolloutObstacle}.` : 'Wait for its rollout.'
 
 function hasOldUsername(
   { topology }: State,

@@ -6,7 +6,7 @@ import { oneLine } from '../wording.ts'
 import { type Assessment, assess, type FolderOptions } from './assess.ts'
 import { describeChecks, WAIVER } from './checklist.ts'
 import { readRecord } from './folder.ts'
-import { type State, withState } from './state.ts'
+import { hasOldPassword, keptApplicationOf, type State, type UserState, withState } from './state.ts'
 
 export interface VerifyOptions extends FolderOptions {
   /** Fails unless `finish` would proceed. */
@@ -29,16 +29,21 @@ export function runVerify(options: VerifyOptions, services: ImportServices): Pro
   return exitCodeOf(services, run(), ({ message }) => message)
 }
 
+/** A kept user's old password works until the rotation has replaced it. */
+function isFinished({ isRetired, applications }: UserState, set: State['set']): boolean {
+  const kept = keptApplicationOf(applications)
+  return isRetired && !(kept && hasOldPassword(kept.accounts, set))
+}
+
 function describeNextStep(
-  { users }: State,
+  { users, set }: State,
   { isEquivalent, blockers }: Assessment,
   { folder, accepted }: FolderOptions,
   services: ImportServices,
 ): readonly string[] {
   const readme = pathIn(folder, 'README.md')
   if (users.length === 0) return ['This import moves no application, so there is nothing to finish.']
-  if (users.every(({ isRetired }) => isRetired))
-    return wrap('', `The import is finished. For a forgotten client, see ${readme}.`)
+  if (users.every((user) => isFinished(user, set))) return ['The import is finished.']
   if (!isEquivalent)
     return wrap(
       '',
