@@ -157,9 +157,14 @@ export function groupClients(
     const hasSeveralUsers = clients.some(
       (other) => other.workload === workload && other.username !== username,
     )
+    // Usernames are shared by the whole server, and another database's application may have the same name.
+    const hasNamesake = request.clients.some(
+      (other) =>
+        other.workload.name === workload.name && other.workload !== workload && !clients.includes(other),
+    )
     let wanted = workload.name
     if (hasSeveralUsers) wanted = `${workload.name}-${username}`
-    else if (hasOtherCredentials) wanted = withSuffix(workload.name, request.name)
+    else if (hasOtherCredentials || hasNamesake) wanted = withSuffix(workload.name, request.name)
     const name = nameEntry(toLabel(wanted, 'app'))
     const login = nameLogin(`${namespace}/${name}-login`).slice(namespace.length + 1)
     return { namespace, username, clients: group, name, login }

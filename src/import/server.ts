@@ -12,11 +12,21 @@ export interface ImportServer {
   readonly checkPassword: CheckPassword
   readonly plan: (request: Request) => Promise<Plan>
   readonly compare: (comparison: Comparison) => Promise<ComparisonResult>
+  /** The connection settings in the catalog that the admin user may see. */
+  readonly readStoredConnections: () => Promise<readonly StoredConnection[]>
   readonly readSessions: () => Promise<readonly Sessions[]>
   /** Asks the server now. False if the user is locked at every host, or does not exist. */
   readonly canLogIn: (username: string) => Promise<boolean>
   /** MySQL and MariaDB: locks a user that the operator cannot adopt, at every host. */
   readonly lock?: (username: string) => Promise<void>
+}
+
+/** The settings with which the server connects to a database, as for a foreign table. */
+export interface StoredConnection {
+  /** Such as "the subscription orders". */
+  readonly place: string
+  /** Never log or show this: it can have a password. */
+  readonly text: string
 }
 
 /** An old user, and the users that replace it. */

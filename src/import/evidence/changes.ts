@@ -3,7 +3,7 @@ import { percentEncode } from '../../core/template.ts'
 import { type Container, describeInput, type Input, referencesIn } from '../cluster/inputs.ts'
 import { distinct } from '../wording.ts'
 import { parseConnectionString } from './connection-strings.ts'
-import type { Copy } from './copies.ts'
+import { type Copy, isIncluded } from './copies.ts'
 import { findSibling, isForDatabase, isForOtherService, type Parameter } from './parameters.ts'
 import type { SubjectContainer } from './search.ts'
 import { namesUser } from './text.ts'
@@ -118,9 +118,8 @@ function findUsernameChanges(
   )
   const hasUsername = sources.length > 0 || separate.length < copies.length
   const needsUsername = separate.some(({ parameter }) => !parameter?.isIncidental)
-  const isIncluded = ({ input }: Copy) =>
-    input.type === 'variable' && copies.some((other) => referencesIn(other.input).includes(input.name))
-  const lacksUsername = needsUsername && sources.length === 0 && !separate.every(isIncluded)
+  const lacksUsername =
+    needsUsername && sources.length === 0 && !separate.every((copy) => isIncluded(copy, copies))
 
   const [fixed] = [...(written ? [written] : []), ...unexplained.map(({ input }) => input)]
   const obstacles = [

@@ -5,7 +5,8 @@ import type { Findings } from '../findings.ts'
 import { distinct } from '../wording.ts'
 import { type Changes, findChanges } from './changes.ts'
 import { keepHarmlessSettings, parseConnectionString } from './connection-strings.ts'
-import { type Copy, findCopies, withKnownKeys } from './copies.ts'
+import { type Copy, findCopies, isIncluded, withKnownKeys } from './copies.ts'
+import { mayBeEscaped } from './escapes.ts'
 import { findDatabase, findSibling } from './parameters.ts'
 import { findPairs, type Pair, type Passwords } from './passwords.ts'
 import { hasSessionAs, isConfiguredAs, type Subject } from './search.ts'
@@ -143,7 +144,10 @@ function findUnconfirmed(
   if (!isConfiguredAs(subject, username) || subject.containers.every(isPooler)) return undefined
   const paired = findPairs(subject).filter((each) => each.username === username)
   const isWrong = ({ password }: { password: string }) =>
-    !isPlaceholder(password) && (rejected.has(password) || current.length > 0)
+    !isPlaceholder(password) &&
+    !mayBeEscaped(password) &&
+    !current.includes(password) &&
+    (rejected.has(password) || current.length > 0)
   if (paired.length > 0 && paired.every(isWrong)) {
     return trustsClients
       ? { kind: 'unknown-password', reason: 'its password is wrong, and a trust rule may let it in anyway' }
@@ -161,7 +165,8 @@ function toClient(subject: Subject, username: string, all: readonly Copy[]): Cli
 
   const sessions = subject.sessions.filter((each) => each.username === username)
   const used = copies.filter(({ parameter }) => !parameter?.isIncidental || parameter.field === 'password')
-  const connections = used.map(toConnection)
+  // A connection string names the database for the variables that it includes.
+  const connections = used.filter((copy) => !isIncluded(copy, copies)).map(toConnection)
   const passwords = copies.flatMap(({ parameter, string }) => parameter?.value ?? string?.passwords ?? [])
   const isOwn = (pair: Pair) => pair.username === username && passwords.includes(pair.password)
   return {

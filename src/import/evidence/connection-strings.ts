@@ -4,7 +4,7 @@ export interface ConnectionString {
   /** Lower case. Empty for a form that has none. */
   readonly scheme: string
   readonly username: string | undefined
-  /** As written, and percent-decoded if that differs. Drivers disagree on which one they use. */
+  /** As written, and decoded as a part of a URI or of a form. Drivers disagree on which one they use. */
   readonly passwords: readonly string[]
   readonly hosts: readonly string[]
   readonly database: string | undefined
@@ -105,7 +105,7 @@ function parseUri(text: string): ConnectionString | undefined {
   return {
     scheme: start.replace(/:\/\/$/, '').toLowerCase(),
     username: user ? percentDecode(user) : options.username,
-    passwords: [...(password === undefined ? [] : bothForms(password)), ...options.passwords],
+    passwords: [...(password === undefined ? [] : readings(password)), ...options.passwords],
     hosts: [...authority.split(',').filter(Boolean).map(withoutPort), ...options.hosts],
     database: percentDecode(path.join('/')) || options.database,
     options: options.options,
@@ -160,7 +160,7 @@ function parseOptions(text: string, separator: RegExp): Omit<ConnectionString, '
   const passwords = valuesOf(OPTION_NAMES.password)
   return {
     username: firstOf(OPTION_NAMES.username),
-    passwords: passwords.flatMap((value) => bothForms(value.replace(/^(['"])(.*)\1$/, '$2'))),
+    passwords: passwords.flatMap((value) => readings(value.replace(/^(['"])(.*)\1$/, '$2'))),
     hosts: valuesOf(OPTION_NAMES.host).flatMap((value) => value.split(',').map(withoutPort)),
     database: firstOf(OPTION_NAMES.database),
     options: valuesOf(OPTION_NAMES.options).map(decodeOptions)[0],
@@ -176,7 +176,9 @@ const hasOnlyHarmlessSettings = (value: string): boolean =>
 const withPassword = (template: string): string | undefined =>
   template.includes('{password}') ? template : undefined
 
-const bothForms = (password: string): readonly string[] => [...new Set([percentDecode(password), password])]
+const readings = (password: string): readonly string[] => [
+  ...new Set([percentDecode(password), password, percentDecode(password.replaceAll('+', ' '))]),
+]
 
 export const withoutPort = (address: string): string =>
   address.replace(/^\[(.*)\](:\d+)?$|^([^:]*):\d*$/, '$1$3')

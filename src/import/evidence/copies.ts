@@ -5,6 +5,7 @@
 import { type Input, referencesIn } from '../cluster/inputs.ts'
 import type { UserCredentials } from '../credentials.ts'
 import { type ConnectionString, findConnectionStrings, parseConnectionString } from './connection-strings.ts'
+import { containsPassword } from './escapes.ts'
 import { findSibling, isForDatabase, isForOtherService, type Parameter } from './parameters.ts'
 import {
   classifyHosts,
@@ -16,7 +17,7 @@ import {
   type Subject,
   type SubjectContainer,
 } from './search.ts'
-import { containsPassword, findPasswordValues, isCommonPassword } from './text.ts'
+import { findPasswordValues, hasPasswordValue, isCommonPassword } from './text.ts'
 
 export interface Copy {
   readonly container: SubjectContainer
@@ -51,14 +52,16 @@ export function findCopies(subject: Subject, sought: Sought): readonly Copy[] {
     return doubt === ELSEWHERE ? [] : { ...place, doubt }
   })
   // A variable is for whatever the connection string is for that includes it.
-  const isIncluded = ({ container, input }: Copy) =>
-    input.type === 'variable' &&
-    copies.some(
-      (other) =>
-        other.container === container && !other.doubt && referencesIn(other.input).includes(input.name),
-    )
-  return copies.map((copy) => (copy.doubt && isIncluded(copy) ? { ...copy, doubt: undefined } : copy))
+  const certain = copies.filter(({ doubt }) => !doubt)
+  return copies.map((copy) =>
+    copy.doubt && isIncluded(copy, certain) ? { ...copy, doubt: undefined } : copy,
+  )
 }
+
+/** Whether one of the others gets the password from this variable, through $(NAME). */
+export const isIncluded = ({ container, input }: Copy, others: readonly Copy[]): boolean =>
+  input.type === 'variable' &&
+  others.some((other) => other.container === container && referencesIn(other.input).includes(input.name))
 
 /** Whoever reads the same Secret key as a client is a client too, unless something speaks against it. */
 export function withKnownKeys(copy: Copy, isKnownKey: (input: Input) => boolean): Copy {
@@ -68,16 +71,16 @@ export function withKnownKeys(copy: Copy, isKnownKey: (input: Input) => boolean)
 function findPlaces(container: SubjectContainer, { username, password }: Sought): readonly Place[] {
   const isCommon = isCommonPassword(password, username)
   const holds = (text: string) =>
-    containsPassword(text, password) && (!isCommon || findPasswordValues(text).includes(password))
+    containsPassword(text, password) && (!isCommon || hasPasswordValue(text, password))
 
   return container.inputs.flatMap((input): readonly Place[] => {
     if (!containsPassword(input.value, password)) return []
     const isDerived = referencesIn(input).length > 0 && !holds(input.literal)
     const parameter = container.parameters.find((each) => each.input === input && each.value === password)
     if (parameter) {
-      const isPassword =
+      const isMatch =
         !isCommon || parameter.field === 'password' || isIncludedAsPassword(parameter, container)
-      return isPassword ? [{ container, input, parameter, isDerived }] : []
+      return isMatch ? [{ container, input, parameter, isDerived }] : []
     }
     if (!holds(input.value)) return []
     const strings = findConnectionStrings(input.value).filter(({ passwords }) => passwords.includes(password))

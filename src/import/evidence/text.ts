@@ -1,8 +1,9 @@
 /** Finds passwords and usernames in free text, such as a configuration file or a script. */
-import { findConnectionStrings, percentDecode } from './connection-strings.ts'
+import { findConnectionStrings } from './connection-strings.ts'
+import { isPassword, unescaped } from './escapes.ts'
 
 const ASSIGNED_PASSWORD =
-  /(?:password|passwd|pass|pwd)['"]?(?:\s{0,8}(?:=>|[=:,>])\s{0,8}| )(?:"([^"\n]{1,256})"|'([^'\n]{1,256})'|([^\s"'<]{1,256}))/gi
+  /(?:password|passwd|pass|pwd)['"]?(?:\s{0,8}(?:=>|[=:,>])\s{0,8}| )(?:"((?:[^"\\\n]|\\.){1,256})"|'((?:[^'\n]|(?<=\\)'|''){1,256})'|([^\s"'<]{1,256}))/gi
 /** The form of the mysql client. */
 const ATTACHED_PASSWORD = /(?<=\s)-p(?:"([^"\n]{1,256})"|'([^'\n]{1,256})'|(\S{1,256}))/g
 
@@ -10,7 +11,7 @@ const ATTACHED_PASSWORD = /(?<=\s)-p(?:"([^"\n]{1,256})"|'([^'\n]{1,256})'|(\S{1
 export function findPasswordValues(text: string): readonly string[] {
   const assigned = [...text.matchAll(ASSIGNED_PASSWORD), ...text.matchAll(ATTACHED_PASSWORD)]
     .map(([, double, single, bare]) => double ?? single ?? bare ?? '')
-    .flatMap((value) => [value, value.replace(/[,;&].*/, '')])
+    .flatMap((value) => [value, unescaped(value), value.replace(/[,;&].*/, '')])
   return [...new Set([...findConnectionStrings(text).flatMap(({ passwords }) => passwords), ...assigned])]
 }
 
@@ -20,22 +21,9 @@ const MIN_DISTINCTIVE_LENGTH = 12
 export const isCommonPassword = (password: string, username: string): boolean =>
   password.length < MIN_DISTINCTIVE_LENGTH || /^[a-z]+$/.test(password) || username.includes(password)
 
-const escapeXml = (text: string): string =>
-  text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;')
-
-/** Whether the text has the password, also percent-encoded or escaped for JSON, YAML or XML. */
-export function containsPassword(text: string, password: string): boolean {
-  const forms = [
-    password,
-    JSON.stringify(password).slice(1, -1),
-    password.replaceAll("'", "''"),
-    escapeXml(password),
-  ]
-  return (
-    forms.some((form) => text.includes(form)) ||
-    (text.includes('%') && percentDecode(text).includes(password))
-  )
-}
+/** Whether the text has the password where a password would stand, with or without escapes. */
+export const hasPasswordValue = (text: string, password: string): boolean =>
+  findPasswordValues(text).some((value) => isPassword(value, password))
 
 /** Whether the text has the name where a username would stand: after -U or a name such as `user`, or in a URI. */
 export function namesUser(text: string, username: string): boolean {

@@ -1,7 +1,8 @@
 /** Reads the values of a release. They can hold passwords, so only their paths may be shown. */
 import type { ValuePath } from '../../charts/chart.ts'
 import { at, isObject } from '../../core/json.ts'
-import { containsPassword, findPasswordValues, isCommonPassword } from '../evidence/text.ts'
+import { containsPassword } from '../evidence/escapes.ts'
+import { hasPasswordValue, isCommonPassword } from '../evidence/text.ts'
 import type { FullRelease } from './releases.ts'
 
 interface Leaf {
@@ -54,7 +55,7 @@ export function findValuesWith(
     const text = String(value)
     if (!isCommonPassword(password, username)) return containsPassword(text, password)
     const isPasswordKey = /pass|pwd/i.test(String(path.at(-1)))
-    return (isPasswordKey && text === password) || findPasswordValues(text).includes(password)
+    return (isPasswordKey && text === password) || hasPasswordValue(text, password)
   }
   return leavesOf(values)
     .filter((leaf) => passwords.some((password) => holds(leaf, password)))

@@ -2,7 +2,7 @@
 import { openClient, type Query } from '../../operator/servers/mysql/client.ts'
 import type { ConnectedServer } from '../connect.ts'
 import { ImportError } from '../findings.ts'
-import type { ImportServer } from '../server.ts'
+import type { ImportServer, StoredConnection } from '../server.ts'
 import { readStoredPasswords, toSql } from './accounts.ts'
 import { isAdminUser } from './assess.ts'
 import { type Catalog, readCatalog } from './catalog.ts'
@@ -11,6 +11,10 @@ import { decideForMysql } from './decide.ts'
 import { inspectMysql, readSessions } from './inspect.ts'
 import { checkPassword } from './passwords.ts'
 import { accountsOf } from './profile.ts'
+
+const FEDERATED_SERVERS = `
+  SELECT CONCAT('the server ', Server_name, ' in mysql.servers') AS place, CONCAT('user=', Username, ' password=', Password) AS text
+  FROM mysql.servers`
 
 export async function openMysql(
   { endpoint, host }: ConnectedServer,
@@ -46,6 +50,7 @@ export async function openMysql(
     checkPassword: (credentials) => checkPassword(stored, credentials),
     plan: (request) => withCatalog((catalog) => decideForMysql(catalog, found, request)),
     compare: (comparison) => withCatalog((catalog) => compareUsers(catalog, comparison)),
+    readStoredConnections: () => asAdmin((query) => query<StoredConnection>(FEDERATED_SERVERS)),
     readSessions: () => asAdmin(readSessions),
     canLogIn: (username) =>
       withCatalog(async (catalog) => accountsOf(catalog, username).some(({ isLocked }) => !isLocked)),

@@ -1,6 +1,6 @@
 /** Read-only sessions on the AccountSet's server: as the admin user, or as an application would have them. */
 import { CONNECT_MS, QUERY_MS } from '../../operator/servers/connection.ts'
-import { safeMessage, withTimeout } from '../../operator/servers/errors.ts'
+import { Outage, safeMessage, withTimeout } from '../../operator/servers/errors.ts'
 import { type Client, openClient, type Query, tlsOf } from '../../operator/servers/postgresql/client.ts'
 import { POSTGRESQL_ERRORS } from '../../operator/servers/postgresql/errors.ts'
 import type { ConnectedServer } from '../connect.ts'
@@ -25,6 +25,20 @@ export async function asAdmin<T>(
     return await read(query)
   } finally {
     close()
+  }
+}
+
+/** Empty if the server rejects the login, as a managed service does for its own databases despite CONNECT. */
+export async function listIfAdmitted<T>(
+  connected: ConnectedServer,
+  database: string,
+  list: (query: Query) => Promise<readonly T[]>,
+): Promise<readonly T[]> {
+  try {
+    return await asAdmin(connected, database, list)
+  } catch (error) {
+    if (error instanceof Outage && error.reason === 'LoginRefused') return []
+    throw error
   }
 }
 

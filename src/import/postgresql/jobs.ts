@@ -3,7 +3,7 @@ import type { Query } from '../../operator/servers/postgresql/client.ts'
 import type { ConnectedServer } from '../connect.ts'
 import type { Difference } from '../server.ts'
 import { distinct } from '../wording.ts'
-import { asAdmin } from './connection.ts'
+import { asAdmin, listIfAdmitted } from './connection.ts'
 
 /** `condition` is true for the jobs of the user $1. */
 const SCHEDULERS = [
@@ -42,7 +42,7 @@ export async function findJobs(
   )
   const texts: string[] = []
   for (const { name } of rows)
-    texts.push(...(await asAdmin(connected, name, (query) => describeJobs(query, username))))
+    texts.push(...(await listIfAdmitted(connected, name, (query) => describeJobs(query, username))))
   return distinct(texts).map((text) => ({ topic: 'jobs', text }))
 }
 

@@ -1,4 +1,5 @@
 /** PostgreSQL behind the interface that `import`, `verify` and `finish` use. */
+
 import type { ConnectedServer } from '../connect.ts'
 import type { Sessions } from '../findings.ts'
 import type { ImportServer } from '../server.ts'
@@ -7,6 +8,7 @@ import { asAdmin } from './connection.ts'
 import { decideForPostgresql } from './decide.ts'
 import { inspectPostgresql, SESSIONS } from './inspect.ts'
 import { createPasswordCheck } from './password-check.ts'
+import { readStoredConnections } from './stored-connections.ts'
 
 const CAN_LOG_IN = 'SELECT FROM pg_roles WHERE rolname = $1::name AND rolcanlogin'
 
@@ -22,6 +24,7 @@ export async function openPostgresql(
     plan: (request) =>
       decideForPostgresql(found, request, (prediction) => predictDifferences(connected, prediction)),
     compare: (comparison) => compareUsers(connected, comparison),
+    readStoredConnections: () => readStoredConnections(connected),
     readSessions: () => asAdmin(connected, undefined, (query) => query<Sessions>(SESSIONS)),
     canLogIn: (username) =>
       asAdmin(connected, undefined, async (query) => (await query(CAN_LOG_IN, [username])).length > 0),

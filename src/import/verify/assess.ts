@@ -4,7 +4,7 @@ import type { ImportServices } from '../services.ts'
 import type { Check, Finding } from './check.ts'
 import { checkConsumers } from './consumers.ts'
 import { checkCredentials, checkReadiness } from './credentials.ts'
-import { checkOldPassword, checkSearch } from './old-password-copies.ts'
+import { checkOldPassword, checkSearch, checkStoredConnections } from './old-password-copies.ts'
 import { checkSessions } from './sessions.ts'
 import { checkSourceOfTruth } from './source-of-truth.ts'
 import type { State } from './state.ts'
@@ -31,6 +31,8 @@ export async function assess(
   const prepare = commandsFor(services).mintonce('import', 'prepare', folder)
   const ofCredentials: Check[] = []
   const ofClients: Check[] = []
+  services.progress("Reading the server's own connections")
+  const storedConnections = await state.server.readStoredConnections()
   for (const user of state.users) {
     services.progress(`Comparing the credentials of ${user.username}`)
     for (const application of user.applications)
@@ -38,7 +40,7 @@ export async function assess(
 
     services.progress(`Looking for the old password of ${user.username}`)
     const { reported, ...oldPassword } = checkOldPassword(state, user)
-    ofClients.push(oldPassword)
+    ofClients.push(oldPassword, ...checkStoredConnections(storedConnections, user))
     for (const application of user.applications) {
       ofClients.push(checkConsumers(state, application, reported))
       ofClients.push(...(await checkSourceOfTruth(state, user, application, reported)))

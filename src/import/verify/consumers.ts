@@ -1,9 +1,10 @@
 /** Checks that every client takes its credentials from the Login's Secret, in its template and in each of its pods. */
 import { readContainers } from '../cluster/inputs.ts'
 import { isLeaving, type Pod, readsSecret, resourceOf, titleOf, type Workload } from '../cluster/workloads.ts'
+import { containsPassword } from '../evidence/escapes.ts'
 import { findPairs } from '../evidence/passwords.ts'
 import { toSubject } from '../evidence/search.ts'
-import { containsPassword, namesUser } from '../evidence/text.ts'
+import { namesUser } from '../evidence/text.ts'
 import { changesUsername } from '../plan.ts'
 import { listOf } from '../wording.ts'
 import type { Check, Finding } from './check.ts'

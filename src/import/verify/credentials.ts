@@ -1,5 +1,4 @@
 /** Checks that the new credentials exist, and that the server treats them like the old ones. */
-import { capitalize } from '../../core/text.ts'
 import { readyCondition } from '../../logins/login.ts'
 import type { UserCredentials } from '../credentials.ts'
 import { QUERY_CANCELLATION } from '../output/explanations.ts'
@@ -65,7 +64,7 @@ function findSetupProblem({ set }: State, application: ApplicationState): string
   if (!credentials && !loginObject) return undefined
   if (!credentials) {
     const { message = 'no Login controller has seen it' } = (loginObject && readyCondition(loginObject)) ?? {}
-    return `The Login ${name} has delivered no password yet: ${message}.`
+    return `The Login ${name} has delivered no password yet: ${withPeriod(message)}`
   }
   const isOfEntry = accounts.some(({ username }) => username === credentials.username)
   return isOfEntry
@@ -119,16 +118,18 @@ function describe(
   }
 }
 
+const withPeriod = (message: string): string => message.replace(/\.?$/, '.')
+
 export function checkReadiness({ set, users }: State): Check {
   const findings: Finding[] = []
   const { namespace, name, generation } = set.metadata
   const [ready] = set.status?.conditions ?? []
   const isStalled = (conditions: readonly { type: string; status: string }[] = []) =>
     conditions.some(({ type, status }) => type === 'Stalled' && status === 'True')
-  const describeStatus = (message: string | undefined) => capitalize(message ?? 'no controller has seen it')
+  const describeStatus = (message: string | undefined) => withPeriod(message ?? 'no controller has seen it')
 
   if (ready?.status !== 'True' || ready.observedGeneration !== generation) {
-    const message = `The AccountSet ${namespace}/${name} is not ready. ${describeStatus(ready?.message)}`
+    const message = `The AccountSet ${namespace}/${name} is not ready: ${describeStatus(ready?.message)}`
     findings.push({
       id: `not-ready:${namespace}/${name}`,
       message,
@@ -145,7 +146,7 @@ export function checkReadiness({ set, users }: State): Check {
     )
       continue
     const subject = `${login.metadata.namespace}/${login.metadata.name}`
-    const message = `The Login ${subject} is not ready. ${describeStatus(condition?.message)}`
+    const message = `The Login ${subject} is not ready: ${describeStatus(condition?.message)}`
     findings.push({
       id: `not-ready:${subject}`,
       message,

@@ -1,9 +1,13 @@
 /** Lists what still depends on an old password. */
+
 import { capitalize } from '../../core/text.ts'
 import { isLeaving, readsSecret, resourceOf, titleOf, type Workload } from '../cluster/workloads.ts'
 import { describeCopy, type Suspect } from '../evidence/clients.ts'
 import { type Copy, findCopies } from '../evidence/copies.ts'
+import { containsPassword } from '../evidence/escapes.ts'
 import { type Subject, toSubject } from '../evidence/search.ts'
+import { namesUser } from '../evidence/text.ts'
+import type { StoredConnection } from '../server.ts'
 import { distinct, listOf } from '../wording.ts'
 import type { Check, Finding } from './check.ts'
 import { containersOf } from './consumers.ts'
@@ -114,6 +118,23 @@ function findInPods(state: State, user: UserState, workload: Workload, password:
     message: `These pods of ${titleOf(workload)} have ${password}: ${listOf(pods.map(({ name }) => name))}.`,
     isTransient: pods.every(isLeaving),
   }
+}
+
+/** Empty unless there is a finding. Without the old password, the username has to do. */
+export function checkStoredConnections(
+  connections: readonly StoredConnection[],
+  user: UserState,
+): readonly Check[] {
+  const { username, retirement, oldPasswords } = user
+  const hasPassword = (text: string) =>
+    oldPasswords.length === 0 || oldPasswords.some((password) => containsPassword(text, password))
+  const places = connections
+    .filter(({ text }) => namesUser(text, username) && hasPassword(text))
+    .map(({ place }) => place)
+  if (!retirement || places.length === 0) return []
+  const message = `The server itself connects as ${username} through ${listOf(places)}. Give that connection its own user, or accept this finding if it leads to another server.`
+  const findings = [{ id: `stored-password:${username}`, message, username }]
+  return [{ title: `The server does not store the password of ${username}.`, subject: 'clients', findings }]
 }
 
 export function checkSearch({ inventory }: State): readonly Check[] {

@@ -17,7 +17,7 @@ let shops = 0
 /** A database with one table, and the ordinary user that owns it. Its workloads have names of their own too. */
 async function createShop(database = `shop${++shops}`, password = newPassword()) {
   const user = { username: `${database}_app`, password }
-  await kit.asAdmin(`CREATE USER ${user.username} PASSWORD '${password}'`)
+  await kit.asAdmin(`CREATE USER ${user.username} PASSWORD $$${password}$$`)
   await kit.asAdmin(`CREATE DATABASE ${database} OWNER ${user.username}`)
   await runOnce(await enter(database, user), 'CREATE TABLE orders (id int); INSERT INTO orders VALUES (1)')
   const urlOf = ({ username, password }: Login = user, host = HOST) =>
@@ -116,6 +116,12 @@ describe('the plan', () => {
     await orders.expectToWork(fromUrl(variables.ORDERS_URL))
     await stock.expectToWork(fromUrl(variables.STOCK_URL))
   })
+})
+
+test('a database that pg_hba.conf closes to the admin user does not stop verify', async () => {
+  const [shop, closed] = [await createShop(), await createShop()]
+  await addHbaRules(`host ${closed.database} all all reject`)
+  await expectFinished(shop, await shop.migrate(shop.web()))
 })
 
 describe('an unrelated workload', () => {
@@ -282,6 +288,31 @@ describe('the last step stops', () => {
     migration.cluster.rollOut(migration.cluster.find('StatefulSet', 'shop', shop.database))
     expect((await migration.command('finish')).code).toBe(0)
     expect(await shop.hasOldPassword()).toBe(false)
+  })
+
+  test.each([
+    ["in libpq's quotes", (user: string) => String.raw`host=${HOST} user=${user} password='a\'b\\c d:e'`],
+    [
+      'in a password file with other lines',
+      (user: string) => String.raw`${'# shop\n'}${HOST}:5432:*:${user}:a'b\\c d\:e`,
+    ],
+  ])('for a short password that is escaped %s', async (_, textOf) => {
+    const shop = await createShop(undefined, String.raw`a'b\c d:e`)
+    const other = deployment('shop/other', { env: toEnv({ CONFIG: textOf(shop.user.username) }) })
+    const migration = await shop.migrate([...shop.web(), ...other])
+    await expectStopped(shop, migration, '[old-password:shop/deployment/other]')
+  })
+
+  test("for a user mapping in another of the server's databases", async () => {
+    const [shop, reports] = [await createShop(), await createShop()]
+    const { username, password } = shop.user
+    await runOnce(
+      await enter(reports.database),
+      `CREATE EXTENSION postgres_fdw; CREATE SERVER shop FOREIGN DATA WRAPPER postgres_fdw OPTIONS (dbname '${shop.database}')`,
+      `CREATE USER MAPPING FOR PUBLIC SERVER shop OPTIONS (user '${username}', password '${password}')`,
+    )
+    const migration = await shop.migrate(shop.web())
+    await expectStopped(shop, migration, `for the foreign server shop in the database ${reports.database}`)
   })
 
   test('for a workload with a wrong password that a trust rule lets in', async () => {

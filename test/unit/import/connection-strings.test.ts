@@ -4,7 +4,8 @@ import {
   findConnectionStrings,
   parseConnectionString,
 } from '../../../src/import/evidence/connection-strings.ts'
-import { containsPassword, findPasswordValues, namesUser } from '../../../src/import/evidence/text.ts'
+import { containsPassword } from '../../../src/import/evidence/escapes.ts'
+import { findPasswordValues, namesUser } from '../../../src/import/evidence/text.ts'
 import { seeded } from '../../support/fuzz/http.ts'
 
 test.each([
@@ -74,6 +75,19 @@ test.each(['x=a%22b%26c%2fd', '"a\\"b&c/d"', '<v>a&quot;b&amp;c/d</v>'])(
     expect(containsPassword(text, 'a"b&c/d')).toBe(true)
   },
 )
+
+test.each([
+  ["a form's encoding", 'password=p%40ss+w%C3%A9%27%5C%24x'],
+  ["libpq's quotes", String.raw`password='p@ss wé\'\\$x'`],
+  ["a shell's quotes", String.raw`PGPASSWORD='p@ss wé'\''\$x'`],
+  ["a shell's backslashes", String.raw`PGPASSWORD=p\@ss\ wé\'\\\$x`],
+  ["YAML's quotes", String.raw`password: 'p@ss wé''\$x'`],
+  ['JSON in ASCII', `{"password": "p@ss w\\u00E9'\\\\$x"}`],
+  ["Kubernetes' doubled dollar", String.raw`p@ss wé'\$$x`],
+])('a password is recognized in %s', (_, text) => {
+  expect(containsPassword(text, String.raw`p@ss wé'\$x`)).toBe(true)
+  expect(containsPassword(text, String.raw`p@ss wé'\$y`)).toBe(false)
+})
 
 test.each([
   ['pg_dump -U app shop', true],

@@ -466,6 +466,21 @@ test('a suspended CronJob shares the Login of its namespace, and needs no rollou
   expect(text).not.toContain('--timeout=10m cronjob')
 })
 
+test('a connection string names the database for the variables that it includes', async () => {
+  const found = { ...FOUND, allDatabases: ['app', 'shop'] }
+  const { strategy } = await plan(
+    web({ ...VARIABLES, URL: 'postgres://$(DB_USER):$(DB_PASSWORD)@$(DB_HOST):5432/shop' }),
+    found,
+  )
+  expect(strategy).toBe('alternate')
+})
+
+test("the new users are not named like those of another database's application", async () => {
+  const found = { ...postgresql([role('app'), role('blog')], ['app']), allDatabases: ['blog', 'shop'] }
+  const { spec } = await importWith(found, [...loggedInAs('app'), ...loggedInAs('blog', 'blog/web', 'blog')])
+  expect(spec.accounts[0].name).toBe('web-shop')
+})
+
 test('a Login does not take the name of an existing Secret', async () => {
   const { read } = await plan([secret('shop', 'web-login', {}), ...web(VARIABLES)])
   expect(read('logins.yaml')[0].metadata.name).toBe('web-login-2')

@@ -104,6 +104,7 @@ export const serverWith =
       plan: async (request) =>
         'roles' in found ? decideForPostgresql(found, request, async () => []) : planForMysql(found, request),
       compare: async () => ({ differences: [], skipped: [] }),
+      readStoredConnections: async () => [],
       readSessions: async () => found.sessions,
       canLogIn: async () => true,
       ...changes,
