@@ -4,6 +4,7 @@ import { type Container, describeInput, type Input, referencesIn } from '../clus
 import { distinct } from '../wording.ts'
 import { parseConnectionString } from './connection-strings.ts'
 import { type Copy, isIncluded } from './copies.ts'
+import { findOtherPasswordUse, findOtherUsernameUse } from './other-uses.ts'
 import { findSibling, isForDatabase, isForOtherService, type Parameter } from './parameters.ts'
 import type { SubjectContainer } from './search.ts'
 import { namesUser } from './text.ts'
@@ -25,18 +26,30 @@ export interface Changes {
   readonly ofUsername: readonly Redirection[]
   /** Why a person must move the client, as clauses. */
   readonly manual: readonly string[]
+  /** Something else depends on a copy of the password, so no change of that copy is safe. */
+  readonly hasOtherUses?: boolean
   /** Why it cannot take the username from a Secret, as a clause. */
   readonly fixedUsername: string | undefined
 }
 
 /** `copies` are those without a doubt. */
-export function findChanges(copies: readonly Copy[], username: string): Changes {
+export function findChanges(
+  copies: readonly Copy[],
+  username: string,
+  containers: readonly SubjectContainer[],
+): Changes {
   if (copies.length === 0) {
     const manual = ['it has a session, but import has not found its password']
     return { ofPassword: [], ofUsername: [], manual, fixedUsername: undefined }
   }
   const ofPassword: Redirection[] = []
-  const manual: string[] = []
+  const shared = copies.flatMap((copy) => {
+    const use = findOtherPasswordUse(copy, copies, containers)
+    return use
+      ? `${describeInput(copy.input)} of the container ${copy.container.name} also supplies ${use}, which must keep its value`
+      : []
+  })
+  const manual = [...shared]
   for (const copy of copies.filter((each) => needsRedirection(each, username))) {
     const redirection = redirect(copy.container, copy.input, templateOf(copy))
     if (typeof redirection === 'string') manual.push(redirection)
@@ -51,6 +64,7 @@ export function findChanges(copies: readonly Copy[], username: string): Changes 
     ofPassword,
     ofUsername: usernames.flatMap(({ redirections }) => redirections),
     manual: distinct(manual),
+    hasOtherUses: shared.length > 0,
     fixedUsername: usernames.find(({ obstacle }) => obstacle)?.obstacle ?? (isSeen ? undefined : NO_USERNAME),
   }
 }
@@ -110,7 +124,14 @@ function findUsernameChanges(
   if (separate.length === 0) return { redirections: [], hasUsername: true }
 
   const { sources, unexplained } = findUsernameSources(container, separate, username)
-  const redirections = sources.map(({ input }) => redirect(container, input, '{username}'))
+  // A variable that only repeats another one follows it.
+  const redirections = sources
+    .filter(({ input }) => referencesIn(input).length === 0)
+    .map(({ input }) => redirect(container, input, '{username}'))
+  const shared = sources.flatMap((source) => {
+    const use = findOtherUsernameUse(source, sources, container, copies)
+    return use ? `${describeInput(source.input)} of the container ${container.name} also supplies ${use}` : []
+  })
   const written = container.inputs.find(
     (input) =>
       namesUser(input.literal, username) &&
@@ -124,6 +145,7 @@ function findUsernameChanges(
   const [fixed] = [...(written ? [written] : []), ...unexplained.map(({ input }) => input)]
   const obstacles = [
     ...(fixed ? [`${describeInput(fixed)} of the container ${container.name} has the username`] : []),
+    ...shared,
     ...redirections.filter((each) => typeof each === 'string'),
     ...(lacksUsername ? [NO_USERNAME] : []),
   ]
@@ -139,11 +161,19 @@ function findUsernameSources({ parameters }: SubjectContainer, copies: readonly 
   const sources: Parameter[] = []
   const unexplained: Parameter[] = []
   const isCopy = (parameter: Parameter) => copies.some(({ input }) => input === parameter.input)
+  // As in PGUSER=$(NAME).
+  const repeated = parameters
+    .filter((each) => each.field === 'username' && isForDatabase(each))
+    .map(({ input }) => input)
   const isIncludedAsUsername = ({ input }: Parameter) =>
     input.type === 'variable' &&
-    copies.some(({ input: { literal } }) => {
+    [...copies.map((copy) => copy.input), ...repeated].some(({ literal }) => {
       const reference = `$(${input.name})`
-      return parseConnectionString(literal)?.username === reference || namesUser(literal, reference)
+      return (
+        parseConnectionString(literal)?.username === reference ||
+        namesUser(literal, reference) ||
+        literal === reference
+      )
     })
 
   for (const parameter of parameters.filter(({ value }) => value === username)) {
@@ -154,6 +184,5 @@ function findUsernameSources({ parameters }: SubjectContainer, copies: readonly 
       else if (!password) unexplained.push(parameter)
     }
   }
-  // A variable that only repeats another one follows it.
-  return { sources: sources.filter(({ input }) => referencesIn(input).length === 0), unexplained }
+  return { sources, unexplained }
 }

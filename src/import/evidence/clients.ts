@@ -176,7 +176,7 @@ function toClient(subject: Subject, username: string, all: readonly Copy[]): Cli
     databases: distinct([...sessions, ...connections].flatMap(({ database }) => database ?? [])),
     connections,
     copies,
-    changes: findChanges(copies, username),
+    changes: findChanges(copies, username, subject.containers),
     hasOtherCredentials: findPairs(subject).some((pair) => pair.isForDatabase && !isOwn(pair)),
   }
 }

@@ -76,11 +76,12 @@ function findPlaces(container: SubjectContainer, { username, password }: Sought)
   return container.inputs.flatMap((input): readonly Place[] => {
     if (!containsPassword(input.value, password)) return []
     const isDerived = referencesIn(input).length > 0 && !holds(input.literal)
-    const parameter = container.parameters.find((each) => each.input === input && each.value === password)
-    if (parameter) {
-      const isMatch =
-        !isCommon || parameter.field === 'password' || isIncludedAsPassword(parameter, container)
-      return isMatch ? [{ container, input, parameter, isDerived }] : []
+    // Several variables can name one file.
+    const parameters = container.parameters.filter((each) => each.input === input && each.value === password)
+    if (parameters.length > 0) {
+      return parameters
+        .filter((each) => !isCommon || each.field === 'password' || isIncludedAsPassword(each, container))
+        .map((parameter) => ({ container, input, parameter, isDerived }))
     }
     if (!holds(input.value)) return []
     const strings = findConnectionStrings(input.value).filter(({ passwords }) => passwords.includes(password))

@@ -59,7 +59,8 @@ function findGap({ replaces }: Recipe, { release, clients, otherClients }: Situa
     input.type === 'variable' && texts.some((text) => text.includes(input.name))
   const isReplaced = (copy: Copy) =>
     namesOf(copy).some((name) => replaces.includes(name)) && !isUsersOwn(copy)
-  for (const { workload, copies } of clients) {
+  for (const { workload, copies, changes } of clients) {
+    if (changes.hasOtherUses) return `${titleOf(workload)} uses the password for something else too`
     if (copies.length === 0) return `import has not found the password in ${titleOf(workload)}`
     const missed = copies.find((copy) => !copy.isDerived && !isReplaced(copy))
     if (missed) return `values would not change ${describeInput(missed.input)} of ${titleOf(workload)}`

@@ -1,5 +1,7 @@
 /** Decides which clients belong to this database, and which of them must stay as they are. */
+
 import { findUsernameProblem } from '../../operator/servers/index.ts'
+import { roleNameOf } from '../../operator/servers/postgresql/level-roles.ts'
 import { isAdminTool } from '../evidence/admin-tools.ts'
 import type { Client } from '../evidence/clients.ts'
 import { ImportError } from '../findings.ts'
@@ -100,7 +102,10 @@ function judgeAdminClient(client: Client, role: Role, found: PostgresqlFindings,
     role.isSuperuser || accessOf(found, role).owns > 0 || found.databaseOwners.includes(name)
   const handoverApplies =
     found.owners.some((owner) => owner.name === name) || (standsForOwner && !hasOrdinaryOwner)
-  if (handoverApplies || isOrdinary(actsAs)) return undefined
+  // The handover of an abandoned import stays in effect.
+  const isHandedOver =
+    role.inheritsNewOwner && found.owners.some((owner) => owner.name === roleNameOf(databases[0], 'owner'))
+  if (handoverApplies || isHandedOver || isOrdinary(actsAs)) return undefined
   return `${name} is an admin user that owns nothing in this database. If its client needs only the tables, add --strategy ${name}=new.`
 }
 

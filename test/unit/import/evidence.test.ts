@@ -281,6 +281,52 @@ describe('the username', () => {
   })
 })
 
+describe('a variable or a file that supplies something else too', () => {
+  test.each([
+    ["another database's URL", { LEGACY_URL: 'mysql://$(DB_USER):$(DB_PASSWORD)@legacy/shop' }, {}],
+    ["Redis's URL", { CACHE: 'redis://:$(DB_PASSWORD)@cache' }, {}],
+    ["Redis's password", { REDIS_PASSWORD: '$(DB_PASSWORD)' }, {}],
+    [
+      'an argument',
+      {},
+      {
+        args: [`--db=postgres://$(DB_USER):$(DB_PASSWORD)@${HOST}/shop`, '--queue=x://:$(DB_PASSWORD)@queue'],
+      },
+    ],
+    ['a script', {}, { command: ['sh', '-c', 'run --smtp-password="$DB_PASSWORD"'] }],
+  ])('is not patched if it is the password in %s', async (_, variables, container) => {
+    const { pod, text } = await plan(web({ ...VARIABLES, ...variables }, container))
+    expect(pod).toBeUndefined()
+    expect(text).toContain('manually, because the variable DB_PASSWORD of the container main also supplies')
+  })
+
+  test('is not patched if another variable names the same password file', async () => {
+    const env = toEnv({
+      REDIS_PASSWORD_FILE: '/s/p',
+      DB_HOST: HOST,
+      DB_USER: 'app',
+      DB_PASSWORD_FILE: '/s/p',
+    })
+    const volumes = [{ name: 'v', secret: { secretName: 'db' } }]
+    const container = { env, volumeMounts: [{ name: 'v', mountPath: '/s' }] }
+    const { pod, text } = await plan([
+      secret('shop', 'db', { p: PASSWORD }),
+      ...deployment('shop/web', container, { volumes }),
+    ])
+    expect(pod).toBeUndefined()
+    expect(text).toContain('the file /s/p of the container main also supplies another setting')
+  })
+
+  test.each([
+    ['a schema', { DB_SCHEMA: '$(DB_USER)' }, 'keep'],
+    ['the database in a URL', { URL: `postgres://$(DB_USER):$(DB_PASSWORD)@${HOST}/$(DB_USER)` }, 'keep'],
+    ["another server's username", { LEGACY_URL: 'mysql://$(DB_USER):other@legacy/shop' }, 'keep'],
+    ['only another username for this server', { PGUSER: '$(DB_USER)' }, 'alternate'],
+  ])('decides the strategy if it is the username and %s', async (_, variables, strategy) => {
+    expect((await plan(web({ ...VARIABLES, ...variables }))).strategy).toBe(strategy)
+  })
+})
+
 describe('a client that a person must move', () => {
   const config = { volumeMounts: [{ name: 'v', mountPath: '/etc/app' }] }
   test.each([

@@ -101,6 +101,13 @@ describe('on PostgreSQL', () => {
     expect(await namesWith(1)).toEqual(['web', 'blog-2', 'old-app', 'old-blog'])
   })
 
+  test("an admin user's application still moves after the handover of an abandoned import", async () => {
+    const found = postgresql([role('shop_owner', { canLogIn: false })], ['shop_owner'])
+    const roles = found.roles.map((each) => ({ ...each, inheritsNewOwner: true }))
+    const { spec } = await importWith({ ...found, roles }, loggedInAs('postgres'))
+    expect(spec.accounts).toEqual([{ ...web, access: 'owner' }])
+  })
+
   test('a role with the name of the new owner is never used', async () => {
     const { code, stderr } = await importWith(
       postgresql([role('shop_owner')], ['postgres']),
