@@ -15,7 +15,7 @@ export interface Account extends AccountName {
   readonly hasTwoPasswords: boolean
   /** Why the server cannot keep its password beside a minted one, as a predicate. */
   readonly secondPasswordObstacle: string | undefined
-  /** What the operator refuses to adopt: SUPER, CREATE USER or SYSTEM_USER. Its roles are not considered here. */
+  /** The operator never adopts a user with SUPER, CREATE USER or SYSTEM_USER. Its roles are not considered here. */
   readonly hasAdminPrivilege: boolean
   /** Those of its global privileges that apply to the contents of a database. */
   readonly onAllDatabases: readonly string[]
