@@ -100,6 +100,14 @@ spec:
                       message: owners is only for PostgreSQL, because tables have no owner on MySQL and MariaDB. Remove it
                     - rule: "!has(self.database) || !has(self.additionalDatabases) || !(self.database in self.additionalDatabases)"
                       message: additionalDatabases repeats the name in database. Remove it from the list
+                    - rule: self.engine == 'postgresql' || !has(self.poolerAuth)
+                      message: poolerAuth is only for PostgreSQL with PgBouncer. Remove it
+                    - rule: >-
+                        self.?adminAuth.orValue('password') != 'token' ||
+                        self.?tls.?mode.orValue('verify-full') in ['verify-full', 'verify-ca']
+                      message: >-
+                        adminAuth token requires tls.mode verify-full or verify-ca, because the token is sent to the server
+                        without hashing
                   properties:
                     engine:
                       description: The kind of server. It cannot change.
@@ -284,6 +292,44 @@ spec:
                           type: string
                           maxLength: 253
                           pattern: *subdomain
+                    adminAuth:
+                      description: >-
+                        What the password in the admin Secret is. With `password`, the default, it is an ordinary password.
+                        With `token`, it is a short-lived token from a cloud provider, which a CronJob must refresh. `token`
+                        requires the TLS mode `verify-full` or `verify-ca`. See docs/admin-tokens.md.
+                      type: string
+                      maxLength: 16
+                      enum: [password, token]
+                    poolerAuth:
+                      description: >-
+                        On PostgreSQL, maintains a table of usernames, verifiers and expiry times in the admin database, which
+                        PgBouncer reads with `auth_query`. Use it if PgBouncer cannot read `pg_shadow`, as on managed services.
+                        See docs/pgbouncer.md.
+                      type: object
+                      required: [user]
+                      properties:
+                        user:
+                          description: PgBouncer's `auth_user`, which is granted read access to the table. The user must exist.
+                          type: string
+                          minLength: 1
+                          maxLength: 63
+                    tunnel:
+                      description: >-
+                        The Service through which `kubectl mint` opens a tunnel to the server, such as a relay to a private
+                        database. Applications do not use it. See docs/private-databases.md.
+                      type: object
+                      required: [service, port]
+                      properties:
+                        service:
+                          description: The name of a Service in the AccountSet's namespace.
+                          type: string
+                          maxLength: 63
+                          pattern: *label
+                        port:
+                          description: The port of that Service.
+                          type: integer
+                          minimum: 1
+                          maximum: 65535
                 accounts:
                   description: >-
                     The users to keep. An entry for a person makes one account, and an entry for an application makes two. Each

@@ -63,6 +63,12 @@ export interface ServerSpec {
   readonly allowOpenSessions?: boolean
   /** How the accounts' clients use TLS. Without `caSecret`, they get the operator's own CA. */
   readonly clientTLS?: { readonly mode: TlsMode; readonly caSecret?: string }
+  /** With `token`, the password in the admin Secret is a short-lived token from a cloud provider. */
+  readonly adminAuth?: 'password' | 'token'
+  /** PostgreSQL: maintains a table of verifiers, which this user reads for PgBouncer. */
+  readonly poolerAuth?: { readonly user: string }
+  /** The Service, in the AccountSet's namespace, through which people open tunnels to the server. */
+  readonly tunnel?: { readonly service: string; readonly port: number }
 }
 
 /** What an account may do in the application's database. Each access level includes the one before. */

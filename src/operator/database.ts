@@ -28,6 +28,8 @@ export interface Endpoint extends HostAndPort {
   readonly adminDatabase?: string | undefined
   readonly replicas: readonly HostAndPort[]
   readonly allowOpenSessions?: boolean | undefined
+  readonly adminAuth?: ServerSpec['adminAuth']
+  readonly poolerAuth?: ServerSpec['poolerAuth']
   /** Something about the admin Secret that concerns every user. It is safe to show. */
   readonly warning?: string | undefined
   /** The texts are PEM. */

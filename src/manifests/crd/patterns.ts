@@ -17,6 +17,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   'spec.server.clusterName': LABEL,
   'spec.server.tls.caSecret': NAME,
   'spec.server.clientTLS.caSecret': NAME,
+  'spec.server.tunnel.service': `${LABEL}. The Service must be in the AccountSet's namespace`,
   'spec.accounts.name': `${LABEL}. For another user name, add username`,
   'spec.accounts.privileges': PRIVILEGE,
   'spec.teams.name': LABEL,

@@ -45,6 +45,8 @@ export function readEndpoint(
     adminDatabase,
     replicas,
     allowOpenSessions: server.allowOpenSessions,
+    adminAuth: server.adminAuth,
+    poolerAuth: server.poolerAuth,
     tls,
   }
 }
