@@ -1,5 +1,5 @@
 /** The places in the manual to which a release's messages and manifests send their readers. */
-import { anchorOf } from '../../dev/reference/markdown.ts'
+import { anchorOf, anchorsOf } from '../../dev/reference/markdown.ts'
 import { succeed } from '../support/processes/command.ts'
 import { ROOT } from '../support/root.ts'
 import type { Release } from '../support/tools/releases.ts'
@@ -54,10 +54,10 @@ export async function readMentions(release: Release): Promise<readonly Mention[]
 export function findMissing({ page, anchor, heading, term }: Mention, text: string | undefined) {
   if (text === undefined) return `the page ${page}`
   const prose = text.replace(/^```[\s\S]*?^```$/gm, '')
-  const anchors = [...prose.matchAll(/^#+ (.*)/gm)].map(([, title = '']) => anchorOf(title))
-  if (anchor && !anchors.includes(anchor)) return `the anchor ${page}#${anchor}`
+  const headings = [...prose.matchAll(/^#+ (.*)/gm)].map(([, title = '']) => anchorOf(title))
+  if (anchor && !anchorsOf(prose).includes(anchor)) return `the anchor ${page}#${anchor}`
   // A long heading is quoted by its first words.
-  const hasHeading = (quote: string) => anchors.some((each) => `${each}-`.startsWith(`${anchorOf(quote)}-`))
+  const hasHeading = (quote: string) => headings.some((each) => `${each}-`.startsWith(`${anchorOf(quote)}-`))
   if (heading && !hasHeading(heading)) return `the heading "${heading}" in ${page}`
   if (term && !text.includes(term)) return `the word ${term} in ${page}`
   return undefined

@@ -2,15 +2,11 @@ import { access, readdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { anchorOf } from '../../../dev/reference/markdown.ts'
+import { anchorsOf } from '../../../dev/reference/markdown.ts'
 import { exampleDefinitions } from '../../support/backends/manifests.ts'
 import { blocksOf, codeOf, fencesOf, PAGES } from '../../support/pages/code.ts'
 import { readObjects, readPage, readText, scriptsIn } from '../../support/pages/page.ts'
 import { ROOT } from '../../support/root.ts'
-
-/** The anchors that a page has: its headings, as GitHub makes them. */
-const anchorsOf = (page: string): readonly string[] =>
-  [...page.matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) => anchorOf(heading))
 
 test.each(PAGES)('%s: what is linked is there', async (page) => {
   const links = [...(await readText(page)).matchAll(/\]\((?!https?:)([^)#]*)(?:#([^)]*))?\)/g)]
