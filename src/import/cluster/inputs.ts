@@ -52,22 +52,42 @@ export interface Container {
   readonly image: string
   /** Only the effective ones, without a key that another source overrides. */
   readonly inputs: readonly Input[]
+  /** The volumes that it mounts and in which a container can store files, such as an emptyDir. */
+  readonly writableVolumes: readonly string[]
 }
 
 export function readContainers(spec: k8s.V1PodSpec, lookup: Lookup): readonly Container[] {
   const volumes = new Map((spec.volumes ?? []).map((volume) => [volume.name, readVolume(volume, lookup)]))
+  const writable = (spec.volumes ?? []).filter(isWritable).map(({ name }) => name)
   const toContainer = (container: k8s.V1Container, isInit: boolean): Container => {
     const variables = readVariables(container, lookup)
     const files = (container.volumeMounts ?? []).flatMap((mount) =>
       mountFiles(mount, volumes.get(mount.name)),
     )
     const inputs = [...variables.values(), ...readCommandLines(container, variables), ...files]
-    return { name: container.name, isInit, image: container.image ?? '', inputs }
+    const writableVolumes = writable.filter((name) =>
+      container.volumeMounts?.some((mount) => mount.name === name),
+    )
+    return { name: container.name, isInit, image: container.image ?? '', inputs, writableVolumes }
   }
   return [
     ...(spec.initContainers ?? []).map((container) => toContainer(container, true)),
     ...(spec.containers ?? []).map((container) => toContainer(container, false)),
   ]
+}
+
+const isWritable = ({ secret, configMap, projected, downwardAPI }: k8s.V1Volume): boolean =>
+  !(secret || configMap || projected || downwardAPI)
+
+/** The other containers, to which one of the `holders` could pass a password in a file. */
+export function findRecipients<Each extends Container>(
+  holders: readonly Each[],
+  all: readonly Each[],
+): readonly Each[] {
+  const volumes = new Set(holders.flatMap(({ writableVolumes }) => writableVolumes))
+  return all.filter(
+    (each) => !holders.includes(each) && each.writableVolumes.some((name) => volumes.has(name)),
+  )
 }
 
 /** The Secrets and ConfigMaps that a pod names. An object may appear more than once. */

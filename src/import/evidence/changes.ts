@@ -1,13 +1,13 @@
 /** What must change in a client, so that it takes its credentials from a Login's Secret. It never rewrites a command line. */
 import { percentEncode } from '../../core/template.ts'
-import { type Container, describeInput, type Input, referencesIn } from '../cluster/inputs.ts'
+import { type Container, describeInput, findRecipients, type Input, referencesIn } from '../cluster/inputs.ts'
 import { distinct } from '../wording.ts'
 import { parseConnectionString } from './connection-strings.ts'
 import { type Copy, isIncluded } from './copies.ts'
 import { findOtherPasswordUse, findOtherUsernameUse } from './other-uses.ts'
 import { findSibling, isForDatabase, isForOtherService, type Parameter } from './parameters.ts'
 import type { SubjectContainer } from './search.ts'
-import { namesUser } from './text.ts'
+import { namesUser, withShellDefaults } from './text.ts'
 
 /** A variable or a file that will come from the Login's Secret. */
 export interface Redirection {
@@ -56,8 +56,9 @@ export function findChanges(
     else ofPassword.push(redirection)
   }
 
-  const usernames = [...Map.groupBy(copies, ({ container }) => container)].map(([container, own]) =>
-    findUsernameChanges(container, own, username),
+  const byHolder = Map.groupBy(copies, ({ container }) => container)
+  const usernames = [...byHolder.keys(), ...findRecipients([...byHolder.keys()], containers)].map(
+    (container) => findUsernameChanges(container, byHolder.get(container) ?? [], username),
   )
   const isSeen = usernames.some(({ hasUsername }) => hasUsername)
   return {
@@ -112,7 +113,10 @@ interface UsernameChanges {
   readonly obstacle?: string | undefined
 }
 
-/** A password and a username that change at different times would lock the client out, so any doubt is an obstacle. */
+/**
+ * A password and a username that change at different times would lock the client out, so any doubt is an obstacle.
+ * `copies` is empty for a container that may get the password from another container.
+ */
 function findUsernameChanges(
   container: SubjectContainer,
   copies: readonly Copy[],
@@ -121,7 +125,7 @@ function findUsernameChanges(
   const hasOwnUsername = (copy: Copy) =>
     copy.string?.username !== undefined && needsRedirection(copy, username)
   const separate = copies.filter((copy) => !hasOwnUsername(copy))
-  if (separate.length === 0) return { redirections: [], hasUsername: true }
+  if (copies.length > 0 && separate.length === 0) return { redirections: [], hasUsername: true }
 
   const { sources, unexplained } = findUsernameSources(container, separate, username)
   // A variable that only repeats another one follows it.
@@ -132,9 +136,11 @@ function findUsernameChanges(
     const use = findOtherUsernameUse(source, sources, container, copies)
     return use ? `${describeInput(source.input)} of the container ${container.name} also supplies ${use}` : []
   })
+  const isSet = (name: string) =>
+    container.inputs.some((input) => input.type === 'variable' && input.name === name)
   const written = container.inputs.find(
     (input) =>
-      namesUser(input.literal, username) &&
+      namesUser(withShellDefaults(input.literal, isSet), username) &&
       !copies.some((copy) => copy.input === input && hasOwnUsername(copy)),
   )
   const hasUsername = sources.length > 0 || separate.length < copies.length

@@ -7,9 +7,9 @@ import { type Changes, findChanges } from './changes.ts'
 import { keepHarmlessSettings, parseConnectionString } from './connection-strings.ts'
 import { type Copy, findCopies, isIncluded, withKnownKeys } from './copies.ts'
 import { mayBeEscaped } from './escapes.ts'
-import { findDatabase, findSibling } from './parameters.ts'
+import { findDatabase, findSibling, type Parameter } from './parameters.ts'
 import { findPairs, type Pair, type Passwords } from './passwords.ts'
-import { hasSessionAs, isConfiguredAs, type Subject } from './search.ts'
+import { hasSessionAs, isConfiguredAs, isSqlScheme, type Subject } from './search.ts'
 import { isPlaceholder } from './text.ts'
 import { isPooler, type Topology } from './topology.ts'
 
@@ -166,7 +166,9 @@ function toClient(subject: Subject, username: string, all: readonly Copy[]): Cli
   const sessions = subject.sessions.filter((each) => each.username === username)
   const used = copies.filter(({ parameter }) => !parameter?.isIncidental || parameter.field === 'password')
   // A connection string names the database for the variables that it includes.
-  const connections = used.filter((copy) => !isIncluded(copy, copies)).map(toConnection)
+  const connections = used
+    .filter((copy) => !isIncluded(copy, copies))
+    .map((copy) => toConnection(copy, username))
   const passwords = copies.flatMap(({ parameter, string }) => parameter?.value ?? string?.passwords ?? [])
   const isOwn = (pair: Pair) => pair.username === username && passwords.includes(pair.password)
   return {
@@ -188,11 +190,26 @@ const isDatabaseName = (text: string | undefined): boolean =>
 const MAX_DATABASE_LENGTH = 64
 const DATABASE_FLAG = /\s(?:-d\s*|--dbname[= ])['"]?([-\w.]+)(?![-\w.:=])/
 
-function toConnection({ container: { parameters, inputs }, parameter, string }: Copy): ConnectionParameters {
+/** The connection string that goes with a password of its own. It may lack a scheme, as in `db:5432/shop`. */
+function findAddress(parameters: readonly Parameter[], password: Parameter, username: string) {
+  const host = findSibling(parameters, password, 'host')?.value
+  // A host that starts with a slash is the folder of a socket.
+  if (host !== undefined) return parseConnectionString(/^[-\w.:]+\/\w/.test(host) ? `sql://${host}` : host)
+  return parameters
+    .map(({ value }) => parseConnectionString(value))
+    .find(
+      (string) =>
+        string?.username === username && string.passwords.length === 0 && isSqlScheme(string.scheme),
+    )
+}
+
+function toConnection(
+  { container: { parameters, inputs }, parameter, string }: Copy,
+  username: string,
+): ConnectionParameters {
   const variable = (name: string) =>
     inputs.find((input) => input.type === 'variable' && input.name === name)?.value
-  const host = parameter && findSibling(parameters, parameter, 'host')
-  const address = string ?? parseConnectionString(host?.value ?? '')
+  const address = string ?? (parameter && findAddress(parameters, parameter, username))
   const [inCommandLine] = inputs.flatMap(({ type, value }) =>
     type === 'command' ? (DATABASE_FLAG.exec(value)?.[1] ?? []) : [],
   )

@@ -1,4 +1,4 @@
-/** Recognizes a password in the escaped forms of URIs, connection strings, shells and configuration files. */
+/** Recognizes a password in the escaped forms of URIs, connection strings, shells and configuration files, and in base64. */
 import { percentEncode } from '../../core/template.ts'
 import { percentDecode } from './connection-strings.ts'
 
@@ -54,8 +54,18 @@ function patternsOf(password: string) {
   return compiled
 }
 
-export const containsPassword = (text: string, password: string): boolean =>
-  patternsOf(password).anywhere.test(text) || (text.includes('%') && percentDecode(text).includes(password))
+/** At least 12 bytes. The `base64` command wraps its output after 76 characters, and OpenSSL after 64. */
+const BASE64 = /(?:[\w+/-]{76}\n|[\w+/-]{64}\n)+[\w+/-]*|[\w+/-]{16,}/g
+
+export const decodeBase64Parts = (text: string): readonly string[] =>
+  (text.match(BASE64) ?? []).map((part) => Buffer.from(part, 'base64').toString())
+
+export function containsPassword(text: string, password: string): boolean {
+  const { anywhere } = patternsOf(password)
+  const isIn = (part: string) =>
+    anywhere.test(part) || (part.includes('%') && percentDecode(part).includes(password))
+  return isIn(text) || decodeBase64Parts(text).some(isIn)
+}
 
 /** Whether the whole value is the password, with or without escapes. */
 export const isPassword = (value: string, password: string): boolean => patternsOf(password).whole.test(value)

@@ -3,7 +3,7 @@ import { describeInput, type Input, referencesIn } from '../cluster/inputs.ts'
 import type { Copy } from './copies.ts'
 import { OTHER_SERVICE_NAME, type Parameter } from './parameters.ts'
 import type { SubjectContainer } from './search.ts'
-import { namesUser } from './text.ts'
+import { BEFORE_USERNAME, namesUser, withoutReadinessChecks } from './text.ts'
 
 const countReferences = (input: Input, name: string): number =>
   referencesIn(input).filter((each) => each === name).length
@@ -15,6 +15,22 @@ function isGivenToOtherService({ literal }: Input, name: string): boolean {
   return new RegExp(String.raw`(${OTHER_SERVICE_NAME.source})[^\s@]{0,80}[=: ] ?["']?${reference}`, 'i').test(
     literal,
   )
+}
+
+const DATABASE_COMMAND =
+  /\b(psql|pg_\w+|mysql\w*|mariadb[-\w]*|dbname|search_path)\b|\b(database|schema|db)\s*[=:]|_(DB|DATABASE|SCHEMA)=|PGDATABASE=|:\/\//i
+
+/** Whether a script gives the variable to a database client as something other than the username, as in `psql -d "$NAME"`. */
+function isGivenAsOtherSetting({ literal }: Input, name: string): boolean {
+  if (!literal.includes(name)) return false
+  const reference = String.raw`\$\{?${RegExp.escape(name)}\b`
+  const asUsername = new RegExp(`(?:${BEFORE_USERNAME}|//)${reference}`, 'gi')
+  return withoutReadinessChecks(literal.replaceAll('\\\n', ' '))
+    .split(/[\n;|]|&&/)
+    .some(
+      (command) =>
+        DATABASE_COMMAND.test(command) && new RegExp(reference).test(command.replace(asUsername, '')),
+    )
 }
 
 const isSameFile = (one: Input, other: Input): boolean =>
@@ -64,7 +80,7 @@ export function findOtherUsernameUse(
   const { name } = input
   function isOtherUse(other: Input): boolean {
     const reference = `$(${name})`
-    const count = other.literal.replace(/pg_isready[^;|&\n]*/g, '').split(reference).length - 1
+    const count = withoutReadinessChecks(other.literal).split(reference).length - 1
     if (countReferences(other, name) === 0 || count === 0 || sources.some((each) => each.input === other))
       return false
     const isForOtherServer =
@@ -72,7 +88,7 @@ export function findOtherUsernameUse(
     return count > 1 || !namesUser(other.literal, reference) || isForOtherServer
   }
   const dependent = container.inputs.find(
-    (other) => isOtherUse(other) || isGivenToOtherService(other, input.name),
+    (other) => isOtherUse(other) || isGivenToOtherService(other, name) || isGivenAsOtherSetting(other, name),
   )
   return dependent && describeInput(dependent)
 }

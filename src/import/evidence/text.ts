@@ -1,6 +1,6 @@
 /** Finds passwords and usernames in free text, such as a configuration file or a script. */
 import { findConnectionStrings } from './connection-strings.ts'
-import { isPassword, unescaped } from './escapes.ts'
+import { decodeBase64Parts, isPassword, unescaped } from './escapes.ts'
 
 const ASSIGNED_PASSWORD =
   /(?:password|passwd|pass|pwd)['"]?(?:\s{0,8}(?:=>|[=:,>])\s{0,8}| )(?:"((?:[^"\\\n]|\\.){1,256})"|'((?:[^'\n]|(?<=\\)'|''){1,256})'|([^\s"'<]{1,256}))/gi
@@ -23,18 +23,28 @@ export const isCommonPassword = (password: string, username: string): boolean =>
 
 /** Whether the text has the password where a password would stand, with or without escapes. */
 export const hasPasswordValue = (text: string, password: string): boolean =>
-  findPasswordValues(text).some((value) => isPassword(value, password))
+  [text, ...decodeBase64Parts(text)].flatMap(findPasswordValues).some((value) => isPassword(value, password))
+
+/** What precedes a username: -U, or a name such as `user`. */
+export const BEFORE_USERNAME = String.raw`(?:\s-u\s*|(?:user|user_?name|login|uid)['"]?\s{0,8}(?:=>|[=:,> ])\s{0,8})['"]?`
+
+/** pg_isready takes a username, but does not log in. */
+export const withoutReadinessChecks = (text: string): string => text.replace(/pg_isready[^;|&\n]*/g, '')
+
+/** Replaces each `${NAME:-default}` with its default, unless the container sets that variable. */
+export const withShellDefaults = (text: string, isSet: (name: string) => boolean): string =>
+  text.replace(/\$\{(\w+):?[-=]([^}]{1,256})\}/g, (whole, name: string, fallback: string) =>
+    isSet(name) ? whole : fallback,
+  )
 
 /** Whether the text has the name where a username would stand: after -U or a name such as `user`, or in a URI. */
 export function namesUser(text: string, username: string): boolean {
   if (!text.includes(username)) return false
   const name = RegExp.escape(username)
-  const before = String.raw`(?:\s-u\s*|(?:user|user_?name|login|uid)['"]?\s{0,8}(?:=>|[=:,> ])\s{0,8})['"]?`
   // In http://NAME:3000, the name is a host.
   const inUri = String.raw`//${name}(?:@|:(?!\d+(?:[/\s"']|$)))`
-  const pattern = new RegExp(String.raw`${before}${name}(?![-\w.@])|${inUri}|^"${name}" `, 'im')
-  // pg_isready does not log in.
-  return pattern.test(text.replace(/pg_isready[^;|&\n]*/g, ''))
+  const pattern = new RegExp(String.raw`${BEFORE_USERNAME}${name}(?![-\w.@])|${inUri}|^"${name}" `, 'im')
+  return pattern.test(withoutReadinessChecks(text))
 }
 
 /** A reference to a password that a webhook or a wrapper resolves, such as `vault:secret/shop#password`. */

@@ -1,9 +1,9 @@
 /** Checks that every client takes its credentials from the Login's Secret, in its template and in each of its pods. */
-import { readContainers } from '../cluster/inputs.ts'
+import { findRecipients, readContainers } from '../cluster/inputs.ts'
 import { isLeaving, type Pod, readsSecret, resourceOf, titleOf, type Workload } from '../cluster/workloads.ts'
 import { containsPassword } from '../evidence/escapes.ts'
 import { findPairs } from '../evidence/passwords.ts'
-import { toSubject } from '../evidence/search.ts'
+import { isConfiguredAs, toSubject } from '../evidence/search.ts'
 import { namesUser } from '../evidence/text.ts'
 import { changesUsername } from '../plan.ts'
 import { listOf } from '../wording.ts'
@@ -101,6 +101,8 @@ function hasOldUsername(
   const withPassword = subject.containers.filter(({ inputs }) =>
     inputs.some(({ value }) => containsPassword(value, credentials.password)),
   )
+  const recipients = findRecipients(withPassword, subject.containers)
+  if (isConfiguredAs({ ...subject, containers: recipients }, oldUsername)) return true
   const inputs = withPassword.flatMap((container) => container.inputs)
   const hasNewUsername = inputs.some(({ value }) => value.includes(credentials.username))
   return (

@@ -5,38 +5,7 @@ import type { Anything } from '../../support/kube.ts'
 import { readObjects } from '../../support/pages/page.ts'
 import { HOST, importWith, loggedInAs, PASSWORD, postgresql, role, SERVER, serverWith } from './findings.ts'
 import { mysql } from './mysql-catalog.ts'
-
-const FOUND = postgresql([role('app')], ['app'])
-const sessionFrom = (address: string) => ({ username: 'app', database: 'shop', address, count: 2 })
-const CONNECTED = { ...FOUND, sessions: [sessionFrom('10.244.0.7')] }
-const PATCH = 'patches/shop.deployment.web.yaml'
-const URL = `postgres://app:${PASSWORD}@${HOST}/shop`
-const VARIABLES = { DB_HOST: HOST, DB_USER: 'app', DB_PASSWORD: PASSWORD }
-
-const web = (variables: Record<string, string>, more: object = {}) =>
-  deployment('shop/web', { env: toEnv(variables), ...more })
-const fromSecret = (name: string, key: string) => ({ name, valueFrom: { secretKeyRef: { name: 'db', key } } })
-const keysIn = ({ env }: Anything) =>
-  Object.fromEntries(env.map(({ name, valueFrom }: Anything) => [name, valueFrom.secretKeyRef.key]))
-
-async function plan(objects: readonly object[], found = FOUND, flags: readonly string[] = []) {
-  const withServer = serverWith(found, {
-    checkPassword: async ({ username, password }) => username === 'app' && password === PASSWORD,
-  })
-  const result = await importWith(found, objects, flags, { withServer })
-  expect([result.stdout, ...Object.values(result.files)].join()).not.toContain(PASSWORD)
-  const { applications } = JSON.parse(result.files['import.json'] ?? '')
-  const pod = result.read(PATCH)[0]?.spec.template.spec
-  return {
-    ...result,
-    pod,
-    keys: pod?.containers && keysIn(pod.containers[0]),
-    strategy: applications[0]?.strategy,
-    moved: applications.flatMap(({ namespace, workloads }: Anything) =>
-      workloads.map((each: string) => `${namespace}/${each}`),
-    ),
-  }
-}
+import { CONNECTED, FOUND, fromSecret, plan, sessionFrom, URL, VARIABLES, web } from './planning.ts'
 
 describe('a copy of the password', () => {
   test('is followed through Secrets, ConfigMaps and references', async () => {
@@ -238,92 +207,6 @@ describe('a copy of the password', () => {
       ...deployment('shop/worker', { env: [fromSecret('X', 'password')] }, { podIP: '10.244.0.8' }),
     ])
     expect(moved).toEqual(['shop/deployment/web', 'shop/deployment/worker'])
-  })
-})
-
-describe('the username', () => {
-  test.each([
-    [
-      'is in a command line',
-      { PGHOST: HOST, PGPASSWORD: PASSWORD },
-      { command: ['pg_dump', '-U', 'app'] },
-      'a command line of the container main has the username',
-    ],
-    [
-      'is in a URL without the password',
-      { DB_URL: `postgres://app@${HOST}/shop`, DB_PASSWORD: PASSWORD },
-      {},
-      'the variable DB_URL of the container main has the username',
-    ],
-    [
-      'is also in a variable of unknown purpose',
-      { ...VARIABLES, OWNER_USER: 'app' },
-      {},
-      'the variable OWNER_USER',
-    ],
-    [
-      "is the image's default",
-      { DB_HOST: HOST, DB_PASSWORD: PASSWORD },
-      {},
-      'import cannot see where it takes the username from',
-    ],
-  ])('stays if it %s', async (_, variables, container, reason) => {
-    const { strategy, text, keys } = await plan(web(variables, container))
-    expect(strategy).toBe('keep')
-    expect(text).toContain(reason)
-    expect(Object.values(keys)).toEqual(['password'])
-  })
-
-  test('changes if a script takes it from a variable', async () => {
-    const command = ['sh', '-c', 'pg_isready -U app && pg_dump -U "$DB_USER"']
-    const { keys } = await plan(web({ PGHOST: HOST, DB_USER: 'app', PGPASSWORD: PASSWORD }, { command }))
-    expect(keys).toEqual({ DB_USER: 'username', PGPASSWORD: 'password' })
-  })
-})
-
-describe('a variable or a file that supplies something else too', () => {
-  test.each([
-    ["another database's URL", { LEGACY_URL: 'mysql://$(DB_USER):$(DB_PASSWORD)@legacy/shop' }, {}],
-    ["Redis's URL", { CACHE: 'redis://:$(DB_PASSWORD)@cache' }, {}],
-    ["Redis's password", { REDIS_PASSWORD: '$(DB_PASSWORD)' }, {}],
-    [
-      'an argument',
-      {},
-      {
-        args: [`--db=postgres://$(DB_USER):$(DB_PASSWORD)@${HOST}/shop`, '--queue=x://:$(DB_PASSWORD)@queue'],
-      },
-    ],
-    ['a script', {}, { command: ['sh', '-c', 'run --smtp-password="$DB_PASSWORD"'] }],
-  ])('is not patched if it is the password in %s', async (_, variables, container) => {
-    const { pod, text } = await plan(web({ ...VARIABLES, ...variables }, container))
-    expect(pod).toBeUndefined()
-    expect(text).toContain('manually, because the variable DB_PASSWORD of the container main also supplies')
-  })
-
-  test('is not patched if another variable names the same password file', async () => {
-    const env = toEnv({
-      REDIS_PASSWORD_FILE: '/s/p',
-      DB_HOST: HOST,
-      DB_USER: 'app',
-      DB_PASSWORD_FILE: '/s/p',
-    })
-    const volumes = [{ name: 'v', secret: { secretName: 'db' } }]
-    const container = { env, volumeMounts: [{ name: 'v', mountPath: '/s' }] }
-    const { pod, text } = await plan([
-      secret('shop', 'db', { p: PASSWORD }),
-      ...deployment('shop/web', container, { volumes }),
-    ])
-    expect(pod).toBeUndefined()
-    expect(text).toContain('the file /s/p of the container main also supplies another setting')
-  })
-
-  test.each([
-    ['a schema', { DB_SCHEMA: '$(DB_USER)' }, 'keep'],
-    ['the database in a URL', { URL: `postgres://$(DB_USER):$(DB_PASSWORD)@${HOST}/$(DB_USER)` }, 'keep'],
-    ["another server's username", { LEGACY_URL: 'mysql://$(DB_USER):other@legacy/shop' }, 'keep'],
-    ['only another username for this server', { PGUSER: '$(DB_USER)' }, 'alternate'],
-  ])('decides the strategy if it is the username and %s', async (_, variables, strategy) => {
-    expect((await plan(web({ ...VARIABLES, ...variables }))).strategy).toBe(strategy)
   })
 })
 
@@ -540,4 +423,33 @@ test("without permission to list the cluster, it searches the AccountSet's names
   expect(text).toContain(
     'because you may not list pods in the cluster and list deployments.apps in the cluster.',
   )
+})
+
+test.each([
+  ['alone', btoa(PASSWORD)],
+  ['in a connection string', btoa(URL)],
+  ['across a line break', btoa(`${'#'.repeat(50)} ${PASSWORD}`).replace(/.{76}/g, '$&\n')],
+])('a base64-encoded password is found %s', async (_, encoded) => {
+  const { pod, text } = await plan(web({ ...VARIABLES, REPORTS: encoded }))
+  expect(pod).toBeUndefined()
+  expect(text).toContain('the variable REPORTS of the container main has the password among other text')
+  expect(text).not.toContain(encoded)
+})
+
+describe("a database with the user's name", () => {
+  const found = { ...FOUND, allDatabases: ['app', 'shop'] }
+
+  test('does not matter if an address without a scheme names a database', async () => {
+    const exporter = { DATA_SOURCE_URI: `${HOST}:5432/shop?sslmode=disable`, DATA_SOURCE_USER: 'app' }
+    expect((await plan(web({ ...exporter, DATA_SOURCE_PASS: PASSWORD }), found)).strategy).toBe('alternate')
+  })
+
+  test('is not given as the reason if a URL without the password names a database', async () => {
+    const { text } = await plan(
+      web({ DATABASE_URL: `postgres://app@${HOST}/shop`, PGPASSWORD: PASSWORD }),
+      found,
+    )
+    expect(text).toContain('the variable DATABASE_URL of the container main has the username')
+    expect(text).not.toContain('names no database')
+  })
 })

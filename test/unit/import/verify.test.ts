@@ -129,6 +129,19 @@ const OBSTACLES: readonly [string, string, (world: World) => unknown][] = [
     (world) => setEnv(world, [...OLD_ENV.slice(0, 2), NEW_ENV[2] ?? {}]),
   ],
   [
+    'a container that shares a volume still has the old username',
+    'old-username:shop/deployment/web',
+    ({ web }) => {
+      const { spec } = web.spec.template
+      const volumeMounts = [{ name: 'shared', mountPath: '/shared' }]
+      spec.volumes = [{ name: 'shared', emptyDir: {} }]
+      spec.containers = [
+        { ...spec.containers[0], volumeMounts },
+        { name: 'worker', env: toEnv({ PGHOST: HOST, PGUSER: 'app' }), volumeMounts },
+      ]
+    },
+  ],
+  [
     'another variable has the old password',
     'old-password:shop/deployment/web',
     (world) => setEnv(world, [...NEW_ENV, fromSecret('PGPASSWORD', 'db', 'password')]),
