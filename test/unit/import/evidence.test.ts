@@ -5,7 +5,18 @@ import type { Anything } from '../../support/kube.ts'
 import { readObjects } from '../../support/pages/page.ts'
 import { HOST, importWith, loggedInAs, PASSWORD, postgresql, role, SERVER, serverWith } from './findings.ts'
 import { mysql } from './mysql-catalog.ts'
-import { CONNECTED, FOUND, fromSecret, plan, sessionFrom, URL, VARIABLES, web } from './planning.ts'
+import {
+  CONNECTED,
+  FOUND,
+  fromSecret,
+  keysIn,
+  PATCH,
+  plan,
+  sessionFrom,
+  URL,
+  VARIABLES,
+  web,
+} from './planning.ts'
 
 describe('a copy of the password', () => {
   test('is followed through Secrets, ConfigMaps and references', async () => {

@@ -7,7 +7,7 @@ import { HOST, importWith, PASSWORD, postgresql, role, serverWith } from './find
 export const FOUND = postgresql([role('app')], ['app'])
 export const sessionFrom = (address: string) => ({ username: 'app', database: 'shop', address, count: 2 })
 export const CONNECTED = { ...FOUND, sessions: [sessionFrom('10.244.0.7')] }
-const PATCH = 'patches/shop.deployment.web.yaml'
+export const PATCH = 'patches/shop.deployment.web.yaml'
 export const URL = `postgres://app:${PASSWORD}@${HOST}/shop`
 export const VARIABLES = { DB_HOST: HOST, DB_USER: 'app', DB_PASSWORD: PASSWORD }
 
@@ -17,7 +17,7 @@ export const fromSecret = (name: string, key: string) => ({
   name,
   valueFrom: { secretKeyRef: { name: 'db', key } },
 })
-const keysIn = ({ env }: Anything) =>
+export const keysIn = ({ env }: Anything) =>
   Object.fromEntries(env.map(({ name, valueFrom }: Anything) => [name, valueFrom.secretKeyRef.key]))
 
 export async function plan(objects: readonly object[], found = FOUND, flags: readonly string[] = []) {
