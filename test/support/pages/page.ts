@@ -32,12 +32,15 @@ export async function readPage(path: string): Promise<Page> {
 export const scriptsIn = ({ text }: Page): readonly string[] =>
   [...text.matchAll(/npm run ([\w:-]+)/g)].map(([, name = '']) => name)
 
-/** The rows of all tables with these columns, as cells. Throws when there is none. */
+/** The rows of all tables with these columns, whatever their case, as cells. Throws when there is none. */
 export function rowsOf({ text }: Page, ...columns: readonly string[]): readonly (readonly string[])[] {
-  const [, ...tables] = text.split(`| ${columns.join(' | ')} |\n`)
+  const header = `| ${columns.join(' | ')} |`.toLowerCase()
+  const tables = text
+    .split('\n\n')
+    .map((paragraph) => paragraph.trim().split('\n'))
+    .filter(([first]) => first?.toLowerCase() === header)
   if (tables.length === 0) throw new Error(`the page has no table with the columns ${columns.join(', ')}`)
-  const lines = tables.flatMap((table) => table.split('\n\n', 1)[0]?.trim().split('\n').slice(1) ?? [])
-  return lines.map((line) => line.slice(2, -2).split(' | '))
+  return tables.flatMap((lines) => lines.slice(2)).map((line) => line.slice(2, -2).split(' | '))
 }
 
 /** The code spans of a text. */
