@@ -47,7 +47,7 @@ function patchBlocks({ variable, deployments }: NonNullable<Recipe['usernamePatc
     return { target: { kind: 'Deployment', name }, patch }
   })
   return [
-    `The chart takes the variable ${code(variable)} from a ConfigMap, so it needs [a patch](rotation-problems.md#take-the-user-name-from-the-secret):`,
+    `The chart takes the variable ${code(variable)} from a ConfigMap, which requires [a patch](rotation-problems.md#take-the-user-name-from-the-secret):`,
     sample('charts-patch', { patches }),
   ]
 }
