@@ -41,7 +41,7 @@ test('the table of rights says what the roles say', async () => {
         resources.includes(resource),
       )
       expect(cellOf(row, column), `${part} ${resource}`).toBe(
-        rule === undefined ? 'none' : rule.verbs.join(', '),
+        rule === undefined ? 'None' : rule.verbs.join(', '),
       )
     }
   }

@@ -12,11 +12,11 @@ test('the function has the rights that the threat model lists, and no other', as
   const roles = objects.filter(({ kind }) => kind === 'ClusterRole')
   const granted = roles.flatMap(({ rules }) =>
     rules.map(({ apiGroups, resources, verbs }: Record<'apiGroups' | 'resources' | 'verbs', string[]>) => {
-      const group = apiGroups.map((name) => (name === '' ? 'core' : `\`${name}\``)).join(', ')
+      const group = apiGroups.map((name) => (name === '' ? 'Core' : `\`${name}\``)).join(', ')
       return `| ${group} | ${coded(resources)} | ${coded(verbs)} |`
     }),
   )
-  const [, rows = ''] = onPlatform.split('| API group | resources | verbs |\n|---|---|---|\n')
+  const [, rows = ''] = onPlatform.split('| API group | Resources | Verbs |\n|---|---|---|\n')
   expect(granted.length).toBeGreaterThan(3)
   expect(rows.split('\n\n', 1)[0]?.split('\n')).toEqual(granted)
 })
@@ -25,7 +25,8 @@ const coded = (names: readonly string[]): string => names.map((name) => `\`${nam
 
 test('what is cached is kept for as long as docs/architecture.md says', async () => {
   const page = await readText('docs/architecture.md')
-  const row = (what: string) => page.split('\n').find((line) => line.startsWith(`| ${what} |`))
+  const row = (what: string) =>
+    page.split('\n').find((line) => line.toLowerCase().startsWith(`| ${what.toLowerCase()} |`))
   const { definitionsMaxAgeMs, requestHeaderMaxAgeMs } = await readConfig({})
   expect(row("the front proxy's CA and names")).toContain(`${requestHeaderMaxAgeMs / 1000} seconds`)
   expect(row("a platform's definitions")).toContain(`${definitionsMaxAgeMs / 1000} seconds`)
