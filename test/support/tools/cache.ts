@@ -1,6 +1,18 @@
 import { createHash } from 'node:crypto'
-import { readFileSync } from 'node:fs'
-import { glob, mkdir, mkdtemp, readdir, readlink, rename, rm, stat, symlink } from 'node:fs/promises'
+import { readFileSync, readlinkSync } from 'node:fs'
+import {
+  glob,
+  lstat,
+  lutimes,
+  mkdir,
+  mkdtemp,
+  readdir,
+  readlink,
+  rename,
+  rm,
+  stat,
+  symlink,
+} from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -34,14 +46,24 @@ export async function cachedFolder(
   return folder
 }
 
+const HEARTBEAT_MS = 5000
+const MAX_SILENCE_MS = 60_000
+/** The test node has its own, in which a process id means another process. */
+const PID_NAMESPACE = process.platform === 'linux' ? readlinkSync('/proc/self/ns/pid') : ''
+
 /** Suites run side by side, and may need the same download or build. One does the work while the others wait. */
 export async function withLock<T>(name: string, work: () => Promise<T>): Promise<T> {
   const lock = join(cacheFolder(), 'locks', name)
   await mkdir(dirname(lock), { recursive: true })
   while (!(await take(lock))) await sleep(200)
+  const heartbeat = setInterval(
+    () => lutimes(lock, new Date(), new Date()).catch(() => undefined),
+    HEARTBEAT_MS,
+  )
   try {
     return await work()
   } finally {
+    clearInterval(heartbeat)
     await rm(lock, { force: true })
   }
 }
@@ -49,14 +71,20 @@ export async function withLock<T>(name: string, work: () => Promise<T>): Promise
 /** A lock is a symbolic link to its owner's process id: one call creates it with its content, or fails. */
 async function take(lock: string): Promise<boolean> {
   try {
-    await symlink(String(process.pid), lock)
+    await symlink(`${process.pid} ${PID_NAMESPACE}`, lock)
     return true
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
   }
-  const owner = await readlink(lock).catch(() => undefined)
-  if (owner !== undefined && !isRunning(Number(owner))) await rm(lock, { force: true })
+  // Its owner may release it meanwhile.
+  if (await isAbandoned(lock).catch(() => false)) await rm(lock, { force: true })
   return false
+}
+
+async function isAbandoned(lock: string): Promise<boolean> {
+  const [pid, namespace = PID_NAMESPACE] = (await readlink(lock)).split(' ')
+  if (namespace === PID_NAMESPACE) return !isRunning(Number(pid))
+  return Date.now() - (await lstat(lock)).mtimeMs > MAX_SILENCE_MS
 }
 
 function digest(inputs: readonly string[]): string {
