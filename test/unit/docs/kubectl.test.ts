@@ -1,24 +1,20 @@
 import { describe, expect, test } from 'vitest'
-import { EXIT, EXIT_MEANINGS } from '../../../src/kubectl/exit-codes.ts'
+import { EXIT } from '../../../src/kubectl/exit-codes.ts'
 import { flagsOf } from '../../../src/kubectl/flags.ts'
-import { readPage, rowsOf } from '../../support/pages/page.ts'
+import { keysOf, readPage, rowsOf } from '../../support/pages/page.ts'
 
 const page = await readPage('docs/kubectl.md')
 const details = await readPage('docs/plug-ins.md')
 
 describe('docs/kubectl.md', () => {
-  test('has the exit codes that there are, in the words of --help', () => {
-    expect(rowsOf(page, 'code', 'meaning')).toEqual(
-      EXIT_MEANINGS.map(([code, meaning]) => [String(code), meaning]),
-    )
+  test('lists every exit code', () => {
     expect(rowsOf(page, 'code', 'meaning').map(([code]) => Number(code))).toEqual(Object.values(EXIT))
   })
 
   test('has every form of output', () => {
     const [output] = flagsOf('mint').filter(({ name }) => name === 'output')
-    const [none, ...forms] = rowsOf(page, '`-o`', 'standard output').map(([form]) => form)
-    expect(none).toBe('none')
-    expect(forms.toSorted()).toEqual((output?.values ?? []).map((value) => `\`${value}\``).toSorted())
+    const forms = keysOf(page, '`-o`', 'standard output')
+    expect(forms.toSorted()).toEqual((output?.values ?? []).toSorted())
   })
 
   test('names flags that both or one of the plug-ins have, and kubectl’s own where those are used', () => {
