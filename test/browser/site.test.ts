@@ -49,7 +49,7 @@ test.each([
 
 test('the first page is the README, with its picture and without the marks for tests', async () => {
   const page = await open('/')
-  const picture = page.getByRole('img', { name: /web page/ })
+  const picture = page.getByRole('img', { name: /web UI/ })
   expect(await picture.evaluate((image) => Reflect.get(image, 'naturalWidth'))).toBeGreaterThan(0)
   const text = await page.locator('main').textContent()
   expect(text).toContain(codeOf('#readme-try-it').trim())
