@@ -1,5 +1,5 @@
 /**
- * docs/postgresql-roles.md and "Open sessions" in docs/leak.md. The README's Login runs on a Cluster with a
+ * docs/postgresql-roles.md and docs/open-sessions.md. The README's Login runs on a Cluster with a
  * standby, behind CloudNativePG's Pooler.
  */
 import { randomUUID } from 'node:crypto'
@@ -80,7 +80,7 @@ let leaked: string | undefined
 beforeAll(async () => {
   await withReadmeCluster()
   roles = await openAfterReadme('docs/postgresql-roles.md')
-  leak = await openAfterReadme('docs/leak.md', (block) =>
+  leak = await openAfterReadme('docs/open-sessions.md', (block) =>
     block.replace(/^namespace=.*/, (line) => leaked ?? line),
   )
 })

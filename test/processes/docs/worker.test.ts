@@ -109,7 +109,7 @@ describe('the ways to start it', () => {
   })
 
   test('workerd is given the settings that the page lists, which are all but those about files and sockets', async () => {
-    const [, section = ''] = page.text.split('A worker has these:')
+    const [, section = ''] = page.text.split(/^## Configuration\n\n/m)
     const listed = [...(section.split('\n\n')[1] ?? '').matchAll(/`(MINTONCE_\w+)`/g)].map(([, name]) => name)
     const bound = [
       ...(await readText('deploy/workerd/function.capnp')).matchAll(
