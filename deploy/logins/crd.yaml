@@ -136,7 +136,8 @@ spec:
                         More keys for the Secret. In their values, the helper replaces `{username}` and `{password}`, and also
                         `{host}`, `{port}` and `{dbname}` from the account's address. It percent-encodes what it puts into a
                         longer value, so that a user name cannot break a URI, and gives an IPv6 host brackets there. A placeholder
-                        that is the whole value is not encoded. There is no template language: any other word in braces, such as
+                        that is the whole value is not encoded. `{rawUsername}` is the username without any encoding or escaping,
+                        for a file such as `pg_service.conf`. There is no template language: any other word in braces, such as
                         `{user}`, is refused. Other braces are text, so JSON works.
                       type: object
                       maxProperties: 32
@@ -149,9 +150,9 @@ spec:
                         type: string
                         maxLength: 8192
                         x-kubernetes-validations:
-                          - rule: "!self.replace('{username}', 'x').replace('{password}', 'x').replace('{host}', 'x').replace('{port}', 'x').replace('{dbname}', 'x').matches('[{] *[-.\\\\w]+ *[}]')"
-                            message: "{username}, {password}, {host}, {port} and {dbname} are the only placeholders"
-                          - rule: "!self.matches('[$][{](username|password|host|port|dbname)[}]')"
+                          - rule: "!self.replace('{username}', 'x').replace('{rawUsername}', 'x').replace('{password}', 'x').replace('{host}', 'x').replace('{port}', 'x').replace('{dbname}', 'x').matches('[{] *[-.\\\\w]+ *[}]')"
+                            message: "{rawUsername}, {username}, {password}, {host}, {port} and {dbname} are the only placeholders"
+                          - rule: "!self.matches('[$][{](username|rawUsername|password|host|port|dbname)[}]')"
                             message: write a placeholder without "$"
                     caFile:
                       description: >-

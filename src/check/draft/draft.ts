@@ -24,10 +24,10 @@ export const asFinished = (object: Json): Draft => ({ known: object, placeholder
 const DIRECTIVE = /^\$(patch$|retainKeys$|setElementOrder\/|deleteFromPrimitiveList\/)/
 
 /** In a Login's `secret.data`, these are mistakes for {password} and its like. No tool will replace them. */
-const MISWRITTEN = /(\$\{|\{\{ *\.?)(username|password|host|port|dbname) *\}/
+const MISWRITTEN = /(\$\{|\{\{ *\.?)(username|rawUsername|password|host|port|dbname) *\}/
 
 /** Such as {pasword}: it has the form of the Login controller's placeholders, and is not one of them. */
-const UNKNOWN_TO_CONTROLLER = /(?<![${])\{(?!(username|password|host|port|dbname)\}) *[-.\w]+ *\}/
+const UNKNOWN_TO_CONTROLLER = /(?<![${])\{(?!(username|rawUsername|password|host|port|dbname)\}) *[-.\w]+ *\}/
 
 /** An address must not have a user or a password, whatever their values will be. */
 const WITH_LOGIN = /:\/\/[^/]*@/

@@ -2,6 +2,7 @@
 
 import type { Consumer } from '../consumers/consumers.ts'
 import { allKeys } from '../consumers/uses.ts'
+import { hasUsername } from '../secret/placeholders.ts'
 import type { RotationSetup } from './setup.ts'
 
 /** Such as DB_USER, PGUSER or WORDPRESS_DATABASE_USER, but not ADMIN_USER. */
@@ -53,7 +54,7 @@ function adviseOnTemplate(consumer: Consumer, { spec }: RotationSetup): string |
 }
 
 const lacksUsernameBesidePassword = (template: string): boolean =>
-  template.includes('{password}') && template !== '{password}' && !template.includes('{username}')
+  template.includes('{password}') && template !== '{password}' && !hasUsername(template)
 
 /** A variable may have only one source, so the patch removes the chart's. */
 function adviseOnVariable(consumer: Consumer, setup: RotationSetup): string {

@@ -14,6 +14,7 @@ import {
 } from '../consumers/consumers.ts'
 import { describeRestartBlocker, findRestartCommand } from '../consumers/remedies.ts'
 import { ALL_KEYS, allKeys, keysAtStart } from '../consumers/uses.ts'
+import { hasUsername } from '../secret/placeholders.ts'
 import { adviseOnUsername, findUsernameVariable } from './fixed-username.ts'
 import type { RotationSetup } from './setup.ts'
 
@@ -98,7 +99,8 @@ function findKeysWith(
   { spec, accounts }: RotationSetup,
 ): ReadonlySet<string> {
   const templates = Object.entries({ ...addressTemplates(accounts[0]?.address), ...spec.secret?.data })
-  const rendered = templates.filter(([, text]) => text.includes(`{${field}}`)).map(([key]) => key)
+  const hasField = (text: string) => (field === 'username' ? hasUsername(text) : text.includes('{password}'))
+  const rendered = templates.filter(([, text]) => hasField(text)).map(([key]) => key)
   return new Set([ALL_KEYS, field, ...rendered])
 }
 

@@ -3,7 +3,7 @@ import { parseServerAddress } from '../../core/server-address.ts'
 import { percentEncode } from '../../core/template.ts'
 import type { UserCredentials } from './user-credentials.ts'
 
-const PLACEHOLDER = /\{(username|password|host|port|dbname)\}/g
+const PLACEHOLDER = /\{(username|rawUsername|password|host|port|dbname)\}/g
 
 type Values = Readonly<Record<string, string | undefined>>
 
@@ -11,11 +11,21 @@ type Values = Readonly<Record<string, string | undefined>>
 function valuesOf(credentials: UserCredentials, address: string | undefined): Values {
   const { host, port, database } = parseServerAddress(address) ?? {}
   const { username, password } = credentials
-  return { username, password, host, port: port?.toString(), dbname: database || undefined }
+  return {
+    username,
+    rawUsername: username,
+    password,
+    host,
+    port: port?.toString(),
+    dbname: database || undefined,
+  }
 }
 
 const namesIn = (template: string): readonly string[] =>
   [...template.matchAll(PLACEHOLDER)].map(([, name = '']) => name)
+
+export const hasUsername = (template: string): boolean =>
+  namesIn(template).some((name) => name === 'username' || name === 'rawUsername')
 
 /** Undefined if the address lacks a part that the template uses. */
 export function fill(
@@ -32,8 +42,9 @@ export function fill(
   return template.replace(PLACEHOLDER, (_, name: string) => encode(name, values[name] ?? ''))
 }
 
-/** So that a value cannot change the structure of a URI. */
+/** So that a value cannot change the structure of a URI. `{rawUsername}` is for files whose readers decode nothing. */
 function encode(name: string, value: string): string {
+  if (name === 'rawUsername') return value
   const isIpv6 = name === 'host' && value.includes(':')
   return isIpv6 ? `[${value}]` : percentEncode(value)
 }

@@ -29,6 +29,7 @@ export const RIGHT: readonly (readonly [what: string, login: object])[] = [
   ['the most labels and data', secret({ labels: keys(32), data: keys(32, long(8192)) })],
   ['a URL', data('postgresql://{username}:{password}@db/app')],
   ['JSON', data('{"user": "{username}", "auth": {"password": "{password}"}, "more": {}}', '.config.json')],
+  ['a service file', data('[db]\nuser={rawUsername}\npassword={password}\n', 'pg_service.conf')],
   ['the parts of the address', data('{username}:{password}@tcp({host}:{port})/{dbname}')],
   ['braces that are text', data('db { password = {password} }')],
   ["the CA's file", secret({ caFile: '/etc/my_db-1/ca.crt' })],
@@ -56,7 +57,8 @@ export const RIGHT: readonly (readonly [what: string, login: object])[] = [
   ['no waits', login({ restart: false, overlapSeconds: 0, settleSeconds: 0 })],
 ]
 
-const PLACEHOLDERS = '{username}, {password}, {host}, {port} and {dbname} are the only placeholders'
+const PLACEHOLDERS =
+  '{rawUsername}, {username}, {password}, {host}, {port} and {dbname} are the only placeholders'
 const FIVE_FIELDS = 'must have five fields'
 const RESERVED = 'keys under credentials.cozystack.io belong to mintonce'
 const BAD_KEY = 'a key may contain only letters'

@@ -12,6 +12,7 @@ test.each([
     'mysql://%7Bhost%7D%40:hunter2@db:3306/shop',
   ],
   ['{username}', undefined, '{host}@'],
+  ['user={rawUsername} password={password}', undefined, 'user={host}@ password=hunter2'],
   ['{"port": {port}, "more": {}}', 'postgresql://db:6432', '{"port": 6432, "more": {}}'],
   ['{}', undefined, '{}'],
   ['{host}:{port}', 'mysql://[fd00::1]', '[fd00::1]:3306'],
