@@ -20,6 +20,7 @@ import { warnOfEngines } from './login-engines.ts'
 import { fullName, isClearedByController, type LoginManifest } from './login-manifest.ts'
 import { mayBeSame } from './namespaces.ts'
 import { failed, type Outcome } from './outcome.ts'
+import { warnOfEncodedUsername } from './service-file.ts'
 import { checkTableOwner } from './table-owner.ts'
 
 export function checkLogin(login: LoginManifest, input: Input): Outcome {
@@ -52,6 +53,7 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
     warnings: distinct([
       spec.rotation.schedule && names.length === 1 && warnOfOneAccount(login, accounts, input),
       warnOfLargeRequest(login),
+      ...warnOfEncodedUsername(login, accounts),
       ...warnOfEngines(login, input),
       ...tableOwner.warnings,
       ...obstacles.map(({ message }) => message),

@@ -1,4 +1,4 @@
-/** Servers that run on Java: OpenSearch with its security plug-in, and Kafka. Only the full run needs them. */
+/** Programs that run on Java: OpenSearch with its security plugin, Kafka, and a JDBC pool. Only the full run needs them. */
 import { globSync } from 'node:fs'
 import { mkdir, rename, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
@@ -11,6 +11,8 @@ import { installed } from './path.ts'
 /** Maven Central has no security plug-in for OpenSearch 3. */
 export const OPENSEARCH_VERSION = '2.19.1'
 export const KAFKA_VERSION = '4.3.1'
+const HIKARI_VERSION = '6.3.0'
+const PGJDBC_VERSION = '42.7.7'
 const DEPENDENCY_PLUGIN = 'org.apache.maven.plugins:maven-dependency-plugin:3.6.1'
 
 /** Options for a JVM that runs for a minute or two: it then needs much less memory and CPU time. */
@@ -55,31 +57,40 @@ export async function installOpenSearch(): Promise<string> {
   return join(folder, 'home')
 }
 
-const KAFKA_POM = `<project>
-  <modelVersion>4.0.0</modelVersion>
-  <groupId>test</groupId>
-  <artifactId>kafka</artifactId>
-  <version>1</version>
-  <dependencies>
-    <dependency>
-      <groupId>org.apache.kafka</groupId>
-      <artifactId>kafka_2.13</artifactId>
-      <version>${KAFKA_VERSION}</version>
-    </dependency>
-    <dependency>
-      <groupId>org.slf4j</groupId>
-      <artifactId>slf4j-simple</artifactId>
-      <version>1.7.36</version>
-    </dependency>
-  </dependencies>
-</project>`
-
-/** Returns the class path of Kafka's broker and client. */
-export async function installKafka(): Promise<string> {
-  const folder = await cachedFolder(`kafka-${KAFKA_VERSION}`, [], async (folder) => {
-    report(`installing Kafka ${KAFKA_VERSION} with Maven (once)`)
-    await writeFile(join(folder, 'pom.xml'), KAFKA_POM)
+/** Downloads artifacts, each as `GROUP:NAME:VERSION`, with their dependencies. Returns the class path. */
+async function installLibraries(name: string, artifacts: readonly string[]): Promise<string> {
+  const folder = await cachedFolder(name, [], async (folder) => {
+    report(`installing ${name} with Maven (once)`)
+    await writeFile(join(folder, 'pom.xml'), pomFor(artifacts))
     await download('copy-dependencies', [], folder)
   })
   return join(folder, '*')
 }
+
+function pomFor(artifacts: readonly string[]): string {
+  const coordinates = (artifact: string) => {
+    const [group, name, version] = artifact.split(':')
+    return `<groupId>${group}</groupId><artifactId>${name}</artifactId><version>${version}</version>`
+  }
+  const dependencies = artifacts.map((artifact) => `<dependency>${coordinates(artifact)}</dependency>`)
+  return `<project>
+  <modelVersion>4.0.0</modelVersion>
+  ${coordinates('test:libraries:1')}
+  <dependencies>${dependencies.join('')}</dependencies>
+</project>`
+}
+
+/** Returns the class path of Kafka's broker and client. */
+export const installKafka = (): Promise<string> =>
+  installLibraries(`kafka-${KAFKA_VERSION}`, [
+    `org.apache.kafka:kafka_2.13:${KAFKA_VERSION}`,
+    'org.slf4j:slf4j-simple:1.7.36',
+  ])
+
+/** Returns the class path of HikariCP and pgJDBC. */
+export const installHikari = (): Promise<string> =>
+  installLibraries(`hikari-${HIKARI_VERSION}-pgjdbc-${PGJDBC_VERSION}`, [
+    `com.zaxxer:HikariCP:${HIKARI_VERSION}`,
+    `org.postgresql:postgresql:${PGJDBC_VERSION}`,
+    'org.slf4j:slf4j-simple:2.0.17',
+  ])
