@@ -20,7 +20,6 @@ const OFF = [
   'enable-cluster-store-reconciler',
   'enable-cluster-external-secret-reconciler',
   'enable-cluster-push-secret-reconciler',
-  'enable-push-secret-reconciler',
 ]
 
 /** Installs the operator's CRDs and waits until they are served. */
@@ -40,6 +39,7 @@ export async function applySecretsOperatorCrds(
 export async function startSecretsOperator(
   plane: Pick<ControlPlane, 'folder' | 'kubeconfig' | 'apply' | 'kubectl'>,
   namespace: string,
+  { pushesSecrets = false } = {},
 ): Promise<SecretsOperator> {
   const operator = join(await goTools('external-secrets'), 'external-secrets')
   await applySecretsOperatorCrds(plane)
@@ -48,8 +48,9 @@ export async function startSecretsOperator(
     const [port = 0] = await freePorts(1)
     const flags = [`--namespace=${namespace}`, `--metrics-addr=127.0.0.1:${port}`, '--loglevel=debug']
     const off = OFF.map((name) => `--${name}=false`)
+    const push = `--enable-push-secret-reconciler=${pushesSecrets}`
     const env = { ...process.env, KUBECONFIG: plane.kubeconfig }
-    return startDaemon('external-secrets', operator, [...flags, ...off], logFile, env)
+    return startDaemon('external-secrets', operator, [...flags, ...off, push], logFile, env)
   }
   let daemon = await start()
   return {
