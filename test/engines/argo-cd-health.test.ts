@@ -1,14 +1,16 @@
-/** The health check for Argo CD in docs/deploying-a-login.md. Argo CD runs it in Lua 5.1, with the resource in the global `obj`. */
+/** The health checks for Argo CD in docs/deploying-a-login.md. Argo CD runs them in Lua 5.1, with the resource in the global `obj`. */
 import { beforeAll, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { GROUP, type Login } from '../../src/logins/login.ts'
 import { nextStatus, type State, state } from '../../src/logins/status.ts'
+import type { AccountSet, UserStatus } from '../../src/operator/account-set.ts'
+import { nextStatus as nextSetStatus, type Problem } from '../../src/operator/reconcile/status.ts'
 import { codeOf } from '../support/pages/code.ts'
 import { succeed } from '../support/processes/command.ts'
 import { fromDebian } from '../support/tools/debian.ts'
 import { installed } from '../support/tools/path.ts'
 
-const script = parse(codeOf('#logins-argo-cd-health')).data[`resource.customizations.health.${GROUP}_Login`]
+const BLOCKS = { Login: '#logins-argo-cd-health', AccountSet: '#sets-argo-cd-health' } as const
 
 const login: Login = {
   metadata: { namespace: 'shop', name: 'orders', uid: 'one', generation: 2, resourceVersion: '7' },
@@ -26,7 +28,8 @@ function toLua(value: unknown): string {
   return `{${fields.join(', ')}}`
 }
 
-async function healthOf(object: object): Promise<string> {
+async function healthOf(kind: keyof typeof BLOCKS, object: object): Promise<string> {
+  const script = parse(codeOf(BLOCKS[kind])).data[`resource.customizations.health.${GROUP}_${kind}`]
   const program = `obj = ${toLua(object)}
     local health = (function() ${script} end)()
     io.write(health.status, ": ", health.message)`
@@ -46,7 +49,7 @@ test.each([
   ['WaitingForAccount', 'Progressing'],
   ['RotationBlocked', 'Degraded'],
 ] as const)('a Login with the reason %s is %s', async (reason, health) => {
-  expect(await healthOf({ ...login, status: statusFor(reason) })).toBe(`${health}: the message`)
+  expect(await healthOf('Login', { ...login, status: statusFor(reason) })).toBe(`${health}: the message`)
 })
 
 test.each([
@@ -54,5 +57,39 @@ test.each([
   ['the default status', { observedGeneration: -1 }],
   ['the status of an earlier generation', { ...statusFor('Delivered'), observedGeneration: 1 }],
 ])('a Login with %s is Progressing', async (_, status) => {
-  expect(await healthOf({ ...login, status })).toBe('Progressing: the helper has not seen this change yet')
+  expect(await healthOf('Login', { ...login, status })).toBe(
+    'Progressing: the helper has not seen this change yet',
+  )
+})
+
+const accountSet: AccountSet = {
+  metadata: { namespace: 'db', name: 'orders', uid: 'one', generation: 2, resourceVersion: '7' },
+  spec: { server: { engine: 'postgresql', adminSecret: 'admin' } },
+}
+
+/** The status that the operator writes for one user. */
+function setStatusFor(state: UserStatus['state'], problem?: Problem['reason']) {
+  const users = [{ credential: 'orders.web', username: 'web', state, message: 'why' }]
+  return nextSetStatus(accountSet, { users }, problem && { reason: problem, message: 'why' }, 0)
+}
+
+test.each([
+  ['an applied user', 'Healthy', setStatusFor('Applied')],
+  ['a pending user', 'Progressing', setStatusFor('Pending')],
+  ['a failed user', 'Degraded', setStatusFor('Failed')],
+  ['an unreachable server', 'Progressing', setStatusFor('Applied', 'Unreachable')],
+  ['no admin Secret', 'Progressing', setStatusFor('Pending', 'AdminSecretUnusable')],
+])('an AccountSet with %s is %s', async (_, health, status) => {
+  const message = status.conditions?.[0]?.message
+  expect(await healthOf('AccountSet', { ...accountSet, status })).toBe(`${health}: ${message}`)
+})
+
+test.each([
+  ['no status', undefined],
+  ['the default status', { observedGeneration: -1 }],
+  ['the status of an earlier generation', { ...setStatusFor('Applied'), observedGeneration: 1 }],
+])('an AccountSet with %s is Progressing', async (_, status) => {
+  expect(await healthOf('AccountSet', { ...accountSet, status })).toBe(
+    'Progressing: the operator has not seen this change yet',
+  )
 })
