@@ -186,3 +186,27 @@ spec:
               another cluster or a chart's init job. Read status.repairs in
               `kubectl describe accountset -n {{ $labels.namespace }} {{ $labels.accountset }}`, then run `mintonce doctor`.
               See docs/guarantees.md#repeated-repairs and docs/operations.md#when-something-is-wrong.
+    # These alerts cover only passwords whose rotation someone has set up.
+    - name: mintonce-password-age
+      rules:
+        # The schedule defines the limit, so a daily and a yearly rotation need no separate thresholds.
+        - alert: MintonceLoginPasswordOld
+          expr: max by (namespace, login) (mintonce_login_rotation_overdue_seconds) > 7 * 86400
+          for: 15m
+          labels: {severity: warning}
+          annotations:
+            summary: "The password of Login {{ $labels.namespace }}/{{ $labels.login }} was due for rotation {{ $value | humanizeDuration }} ago."
+            description: >-
+              Its schedule may be suspended, or a rotation may be blocked or abandoned.
+              Run `kubectl describe login -n {{ $labels.namespace }} {{ $labels.login }}`, then `mintonce doctor`.
+              See docs/operations.md#when-something-is-wrong.
+        # The shipped CronJob runs weekly. The limit also allows for a monthly one.
+        - alert: MintonceAdminPasswordOld
+          expr: max by (namespace, accountset) (mintonce_accountset_admin_password_age_seconds{source="rotation"}) > 35 * 86400
+          for: 15m
+          labels: {severity: warning}
+          annotations:
+            summary: "The admin password of AccountSet {{ $labels.namespace }}/{{ $labels.accountset }} was last rotated {{ $value | humanizeDuration }} ago."
+            description: >-
+              Check the CronJob that runs `mintonce rotate-admin` and the logs of its last Job, then run `mintonce doctor`.
+              See docs/admin-password.md#monitoring and docs/operations.md#when-something-is-wrong.

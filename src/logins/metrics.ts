@@ -2,7 +2,7 @@
 import type { Hono } from 'hono'
 import { createProbes } from '../controller/probes.ts'
 import { secondsBetween } from '../core/deps.ts'
-import { findCondition, type Login, readyCondition } from './login.ts'
+import { findCondition, findScheduleProblem, type Login, nextScheduled, readyCondition } from './login.ts'
 import { overlapEnd } from './plan/retirement.ts'
 import type { MintCause } from './plan/step.ts'
 
@@ -27,6 +27,11 @@ export function createLoginMetrics(now: () => number) {
   const age = probes.gauge({
     name: 'mintonce_login_password_age_seconds',
     help: 'Time since the password of a Login was delivered.',
+    labelNames: ['namespace', 'login'],
+  })
+  const overdue = probes.gauge({
+    name: 'mintonce_login_rotation_overdue_seconds',
+    help: 'Time since the schedule of a Login should have replaced its password, and 0 if that is not due yet.',
     labelNames: ['namespace', 'login'],
   })
   const stuck = probes.gauge({
@@ -68,6 +73,8 @@ export function createLoginMetrics(now: () => number) {
     const labels = { namespace: login.metadata.namespace, login: login.metadata.name }
     const { lastRotationTime } = login.status ?? {}
     if (lastRotationTime) age.set(labels, secondsBetween(Date.parse(lastRotationTime), now()))
+    const dueAt = findDueTime(login)
+    if (dueAt !== undefined) overdue.set(labels, secondsBetween(dueAt, now()))
 
     const reason = readyCondition(login)?.reason ?? ''
     if (reason === 'Overlapping') overlapSeenAt.set(login.metadata.uid, now())
@@ -91,6 +98,20 @@ export function createLoginMetrics(now: () => number) {
     probes.createApp({ measure: () => measureAll(logins()), isReady, readiness, kinds: 'Logins' })
 
   return { createApp, onDelivery: (cause: MintCause) => deliveries.inc({ cause }) }
+}
+
+/** Evaluating a schedule is too slow to repeat for every Login at every scrape. A changed Login is a new object. */
+const dueTimes = new WeakMap<Login, number | undefined>()
+
+/** The first scheduled time after the last delivery. A suspended schedule counts too, because the password keeps aging. */
+function findDueTime(login: Login): number | undefined {
+  if (dueTimes.has(login)) return dueTimes.get(login)
+  const rotation = { ...login.spec.rotation, suspend: false }
+  const deliveredAt = Date.parse(login.status?.lastRotationTime ?? '')
+  const isUnknown = Number.isNaN(deliveredAt) || findScheduleProblem(rotation) !== undefined
+  const dueAt = isUnknown ? undefined : nextScheduled(rotation, deliveredAt)
+  dueTimes.set(login, dueAt)
+  return dueAt
 }
 
 /** The end of the overlap after the last delivery. 0 for a Login that has none. */

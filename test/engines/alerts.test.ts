@@ -88,6 +88,10 @@ const REPAIRS = 'mintonce_accountset_repeated_repairs{namespace="db",accountset=
 const WATCHES = 'mintonce_accountset_operator_ready'
 const set = (reason: string) =>
   `mintonce_accountset_ready{namespace="db",accountset="orders",reason="${reason}"}`
+const AGE = 'mintonce_login_password_age_seconds{namespace="shop",login="orders"}'
+const OVERDUE = AGE.replace('password_age', 'rotation_overdue')
+const adminAge = (source: string) =>
+  `mintonce_accountset_admin_password_age_seconds{namespace="db",accountset="orders",source="${source}"}`
 const pods = (name: string, ...values: readonly string[]) =>
   Object.fromEntries(values.map((each, pod) => [`mintonce_${name}{pod="${pod}"}`, each]))
 const looks = (...values: readonly string[]) => pods('expiry_last_look_timestamp_seconds', ...values)
@@ -168,6 +172,18 @@ const CASES: readonly (readonly [what: string, series: Record<string, string>, a
   ['the operator works', { [OPERATOR]: '1x30', [WATCHES]: '1x30' }],
   ['the operator cannot watch', { [OPERATOR]: '1x30', [WATCHES]: '0x30' }, 'OperatorDown'],
   ['the operator loses its pods', { [OPERATOR]: '1x5 stale', [WATCHES]: '1x5 stale' }, 'OperatorDown'],
+  ['a scheduled rotation is eight days overdue', { [OVERDUE]: `${8 * DAY}+60x30` }, 'LoginPasswordOld'],
+  ['a scheduled rotation is six days overdue', { [OVERDUE]: `${6 * DAY}+60x30` }],
+  ['an overdue password is rotated', { [OVERDUE]: `${8 * DAY}+60x25 0x4` }],
+  ['a yearly rotation is not due yet', { [AGE]: `${300 * DAY}+60x30`, [OVERDUE]: '0x30' }],
+  ['a Login without a schedule has an old password', { [AGE]: `${900 * DAY}+60x30` }],
+  [
+    'the admin password was rotated 36 days ago',
+    { [adminAge('rotation')]: `${36 * DAY}+60x30` },
+    'AdminPasswordOld',
+  ],
+  ['the admin password was rotated 31 days ago', { [adminAge('rotation')]: `${31 * DAY}+60x30` }],
+  ['the admin password has never been rotated', { [adminAge('creation')]: `${900 * DAY}+60x30` }],
 ]
 
 test.for(CASES)('%s', async ([, series, alert]) => {

@@ -76,6 +76,12 @@ export const METRICS = {
       labels: ['namespace', 'login'],
       meaning: "The time since the Login's password was delivered.",
     },
+    mintonce_login_rotation_overdue_seconds: {
+      type: 'gauge',
+      labels: ['namespace', 'login'],
+      meaning:
+        'The time since the schedule should have replaced the current password, or 0 if that is not due yet. A suspended schedule counts too. The series is absent for a Login without a schedule.',
+    },
     mintonce_login_stuck: {
       type: 'gauge',
       labels: ['namespace', 'login', 'reason'],

@@ -129,3 +129,15 @@ test('the summary of an ordinary Login has its whole status and its version', ()
   const login = loginWith([condition('Ready', 'True', 'Delivered')])
   expect(summarize(login)).toMatchObject(login)
 })
+
+test.each<[string, NonNullable<LoginSpec['rotation']>, number, string | undefined]>([
+  ['0 before the first scheduled time', { schedule: '@hourly' }, 59, '0'],
+  ['counted from the first missed time', { schedule: '@hourly' }, 150, '5400'],
+  ['counted while the schedule is suspended', { schedule: '@hourly', suspend: true }, 150, '5400'],
+  ['counted in the time zone', { schedule: '0 2 * * *', timeZone: 'Europe/Berlin' }, 61, '60'],
+  ['absent without a schedule', { request: 1 }, 150, undefined],
+  ['absent with an invalid schedule', { schedule: '0 0 */90 * *' }, 150, undefined],
+])('the overdue time is %s', async (_, rotation, minute, seconds) => {
+  const metrics = await scrape(minute, loginWith([], { rotation }))
+  expect(/^mintonce_login_rotation_overdue_seconds\S+ (.*)/m.exec(metrics)?.[1]).toBe(seconds)
+})
