@@ -136,6 +136,7 @@ export interface AccountSetStatus {
   readonly removed?: Removals
   readonly otherUsers?: OtherUsers
   readonly repairs?: readonly RepairedUser[]
+  readonly poolerAuth?: PoolerAuthStatus
   /** `Ready` comes first. If the server cannot be used, its reason and message say why. */
   readonly conditions?: readonly {
     readonly type: 'Ready' | 'Stalled' | 'RepeatedRepairs'
@@ -145,6 +146,13 @@ export interface AccountSetStatus {
     readonly observedGeneration: number
     readonly lastTransitionTime: string
   }[]
+}
+
+export interface PoolerAuthStatus {
+  /** The lines for pgbouncer.ini. */
+  readonly settings: string
+  /** Why the operator cannot maintain the table, and what to do. */
+  readonly message?: string
 }
 
 /** What something other than the operator has done to a user. */

@@ -1,6 +1,14 @@
 /** What the operator asks of a database. Nothing behind this interface knows Kubernetes. */
 import type { Message } from '../core/message.ts'
-import type { AccountSpec, Drift, OtherUsers, PrivilegeSpec, ServerSpec, UserStatus } from './account-set.ts'
+import type {
+  AccountSpec,
+  Drift,
+  OtherUsers,
+  PoolerAuthStatus,
+  PrivilegeSpec,
+  ServerSpec,
+  UserStatus,
+} from './account-set.ts'
 
 export interface HostAndPort {
   readonly host: string
@@ -220,6 +228,8 @@ export interface Converged {
   readonly cannotRevoke?: string | undefined
   /** Why the database of `createDatabase` is not there yet. */
   readonly lacksDatabase?: string | undefined
+  /** Absent without `poolerAuth`. */
+  readonly poolerAuth?: PoolerAuthStatus | undefined
 }
 
 /** A write that has undone a change by something other than the operator. */
