@@ -137,6 +137,7 @@ const toConverged = ({
   otherUsers,
   cannotRevoke,
   lacksDatabase,
+  poolerAuth,
 }: Swept): Converged => ({
   results,
   ...(teams && { teams }),
@@ -144,6 +145,7 @@ const toConverged = ({
   ...(otherUsers && { otherUsers }),
   ...(cannotRevoke && { cannotRevoke }),
   ...(lacksDatabase && { lacksDatabase }),
+  ...(poolerAuth && { poolerAuth }),
 })
 
 /** Names each user's last revoke, also if a mint has followed it. */
