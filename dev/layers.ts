@@ -56,7 +56,7 @@ export const LAYERS: Readonly<Record<string, string>> = {
   'operator/connections': `${DATABASE} operator/servers operator/admin-secret operator/converge node:*`,
   'operator/kubernetes': `${DATABASE} operator/servers operator/admin-secret credentials k8s controller node:*`,
   'operator/reconcile': `${DATABASE} operator/servers operator/admin-secret operator/kubernetes credentials k8s controller node:*`,
-  operator: `${DATABASE} operator/kubernetes operator/reconcile controller hono`,
+  operator: `${DATABASE} operator/admin-secret operator/kubernetes operator/reconcile controller hono`,
 
   sandbox: 'core k8s immutable-json-patch',
 
@@ -70,7 +70,7 @@ export const LAYERS: Readonly<Record<string, string>> = {
   // The table of public Helm charts.
   charts: 'core',
 
-  // The commands. Of these, only `import` logs in to a database.
+  // The commands. Of these, only `import` and `rotate-admin` log in to a database.
   check: `${INSPECTION} charts manifests operator/servers node:path`,
   doctor: `${INSPECTION} check manifests cluster config kubectl node platform/sync node:net @kubernetes/*`,
   import: `${RESOURCES} ${DATABASE} charts client controller formats operator/converge pg yaml operator/servers operator/admin-secret k8s/node-* cluster engines formats manifests kubectl logins node:* @kubernetes/*`,

@@ -2,16 +2,18 @@
 import type { Hono } from 'hono'
 import { createProbes } from '../controller/probes.ts'
 import type { AccountSet } from './account-set.ts'
+import type { PasswordTime } from './admin-secret/rotation.ts'
 import { readyCondition, repeatedRepairsCondition } from './reconcile/status.ts'
 
 interface Source {
   readonly sets: () => readonly AccountSet[]
   /** How many repairs this process has made for the AccountSet. */
   readonly countRepairs?: (set: AccountSet) => number
+  readonly findAdminPasswordTime?: (set: AccountSet) => PasswordTime | undefined
   readonly isReady: () => boolean
 }
 
-export function createMetricsApp({ sets, countRepairs, isReady }: Source): Hono {
+export function createMetricsApp({ sets, countRepairs, findAdminPasswordTime, isReady }: Source): Hono {
   const probes = createProbes()
   const ready = probes.gauge({
     name: 'mintonce_accountset_ready',
@@ -43,6 +45,11 @@ export function createMetricsApp({ sets, countRepairs, isReady }: Source): Hono 
     help: '1 while an AccountSet has the condition RepeatedRepairs, and 0 otherwise.',
     labelNames: ['namespace', 'accountset'],
   })
+  const adminPasswordAge = probes.gauge({
+    name: 'mintonce_accountset_admin_password_age_seconds',
+    help: 'Time since rotate-admin changed the admin password, or else since the admin Secret was created. The source is rotation or creation.',
+    labelNames: ['namespace', 'accountset', 'source'],
+  })
   const readiness = {
     name: 'mintonce_accountset_operator_ready',
     help: '1 while the operator can watch AccountSets and their Secrets, and 0 otherwise.',
@@ -60,6 +67,8 @@ export function createMetricsApp({ sets, countRepairs, isReady }: Source): Hono 
     strays.set(labels, status?.strayUsers?.length ?? 0)
     repairs.inc(labels, countRepairs?.(set) ?? 0)
     repeatedRepairs.set(labels, Number(repeatedRepairsCondition(status) !== undefined))
+    const time = findAdminPasswordTime?.(set)
+    if (time) adminPasswordAge.set({ ...labels, source: time.source }, (Date.now() - time.at) / 1000)
   }
 
   function measure(): void {

@@ -166,6 +166,7 @@ export function startOperator(options: OperatorOptions) {
   return {
     sets: (): readonly AccountSet[] => [...sets.values()],
     countRepairs: (set: AccountSet): number => entries.get(keyOf(set))?.repairLog?.total ?? 0,
+    findAdminPasswordTime: (set: AccountSet) => entries.get(keyOf(set))?.databaseCache.passwordTime(),
     isReady,
     async finish(): Promise<void> {
       await queue.finishRunning()

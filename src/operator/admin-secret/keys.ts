@@ -5,6 +5,7 @@ import { ExplainedError, fieldAt, joinSentences, type Message, message } from '.
 import type { Secret } from '../../k8s/objects.ts'
 import type { ServerSpec } from '../account-set.ts'
 import { type KeyReader, readText, readVerbatim } from './decode.ts'
+import { nextKeyOf } from './rotation.ts'
 import { readLenientUri, readUri, type UriParts } from './uri.ts'
 
 /** The AccountSet and its Secrets do not provide usable connection details. The message is safe to show. */
@@ -78,8 +79,10 @@ export interface AdminCredentials {
   readonly username: string
   readonly password: string | undefined
   readonly passwordHint: Message | undefined
-  /** To try next: the superuser's other keys, and the password without its byte order mark. */
+  /** To try next: the superuser's other keys, the password without its byte order mark, and that of a rotation. */
   readonly otherPasswords: readonly string[] | undefined
+  /** Where the passwords come from. A key may hold a URI, or be a field of a JSON value. */
+  readonly passwordKeys: readonly string[]
   /** HOST or HOST:PORT. */
   readonly host: string
   readonly port: string | undefined
@@ -94,8 +97,9 @@ export function readAdminCredentials(
 ): AdminCredentials {
   const credentials = parseCredentials(server, admin, hasCertificate, readText)
   const legacy = readLegacyCredentials(server, admin)
+  const staged = credentials.passwordKeys.flatMap((key) => readText(admin, nextKeyOf(key)) ?? [])
   // A server that was initialized from the same Secret has the byte order mark in its password.
-  const [password, ...others] = new Set([...listPasswords(legacy), ...listPasswords(credentials)])
+  const [password, ...others] = new Set([...listPasswords(legacy), ...listPasswords(credentials), ...staged])
   return { ...credentials, password, otherPasswords: others.length > 0 ? others : undefined }
 }
 
@@ -171,6 +175,7 @@ function parseCredentials(
     password: fields.password?.value,
     passwordHint: hints.length > 0 ? hints : undefined,
     otherPasswords: others.length > 0 ? others.map(({ value }) => value) : undefined,
+    passwordKeys: [fields.password, ...others].flatMap((each) => each?.key ?? []),
     host: server.host ?? fields.host?.value.trim() ?? '',
     port: fields.port?.value,
     database: server.database ?? readDatabase(server, fields),

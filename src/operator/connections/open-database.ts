@@ -1,6 +1,5 @@
 /** The connections behind a `Database`, and the rule that only a new one can confirm a revoke. */
 import { describeCrash } from '../../core/error-code.ts'
-import { tryEachPassword } from '../admin-secret/other-passwords.ts'
 import { type SweptWithAccess, sweepWithAccess } from '../converge/access.ts'
 import type { SweepInput } from '../converge/context.ts'
 import { createPreparation, type Timing } from '../converge/preparation.ts'
@@ -20,6 +19,7 @@ import type { Driver } from '../servers/connection.ts'
 import { nameOf, notPrepared, Outage, Rejection } from '../servers/errors.ts'
 import { SERVERS } from '../servers/index.ts'
 import { listOpenUsers } from '../servers/ownership-marker.ts'
+import { tryEachPassword } from '../servers/passwords.ts'
 import { createHostConnection } from './host-connection.ts'
 import { createReplicas, type Resolve, resolveHost } from './replicas.ts'
 

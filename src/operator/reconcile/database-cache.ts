@@ -5,7 +5,8 @@ import { isFresh } from '../../core/time-limit.ts'
 import type { AccountSet } from '../account-set.ts'
 import { readEndpoint, toAddress } from '../admin-secret/endpoint.ts'
 import { EndpointError, findLegacyDatabaseName, findLegacyUsername } from '../admin-secret/keys.ts'
-import type { Database, Endpoint } from '../database.ts'
+import { type PasswordTime, readPasswordTime } from '../admin-secret/rotation.ts'
+import type { AdminPasswords, Database, Endpoint, PasswordSource } from '../database.ts'
 import { readClientCa } from '../kubernetes/client-ca.ts'
 import { type LegacyNames, resolveLegacyNames } from './legacy-names.ts'
 import type { OperatorServices } from './services.ts'
@@ -19,12 +20,38 @@ interface Open {
   readonly database: Database
   readonly address: string
   readonly clientCa: PublicCa
+  /** Without its passwords, so that a new password alone keeps the connection and any grants in progress. */
   readonly endpoint: Endpoint
-  /** What the admin Secret has held. */
+  /** What the admin Secret has held, also without the passwords. */
   readonly given: { readonly endpoint: Endpoint; readonly legacy: LegacyNames }
-  /** The spec that `endpoint` comes from, and when its Secrets were read. */
-  readonly spec: AccountSet['spec']['server']
+  /** The database reads this object at each login. */
+  readonly latest: { passwords: AdminPasswords }
+  readonly passwordTime: PasswordTime | undefined
+  /** The AccountSet that `endpoint` comes from, and when its Secrets were read. */
+  readonly set: Pick<AccountSet, 'metadata' | 'spec'>
   readonly readAt: number
+}
+
+function splitPasswords({ password, otherPasswords, passwordHint, ...endpoint }: Endpoint) {
+  return { endpoint, passwords: { password, otherPasswords, passwordHint } }
+}
+
+/** Throws an `EndpointError` if they are not usable. */
+async function readSecrets(cluster: OperatorServices['cluster'], set: AccountSet) {
+  const { namespace } = set.metadata
+  async function readSecret(name: string, field: string) {
+    const secret = await cluster.getSecret({ namespace, name })
+    if (secret) return secret
+    throw new EndpointError(
+      `Secret "${name}" does not exist in namespace ${namespace}: create it, or correct spec.server.${field}`,
+    )
+  }
+  const spec = set.spec.server
+  const admin = await readSecret(spec.adminSecret, 'adminSecret')
+  const ca = spec.tls?.caSecret ? await readSecret(spec.tls.caSecret, 'tls.caSecret') : undefined
+  const legacy = { username: findLegacyUsername(spec, admin), database: findLegacyDatabaseName(spec, admin) }
+  const { endpoint, passwords } = splitPasswords(readEndpoint(set, admin, ca))
+  return { admin, ca, given: { endpoint, legacy }, passwords }
 }
 
 export type DatabaseCache = ReturnType<typeof createDatabaseCache>
@@ -32,44 +59,50 @@ export type DatabaseCache = ReturnType<typeof createDatabaseCache>
 export function createDatabaseCache({ cluster, openDatabase, now, resyncMs }: OperatorServices) {
   let open: Open | undefined
 
-  async function readSecret(namespace: string, name: string, field: string) {
-    const secret = await cluster.getSecret({ namespace, name })
-    if (secret) return secret
-    throw new EndpointError(
-      `Secret "${name}" does not exist in namespace ${namespace}: create it, or correct spec.server.${field}`,
-    )
+  /** Lets a rejected login find a rotated password at once, before the reconciliation reports a problem. */
+  function followPasswords(latest: Open['latest']): PasswordSource {
+    async function refresh(): Promise<void> {
+      const before = open
+      if (before?.latest !== latest) return
+      // The next reconciliation meets the same problem, and reports it.
+      const read = await readSecrets(cluster, before.set).catch(() => undefined)
+      // A password for another server or user must not be sent to this one.
+      if (read && isDeepStrictEqual(read.given, before.given)) latest.passwords = read.passwords
+    }
+    return { current: () => latest.passwords, refresh }
   }
 
   async function reopen(set: AccountSet): Promise<DatabaseOrProblem> {
-    const { namespace } = set.metadata
-    const spec = set.spec.server
+    const { metadata, spec } = set
     const readAt = now()
-    const admin = await readSecret(namespace, spec.adminSecret, 'adminSecret')
-    const ca = spec.tls?.caSecret ? await readSecret(namespace, spec.tls.caSecret, 'tls.caSecret') : undefined
-    const legacy = {
-      username: findLegacyUsername(spec, admin),
-      database: findLegacyDatabaseName(spec, admin),
-    }
-    const given = { endpoint: readEndpoint(set, admin, ca), legacy }
+    const { admin, ca, given, passwords } = await readSecrets(cluster, set)
     const resolved =
       open && isDeepStrictEqual(given, open.given)
         ? open
-        : await resolveLegacyNames(openDatabase, given.endpoint, legacy)
+        : await resolveLegacyNames(openDatabase, { ...given.endpoint, ...passwords }, given.legacy)
     if ('problem' in resolved) {
       await close()
       return resolved
     }
-    const { endpoint } = resolved
+    const { endpoint } = splitPasswords(resolved.endpoint)
     const address = toAddress(set, endpoint)
-    const clientCa = await readClientCa(spec, ca ?? admin, (name) => cluster.getSecret({ namespace, name }))
+    const clientCa = await readClientCa(spec.server, ca ?? admin, (name) =>
+      cluster.getSecret({ namespace: metadata.namespace, name }),
+    )
     if (!isDeepStrictEqual(endpoint, open?.endpoint)) await close()
+    const latest = open?.latest ?? { passwords }
+    latest.passwords = passwords
+    const hasLastingPassword = passwords.password !== undefined && spec.server.adminAuth !== 'token'
     open = {
-      database: open?.database ?? openDatabase(endpoint),
+      database:
+        open?.database ?? openDatabase({ ...endpoint, ...passwords, passwordSource: followPasswords(latest) }),
       address,
       clientCa,
       endpoint,
       given,
-      spec,
+      latest,
+      passwordTime: hasLastingPassword ? readPasswordTime(admin) : undefined,
+      set: { metadata, spec },
       readAt,
     }
     return open
@@ -84,7 +117,7 @@ export function createDatabaseCache({ cluster, openDatabase, now, resyncMs }: Op
 
   /** Reads the Secrets only now and then, so that a mint does not wait for that. */
   async function reach(set: AccountSet, mustRead: boolean): Promise<DatabaseOrProblem> {
-    const isCurrent = isFresh(open?.readAt, resyncMs, now()) && isDeepStrictEqual(open?.spec, set.spec.server)
+    const isCurrent = isFresh(open?.readAt, resyncMs, now()) && isDeepStrictEqual(open?.set.spec.server, set.spec.server)
     if (open && isCurrent && !mustRead) return open
     try {
       return await reopen(set)
@@ -95,5 +128,5 @@ export function createDatabaseCache({ cluster, openDatabase, now, resyncMs }: Op
     }
   }
 
-  return { reach, close }
+  return { reach, close, passwordTime: () => open?.passwordTime }
 }

@@ -3,6 +3,7 @@ import { utf8 } from '../../../core/text.ts'
 import { scramSha256 } from '../../../formats/scram-sha-256.ts'
 import type { Endpoint, HostAndPort } from '../../database.ts'
 import type { Connection, Driver } from '../connection.ts'
+import { tryEachPassword } from '../passwords.ts'
 import { accessCalls } from './access.ts'
 import { checkAdminUser, readAdminUser, requireWritable } from './admin-user.ts'
 import { applyChange } from './alter-user.ts'
@@ -43,8 +44,9 @@ async function connect(endpoint: Endpoint, host: HostAndPort): Promise<Connectio
     close()
     throw error
   })
-  const connectTo = (adminDatabase = endpoint.adminDatabase) =>
-    openClient({ ...endpoint, adminDatabase }, host)
+  // The admin password may have changed since this connection logged in.
+  const logIn = tryEachPassword(openClient)
+  const connectTo = (adminDatabase = endpoint.adminDatabase) => logIn({ ...endpoint, adminDatabase }, host)
   // A connection lasts about a minute, so a mint seldom waits for this.
   let trustWarnings: readonly string[] | undefined
   return {

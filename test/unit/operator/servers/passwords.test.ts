@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { tryEachPassword } from '../../../../src/operator/admin-secret/other-passwords.ts'
+import { tryEachPassword } from '../../../../src/operator/servers/passwords.ts'
 import type { Endpoint } from '../../../../src/operator/database.ts'
 import type { Connection } from '../../../../src/operator/servers/connection.ts'
 import { ConnectionLimit, Outage, WrongPassword } from '../../../../src/operator/servers/errors.ts'
