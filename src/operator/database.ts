@@ -28,6 +28,8 @@ export interface Endpoint extends HostAndPort {
   readonly passwordHint?: Message | undefined
   /** The operator tries these if the server rejects `password`. */
   readonly otherPasswords?: readonly string[] | undefined
+  /** Supersedes the three fields above, because the admin password can change while a connection is open. */
+  readonly passwordSource?: PasswordSource | undefined
   /** The application's database. */
   readonly database?: string | undefined
   readonly additionalDatabases?: readonly string[] | undefined
@@ -47,6 +49,15 @@ export interface Endpoint extends HostAndPort {
     readonly cert?: string | undefined
     readonly key?: string | undefined
   }
+}
+
+export type AdminPasswords = Pick<Endpoint, 'password' | 'otherPasswords' | 'passwordHint'>
+
+export interface PasswordSource {
+  /** What the admin Secret held when it was last read. */
+  readonly current: () => AdminPasswords
+  /** Reads the admin Secret again. Never rejects. */
+  readonly refresh: () => Promise<void>
 }
 
 /** Never log or show this: it has the verifier. */
