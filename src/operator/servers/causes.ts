@@ -1,6 +1,7 @@
 /** Turns a driver's exception into an error that is safe to show, by the table of that server's errors. */
 import { fieldAt, joinSentences, type Message, message } from '../../core/message.ts'
 import type { Endpoint, HostAndPort } from '../database.ts'
+import { adviseOnRejectedToken } from './admin-token.ts'
 import {
   Blocked,
   ConnectionLimit,
@@ -25,6 +26,8 @@ export interface Cause {
   readonly says?: RegExp
   /** The row fits only while the operator logs in. */
   readonly atLogin?: true
+  /** The row fits only with `adminAuth: token`. */
+  readonly withToken?: true
   readonly is: keyof typeof ERRORS
   /** What to do, in whole sentences. */
   readonly remedy?: Message
@@ -61,11 +64,22 @@ const describeRejectedLogin = ({ host, serverMessage, remedy }: Parts): Message 
 
 const ERRORS = {
   wrongPassword(parts: Parts) {
+    const { adminAuth, password, passwordHint } = parts.endpoint
     const checkSecret = message`Check the Secret in ${fieldAt('server.adminSecret')}.`
-    const remedy = joinSentences([checkSecret, parts.endpoint.passwordHint, parts.remedy])
+    const remedy = joinSentences(
+      adminAuth === 'token'
+        ? [adviseOnRejectedToken(password), passwordHint]
+        : [checkSecret, passwordHint, parts.remedy],
+    )
     return new WrongPassword('LoginRefused', describeRejectedLogin({ ...parts, remedy }))
   },
   loginRefused: (parts: Parts) => new Outage('LoginRefused', describeRejectedLogin(parts)),
+  // The driver's own message recommends an option that the reader cannot set.
+  wantsCleartext: (parts: Parts) =>
+    new Outage(
+      'LoginRefused',
+      describeRejectedLogin({ ...parts, serverMessage: 'it asks for the password in cleartext' }),
+    ),
   connectionLimit: (parts: Parts) => new ConnectionLimit('LoginRefused', describeRejectedLogin(parts)),
   full: (parts: Parts) => new Outage('Unreachable', describeRejectedLogin(parts)),
   lost: ({ host, error, serverMessage }: Parts) => connectionFailed(host, error, serverMessage),
@@ -91,9 +105,10 @@ export function explain(table: ErrorTable, error: unknown, context: ErrorContext
   // The safe message will not do here, because a password can contain the words that a row looks for.
   const original = error instanceof Error ? error.message : ''
 
-  function fits({ codes, says, atLogin }: Cause): boolean {
+  function fits({ codes, says, atLogin, withToken }: Cause): boolean {
     const hasCode = code === undefined ? codes === undefined : codes?.includes(code) === true
-    return hasCode && (says?.test(original) ?? true) && (context.isLogin || !atLogin)
+    const fitsAuth = !withToken || context.endpoint.adminAuth === 'token'
+    return hasCode && fitsAuth && (says?.test(original) ?? true) && (context.isLogin || !atLogin)
   }
   const ofServer = context.isLogin ? UNKNOWN.atLogin : UNKNOWN.ofStatement
   const cause: Cause = table.causes.find(fits) ?? (code === undefined ? UNKNOWN.ofDriver : ofServer)

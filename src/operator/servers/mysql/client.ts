@@ -1,5 +1,6 @@
 /** A connection through mysql2, with time limits and with errors that are safe to show. */
 import { connect } from 'node:net'
+import { checksCertificate } from '../../../core/client-tls.ts'
 import type { Endpoint, HostAndPort } from '../../database.ts'
 import { explain } from '../causes.ts'
 import { CONNECT_MS, QUERY_MS } from '../connection.ts'
@@ -44,6 +45,8 @@ export async function openClient(
     connectTimeout: 0,
     // Otherwise the server could ask for the operator's files.
     flags: ['-LOCAL_FILES'],
+    // A server must see a token to validate it, so only a verified server may ask for it.
+    enableCleartextPlugin: endpoint.adminAuth === 'token' && checksCertificate(endpoint.tls.mode),
     ...tlsOf(endpoint),
   })
   const client = await withTimeout(host, CONNECT_MS, connecting).catch((error: unknown) => {

@@ -5,9 +5,12 @@ import type { Cause, ErrorTable } from '../causes.ts'
 // biome-ignore format: a table
 const CAUSES: readonly Cause[] = [
   { says: /does not support secure/, is: 'noTls' },
-  { says: /unknown plugin|mysql_clear_password/, is: 'loginRefused', remedy: 'Give the login the plug-in caching_sha2_password, or on MariaDB mysql_native_password.' },
+  { says: /mysql_clear_password/, is: 'wantsCleartext', remedy: message`If the admin Secret holds a cloud token, set ${fieldAt('server.adminAuth')} to token, and ${fieldAt('server.tls.mode')} to verify-full or verify-ca. Otherwise give the admin user the plugin caching_sha2_password, or on MariaDB mysql_native_password.` },
+  { says: /unknown plugin dialog/, withToken: true, is: 'loginRefused', remedy: 'Turn on pam_use_cleartext_plugin on the server.' },
+  { says: /unknown plugin/, is: 'loginRefused', remedy: 'Give the login the plug-in caching_sha2_password, or on MariaDB mysql_native_password.' },
 
   { codes: [1045], atLogin: true, is: 'wrongPassword', remedy: 'The server says the same if the login is for another host, or requires TLS or a client certificate.' },
+  { codes: [1698], atLogin: true, withToken: true, is: 'wrongPassword' },
   { codes: [1698], atLogin: true, is: 'loginRefused', remedy: 'This login works only on the Unix socket. Create one for the operator: see docs/account-sets-login.md.' },
   { codes: [1251, 1524], atLogin: true, is: 'loginRefused', remedy: 'Give the login the plug-in caching_sha2_password, or on MariaDB mysql_native_password.' },
   { codes: [3159], is: 'loginRefused', remedy: message`The server requires TLS. Change ${fieldAt('server.tls.mode')}.` },

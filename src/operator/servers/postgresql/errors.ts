@@ -11,6 +11,7 @@ const CAUSES: readonly Cause[] = [
   { says: /^SASL/, is: 'loginRefused', remedy: 'The operator can log in with a password or a client certificate. Allow one of them in pg_hba.conf.' },
 
   { codes: ['28P01'], is: 'wrongPassword', remedy: 'PostgreSQL says the same after the VALID UNTIL of the login.' },
+  { codes: ['28000'], says: /authentication failed|access token/i, withToken: true, is: 'wrongPassword' },
   { codes: ['28000'], says: /no encryption|SSL off/, is: 'loginRefused', remedy: message`If the server requires TLS, change ${fieldAt('server.tls.mode')}. Otherwise let the operator in with pg_hba.conf.` },
   { codes: ['28000'], says: /pg_hba/, is: 'loginRefused', remedy: message`Let the operator in with pg_hba.conf, or ${SET_ADMIN_DATABASE}.` },
   { codes: ['28000'], says: /certificate/, is: 'loginRefused', remedy: 'The server wants a client certificate for this login, in the keys tls.crt and tls.key.' },
