@@ -27,6 +27,8 @@ export interface Credential {
     readonly accountSet?: string
     /** How clients use TLS, if its Secret says. */
     readonly tls?: ClientTls
+    /** The Service through which people reach the server, if its AccountSet names one. */
+    readonly tunnel?: Tunnel
     /** The name of a team's Credential, on the team itself and on its people's accounts. */
     readonly team?: string
     /** The Kubernetes user whose account this is. A team has it only if you ask for the team by name: then it is you. */
@@ -108,6 +110,17 @@ export interface ClientTls {
   readonly ca?: string
 }
 
+/** The Service through which people open a tunnel to the server, such as a relay to a private database. */
+export interface Tunnel {
+  /** A Service in the Credential's namespace. */
+  readonly service: string
+  readonly port: number
+  /** The server at the end of the tunnel, whose hostname a client verifies. If absent, the account's address applies. */
+  readonly address?: string
+  /** How clients use TLS through the tunnel. If absent, the account's TLS settings apply. */
+  readonly tls?: ClientTls
+}
+
 /** One page of Credentials. */
 export interface CredentialList {
   /** `continue` is set if there are more pages. */
@@ -136,6 +149,8 @@ export interface Issued {
     readonly conditions?: readonly Condition[]
     /** How clients use TLS, if the account's Secret says. */
     readonly tls?: ClientTls
+    /** The Service through which people reach the server, if the account's AccountSet names one. */
+    readonly tunnel?: Tunnel
     /** Only if the account is a person's in a team: the Kubernetes user whose it is. */
     readonly person?: string
     /** Only for a revoke: the format of the account's verifier. */

@@ -4,7 +4,16 @@ import type { Credential, CredentialList, Issued, Minted, Synced } from './api.t
 import { type ApiCall, send } from './call.ts'
 import type { Answer } from './failure.ts'
 
-export type { ClientTls, Condition, Credential, CredentialList, Issued, Minted, Synced } from './api.ts'
+export type {
+  ClientTls,
+  Condition,
+  Credential,
+  CredentialList,
+  Issued,
+  Minted,
+  Synced,
+  Tunnel,
+} from './api.ts'
 export type {
   Answer,
   ClientFailure,

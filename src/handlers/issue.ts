@@ -8,6 +8,7 @@ import { grantTtl } from '../credentials/expiry/ttl.ts'
 import { readAccount } from '../credentials/find/find-account.ts'
 import { readAddress } from '../credentials/secret/address.ts'
 import { readTls } from '../credentials/secret/tls.ts'
+import { readTunnel } from '../credentials/secret/tunnel.ts'
 import { readPerson } from '../credentials/team/secrets.ts'
 import { type IssueResult, issue, type Order } from '../credentials/write/issue.ts'
 import type { Applied } from '../engines/applied.ts'
@@ -193,6 +194,8 @@ function respond(
       address: readAddress(secret),
       accountSet: textAt(secret.metadata.labels, ACCOUNT_SET_LABEL),
       tls: readTls(secret).tls,
+      // Only the team's Secret has it, because a tunnel is opened before the person's Secret exists.
+      tunnel: readTunnel(account.member?.teamSecret ?? secret).tunnel,
       person: account.member?.person ?? readPerson(secret)?.person,
       ...(operation === 'Revoke' && {
         format: account.format.name,

@@ -1,11 +1,11 @@
-/** Finds the admin credentials and a route to the server: directly, or through a tunnel if the host is a Service. */
+/** Finds the admin credentials and a route to the server: directly, or through a tunnel to a Service. */
 
 import type { V1Service } from '@kubernetes/client-node'
 import type { ClusterReader } from '../cluster/reader.ts'
 import { decodeData } from '../core/text.ts'
 import type { PodPort } from '../k8s/endpoint-slices.ts'
 import type { Secret } from '../k8s/objects.ts'
-import { findService } from '../kubectl/address.ts'
+import { type Route, routeToService } from '../kubectl/address.ts'
 import type { AccountSet, ServerSpec } from '../operator/account-set.ts'
 import { readEndpoint } from '../operator/admin-secret/endpoint.ts'
 import { tryEachPassword } from '../operator/admin-secret/other-passwords.ts'
@@ -13,21 +13,26 @@ import type { Endpoint, HostAndPort } from '../operator/database.ts'
 import { isOwnDatabase } from '../operator/servers/access.ts'
 import { nameOf } from '../operator/servers/errors.ts'
 import { SERVERS } from '../operator/servers/index.ts'
-import { findEndpointPods, findServiceOf } from './cluster/service.ts'
+import { findEndpointPods, findServiceOf, requireTunnelService } from './cluster/service.ts'
 import { ImportError } from './findings.ts'
 
-export type Route = NonNullable<ReturnType<typeof findService>>
 export type OpenTunnel = (route: Route) => Promise<{ host: string; port: number; close: () => void }>
 
-export interface Target {
+/** How this machine reaches a server. */
+export interface ServerPath {
+  /** The Service that the host names. */
+  readonly service: V1Service | undefined
+  /** Undefined for a direct connection. */
+  readonly route: Route | undefined
+}
+
+export interface Target extends ServerPath {
   /** The AccountSet's. */
   readonly namespace: string
   readonly endpoint: Endpoint
   /** `--database` first. */
   readonly databases: readonly [string, ...string[]]
-  /** The Service that the host names. */
-  readonly service: V1Service | undefined
-  /** Its pods, if it has no selector. */
+  /** The pods of `service`, if it has no selector. */
   readonly endpointPods: readonly PodPort[]
   readonly adminSecret: Secret
   /** The host of `spec.server.clientHost`, such as a pooler's. */
@@ -59,10 +64,28 @@ export async function findTarget(
   const databases = [endpoint.database, ...others] as const
   const own = databases.find(isOwnDatabase)
   if (own) throw new ImportError(`"${own}" is one of the server's own databases: give the application's`)
-  const service = await findServiceOf(reader, endpoint.host)
+  const { service, route } = await findServerPath(reader, namespace, server, endpoint)
   const endpointPods = service ? await findEndpointPods(reader, service, endpoint.port) : []
   const clientHost = server.clientHost?.replace(/:\d+$/, '')
-  return { namespace, endpoint, databases, adminSecret, service, endpointPods, clientHost }
+  return { namespace, endpoint, databases, adminSecret, service, route, endpointPods, clientHost }
+}
+
+/** Prefers `server.tunnel` to the Service that the host names. In a pod, the connection is always direct. */
+export async function findServerPath(
+  reader: ClusterReader,
+  namespace: string,
+  { tunnel }: ServerSpec,
+  { host, port }: HostAndPort,
+): Promise<ServerPath> {
+  const service = await findServiceOf(reader, host)
+  if (tunnel) {
+    const route = routeToService(namespace, tunnel)
+    if (route) await requireTunnelService(reader, namespace, tunnel)
+    return { service, route }
+  }
+  if (!service || service.spec?.externalName) return { service, route: undefined }
+  const { name = '', namespace: serviceNamespace = namespace } = service.metadata ?? {}
+  return { service, route: routeToService(serviceNamespace, { service: name, port }) }
 }
 
 /** A server that has accepted the admin credentials. */
@@ -73,32 +96,31 @@ export interface ConnectedServer {
 }
 
 /** Logs in as the operator would, runs `work`, and closes the tunnel. */
-export async function withConnection<T>(
-  { endpoint, service }: Target,
+export const withConnection = <T>(
+  target: Target,
   openTunnel: OpenTunnel,
   work: (connected: ConnectedServer) => Promise<T>,
+): Promise<T> =>
+  withHost(target, openTunnel, async (host) => work({ endpoint: await logIn(target.endpoint, host), host }))
+
+/** Opens the tunnel if the path has one, runs `work` with the address to connect to, and closes the tunnel. */
+export async function withHost<T>(
+  { endpoint, service, route }: ServerPath & Pick<Target, 'endpoint'>,
+  openTunnel: OpenTunnel,
+  work: (host: HostAndPort) => Promise<T>,
 ): Promise<T> {
-  const route = findRoute(endpoint, service)
   const tunnel = route && (await openTunnel(route))
-  // The certificate must have the host's name, also through a tunnel.
-  const address = tunnel?.host ?? service?.spec?.externalName
-  const host = {
-    host: endpoint.host,
-    port: tunnel?.port ?? endpoint.port,
-    address,
-    displayName: nameOf(endpoint),
-  }
   try {
-    return await work({ endpoint: await logIn(endpoint, host), host })
+    return await work({
+      // The certificate must have the host's name, also through a tunnel.
+      host: endpoint.host,
+      port: tunnel?.port ?? endpoint.port,
+      address: tunnel?.host ?? service?.spec?.externalName,
+      displayName: nameOf(endpoint),
+    })
   } finally {
     tunnel?.close()
   }
-}
-
-function findRoute({ port }: Endpoint, service: V1Service | undefined): Route | undefined {
-  if (!service || service.spec?.externalName) return undefined
-  const host = `${service.metadata?.name}.${service.metadata?.namespace}.svc`
-  return findService({ scheme: '', host, port, database: '', rest: '' })
 }
 
 async function logIn(endpoint: Endpoint, host: HostAndPort): Promise<Endpoint> {

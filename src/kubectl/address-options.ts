@@ -15,7 +15,7 @@ const LIBPQ_VARIABLES = new Map([
   ['target_session_attrs', 'PGTARGETSESSIONATTRS'],
 ])
 
-/** The certificate does not name a tunnel. The API server has chosen the pod at its end, so the CA's signature is enough. */
+/** The certificate does not name a tunnel, so a client that verifies the host it connects to can verify only the CA. */
 export const throughTunnel = (tls: TlsWithFile | undefined): TlsWithFile | undefined =>
   tls?.mode === 'verify-full' ? { ...tls, mode: 'verify-ca' } : tls
 

@@ -2,11 +2,11 @@ import { isName } from '../client/address.ts'
 import type { Issued } from '../client/client.ts'
 import { toClientTls } from '../core/client-tls.ts'
 import { codeOf } from '../core/error-code.ts'
-import { uriTemplate } from '../core/server-address.ts'
+import { parseServerAddress, uriTemplate } from '../core/server-address.ts'
 import { fillTemplate } from '../core/template.ts'
 import { visible } from '../core/text.ts'
 import { VERSION } from '../version.ts'
-import { askForAddress } from './address.ts'
+import { askForLocation } from './address.ts'
 import { type Calls, createCalls, isTeamNotice } from './calls.ts'
 import { type Issue, parsePluginArguments, type RevokeAll } from './command-line.ts'
 import { type Attempt, EXIT, type Exit, KubectlError, retryAdvice } from './exit-codes.ts'
@@ -86,7 +86,7 @@ const showsPassword = (command: Issue): boolean =>
 
 /** It asks before the mint, because without an address the password could not be printed. */
 async function withAddress(command: Issue & Attempt, calls: Calls): Promise<Issue & Attempt> {
-  const address = await askForAddress(command, calls)
+  const address = parseServerAddress((await askForLocation(command, calls)).address)
   if (address) {
     const render = ({ status }: Issued) => fillTemplate(uriTemplate(address, toClientTls(status.tls)), status)
     return { ...command, render }

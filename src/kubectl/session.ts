@@ -8,7 +8,7 @@ import { codeOf } from '../core/error-code.ts'
 import { parseServerAddress } from '../core/server-address.ts'
 import { visible } from '../core/text.ts'
 import type { TlsWithFile } from '../core/tls-options.ts'
-import { askForAddress, findService } from './address.ts'
+import { askForLocation, atEndOfRoute, findRoute, type Route } from './address.ts'
 import { throughTunnel, withAddressOptions } from './address-options.ts'
 import type { Called, Calls } from './calls.ts'
 import type { Issue, Run } from './command-line.ts'
@@ -48,17 +48,13 @@ const CANNOT_RUN = 126
 export async function prepareSession(run: Run, context: Context): Promise<Session> {
   const { argv, prefix, forward, keep, hold } = run
   const { command, calls, say } = context
-  const { waitMs } = command
+  const { waitMs, timeoutMs } = command
   const program = hold ? undefined : prepareProgram(argv, prefix)
-  const read = keep && forward ? undefined : await calls.get(command.timeoutMs)
+  const read = keep && forward ? undefined : await calls.get(timeoutMs)
   const revokes = !keep && read !== undefined && (await mayRevoke(read, context))
-  const tunnel = await openRoute(run, read, context)
-  const holding = {
-    ...context,
-    tunnel,
-    revokes,
-    read: () => calls.get(command.timeoutMs ?? CHECK_TIMEOUT_MS),
-  }
+  const route = await chooseRoute(run, read, context)
+  const tunnel = route && (await openRoute(route, run, context))
+  const holding = { ...context, tunnel, revokes, read: () => calls.get(timeoutMs ?? CHECK_TIMEOUT_MS) }
 
   let child: ChildProcess | undefined
   let hasStarted = false
@@ -137,7 +133,7 @@ export async function prepareSession(run: Run, context: Context): Promise<Sessio
       if (expiresAt) say(`The password expires at ${visible(expiresAt)}.`)
       if (expiresAt && revokes && !hold) say('It is revoked earlier, when the command exits.')
       const leave = await announce(minted, keep, context)
-      const code = (await awaitPassword(minted, before)) ?? (await runCommand(minted))
+      const code = (await awaitPassword(minted, before)) ?? (await runCommand(atEndOfRoute(minted, route)))
       tunnel?.close()
       // A signal cannot stop the revoke, but a new one ends the wait that follows it.
       interruption = new AbortController()
@@ -181,17 +177,25 @@ const unconfirmedRevokeWarning = (but: string): string =>
 const putOffNotice = (name: string): string =>
   `Another command still uses ${name}. The password ends with the last command, or at its deadline.`
 
-/** Opens the tunnel that `--forward` names, or one to the Service in the account's address, if there is one. */
-async function openRoute(
-  { forward, localPort }: Run,
+/** `--forward` overrides the account's own route. Undefined if the command connects directly. */
+async function chooseRoute(
+  { forward }: Run,
   read: Called<Credential> | undefined,
-  context: Context,
-): Promise<Tunnel | undefined> {
-  const { command, kubectl, say } = context
-  const route = forward
-    ? { forward, namespace: command.namespace }
-    : findService(await findAddress(read, context))
-  if (!route) return undefined
+  { command, calls }: Context,
+): Promise<Route | undefined> {
+  const { namespace } = command
+  if (forward) return { forward, namespace }
+  if (read?.ok) return findRoute(read.value.spec, namespace)
+  return read?.code === EXIT.forbidden
+    ? findRoute(await askForLocation(command, calls), namespace)
+    : undefined
+}
+
+async function openRoute(
+  route: Route,
+  { localPort }: Run,
+  { command, kubectl, say }: Context,
+): Promise<Tunnel> {
   const cluster = { kubectl, namespace: route.namespace, flags: command.target.flags }
   try {
     return await openTunnel(localPort ? { ...route.forward, localPort } : route.forward, cluster, (error) =>
@@ -202,11 +206,6 @@ async function openRoute(
     const advice = adviseOnDeniedTunnel(error.message, route.namespace)
     throw new KubectlError(error.exitCode, [error.message, ...advice].join('\n'))
   }
-}
-
-async function findAddress(read: Called<Credential> | undefined, { command, calls }: Context) {
-  if (read?.ok) return parseServerAddress(read.value.spec.address)
-  return read?.code === EXIT.forbidden ? askForAddress(command, calls) : undefined
 }
 
 const droppedOptionsWarning = (program: string, options: readonly string[]): string =>

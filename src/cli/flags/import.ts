@@ -156,13 +156,20 @@ const serverOptions = (): readonly Option[] => [
   new Option('--admin-secret <NAME>', 'the Secret with the admin credentials (required)'),
   listOption('--admin-secret-keys <FIELD=KEY>', 'a key with an unusual name').argParser(addSecretKey),
   new Option('--admin-user <NAME>', 'the user, if the Secret has only a password'),
+  new Option('--admin-auth <KIND>', 'what the Secret holds (default: password)').choices([
+    'password',
+    'token',
+  ]),
   new Option('--host <HOST>', "a Service or a host name (default: the Secret's)"),
   new Option('--port <PORT>', "default: the Secret's, or the engine's").argParser(integer(1, 65_535)),
+  new Option('--tunnel-service <NAME>', 'the Service of a relay to a private server').argParser(label),
+  new Option('--tunnel-port <PORT>', 'the port of that Service').argParser(integer(1, 65_535)),
   new Option('--database <NAME>', "the application's database (default: the Secret's)"),
   listOption('--additional-databases <NAME>', 'a further database of the application'),
   listOption('--owners <ROLE>', 'PostgreSQL: a role that keeps its objects (default: as found)'),
   new Option('--admin-database <NAME>', 'PostgreSQL: where to log in first (default: postgres)'),
   new Option('--client-host <HOST>', 'where clients connect, such as a pooler'),
+  new Option('--pooler-auth-user <NAME>', "PostgreSQL: PgBouncer's auth_user, to give it a lookup table"),
   listOption('--replicas <HOST>', 'a replica, where a revoke must end sessions too'),
   new Option('--cluster-name <NAME>', 'if two clusters use this server'),
   new Option('--allow-open-sessions', 'accept a login that cannot end sessions'),
@@ -175,13 +182,31 @@ const serverOptions = (): readonly Option[] => [
 const withoutGaps = (fields: object): object =>
   Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined))
 
-function toTls(mode: unknown, caSecret: unknown): object | undefined {
-  return (mode ?? caSecret) === undefined ? undefined : withoutGaps({ mode, caSecret })
+/** Undefined if none of the fields is set. */
+function toGroup(fields: object): object | undefined {
+  const group = withoutGaps(fields)
+  return Object.keys(group).length > 0 ? group : undefined
 }
 
 /** The CRD's rules check the result later. */
 function toServerSpec(flags: OptionValues): ServerSpec {
-  const { tlsMode, tlsCaSecret, clientTlsMode, clientTlsCaSecret, engine, adminSecret, ...fields } = flags
-  const tls = { tls: toTls(tlsMode, tlsCaSecret), clientTLS: toTls(clientTlsMode, clientTlsCaSecret) }
-  return { engine, adminSecret, ...withoutGaps({ ...fields, ...tls }) }
+  const {
+    engine,
+    adminSecret,
+    tlsMode,
+    tlsCaSecret,
+    clientTlsMode,
+    clientTlsCaSecret,
+    tunnelService,
+    tunnelPort,
+    poolerAuthUser,
+    ...fields
+  } = flags
+  const groups = {
+    tls: toGroup({ mode: tlsMode, caSecret: tlsCaSecret }),
+    clientTLS: toGroup({ mode: clientTlsMode, caSecret: clientTlsCaSecret }),
+    tunnel: toGroup({ service: tunnelService, port: tunnelPort }),
+    poolerAuth: toGroup({ user: poolerAuthUser }),
+  }
+  return { engine, adminSecret, ...withoutGaps({ ...fields, ...groups }) }
 }

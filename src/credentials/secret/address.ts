@@ -6,8 +6,8 @@ import type { Secret } from '../../k8s/objects.ts'
 export const ADDRESS = 'credentials.cozystack.io/address'
 
 /** Undefined if the annotation is missing or invalid. An invalid one is never shown, because it may hold a password. */
-export function readAddress({ metadata }: Secret): string | undefined {
-  const address = parseServerAddress(textAt(metadata.annotations, ADDRESS))
+export function readAddress({ metadata }: Secret, annotation = ADDRESS): string | undefined {
+  const address = parseServerAddress(textAt(metadata.annotations, annotation))
   return address && `${address.scheme}://${address.rest}`
 }
 

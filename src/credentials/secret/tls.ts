@@ -7,25 +7,28 @@ export const TLS_MODE = 'credentials.cozystack.io/tls-mode'
 export const TLS_CA = 'credentials.cozystack.io/tls-ca'
 
 /** `tls` is undefined if the Secret has neither annotation. No problem quotes a value, which may hold a key. */
-export function readTls({ metadata }: Secret): {
+export function readTls(
+  { metadata }: Secret,
+  keys = { mode: TLS_MODE, ca: TLS_CA },
+): {
   readonly tls: ClientTls | undefined
   readonly problems: readonly string[]
 } {
-  const mode = textAt(metadata.annotations, TLS_MODE)
-  const text = textAt(metadata.annotations, TLS_CA)
+  const mode = textAt(metadata.annotations, keys.mode)
+  const text = textAt(metadata.annotations, keys.ca)
   if (mode === undefined && text === undefined) return { tls: undefined, problems: [] }
 
   const ca = text === undefined ? {} : toPublicCa(text)
   const tls = toClientTls({ mode: mode ?? 'verify-full', ca: ca.pem })
   const problems: string[] = []
-  if (ca.problem) problems.push(`the annotation ${TLS_CA} is ignored: it ${ca.problem}`)
+  if (ca.problem) problems.push(`the annotation ${keys.ca} is ignored: it ${ca.problem}`)
   if (text?.includes('PRIVATE KEY'))
-    problems.push(`the annotation ${TLS_CA} has a private key: remove it, and replace that key`)
+    problems.push(`the annotation ${keys.ca} has a private key: remove it, and replace that key`)
   if (mode !== undefined && mode !== tls?.mode) {
     const remedy = isTlsMode(mode)
-      ? `${mode} needs a CA in ${TLS_CA}`
+      ? `${mode} needs a CA in ${keys.ca}`
       : `it must be one of ${TLS_MODES.join(', ')}`
-    problems.push(`the annotation ${TLS_MODE} counts as verify-full: ${remedy}`)
+    problems.push(`the annotation ${keys.mode} counts as verify-full: ${remedy}`)
   }
   return { tls, problems }
 }

@@ -17,6 +17,7 @@ import { identifyDeclarer } from '../secret/ownership.ts'
 import { requiresReason } from '../secret/reason.ts'
 import { type AccountRecord, type HistoryEntry, type Origin, readRecord } from '../secret/record.ts'
 import { readTls } from '../secret/tls.ts'
+import { type AccountTunnel, readTunnel } from '../secret/tunnel.ts'
 import { guessFormat } from '../secret/value-location.ts'
 import { teamCredential } from '../team/names.ts'
 import { readPerson, readTeam, TEAM_FORMAT } from '../team/secrets.ts'
@@ -42,6 +43,7 @@ export interface CredentialView {
     readonly address?: string
     readonly accountSet?: string
     readonly tls?: ClientTls
+    readonly tunnel?: AccountTunnel
     /** The name of a team's Credential, on the team and on its people's accounts. */
     readonly team?: string
     readonly person?: string
@@ -97,6 +99,7 @@ export function readCredential(secret: StoredSecret): StoredCredential | undefin
   const expiresAt = readExpiryTime(secret, record)
   const limit = describeLimit(secret, origin, record?.history[0]?.at, expiresAt)
   const { tls, problems: tlsProblems } = readTls(secret)
+  const { tunnel, problems: tunnelProblems } = readTunnel(secret)
   const remarks = [
     problem,
     finding,
@@ -105,13 +108,18 @@ export function readCredential(secret: StoredSecret): StoredCredential | undefin
     findAddressProblem(secret),
     warnOfPasswordOption(secret),
     ...tlsProblems,
+    ...tunnelProblems,
   ]
   const message = remarks.filter(Boolean).join('; ')
   const labels = app ? { [GROUP_LABEL]: app.group, [KIND_LABEL]: app.kind, [NAME_LABEL]: app.name } : {}
   // A password that somebody chose may look like a hash. A generated one never does.
   const format = origin === 'Migrated' ? undefined : guessFormat(value)
   const { key, isTemplated } = declaredLocation(secret)
-  const spec = { ...describeSpec(secret, account, last?.format), ...(tls && { tls }) }
+  const spec = {
+    ...describeSpec(secret, account, last?.format),
+    ...(tls && { tls }),
+    ...(tunnel && { tunnel }),
+  }
   const view = {
     metadata: { name, namespace, uid, resourceVersion, creationTimestamp, labels },
     spec,

@@ -3,6 +3,7 @@
 import type { V1Service } from '@kubernetes/client-node'
 import { type ClusterReader, ReadError } from '../../cluster/reader.ts'
 import { listReadyPods, type PodPort, slicesOf } from '../../k8s/endpoint-slices.ts'
+import type { ServerSpec } from '../../operator/account-set.ts'
 import { ImportError } from '../findings.ts'
 
 /** NAME.NAMESPACE, NAME.NAMESPACE.svc or NAME.NAMESPACE.svc.DOMAIN. */
@@ -34,6 +35,23 @@ export async function findServiceOf(reader: ClusterReader, host: string): Promis
   const service = await readService()
   if (service) return service
   throw new ImportError(`the namespace ${namespace} has no Service "${name}": correct --host or --namespace`)
+}
+
+/** Reports a wrong name or port before the tunnel is opened, whose own error would not name the setting. */
+export async function requireTunnelService(
+  reader: ClusterReader,
+  namespace: string,
+  { service: name, port }: NonNullable<ServerSpec['tunnel']>,
+): Promise<void> {
+  const service = await reader.get('v1/services', name, namespace)
+  if (!service)
+    throw new ImportError(
+      `the namespace ${namespace} has no Service "${name}": create the relay, or correct --tunnel-service (spec.server.tunnel.service)`,
+    )
+  if (!service.spec?.ports?.some((each) => each.port === port))
+    throw new ImportError(
+      `the Service ${namespace}/${name} has no port ${port}: correct --tunnel-port (spec.server.tunnel.port)`,
+    )
 }
 
 /** The pods behind one port of a Service without a selector. Empty for any other Service. */

@@ -19,13 +19,15 @@ import { FORMAT } from '../../credentials/secret/ownership.ts'
 import { REQUIRE_REASON } from '../../credentials/secret/reason.ts'
 import { type HistoryEntry, readRecord } from '../../credentials/secret/record.ts'
 import { TLS_CA, TLS_MODE } from '../../credentials/secret/tls.ts'
+import { TUNNEL, TUNNEL_ADDRESS, TUNNEL_TLS_CA, TUNNEL_TLS_MODE } from '../../credentials/secret/tunnel.ts'
 import { shortDigest, valueId } from '../../credentials/secret/value-location.ts'
 import { MAX_PERSON_BYTES } from '../../credentials/team/names.ts'
 import { PERSON, TEAM_FORMAT, TEAM_OWNER } from '../../credentials/team/secrets.ts'
 import type { Secret, StoredSecret } from '../../k8s/objects.ts'
-import { type AccountSet, type AccountSpec, DUAL_PASSWORD } from '../account-set.ts'
+import { type AccountSet, type AccountSpec, DUAL_PASSWORD, type ServerSpec } from '../account-set.ts'
 import type { DesiredPassword } from '../database.ts'
 import { SERVERS } from '../servers/index.ts'
+import { type TunnelEnd, tunnelTlsMode } from './tunnel.ts'
 
 /** The annotations that follow the AccountSet. */
 const MANAGED = [
@@ -35,6 +37,10 @@ const MANAGED = [
   ADDRESS,
   TLS_MODE,
   TLS_CA,
+  TUNNEL,
+  TUNNEL_ADDRESS,
+  TUNNEL_TLS_MODE,
+  TUNNEL_TLS_CA,
   DUAL_PASSWORD,
   REQUIRE_REASON,
   TEAM_OWNER,
@@ -48,7 +54,7 @@ const cut = (text: string | undefined) => (text ? cutBytes(text, MAX_BYTES) : un
 
 /** A CA is longer than that, so a summary has its digest. */
 const summarizeAnnotation = (key: keyof Annotations, text: string | undefined) =>
-  key === TLS_CA && text !== undefined ? hash('sha256', text) : cut(text)
+  (key === TLS_CA || key === TUNNEL_TLS_CA) && text !== undefined ? hash('sha256', text) : cut(text)
 
 /** A summary of limited size. Never log or show it: it has the verifier. */
 export interface AccountSecret {
@@ -141,10 +147,11 @@ export interface Declaration {
   readonly annotations: Annotations
 }
 
-/** What the server's Secrets say about clients. Both are undefined while the admin Secret cannot be read. */
+/** What the server's Secrets say about clients. All are undefined while the admin Secret cannot be read. */
 export interface ForClients {
   readonly address?: string | undefined
   readonly clientCa?: PublicCa | undefined
+  readonly tunnelEnd?: TunnelEnd | undefined
 }
 
 export const declare = (
@@ -164,11 +171,22 @@ export const declare = (
   },
 })
 
-export const declareForClients = (set: AccountSet, { address, clientCa }: ForClients): Annotations => ({
+export const declareForClients = (
+  set: AccountSet,
+  { address, clientCa, tunnelEnd }: ForClients,
+): Annotations => ({
   ...(address && { [ADDRESS]: address }),
   // Even without its CA: it is better that a client fails than that it connects without a check.
   [TLS_MODE]: set.spec.server.clientTLS?.mode,
   ...(clientCa && !clientCa.problem && { [TLS_CA]: clientCa.pem }),
+  ...declareTunnel(set.spec.server, tunnelEnd),
+})
+
+const declareTunnel = (server: ServerSpec, end: TunnelEnd | undefined): Annotations => ({
+  [TUNNEL]: server.tunnel && `${server.tunnel.service}:${server.tunnel.port}`,
+  [TUNNEL_TLS_MODE]: tunnelTlsMode(server),
+  ...(end && { [TUNNEL_ADDRESS]: end.address }),
+  ...(end && !end.ca.problem && { [TUNNEL_TLS_CA]: end.ca.pem }),
 })
 
 export const fitsDeclaration = (secret: AccountSecret, { username, annotations }: Declaration): boolean =>

@@ -1,0 +1,42 @@
+/** An account's Secret can name the Service through which people open a tunnel to the server. */
+import type { ClientTls } from '../../core/client-tls.ts'
+import { textAt } from '../../core/json.ts'
+import type { Secret } from '../../k8s/objects.ts'
+import { readAddress } from './address.ts'
+import { readTls } from './tls.ts'
+
+/** SERVICE:PORT, in the Secret's namespace. */
+export const TUNNEL = 'credentials.cozystack.io/tunnel'
+/** The next three replace the account's address and TLS settings for a client that uses the tunnel. */
+export const TUNNEL_ADDRESS = 'credentials.cozystack.io/tunnel-address'
+export const TUNNEL_TLS_MODE = 'credentials.cozystack.io/tunnel-tls-mode'
+export const TUNNEL_TLS_CA = 'credentials.cozystack.io/tunnel-tls-ca'
+
+export interface AccountTunnel {
+  readonly service: string
+  readonly port: number
+  readonly address?: string
+  readonly tls?: ClientTls
+}
+
+const SERVICE_AND_PORT = /^([a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?):([1-9]\d{0,4})$/
+const HIGHEST_PORT = 65_535
+
+/** `tunnel` is undefined if the annotation is missing or invalid. No problem quotes a value. */
+export function readTunnel(secret: Secret): {
+  readonly tunnel: AccountTunnel | undefined
+  readonly problems: readonly string[]
+} {
+  const text = textAt(secret.metadata.annotations, TUNNEL)
+  if (text === undefined) return { tunnel: undefined, problems: [] }
+
+  const [, service, digits] = SERVICE_AND_PORT.exec(text) ?? []
+  const port = Number(digits)
+  if (!service || port > HIGHEST_PORT) {
+    const problem = `the annotation ${TUNNEL} is ignored: it must be SERVICE:PORT, such as orders-relay:5432`
+    return { tunnel: undefined, problems: [problem] }
+  }
+  const address = readAddress(secret, TUNNEL_ADDRESS)
+  const { tls, problems } = readTls(secret, { mode: TUNNEL_TLS_MODE, ca: TUNNEL_TLS_CA })
+  return { tunnel: { service, port, ...(address && { address }), ...(tls && { tls }) }, problems }
+}
