@@ -147,5 +147,6 @@ export function createClusterReader(fetch: Fetch) {
 
 interface ListOptions {
   readonly labelSelector?: string
+  readonly fieldSelector?: string
   readonly isMetadataOnly?: boolean
 }

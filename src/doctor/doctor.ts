@@ -7,6 +7,7 @@ import { describeCrash } from '../core/error-code.ts'
 import { AGGREGATED_GROUP } from '../kubectl/flags.ts'
 import { checkAccountSets } from './account-sets.ts'
 import { checkAccounts } from './accounts.ts'
+import { checkAdminToken } from './admin-tokens.ts'
 import {
   checkAggregation,
   checkAuthorization,
@@ -32,6 +33,7 @@ import {
 } from './permissions.ts'
 import { checkDeployment, checkMintService } from './pods.ts'
 import { checkApi, checkCaBundles, checkCertificate, checkRequest } from './serving.ts'
+import { checkTunnel } from './tunnels.ts'
 import { findUnguardedServiceAccounts } from './unguarded.ts'
 
 /** Collects findings. A call that fails ends only its own check. */
@@ -200,6 +202,10 @@ async function examineAccounts(
   if (secrets) await run('accounts', () => checkAccounts(reader, live))
   if (secrets) await run('definitions', () => checkDefinitions(reader, live, namespace))
   if (accountSets) await run('account-sets', () => checkAccountSets(live, installation))
+  for (const set of accountSets ?? []) {
+    await run('account-sets', () => checkTunnel(reader, set))
+    await run('account-sets', () => checkAdminToken(reader, set))
+  }
   await run('logins', () => checkLogins(live, installation))
   await run('logins', () =>
     checkOrphans(reader, accounts, { namespace, logins }, (read) => attempt('logins', read)),
