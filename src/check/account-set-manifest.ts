@@ -16,6 +16,9 @@ import { readNamespace } from './namespaces.ts'
 const SERVER = {
   engine: String,
   adminSecret: String,
+  adminSecretKeys: { password: String },
+  adminAuth: String,
+  tunnel: { service: String, port: Number },
   database: String,
   createDatabase: Boolean,
   additionalDatabases: [String],

@@ -9,11 +9,13 @@ import { warnOfDatabaseName } from '../operator/servers/access.ts'
 import { warnOfBroadRole } from '../operator/servers/broad-roles.ts'
 import { warnOfAccessScope } from './access-scope.ts'
 import { type AccountSetManifest, type DeclaredUser, holdsAdoptedPassword } from './account-set-manifest.ts'
+import { warnOfOverwrittenToken } from './admin-token.ts'
 import type { Input } from './input.ts'
 import { fullName, isNamedBy, type LoginManifest } from './login-manifest.ts'
 import { warnOfManagedAdminUser } from './managed-admin-user.ts'
 import { mayBeSame } from './namespaces.ts'
 import { failed, type Outcome } from './outcome.ts'
+import { warnOfTunnel } from './tunnel.ts'
 
 export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome {
   if (set.problems.length > 0) return failed(set.problems)
@@ -51,6 +53,8 @@ export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome 
       ...warnOfAccessScope(set),
       warnOfManagedAdminUser(set, input),
       warnOfRotatedAdminSecret(set, input),
+      warnOfOverwrittenToken(set, input),
+      warnOfTunnel(set, input),
       ...set.users.map((user) => findUnlisted(user, input)),
     ]),
   }

@@ -8,18 +8,30 @@ import { EndpointError, findLegacyDatabaseName, findLegacyUsername } from '../ad
 import { type PasswordTime, readPasswordTime } from '../admin-secret/rotation.ts'
 import type { AdminPasswords, Database, Endpoint, PasswordSource } from '../database.ts'
 import { readClientCa } from '../kubernetes/client-ca.ts'
+import { describeTunnelEnd, type TunnelEnd } from '../kubernetes/tunnel.ts'
 import { type LegacyNames, resolveLegacyNames } from './legacy-names.ts'
 import type { OperatorServices } from './services.ts'
 import type { Problem } from './status.ts'
 
 export type DatabaseOrProblem =
-  | { readonly database: Database; readonly address: string; readonly clientCa: PublicCa }
-  | { readonly problem: Problem; readonly address?: undefined; readonly clientCa?: undefined }
+  | {
+      readonly database: Database
+      readonly address: string
+      readonly clientCa: PublicCa
+      readonly tunnelEnd: TunnelEnd
+    }
+  | {
+      readonly problem: Problem
+      readonly address?: undefined
+      readonly clientCa?: undefined
+      readonly tunnelEnd?: undefined
+    }
 
 interface Open {
   readonly database: Database
   readonly address: string
   readonly clientCa: PublicCa
+  readonly tunnelEnd: TunnelEnd
   /** Without its passwords, so that a new password alone keeps the connection and any grants in progress. */
   readonly endpoint: Endpoint
   /** What the admin Secret has held, also without the passwords. */
@@ -95,9 +107,11 @@ export function createDatabaseCache({ cluster, openDatabase, now, resyncMs }: Op
     const hasLastingPassword = passwords.password !== undefined && spec.server.adminAuth !== 'token'
     open = {
       database:
-        open?.database ?? openDatabase({ ...endpoint, ...passwords, passwordSource: followPasswords(latest) }),
+        open?.database ??
+        openDatabase({ ...endpoint, ...passwords, passwordSource: followPasswords(latest) }),
       address,
       clientCa,
+      tunnelEnd: describeTunnelEnd(set, endpoint),
       endpoint,
       given,
       latest,
@@ -117,7 +131,8 @@ export function createDatabaseCache({ cluster, openDatabase, now, resyncMs }: Op
 
   /** Reads the Secrets only now and then, so that a mint does not wait for that. */
   async function reach(set: AccountSet, mustRead: boolean): Promise<DatabaseOrProblem> {
-    const isCurrent = isFresh(open?.readAt, resyncMs, now()) && isDeepStrictEqual(open?.set.spec.server, set.spec.server)
+    const isCurrent =
+      isFresh(open?.readAt, resyncMs, now()) && isDeepStrictEqual(open?.set.spec.server, set.spec.server)
     if (open && isCurrent && !mustRead) return open
     try {
       return await reopen(set)

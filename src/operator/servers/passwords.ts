@@ -11,7 +11,10 @@ type Connect<T> = (endpoint: Endpoint, host: HostAndPort) => Promise<T>
 export const isRejectedLogin = (error: unknown): boolean =>
   error instanceof Outage && error.reason === 'LoginRefused' && !(error instanceof ConnectionLimit)
 
-export const listPasswords = ({ password, otherPasswords = [] }: AdminPasswords) => [password, ...otherPasswords]
+export const listPasswords = ({ password, otherPasswords = [] }: AdminPasswords) => [
+  password,
+  ...otherPasswords,
+]
 
 /**
  * Starts with the password that worked last, so that the server does not log a failed login for each connection. If the
