@@ -71,10 +71,11 @@ export const LAYERS: Readonly<Record<string, string>> = {
   charts: 'core',
 
   // The commands. Of these, only `import` and `rotate-admin` log in to a database.
-  check: `${INSPECTION} charts manifests operator/servers node:path`,
-  doctor: `${INSPECTION} check manifests cluster config kubectl node platform/sync node:net @kubernetes/*`,
+  check: `${INSPECTION} charts manifests operator/servers operator/admin-secret node:path`,
+  doctor: `${INSPECTION} check manifests operator/admin-secret cluster config kubectl node platform/sync node:net @kubernetes/*`,
   import: `${RESOURCES} ${DATABASE} charts client controller formats operator/converge pg yaml operator/servers operator/admin-secret k8s/node-* cluster engines formats manifests kubectl logins node:* @kubernetes/*`,
   rotate: `${RESOURCES} client controller kubectl logins`,
+  'rotate-admin': `${DATABASE} k8s controller credentials formats logins operator/servers operator/admin-secret operator/connections node:util`,
   'platform/jobs': `${ACCOUNTS} ${PLATFORM} platform platform/conversion`,
   'local-server': `${LOCAL} handlers app.ts services.ts`,
   demo: `${LOCAL} local-server kubectl`,

@@ -27,6 +27,10 @@ async function main(args: readonly string[]): Promise<number | undefined> {
       const { runRotate } = await import('./cli/run/rotate.ts')
       return runRotate(command)
     }
+    case 'rotate-admin': {
+      const { runRotateAdmin } = await import('./cli/run/rotate-admin.ts')
+      return runRotateAdmin(command)
+    }
     case 'ui': {
       const { runUi } = await import('./cli/run/local.ts')
       await runUi(command)

@@ -57,6 +57,9 @@ export async function writeManifests(out: string, image: string): Promise<void> 
     await writeFile(join(out, `install-${name}.yaml`), manifests)
   }
 
+  // It needs the names of an AccountSet and its Secret, so it has no install file.
+  await writeFile(join(chart, 'manifests/rotate-admin.yaml'), await render(['deploy/rotate-admin']))
+
   await run('helm', ['package', chart, '--version', VERSION, '--app-version', VERSION], scratch.path)
   // Helm and npm give their archives the same name.
   await cp(join(scratch.path, `mintonce-${VERSION}.tgz`), join(out, 'mintonce-chart.tgz'))

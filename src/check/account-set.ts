@@ -9,6 +9,7 @@ import { warnOfDatabaseName } from '../operator/servers/access.ts'
 import { warnOfBroadRole } from '../operator/servers/broad-roles.ts'
 import { warnOfAccessScope } from './access-scope.ts'
 import { type AccountSetManifest, type DeclaredUser, holdsAdoptedPassword } from './account-set-manifest.ts'
+import { warnOfAdminRotation } from './admin-rotation.ts'
 import { warnOfOverwrittenToken } from './admin-token.ts'
 import type { Input } from './input.ts'
 import { fullName, isNamedBy, type LoginManifest } from './login-manifest.ts'
@@ -53,6 +54,7 @@ export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome 
       ...warnOfAccessScope(set),
       warnOfManagedAdminUser(set, input),
       warnOfRotatedAdminSecret(set, input),
+      ...warnOfAdminRotation(set, input),
       warnOfOverwrittenToken(set, input),
       warnOfTunnel(set, input),
       ...set.users.map((user) => findUnlisted(user, input)),

@@ -5,6 +5,7 @@ import type { EngineOperator, Reference } from '../engines/engine.ts'
 import { workloads } from '../engines/workloads.ts'
 import { type Consumer, toConsumers } from '../logins/consumers/consumers.ts'
 import { type AccountSetManifest, isAccountSet, readAccountSet } from './account-set-manifest.ts'
+import { type AdminRotation, readAdminRotation } from './admin-rotation-job.ts'
 import { type ContainerInputs, readContainerInputs } from './container-inputs.ts'
 import { asFinished } from './draft/draft.ts'
 import { findOperator, groupOf, isKnown } from './kinds.ts'
@@ -28,6 +29,8 @@ export interface Entry {
   readonly containerInputs: ContainerInputs | undefined
   readonly login: LoginManifest | undefined
   readonly accountSet: AccountSetManifest | undefined
+  /** For a CronJob that runs `mintonce rotate-admin`. */
+  readonly adminRotation: AdminRotation | undefined
   /** For an unknown kind: the account Secrets whose names occur in it. */
   readonly mentions: ReadonlySet<string>
   /** The PostgreSQL roles for which it has the statement ALTER ROLE … SET role. */
@@ -66,6 +69,7 @@ export function toEntry(object: Json, draft = asFinished(object)): Entry {
     containerInputs: isWorkload ? readContainerInputs(kind, object) : undefined,
     login: isLogin(object) ? readLogin(object, draft) : undefined,
     accountSet: isAccountSet(object) ? readAccountSet(object, draft) : undefined,
+    adminRotation: readAdminRotation(object),
     mentions: new Set(mayReadSecrets(object) ? texts.flatMap(findAccountSecret) : []),
     alteredRoles: new Set(texts.flatMap(findAlteredRoles)),
     hookWeight: findHookWeight(object),

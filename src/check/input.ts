@@ -30,6 +30,7 @@ export function indexInput(entries: readonly Entry[], origin: Origin) {
   const listings = logins.map((login) => ({ login, namespace: login.accountNamespace }))
   const declaredUsers = entries.flatMap(({ accountSet }) => accountSet?.users ?? [])
   const declaredTeams = entries.flatMap(({ accountSet }) => accountSet?.teams ?? [])
+  const rotations = entries.flatMap(({ adminRotation }) => adminRotation ?? [])
   const byOperator = Map.groupBy(entries, ({ operator }) => operator)
   const lists = new Map([...byOperator].map(([operator, own]) => [operator, groupByKind(own)]))
 
@@ -58,6 +59,9 @@ export function indexInput(entries: readonly Entry[], origin: Origin) {
     declaredUsers: indexBy(declaredUsers, ({ credential }) => [credential]),
     /** The teams of AccountSets, likewise. */
     declaredTeams: indexBy(declaredTeams, ({ credential }) => [credential]),
+
+    /** The CronJobs that run `mintonce rotate-admin`, by the name of their AccountSet. */
+    adminRotations: indexBy(rotations, ({ accountSet }) => [accountSet]),
 
     // The valid Logins:
     loginsByName: indexBy(logins, ({ name }) => [name]),

@@ -29,11 +29,13 @@ import {
   type SweepCommand,
 } from './flags/platform.ts'
 import { declareRotate, type RotateCommand } from './flags/rotate.ts'
+import { declareRotateAdmin, type RotateAdminCommand } from './flags/rotate-admin.ts'
 import type { OnParsed } from './flags/shared.ts'
 
 export type Command =
   | ImportCommand
   | RotateCommand
+  | RotateAdminCommand
   | UiCommand
   | DemoCommand
   | DevCommand
@@ -47,7 +49,7 @@ export type Command =
   | ConvertCommand
 
 const GROUPS = {
-  'Everyday commands:': [declareImport, declareRotate, declareUi, declareDemo, declareDev],
+  'Everyday commands:': [declareImport, declareRotate, declareRotateAdmin, declareUi, declareDemo, declareDev],
   'Diagnostics:': [declareCheck, declareDoctor],
   'Controllers and scheduled jobs:': [declareDeliver, declareOperator, declareExpire],
   'Platform commands:': [declareSweep, declareAdoptAndSeed, declareConvert, declareDefinitionCheck],

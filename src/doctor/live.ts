@@ -7,7 +7,7 @@ import { readNamespace } from '../check/namespaces.ts'
 import { isMeantAsAccount } from '../check/secret-manifest.ts'
 import type { ClusterReader } from '../cluster/reader.ts'
 import { forEachLimited } from '../core/concurrency.ts'
-import type { Json } from '../core/json.ts'
+import { type Json, textAt } from '../core/json.ts'
 import { SECRET_SUFFIX } from '../credentials/naming.ts'
 import { hasAccountLabel } from '../credentials/secret/account-secret.ts'
 import { identifyDeclarer } from '../credentials/secret/ownership.ts'
@@ -17,6 +17,7 @@ import { workloads } from '../engines/workloads.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
 import { LOGIN_API_VERSION, type Login, secretName } from '../logins/login.ts'
 import { ACCOUNT_SET_API_VERSION, ACCOUNT_SETS, type AccountSet } from '../operator/account-set.ts'
+import { ROTATION_STARTED_AT } from '../operator/admin-secret/rotation.ts'
 
 export interface Live {
   readonly accounts: readonly StoredSecret[]
@@ -37,12 +38,14 @@ const FEW_NAMESPACES = 3
 
 const asSecret = (item: StoredSecret): StoredSecret => ({ ...item, apiVersion: 'v1', kind: 'Secret' })
 
-/** Reads the data of account Secrets only. Of the others, the checks need just the names. */
+/** Reads the data of account Secrets only. Of the others, the checks need just the names and one annotation. */
 export async function readSecrets(reader: ClusterReader, namespace: string | undefined) {
   const others = await reader.collect('v1/secrets', namespace, { isMetadataOnly: true }, (secret) => {
     if (hasAccountLabel(secret)) return undefined
     const { name, namespace, uid } = secret.metadata
-    return { metadata: { name, namespace, uid }, isUnlabelled: isUnlabelledAccount(secret) }
+    const startedAt = textAt(secret.metadata.annotations, ROTATION_STARTED_AT)
+    const annotations = startedAt === undefined ? undefined : { [ROTATION_STARTED_AT]: startedAt }
+    return { metadata: { name, namespace, uid, annotations }, isUnlabelled: isUnlabelledAccount(secret) }
   })
   const accounts = [...(await reader.list('v1/secrets', namespace, { labelSelector: ACCOUNT_SELECTOR }))]
   const names: Json[] = []
@@ -184,7 +187,7 @@ function createFilter({ accounts, logins }: Subjects, namespaces: ReadonlySet<st
     const consumers = CONSUMER_KINDS.includes(entry.kind)
       ? [...entry.consumers].filter(([name]) => isOurs(name))
       : []
-    const matters = references.length > 0 || consumers.length > 0 || entry.alteredRoles.size > 0
+    const matters = references.length > 0 || consumers.length > 0 || entry.alteredRoles.size > 0 || entry.adminRotation
     return matters ? { ...entry, references, consumers: new Map(consumers) } : undefined
   }
 }

@@ -69,6 +69,9 @@ operator:
   namespaces: []
   # Merged into the requests and limits of the operator.
   resources: {}
+  # Each entry creates a CronJob that rotates the admin password of one AccountSet. See docs/admin-password.md.
+  # It needs namespace, accountSet and adminSecret, and can have caSecret, schedule and allowSuperuser.
+  rotateAdmin: []
 
 # Serves the page at /ui/. It needs a login proxy in front, and that proxy's issuer in env. See docs/page.md.
 ui:

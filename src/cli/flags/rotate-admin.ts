@@ -1,0 +1,39 @@
+/** The flags and help of `mintonce rotate-admin`. */
+import type { Command as Parser } from 'commander'
+import type { ClusterOptions } from '../../cluster/connect.ts'
+import { isDnsSubdomain } from '../../k8s/names.ts'
+import { addClusterCommand, clusterOf, label, type OnParsed, textThat } from './shared.ts'
+
+export interface RotateAdminCommand {
+  readonly is: 'rotate-admin'
+  readonly cluster: ClusterOptions
+  /** Defaults to the context's namespace. */
+  readonly namespace: string | undefined
+  readonly name: string
+  readonly allowSuperuser: boolean
+  readonly usesTunnel: boolean
+}
+
+const setName = textThat(isDnsSubdomain, 'Give only the name of an AccountSet, and its namespace with -n.')
+
+export function declareRotateAdmin(program: Parser, onParsed: OnParsed<RotateAdminCommand>): void {
+  addClusterCommand(program, 'rotate-admin', {
+    summary: "Rotate the password of an AccountSet's admin user",
+    details: 'If it is interrupted, run it again. See docs/admin-password.md.',
+    example: 'orders -n db',
+  })
+    .argument('<ACCOUNTSET>', 'the name of the AccountSet', setName)
+    .option('-n, --namespace <NAME>', "the AccountSet's namespace (default: the context's)", label)
+    .option('--allow-superuser', "rotate even if the admin user is a superuser or a cloud's master user")
+    .option('--no-tunnel', 'connect to the server directly, as from a pod or over a VPN')
+    .action((name, flags) =>
+      onParsed({
+        is: 'rotate-admin',
+        cluster: clusterOf(flags),
+        namespace: flags.namespace,
+        name,
+        allowSuperuser: flags.allowSuperuser ?? false,
+        usesTunnel: flags.tunnel,
+      }),
+    )
+}

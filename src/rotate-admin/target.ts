@@ -1,0 +1,75 @@
+/** Reads the AccountSet and its Secrets, and logs in with whichever password the server has. */
+import { isDeepStrictEqual } from 'node:util'
+import type { StoredSecret } from '../k8s/objects.ts'
+import type { AccountSet } from '../operator/account-set.ts'
+import { readEndpoint } from '../operator/admin-secret/endpoint.ts'
+import type { AdminPasswords, Endpoint, HostAndPort } from '../operator/database.ts'
+import { tryEachPassword } from '../operator/servers/passwords.ts'
+import type { Cluster } from './cluster.ts'
+import { RotationError } from './error.ts'
+import { type Candidate, listCandidates } from './secret.ts'
+import type { OpenSession, Session } from './servers/session.ts'
+
+export interface Target {
+  readonly set: AccountSet
+  /** The AccountSets that name the same admin Secret, including `set`. */
+  readonly readers: readonly AccountSet[]
+  /** Without passwords. */
+  readonly endpoint: Endpoint
+  /** Returns the current admin Secret. Rejects if it now describes another server or user. */
+  readonly readSecret: () => Promise<StoredSecret>
+}
+
+const withoutPasswords = ({ password: _first, otherPasswords: _others, passwordHint: _hint, ...rest }: Endpoint) => rest
+
+export async function findTarget(cluster: Cluster, namespace: string, name: string): Promise<Target> {
+  const sets = await cluster.listAccountSets(namespace)
+  const set = sets.find(({ metadata }) => metadata.name === name)
+  if (!set) throw new RotationError(`AccountSet "${name}" does not exist in namespace ${namespace}`)
+  const { server } = set.spec
+  if (server.adminAuth === 'token')
+    throw new RotationError(
+      `AccountSet "${name}" has spec.server.adminAuth: token, so its admin Secret holds a short-lived token and no password to rotate`,
+    )
+
+  async function getSecret(secretName: string): Promise<StoredSecret> {
+    const secret = await cluster.getSecret(namespace, secretName)
+    if (secret) return secret
+    throw new RotationError(`Secret "${secretName}" does not exist in namespace ${namespace}`)
+  }
+  const ca = server.tls?.caSecret ? await getSecret(server.tls.caSecret) : undefined
+  const toEndpoint = (secret: StoredSecret) => withoutPasswords(readEndpoint(set, secret, ca))
+  const endpoint = toEndpoint(await getSecret(server.adminSecret))
+
+  async function readSecret(): Promise<StoredSecret> {
+    const secret = await getSecret(server.adminSecret)
+    if (isDeepStrictEqual(toEndpoint(secret), endpoint)) return secret
+    throw new RotationError(`the connection details in Secret "${server.adminSecret}" have changed. Run the command again`)
+  }
+  const readers = sets.filter(({ spec }) => spec.server.adminSecret === server.adminSecret)
+  return { set, readers, endpoint, readSecret }
+}
+
+/** Also returns the password that the server has accepted, which shows which key belongs to the admin user. */
+export async function logIn(
+  openSession: OpenSession,
+  { set, endpoint, readSecret }: Target,
+  host: HostAndPort,
+): Promise<{ readonly session: Session; readonly accepted: Candidate }> {
+  let candidates = listCandidates(set.spec.server, await readSecret())
+  function current(): AdminPasswords {
+    const [password, ...otherPasswords] = candidates.map((candidate) => candidate.password)
+    return { password, otherPasswords }
+  }
+  /** Another run may have finished in the meantime. */
+  async function refresh(): Promise<void> {
+    candidates = await readSecret()
+      .then((secret) => listCandidates(set.spec.server, secret))
+      .catch(() => candidates)
+  }
+  const connect = tryEachPassword(async (attempt) => ({
+    session: await openSession(attempt, host),
+    accepted: candidates.find(({ password }) => password === attempt.password) as Candidate,
+  }))
+  return connect({ ...endpoint, passwordSource: { current, refresh } }, host)
+}
