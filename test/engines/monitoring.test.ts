@@ -8,6 +8,7 @@ import { connect } from 'node:tls'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { KUBE_ORIGIN } from '../../src/k8s/send.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../src/operator/account-set.ts'
+import { ROTATED_AT } from '../../src/operator/admin-secret/rotation.ts'
 import { GROUP } from '../support/control-plane/aggregated.ts'
 import { definitionsAreServed } from '../support/control-plane/established.ts'
 import {
@@ -201,6 +202,33 @@ test('the alert for an AccountSet without its admin Secret starts, and names its
   }
   await place.plane.apply([{ apiVersion: ACCOUNT_SET_API_VERSION, kind: 'AccountSet', metadata, spec }])
   await expect.poll(startedAlerts, SOON).toContain(`AccountSet ${shop.db}/orders is not ready.`)
+})
+
+test('a Login gets a series for its overdue time only once it has a schedule', async () => {
+  const overdue = () => values(`mintonce_login_rotation_overdue_seconds{namespace="${shop.namespace}"}`)
+  expect(await overdue()).toEqual([])
+  await shop.edit({ rotation: { schedule: '@yearly' } })
+  await expect.poll(overdue, SOON).toHaveLength(1)
+})
+
+test('the alert for an old admin password starts, and names its AccountSet', async () => {
+  const [closedPort] = await freePorts(1)
+  await place.admin.create(shop.paths.accounts, {
+    metadata: { name: 'admin', annotations: { [ROTATED_AT]: '2020-01-01T00:00:00Z' } },
+    stringData: { username: 'mintonce', password: 'unused' },
+  })
+  const metadata = { name: 'billing', namespace: shop.db }
+  const server = {
+    engine: 'postgresql',
+    adminSecret: 'admin',
+    host: '127.0.0.1',
+    port: closedPort,
+    database: 'app',
+  }
+  const spec = { server, accounts: [{ name: 'jane', role: 'app' }] }
+  await place.plane.apply([{ apiVersion: ACCOUNT_SET_API_VERSION, kind: 'AccountSet', metadata, spec }])
+  const summary = `The admin password of AccountSet ${shop.db}/billing was last rotated`
+  await expect.poll(startedAlerts, SOON).toContainEqual(expect.stringContaining(summary))
 })
 
 test('every metric of the alerts exists, and every query of the dashboard returns numbers', async () => {
