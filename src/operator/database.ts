@@ -1,6 +1,14 @@
 /** What the operator asks of a database. Nothing behind this interface knows Kubernetes. */
 import type { Message } from '../core/message.ts'
-import type { AccountSpec, Drift, OtherUsers, PrivilegeSpec, ServerSpec, UserStatus } from './account-set.ts'
+import type {
+  AccountSpec,
+  Drift,
+  OtherUsers,
+  PoolerAuthStatus,
+  PrivilegeSpec,
+  ServerSpec,
+  UserStatus,
+} from './account-set.ts'
 
 export interface HostAndPort {
   readonly host: string
@@ -20,6 +28,8 @@ export interface Endpoint extends HostAndPort {
   readonly passwordHint?: Message | undefined
   /** The operator tries these if the server rejects `password`. */
   readonly otherPasswords?: readonly string[] | undefined
+  /** Supersedes the three fields above, because the admin password can change while a connection is open. */
+  readonly passwordSource?: PasswordSource | undefined
   /** The application's database. */
   readonly database?: string | undefined
   readonly additionalDatabases?: readonly string[] | undefined
@@ -39,6 +49,15 @@ export interface Endpoint extends HostAndPort {
     readonly cert?: string | undefined
     readonly key?: string | undefined
   }
+}
+
+export type AdminPasswords = Pick<Endpoint, 'password' | 'otherPasswords' | 'passwordHint'>
+
+export interface PasswordSource {
+  /** What the admin Secret held when it was last read. */
+  readonly current: () => AdminPasswords
+  /** Reads the admin Secret again. Never rejects. */
+  readonly refresh: () => Promise<void>
 }
 
 /** Never log or show this: it has the verifier. */
@@ -220,6 +239,8 @@ export interface Converged {
   readonly cannotRevoke?: string | undefined
   /** Why the database of `createDatabase` is not there yet. */
   readonly lacksDatabase?: string | undefined
+  /** Absent without `poolerAuth`. */
+  readonly poolerAuth?: PoolerAuthStatus | undefined
 }
 
 /** A write that has undone a change by something other than the operator. */
