@@ -95,3 +95,45 @@ metadata:
 spec:
   policyName: mintonce-logins-workloads
   validationActions: [Deny]
+---
+# This has no effect in a cluster without Argo Rollouts.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: mintonce-logins-rollouts
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: logins
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [argoproj.io]
+        apiVersions: ["*"]
+        resources: [rollouts]
+        operations: [UPDATE]
+  matchConditions:
+    - name: the-helper-itself
+      expression: request.userInfo.username == 'system:serviceaccount:mintonce:mintonce-logins'
+  variables:
+    # Each level of the object, before and after, with the fields that may differ there.
+    - name: levels
+      expression: >-
+        [[dyn(oldObject.metadata), dyn(object.metadata), dyn(['generation', 'managedFields'])],
+        [dyn(oldObject.spec), dyn(object.spec), dyn(['restartAt'])]]
+  validations:
+    - expression: >-
+        variables.levels.all(level, [level[0], level[1]].all(side, side.all(field,
+        field in level[2] || (field in level[0] && field in level[1] && level[0][field] == level[1][field]))))
+      message: the Login controller may change only spec.restartAt of a Rollout
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: mintonce-logins-rollouts
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: logins
+spec:
+  policyName: mintonce-logins-rollouts
+  validationActions: [Deny]

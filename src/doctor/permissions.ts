@@ -1,5 +1,5 @@
 /** What the mint service may do, and the admission policies that limit it. */
-import type { V1ResourceAttributes } from '@kubernetes/client-node'
+import type { V1ClusterRole, V1ResourceAttributes } from '@kubernetes/client-node'
 import type { ClusterReader } from '../cluster/reader.ts'
 import { forEachLimited } from '../core/concurrency.ts'
 import { BINDING } from '../credentials/chosen-namespaces.ts'
@@ -210,6 +210,15 @@ export async function checkTeamPermissions(
 /** The operator's manifests of version 0.3.0 have neither this role nor the policy that limits it. */
 const hasPeopleRole = (reader: ClusterReader) => reader.get(`${RBAC}/v1/clusterroles`, PEOPLE)
 
+/** The manifests of earlier versions have neither this rule nor the policy that limits it. */
+async function grantsRollouts(reader: ClusterReader): Promise<boolean> {
+  const role: V1ClusterRole | undefined = await reader.get(
+    `${RBAC}/v1/clusterroles`,
+    'mintonce:logins:applications',
+  )
+  return role?.rules?.some(({ resources }) => resources?.includes('rollouts')) === true
+}
+
 export async function checkPolicies(
   reader: ClusterReader,
   installation: Installation,
@@ -220,6 +229,11 @@ export async function checkPolicies(
     ['mintonce-ca-bundle', 'self-signed/admission-policy', setting(installation, 'MINTONCE_TLS_CA_SECRET')],
     ['mintonce-logins-secrets', 'logins/admission-policy', loginController],
     ['mintonce-logins-workloads', 'logins/admission-policy', loginController],
+    [
+      'mintonce-logins-rollouts',
+      'logins/admission-policy',
+      loginController && (await grantsRollouts(reader)),
+    ],
     ['mintonce-operator-secrets', 'operator/admission-policy', operator],
     ['mintonce-operator-authors', 'operator/admission-policy', operator],
     ['mintonce-people', 'operator/people', operator && (await hasPeopleRole(reader))],

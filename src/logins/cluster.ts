@@ -5,8 +5,10 @@ import { call, createApis, mergePatch } from '../controller/client.ts'
 import { readList } from '../controller/responses.ts'
 import { createTurns } from '../controller/throttle.ts'
 import type { Fetch } from '../core/deps.ts'
+import { toTimestamp } from '../core/text.ts'
 import { joinPath, toScopeSegments } from '../k8s/names.ts'
-import type { Consumer } from './consumers/consumers.ts'
+import { type Consumer, kubectlName } from './consumers/consumers.ts'
+import { rolloutsIn } from './consumers/kinds.ts'
 import { type ConsumerListOptions, createConsumerLists } from './consumers/lists.ts'
 import { PASSWORD_MANAGER } from './consumers/old-pods.ts'
 import { readPodsVersion } from './consumers/watches.ts'
@@ -33,6 +35,19 @@ export function createCluster(fetch: Fetch, listOptions: ConsumerListOptions = {
   async function pauseRestarts(namespace: string, bytes: number): Promise<void> {
     const endTurn = await takeTurn(namespace)
     endTurn(bytes * PATCH_COST)
+  }
+
+  async function restart(
+    namespace: string,
+    workload: Consumer,
+    path: string,
+    body: object,
+    isDryRun: boolean,
+  ) {
+    const query = new URLSearchParams({ fieldManager: MANAGER, ...(isDryRun && { dryRun: 'All' }) })
+    const patch = mergePatch(fetch, `${path}?${query}`, body)
+    const bytes = (await call(`restart ${kubectlName(workload)}`, patch).catch(unless(404))) ?? 0
+    if (bytes > LARGE_WORKLOAD_BYTES) await pauseRestarts(namespace, bytes)
   }
 
   return {
@@ -84,16 +99,29 @@ export function createCluster(fetch: Fetch, listOptions: ConsumerListOptions = {
 
     async annotatePods(
       namespace: string,
-      { kind, name }: Consumer,
+      workload: Consumer,
       annotations: Record<string, string>,
       { isDryRun = false } = {},
     ) {
       const body = { spec: { template: { metadata: { annotations } } } }
-      const path = joinPath('apis', 'apps', 'v1', 'namespaces', namespace, `${kind}s`, name)
-      const query = new URLSearchParams({ fieldManager: MANAGER, ...(isDryRun && { dryRun: 'All' }) })
-      const patch = mergePatch(fetch, `${path}?${query}`, body)
-      const bytes = (await call(`restart ${kind}/${name}`, patch).catch(unless(404))) ?? 0
-      if (bytes > LARGE_WORKLOAD_BYTES) await pauseRestarts(namespace, bytes)
+      const path = joinPath('apis', 'apps', 'v1', 'namespaces', namespace, `${workload.kind}s`, workload.name)
+      await restart(namespace, workload, path, body, isDryRun)
+    },
+
+    /**
+     * Fails with a conflict if the Rollout has changed since it was listed. It may have one replica by now, or another
+     * Login may have set a later time.
+     */
+    async setRestartAt(namespace: string, rollout: Consumer, time: number, { isDryRun = false } = {}) {
+      const precondition = !isDryRun && { metadata: { resourceVersion: rollout.argo?.resourceVersion } }
+      const body = { ...precondition, spec: { restartAt: toTimestamp(time) } }
+      await restart(
+        namespace,
+        rollout,
+        `${rolloutsIn(namespace).path}${joinPath(rollout.name)}`,
+        body,
+        isDryRun,
+      )
     },
 
     createEvent,

@@ -85,19 +85,19 @@ export const ROTATABLE_REASONS: Readonly<Record<'NoObstacle' | Obstacle['reason'
       "Exempt the helper's updates from the webhook. Or use two accounts, and restart by hand.",
     ],
     ManualRestart: [
-      'A restart would not replace the pods. The workload is paused, has the update strategy `OnDelete` or a partition, or [belongs to another controller](../platform/resources.md#an-application-on-knative).',
+      'A restart would not replace the pods. The workload is paused, has the update strategy `OnDelete` or a partition, or [belongs to another controller](../platform/resources.md#an-application-on-knative). It may also be an [Argo Rollout that cannot be restarted](../argo-rollouts.md#troubleshooting).',
       'With one account. Another controller causes only a warning, because it may replace the pods itself.',
       "Use two accounts. During a rotation, follow the Login's message.",
     ],
     FailedRollout: [
-      "A Deployment's new pods have not become ready within its progress deadline.",
+      'The new pods of a Deployment or an Argo Rollout have not become ready within its progress deadline.',
       'With one account, while an old pod is ready.',
       'Make the new pods start, or roll back.',
     ],
     OrderedRollout: [
-      'The Login has one account, and a StatefulSet replaces no pod while one is unready. If its readiness probe needs the database, the rollout would stop.',
+      'The Login has one account, and a StatefulSet or an Argo Rollout stops replacing pods while they are unready. If its readiness probe needs the database, the rollout would stop.',
       'No.',
-      'Use two accounts, or `podManagementPolicy: Parallel`.',
+      'Use two accounts. For a StatefulSet, `podManagementPolicy: Parallel` also works.',
     ],
     NoRestart: [
       'The Login has `restart: false`, but a workload reads the password only when it starts. It will be locked out unless something else, such as your pipeline, restarts it.',

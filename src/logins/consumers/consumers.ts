@@ -4,14 +4,27 @@ import { read } from '../../engines/shape.ts'
 import type { Login } from '../login.ts'
 import { findLiterals, findUses, type SecretUsage } from './uses.ts'
 
-/** The kinds that the Login controller restarts. */
+/** The kinds that the Login controller restarts with an annotation in the pod template. */
 const WORKLOADS = ['deployment', 'statefulset', 'daemonset'] as const
 
 /**
  * Why a restart does not replace the pods of a workload. `undone`: another controller has removed the restart
- * annotation. `foreign`: the Login controller does not restart this kind.
+ * annotation. `foreign`: the Login controller does not restart this kind. `oneReplica`: an Argo Rollout whose only pod a
+ * restart would evict. `workloadRef`: a Deployment that holds the pod template of a Rollout.
  */
-export type RestartBlocker = 'paused' | 'OnDelete' | 'partition' | 'Knative' | 'undone' | 'foreign'
+export type RestartBlocker =
+  'paused' | 'OnDelete' | 'partition' | 'Knative' | 'undone' | 'foreign' | 'oneReplica' | 'workloadRef'
+
+interface ArgoRollout {
+  readonly resourceVersion: string
+  readonly restartAt: number | undefined
+  /** Argo has neither finished nor canceled the restart for `restartAt`. */
+  readonly isRestarting: boolean
+  /** The object that holds its pod template, as kubectl names it. */
+  readonly workloadRef: string | undefined
+  /** Argo scales that object to zero. */
+  readonly scalesDownWorkload: boolean
+}
 
 export interface Consumer {
   /** As kubectl names it, such as `pod`, `deployment` or `cronjob`. */
@@ -36,10 +49,12 @@ export interface Consumer {
   readonly restartBlocker?: RestartBlocker | undefined
   /** Why the API server rejects the restart. */
   readonly restartRejection?: string | undefined
-  /** A StatefulSet with a readiness probe, which replaces no pod while one is unready. */
+  readonly hasReadinessProbe?: boolean
+  /** A StatefulSet or an Argo Rollout with a readiness probe, whose restart stalls while pods are unready. */
   readonly waitsForReadyPods?: boolean
   /** When a CronJob last ran with success. */
   readonly succeededAt?: number | undefined
+  readonly argo?: ArgoRollout
 
   // Only for a pod:
   /** The workload that controls it, as kubectl names it. */
@@ -56,6 +71,8 @@ export const kubectlName = ({ kind, name }: Pick<Consumer, 'kind' | 'name'>): st
 
 export const isPod = ({ kind }: Consumer): boolean => kind === 'pod'
 
+export const isArgoRollout = ({ kind }: Consumer): boolean => kind === 'rollout'
+
 export const isReadyPod = ({ hasStarted, unreadySince }: Consumer): boolean =>
   hasStarted === true && unreadySince === undefined
 
@@ -65,17 +82,22 @@ export const isBatch = ({ kind, controller }: Consumer): boolean =>
 
 const isWorkloadKind = (kind: string): boolean => WORKLOADS.some((workload) => workload === kind)
 
-/** Whether workloads of this kind are listed in addition to their pods. */
+/** Whether workloads of this kind are always listed in addition to their pods. */
 export const isListedController = (controller: string | undefined): boolean =>
   isWorkloadKind(controller?.split('/')[0] ?? '')
 
-/** Knative would undo a restart of its Deployments at once. */
-export const isRestartable = ({ kind, restartBlocker }: Consumer): boolean =>
-  isWorkloadKind(kind) && restartBlocker !== 'Knative'
+/** A restart would be undone at once, cause downtime, or start a canary. With other blockers, it is only ineffective. */
+const NEVER_RESTARTED: readonly (RestartBlocker | undefined)[] = ['Knative', 'oneReplica', 'workloadRef']
+
+export const isRestartable = (consumer: Consumer): boolean =>
+  (isWorkloadKind(consumer.kind) || isArgoRollout(consumer)) &&
+  !NEVER_RESTARTED.includes(consumer.restartBlocker)
 
 const RESTART_PREFIX = 'login.credentials.cozystack.io/'
 /** A password's id is much shorter. */
 const MAX_ID_LENGTH = 64
+/** Kubernetes does not limit the length of the kind and the name in a reference. */
+const MAX_NAME_LENGTH = 320
 
 /** The annotation that holds the password's id. Each Login has its own, because a workload may use several. */
 export const restartAnnotation = ({ metadata }: Login): string => `${RESTART_PREFIX}${metadata.name}`
@@ -83,6 +105,7 @@ export const restartAnnotation = ({ metadata }: Login): string => `${RESTART_PRE
 const METADATA = {
   name: String,
   generation: Number,
+  resourceVersion: String,
   creationTimestamp: String,
   deletionTimestamp: String,
   ownerReferences: [{ kind: String, name: String, controller: Boolean }],
@@ -103,6 +126,10 @@ const WORKLOAD_STATUS = {
   lastSuccessfulTime: String,
   conditions: [{ reason: String }],
 }
+const ROLLOUT = {
+  spec: { restartAt: String, workloadRef: { kind: String, name: String, scaleDown: String } },
+  status: { restartedAt: String },
+}
 const CONTAINER_STATUSES = [{ restartCount: Number, state: Object }]
 const POD_STATUS = {
   conditions: [{ type: String, status: String, lastTransitionTime: String }],
@@ -110,13 +137,17 @@ const POD_STATUS = {
   containerStatuses: CONTAINER_STATUSES,
 }
 
+/** Takes the place of a Secret's name. Every Argo Rollout is also filed under it, for `linkRollouts`. */
+export const ALL_ROLLOUTS = ''
+
 /**
  * The object as a consumer of each Secret that it references, by Secret name. `kind`, such as Deployment, is a
  * parameter because list items have none. The object is plain JSON, from a manifest or from the API server.
  */
 export function toConsumers(kind: string, object: Json): ReadonlyMap<string, Consumer> {
   const template = findTemplate(kind, object)
-  const uses = findUses(at(template, 'spec'))
+  const uses = new Map(findUses(at(template, 'spec')))
+  if (kind === 'Rollout') uses.set(ALL_ROLLOUTS, { variables: [], files: [], fixedFiles: [] })
   if (uses.size === 0) return new Map()
 
   const { name, creationTimestamp } = read(METADATA, object.metadata)
@@ -131,6 +162,7 @@ export function toConsumers(kind: string, object: Json): ReadonlyMap<string, Con
     literals: hasListedWorkload ? undefined : findLiterals(at(template, 'spec')),
     hasReloader: [object, template].flatMap(annotationsOf).some(isReloaderAnnotation),
     ...(kind === 'Pod' ? describePod(object) : describeWorkload(kubectlKind, object)),
+    ...(kind === 'Rollout' && { argo: describeRollout(object) }),
   }
   return new Map([...uses].map(([secret, taken]) => [secret, { ...common, uses: taken }]))
 }
@@ -167,8 +199,22 @@ function describeWorkload(kind: string, object: Json) {
     hasFailedRollout: status.conditions.some(({ reason }) => reason === 'ProgressDeadlineExceeded'),
     isScaledToZero: replicas === 0,
     restartBlocker: findRestartBlocker(kind, object),
+    hasReadinessProbe: hasProbe,
     waitsForReadyPods: kind === 'statefulset' && podManagementPolicy !== 'Parallel' && hasProbe,
     succeededAt: Date.parse(status.lastSuccessfulTime) || undefined,
+  }
+}
+
+function describeRollout(object: Json): ArgoRollout {
+  const { spec, status } = read(ROLLOUT, object)
+  const { kind, name, scaleDown } = spec.workloadRef
+  const restartAt = Date.parse(spec.restartAt) || undefined
+  return {
+    resourceVersion: read(METADATA, object.metadata).resourceVersion,
+    restartAt,
+    isRestarting: restartAt !== undefined && restartAt !== Date.parse(status.restartedAt),
+    workloadRef: name ? `${kind.toLowerCase()}/${name}`.slice(0, MAX_NAME_LENGTH) : undefined,
+    scalesDownWorkload: scaleDown === 'onsuccess' || scaleDown === 'progressively',
   }
 }
 
@@ -176,7 +222,9 @@ function isRollingOut(kind: string, object: Json): boolean {
   const status = read(WORKLOAD_STATUS, object.status)
   const { generation = 0 } = read(METADATA, object.metadata)
   // Until its controller has seen a change, the counts are about the earlier template.
-  const isStatusBehind = generation > (status.observedGeneration ?? generation)
+  // An Argo Rollout reports its generation as a string.
+  const isStatusBehind =
+    generation > Number(status.observedGeneration ?? textAt(object, 'status', 'observedGeneration'))
   if (isStatusBehind) return true
   if (kind === 'daemonset') return (status.currentNumberScheduled ?? 0) > (status.updatedNumberScheduled ?? 0)
   return (status.replicas ?? 0) > (status.updatedReplicas ?? 0)
@@ -185,11 +233,19 @@ function isRollingOut(kind: string, object: Json): boolean {
 function findRestartBlocker(kind: string, object: Json): RestartBlocker | undefined {
   if (kind === 'job' || kind === 'cronjob') return undefined
   if (kind === 'ksvc' || findOwner(object)?.kind === 'Revision') return 'Knative'
+  if (kind === 'rollout') return hasOneReplica(object) ? 'oneReplica' : undefined
   if (!isWorkloadKind(kind)) return 'foreign'
   const { paused, updateStrategy } = read(WORKLOAD_SPEC, object.spec)
   if (paused) return 'paused'
   if (updateStrategy.type === 'OnDelete') return 'OnDelete'
   return updateStrategy.rollingUpdate.partition ? 'partition' : undefined
+}
+
+/** The default is one, but a manifest that omits the field usually leaves it to an autoscaler. */
+function hasOneReplica(object: Json): boolean {
+  const { replicas } = read(WORKLOAD_SPEC, object.spec)
+  const isLive = read(METADATA, object.metadata).resourceVersion !== ''
+  return replicas === 1 || (replicas === undefined && isLive)
 }
 
 function describePod(pod: Json) {
@@ -207,17 +263,22 @@ function describePod(pod: Json) {
   }
 }
 
-/** A Deployment's ReplicaSet has the Deployment's name, and then the hash that its pods have as a label. */
+/** The kinds that own ReplicaSets. Each names a ReplicaSet after itself and the hash that the pods have in this label. */
+const HASH_LABELS = { deployment: 'pod-template-hash', rollout: 'rollouts-pod-template-hash' }
+
 export function findController(pod: Json): string | undefined {
   const owner = findOwner(pod)
   if (!owner) return undefined
-  const suffix = `-${textAt(pod, 'metadata', 'labels', 'pod-template-hash')}`
-  const isOfDeployment = owner.kind === 'ReplicaSet' && owner.name.endsWith(suffix)
-  const name = isOfDeployment
-    ? `deployment/${owner.name.slice(0, -suffix.length)}`
-    : `${owner.kind.toLowerCase()}/${owner.name}`
-  // Kubernetes does not limit the length of these fields.
-  return name.slice(0, 320)
+  const workload = owner.kind === 'ReplicaSet' ? findReplicaSetOwner(pod, owner.name) : undefined
+  return (workload ?? `${owner.kind.toLowerCase()}/${owner.name}`).slice(0, MAX_NAME_LENGTH)
+}
+
+function findReplicaSetOwner(pod: Json, replicaSet: string): string | undefined {
+  for (const [kind, label] of Object.entries(HASH_LABELS)) {
+    const suffix = `-${textAt(pod, 'metadata', 'labels', label)}`
+    if (replicaSet.endsWith(suffix)) return `${kind}/${replicaSet.slice(0, -suffix.length)}`
+  }
+  return undefined
 }
 
 const hasFields = (object: Json): boolean => Object.keys(object).length > 0

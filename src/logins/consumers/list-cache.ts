@@ -6,6 +6,7 @@ import type { Fetch } from '../../core/deps.ts'
 import type { Json } from '../../core/json.ts'
 import { releasable } from '../../core/time-limit.ts'
 import type { Name } from '../login.ts'
+import { isRolloutPod } from './argo-rollouts.ts'
 import type { Consumer } from './consumers.ts'
 import type { Survey } from './survey.ts'
 import { watchConsumers } from './watches.ts'
@@ -14,10 +15,10 @@ import { watchConsumers } from './watches.ts'
 const CACHE_TTL_MS = 40_000
 /** About 250 pods and workloads. */
 const LARGE_LISTS_BYTES = 1_000_000
-/** Each one takes five connections. */
+/** Each one takes up to six connections. */
 const MAX_WATCHED_NAMESPACES = 8
 
-/** One round of the five lists in one namespace. */
+/** One round of lists in one namespace. */
 export interface Round {
   readonly survey: Survey
   /** By kind: the resourceVersion that the survey has reached. */
@@ -89,6 +90,8 @@ export function createListCache(fetch: Fetch, signal: AbortSignal | undefined, o
       keepLonger(namespace, entry)
       const podsVersion = entry.round.versions.get('Pod') ?? ''
       const consumers = await entry.round.survey.consumersOf(name)
+      // Only a new list shows whether the CRD or the permission for Rollouts has been added since.
+      if (!entry.round.versions.has('Rollout') && consumers?.some(isRolloutPod)) return undefined
       return consumers && { consumers, podsVersion }
     },
   }

@@ -46,11 +46,10 @@ export function createConsumerLists(
   }
 
   async function listKinds(namespace: string, { survey, versions }: Round, onBytes: (bytes: number) => void) {
-    for (const { kind, plural, path, query } of consumerKindsIn(namespace)) {
+    for (const { kind, plural, path, query, isOptional } of consumerKindsIn(namespace)) {
       const onItem = (object: Json) => survey.put(kind, object, makeRoom)
       const list = readList(fetch, { what: plural, path, query, onItem, onBytes })
-      // The roles of earlier versions lack permission to list CronJobs, which matter only for the checks.
-      const version = await (kind === 'CronJob' ? list.catch(unless(403)) : list)
+      const version = await (isOptional ? list.catch(unless(403)).catch(unless(404)) : list)
       if (version !== undefined) versions.set(kind, version)
     }
   }

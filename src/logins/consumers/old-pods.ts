@@ -2,8 +2,9 @@
 import type { V1Secret } from '@kubernetes/client-node'
 import type { Login } from '../login.ts'
 import type { Delivery } from '../secret/secret.ts'
-import { type Consumer, isBatch, isPod, kubectlName, restartAnnotation } from './consumers.ts'
-import { describeRestartBlocker, findRestartCommand, kubectlIn } from './remedies.ts'
+import { isRolloutPod } from './argo-rollouts.ts'
+import { type Consumer, isArgoRollout, isBatch, isPod, kubectlName, restartAnnotation } from './consumers.ts'
+import { describeRestartBlocker, describeUnlistedRollout, findRestartCommand, kubectlIn } from './remedies.ts'
 
 /** Only writes of a new password use this field manager, so its entry records the time of the last delivery. */
 export const PASSWORD_MANAGER = 'mintonce-deliver'
@@ -22,15 +23,21 @@ interface Rollout {
   readonly now: number
 }
 
+/** A pod created up to this time, by the API server's clock, may have read an earlier password. */
+export function findOldUntil(secret: V1Secret, last: Delivery): number {
+  const written = secret.metadata?.managedFields?.find(({ manager }) => manager === PASSWORD_MANAGER)?.time
+  const deliveredAt = written?.getTime() ?? Date.parse(last.at) + CLOCK_SKEW_MS
+  return deliveredAt + KUBELET_LAG_MS
+}
+
 /** The pods that may hold an earlier password, and the workloads that have not been restarted for this one. */
 export function findOldConsumers(consumers: readonly Consumer[], rollout: Rollout): readonly Consumer[] {
   const { login, secret, last, now } = rollout
-  const written = secret.metadata?.managedFields?.find(({ manager }) => manager === PASSWORD_MANAGER)?.time
-  const deliveredAt = written?.getTime() ?? Date.parse(last.at) + CLOCK_SKEW_MS
+  const oldUntil = findOldUntil(secret, last)
   const isStatusCurrent = now > Date.parse(last.at) + STATUS_LAG_MS
   return consumers.filter((consumer) => {
     const isRestarted = consumer.annotations[restartAnnotation(login)] === last.id
-    const isNewer = consumer.createdAt > deliveredAt + KUBELET_LAG_MS
+    const isNewer = consumer.createdAt > oldUntil
     return !isRestarted && !isNewer && !hasReadNothing(consumer, isStatusCurrent)
   })
 }
@@ -100,6 +107,10 @@ function advise(
   if (!pod.controller) return act(`Nothing replaces ${name}. Wait until it ends, or run: ${deletePod}`)
   if (isBatch(pod))
     return wait(`Wait until ${pod.controller} has finished, or run: ${kubectl} delete ${pod.controller}`)
+  if (!workload && isRolloutPod(pod))
+    return act(
+      `They stay because ${describeUnlistedRollout(pod.controller)}. Update that role, or run: ${deletePod}`,
+    )
   if (!workload)
     return act(
       `The helper does not restart ${pod.controller}. Unless it is replacing its pods, run: ${deletePod}`,
@@ -109,7 +120,21 @@ function advise(
   if (cause) {
     const command = findRestartCommand(namespace, workload)
     const remedy = command ? `Run: ${command}` : `${otherwise} its pods one at a time. Run: ${deletePod}`
-    return act(`They stay because ${cause}. ${remedy}`)
+    const alternative =
+      workload.restartBlocker === 'oneReplica' ? `. Or accept the downtime, and run: ${deletePod}` : ''
+    return act(`They stay because ${cause}. ${remedy}${alternative}`)
+  }
+  if (isArgoRollout(workload)) {
+    if (!workload.argo?.isRestarting)
+      return act(
+        `They stay although Argo Rollouts has ended the restart of ${pod.controller}. ${otherwise} its pods one at a time. Run: ${deletePod}`,
+      )
+    if (pod.unreadySince !== undefined)
+      return act(
+        `Argo Rollouts evicts no pod of ${pod.controller} while too many are unready. If ${name} stays, run: ${deletePod}`,
+      )
+    const progress = `Wait for Argo Rollouts to restart ${pod.controller}. It evicts a pod only while enough others are ready and PodDisruptionBudgets allow it`
+    return wait([progress, caution].filter(Boolean).join('. '))
   }
   if (workload.waitsForReadyPods && pod.unreadySince !== undefined)
     return act(`They stay because ${pod.controller} replaces no pod while one is unready. Run: ${deletePod}`)

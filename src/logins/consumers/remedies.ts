@@ -1,5 +1,5 @@
 /** For each cause that keeps old pods running: what it is, and what a person can do about it. */
-import { type Consumer, kubectlName, type RestartBlocker } from './consumers.ts'
+import { type Consumer, isArgoRollout, kubectlName, type RestartBlocker } from './consumers.ts'
 
 /** Each continues a sentence that starts with the workload's name. */
 const RESTART_BLOCKERS: Readonly<Record<RestartBlocker, string>> = {
@@ -9,11 +9,19 @@ const RESTART_BLOCKERS: Readonly<Record<RestartBlocker, string>> = {
   Knative: 'belongs to Knative, which undoes a restart',
   undone: 'has lost its restart, through a rollback or a controller',
   foreign: 'is not a kind that the helper restarts',
+  oneReplica: 'has one replica, which a restart would evict before its replacement is ready',
+  workloadRef: 'holds the pod template of an Argo Rollout, where a restart would start an update',
 }
+
+/** Explains a pod whose Rollout is missing from the lists. */
+export const describeUnlistedRollout = (name: string): string =>
+  `the Login controller cannot see ${name} (its ClusterRole mintonce:logins:applications must allow list, watch and patch on rollouts.argoproj.io)`
 
 /** Why the Login controller cannot replace the pods of this workload. Undefined if it can. */
 export function describeRestartBlocker(workload: Consumer): string | undefined {
   const { restartBlocker, restartRejection } = workload
+  if (restartBlocker === 'foreign' && isArgoRollout(workload))
+    return describeUnlistedRollout(kubectlName(workload))
   if (restartBlocker) return `${kubectlName(workload)} ${RESTART_BLOCKERS[restartBlocker]}`
   return (
     restartRejection &&
@@ -25,7 +33,8 @@ export function describeRestartBlocker(workload: Consumer): string | undefined {
 export function findRestartCommand(namespace: string | undefined, workload: Consumer): string | undefined {
   const { restartBlocker, restartRejection } = workload
   const name = kubectlName(workload)
-  if (restartBlocker && restartBlocker !== 'paused') return undefined
+  if (restartBlocker === 'oneReplica') return `${kubectlIn(namespace)} scale ${name} --replicas=2`
+  if (isArgoRollout(workload) || (restartBlocker && restartBlocker !== 'paused')) return undefined
   const resume = restartBlocker === 'paused' ? [`${kubectlIn(namespace)} rollout resume ${name}`] : []
   const restart = restartRejection ? [`${kubectlIn(namespace)} rollout restart ${name}`] : []
   return [...resume, ...restart].join(' && ')

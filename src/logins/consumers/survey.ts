@@ -1,7 +1,8 @@
 /** Holds the consumers of the Login Secrets in one namespace, with a memory limit for each Secret. */
 import { type Json, textAt } from '../../core/json.ts'
 import { nextTurn } from '../../core/time-limit.ts'
-import { type Consumer, toConsumers } from './consumers.ts'
+import { linkRollouts } from './argo-rollouts.ts'
+import { ALL_ROLLOUTS, type Consumer, toConsumers } from './consumers.ts'
 
 const MIB = 2 ** 20
 /** A typical consumer takes about 350 bytes. */
@@ -17,11 +18,17 @@ interface SecretConsumers {
   isDropped: boolean
 }
 
+const createEmpty = (): SecretConsumers => ({ texts: new Map(), bytes: 0, isDropped: false })
+
+const parseAll = ({ texts }: SecretConsumers): readonly Consumer[] =>
+  [...texts.values()].map((text) => JSON.parse(text))
+
 export type Survey = ReturnType<typeof createSurvey>
 
 export function createSurvey() {
+  const rollouts = createEmpty()
   /** By Secret name. Consumers of other Secrets are discarded. */
-  const bySecret = new Map<string, SecretConsumers>()
+  const bySecret = new Map<string, SecretConsumers>([[ALL_ROLLOUTS, rollouts]])
   /** By kind and name: where an object is kept. */
   const places = new Map<string, readonly SecretConsumers[]>()
   let bytes = 0
@@ -67,7 +74,7 @@ export function createSurvey() {
     bytes: () => bytes,
     wants: (secret: string) => bySecret.has(secret),
     want(secret: string): void {
-      if (!bySecret.has(secret)) bySecret.set(secret, { texts: new Map(), bytes: 0, isDropped: false })
+      if (!bySecret.has(secret)) bySecret.set(secret, createEmpty())
     },
 
     /** Adds the object, or replaces its earlier version. One object can name many Secrets, so `onKept` runs for each. */
@@ -93,9 +100,9 @@ export function createSurvey() {
     async consumersOf(secret: string): Promise<readonly Consumer[] | undefined> {
       const found = bySecret.get(secret)
       // All callers wake up together. A large result waits, so that they do not all parse theirs at once.
-      if (found && found.bytes > SMALL_BYTES) await nextTurn()
-      if (!found || found.isDropped) return undefined
-      return [...found.texts.values()].map((text) => JSON.parse(text))
+      if (found && found.bytes + rollouts.bytes > SMALL_BYTES) await nextTurn()
+      if (!found || found.isDropped || rollouts.isDropped) return undefined
+      return linkRollouts(parseAll(found), parseAll(rollouts))
     },
   }
 }

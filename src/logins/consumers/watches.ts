@@ -7,8 +7,8 @@ import type { Fetch } from '../../core/deps.ts'
 import { type Json, parseJson, textAt } from '../../core/json.ts'
 import { consumerKindsIn, podsIn } from './kinds.ts'
 
-/** A watch cannot pause as lists do. So the five of them may only read as much as lists would in the same time. */
-const MAX_BYTES_OF_WATCH = (BYTES_PER_SECOND * WATCH_SECONDS) / 5
+/** A watch cannot pause as lists do. So the six of them may only read as much as lists would in the same time. */
+const MAX_BYTES_OF_WATCH = (BYTES_PER_SECOND * WATCH_SECONDS) / 6
 
 interface Options {
   readonly namespace: string

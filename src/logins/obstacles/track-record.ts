@@ -2,6 +2,7 @@
 import { holds, type LoginAccount } from '../accounts.ts'
 import {
   type Consumer,
+  isArgoRollout,
   isReadyPod,
   isRestartable,
   kubectlName,
@@ -44,8 +45,8 @@ export function findTrackRecord(
 }
 
 function hasTakenPart(workload: Consumer, login: Login, last: Delivery): boolean {
-  const getsRestarts = login.spec.restart !== false && isRestartable(workload)
-  if (getsRestarts) return workload.annotations[restartAnnotation(login)] === last.id
+  const getsAnnotation = login.spec.restart !== false && isRestartable(workload) && !isArgoRollout(workload)
+  if (getsAnnotation) return workload.annotations[restartAnnotation(login)] === last.id
   return workload.createdAt < Date.parse(last.at)
 }
 

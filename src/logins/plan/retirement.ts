@@ -1,8 +1,9 @@
 /** The second half of a rotation: restart the workloads, wait for the old pods to end, and revoke the old passwords. */
 import { toTimestamp } from '../../core/text.ts'
 import { holds, type LoginAccount, toPasswordRef } from '../accounts.ts'
-import { isPod, isRestartable } from '../consumers/consumers.ts'
-import { describeOldPods, findOldConsumers } from '../consumers/old-pods.ts'
+import { type Consumer, isArgoRollout, isPod, isRestartable, kubectlName } from '../consumers/consumers.ts'
+import { describeOldPods, findOldConsumers, findOldUntil } from '../consumers/old-pods.ts'
+import { chooseRestartTimes } from '../consumers/restart-at.ts'
 import { fullName, type Login, rotationRequest } from '../login.ts'
 import { findUnrecorded } from '../secret/record.ts'
 import { type Delivery, isUnfinished, readClaim, render } from '../secret/secret.ts'
@@ -50,19 +51,25 @@ function replaceOldPods(observed: ObservedState, intact: IntactDelivery): LoginS
   if (!consumers) return { do: 'find-consumers' }
   const oldConsumers = findOldConsumers(consumers, { login, secret, last, now })
 
-  // A workload whose restart is rejected or undone needs manual action. Only its pods hold up the rotation.
-  const workloads = oldConsumers.filter(
-    (consumer) =>
-      isRestartable(consumer) && !consumer.restartRejection && consumer.restartBlocker !== 'undone',
-  )
+  const workloads = oldConsumers.filter((consumer) => mayRestart(consumer) && !isArgoRollout(consumer))
   if (workloads.length > 0) return { do: 'restart', workloads, id: last.id }
 
   const pods = oldConsumers.filter(isPod)
   if (pods.length === 0) return undefined
+
+  const rollouts = consumers.filter((consumer) => isArgoRollout(consumer) && mayRestart(consumer))
+  const times = chooseRestartTimes(rollouts, pods, findOldUntil(secret, last), now)
+  const due = rollouts.filter((rollout) => times.has(kubectlName(rollout)))
+  if (due.length > 0) return { do: 'restart', workloads: due, id: last.id, times }
+
   const rollbackAdvice = describeRollback(observed, intact)
   const { message, waitingFor } = describeOldPods(login.metadata.namespace, pods, consumers, rollbackAdvice)
   return rest('WaitingForPods', message, { waitingFor })
 }
+
+/** A workload whose restart is rejected or undone needs manual action. Only its pods hold up the rotation. */
+const mayRestart = (consumer: Consumer): boolean =>
+  isRestartable(consumer) && !consumer.restartRejection && consumer.restartBlocker !== 'undone'
 
 /** How to give up the rotation. Undefined if no earlier password still works. */
 function describeRollback(observed: ObservedState, intact: IntactDelivery): string | undefined {

@@ -69,7 +69,13 @@ export type LoginStep =
       readonly secret: V1Secret
       readonly cause: MintCause
     }
-  | { readonly do: 'restart'; readonly workloads: readonly Consumer[]; readonly id: string }
+  | {
+      readonly do: 'restart'
+      readonly workloads: readonly Consumer[]
+      readonly id: string
+      /** By Argo Rollout: its new `spec.restartAt`. The other workloads get an annotation with `id`. */
+      readonly times?: ReadonlyMap<string, number>
+    }
   /** Both store a value that nobody knows. `prime` does it for an account that has never had one. */
   | { readonly do: 'revoke' | 'prime'; readonly account: LoginAccount }
   /** Records that the rotation is complete. `spared` lists the old accounts that the controller may not revoke. */

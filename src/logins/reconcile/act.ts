@@ -38,7 +38,7 @@ export async function carryOut(context: Context, step: LoginStep): Promise<void>
       await writeSecret(context, step.secret)
       return say(context, 'Abandoned', 'gave up the rotation, and kept the password')
     case 'restart':
-      for (const name of await consumerView.restart(observed.login, step.workloads, step.id))
+      for (const name of await consumerView.restart(observed.login, step))
         await say(context, 'Restarted', `restarted ${name}`)
       return
     case 'revoke':

@@ -7,8 +7,9 @@ import type { Cluster } from '../cluster.ts'
 import { type Consumer, isPod, kubectlName, restartAnnotation } from '../consumers/consumers.ts'
 import type { WatchedConsumers } from '../consumers/list-cache.ts'
 import { findOldConsumers } from '../consumers/old-pods.ts'
+import { hasRestartAt } from '../consumers/restart-at.ts'
 import { hasReached } from '../consumers/watches.ts'
-import { type Login, secretOf } from '../login.ts'
+import { secretOf } from '../login.ts'
 import type { ObservedState } from '../plan/step.ts'
 import { lastDelivery } from '../secret/record.ts'
 import type { Memory } from './services.ts'
@@ -46,20 +47,26 @@ export async function findRolloutConsumers(
 const isStarting = ({ isScheduled, hasStarted }: Consumer): boolean => isScheduled === true && !hasStarted
 
 /** This process has restarted the workload, but the workload does not show it. */
-export function lacksRestart(consumer: Consumer, login: Login, { restarted }: Memory): boolean {
+export function lacksRestart(
+  consumer: Consumer,
+  { login, now }: ObservedState,
+  { restarted }: Memory,
+): boolean {
   if (!restarted?.names.has(kubectlName(consumer))) return false
+  const restartAt = restarted.times?.get(kubectlName(consumer))
+  if (restartAt !== undefined) return !hasRestartAt(consumer, restartAt, now)
   return consumer.annotations[restartAnnotation(login)] !== restarted.id
 }
 
 /** A restart that the watch has not shown yet would look like one that a controller has undone. */
 async function awaitOwnRestarts(
   cluster: Cluster,
-  { login }: ObservedState,
+  observed: ObservedState,
   memory: Memory,
 ): Promise<WatchedConsumers | undefined> {
   for (let tries = 0; tries < CATCH_UP.tries; tries += 1) {
-    const watched = await cluster.findWatchedConsumers(secretOf(login))
-    if (!watched?.consumers.some((consumer) => lacksRestart(consumer, login, memory))) return watched
+    const watched = await cluster.findWatchedConsumers(secretOf(observed.login))
+    if (!watched?.consumers.some((consumer) => lacksRestart(consumer, observed, memory))) return watched
     await sleep(CATCH_UP.pauseMs)
   }
   return undefined

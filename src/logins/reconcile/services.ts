@@ -24,7 +24,12 @@ export interface Memory {
   /** Mints since the last rotation that was asked for. */
   mints?: { readonly count: number; readonly at: number } | undefined
   /** The workloads restarted for the current password. An operator that undoes the restart must not start a fight. */
-  restarted?: { readonly id: string; readonly names: Set<string> }
+  restarted?: {
+    readonly id: string
+    readonly names: Set<string>
+    /** For the Argo Rollouts among them: the `spec.restartAt` that was set. */
+    readonly times?: ReadonlyMap<string, number>
+  }
   /** A resourceVersion that the namespace's pods had after the delivery of the password with this id. */
   podsAfterDelivery?: { readonly id: string; readonly version: string }
   /** The workloads whose restart has passed a dry run. Each rotation tries them again. */

@@ -3,11 +3,18 @@
  * them.
  */
 
-import { CallError, unless } from '../../controller/call-error.ts'
+import { CallError, isConflict, unless } from '../../controller/call-error.ts'
 import { forEachLimited } from '../../core/concurrency.ts'
-import { type Consumer, isRestartable, kubectlName, restartAnnotation } from '../consumers/consumers.ts'
+import type { Cluster } from '../cluster.ts'
+import {
+  type Consumer,
+  isArgoRollout,
+  isRestartable,
+  kubectlName,
+  restartAnnotation,
+} from '../consumers/consumers.ts'
 import { type Login, secretOf } from '../login.ts'
-import type { ObservedState } from '../plan/step.ts'
+import type { LoginStep, ObservedState } from '../plan/step.ts'
 import { lastDelivery } from '../secret/record.ts'
 import { findRolloutConsumers, lacksRestart } from './rollout-watch.ts'
 import type { LoginServices, Memory } from './services.ts'
@@ -16,8 +23,11 @@ import type { LoginServices, Memory } from './services.ts'
 const RECENT_MS = 3000
 const PATCHES_AT_ONCE = 4
 const TRIAL_ID = '0'.repeat(16)
+const TRIAL_TIME = 0
 /** The status codes with which admission policies and webhooks reject a request. */
 const REJECTION_STATUSES: readonly (number | undefined)[] = [400, 403, 422]
+
+type Restart = Omit<Extract<LoginStep, { do: 'restart' }>, 'do'>
 
 export type ConsumerView = ReturnType<typeof createConsumerView>
 
@@ -41,22 +51,11 @@ export function createConsumerView({ cluster }: LoginServices, memory: Memory) {
   }
 
   /** Adds the outcome of this process's restarts: failed, or undone by a controller. */
-  function withRestarts({ login }: ObservedState, consumers: readonly Consumer[]) {
+  function withRestarts(observed: ObservedState, consumers: readonly Consumer[]) {
     return consumers.map((consumer): Consumer => {
-      const restartBlocker = lacksRestart(consumer, login, memory) ? 'undone' : consumer.restartBlocker
+      const restartBlocker = lacksRestart(consumer, observed, memory) ? 'undone' : consumer.restartBlocker
       return { ...consumer, restartRejection: failed.get(kubectlName(consumer)), restartBlocker }
     })
-  }
-
-  /** Annotates each workload's pod template. One that fails does not hold up the others. Returns the errors. */
-  async function annotate(login: Login, workloads: readonly Consumer[], id: string, isDryRun: boolean) {
-    const errors = new Map<string, unknown>()
-    await forEachLimited(workloads, PATCHES_AT_ONCE, (workload) =>
-      cluster
-        .annotatePods(login.metadata.namespace, workload, { [restartAnnotation(login)]: id }, { isDryRun })
-        .catch((error) => void errors.set(kubectlName(workload), error)),
-    )
-    return errors
   }
 
   /** Tries the restarts that have not been tried yet as dry runs, and adds the rejections to the consumers. */
@@ -68,7 +67,7 @@ export function createConsumerView({ cluster }: LoginServices, memory: Memory) {
     const workloads = consumers.filter(isRestartable)
     const isUntried = (name: string) => !memory.restartable?.has(name) && !rejected.has(name)
     const untried = workloads.filter((workload) => isUntried(kubectlName(workload)))
-    for (const [name, error] of await annotate(login, untried, TRIAL_ID, true)) {
+    for (const [name, error] of await patchAll(cluster, login, { workloads: untried, id: TRIAL_ID }, true)) {
       const isRejection = error instanceof CallError && REJECTION_STATUSES.includes(error.status)
       if (!isRejection) throw error
       rejected.set(name, describeRejection(error))
@@ -110,14 +109,16 @@ export function createConsumerView({ cluster }: LoginServices, memory: Memory) {
     },
 
     /** Returns the workloads that were restarted. Rejected restarts appear in the next result of `current`. */
-    async restart(login: Login, workloads: readonly Consumer[], id: string): Promise<readonly string[]> {
-      const errors = await annotate(login, workloads, id, false)
-      const done = workloads.map(kubectlName).filter((name) => !errors.has(name))
-      memory.restarted = { id, names: new Set([...(memory.restarted?.names ?? []), ...done]) }
+    async restart(login: Login, restart: Restart): Promise<readonly string[]> {
+      const errors = await patchAll(cluster, login, restart, false)
+      const done = restart.workloads.map(kubectlName).filter((name) => !errors.has(name))
+      rememberRestarts(memory, restart, done)
       if (done.length > 0) listed = undefined
       for (const [name, error] of errors) {
         if (!(error instanceof CallError) || error.status === undefined) throw error
-        failed.set(name, describeRejection(error))
+        // The Rollout has changed since the list. The next step lists it again.
+        if (restart.times?.has(name) && isConflict(error)) listed = undefined
+        else failed.set(name, describeRejection(error))
         memory.restartable = new Set()
       }
       return done
@@ -125,13 +126,42 @@ export function createConsumerView({ cluster }: LoginServices, memory: Memory) {
   }
 }
 
+/** A patch that fails does not hold up the others. Returns the errors by workload. */
+async function patchAll(
+  cluster: Cluster,
+  login: Login,
+  { workloads, id, times }: Restart,
+  isDryRun: boolean,
+) {
+  const { namespace } = login.metadata
+  const errors = new Map<string, unknown>()
+  await forEachLimited(workloads, PATCHES_AT_ONCE, (workload) => {
+    const name = kubectlName(workload)
+    const patch = isArgoRollout(workload)
+      ? cluster.setRestartAt(namespace, workload, times?.get(name) ?? TRIAL_TIME, { isDryRun })
+      : cluster.annotatePods(namespace, workload, { [restartAnnotation(login)]: id }, { isDryRun })
+    return patch.catch((error) => void errors.set(name, error))
+  })
+  return errors
+}
+
+function rememberRestarts(memory: Memory, { id, times = new Map() }: Restart, done: readonly string[]): void {
+  const earlier = memory.restarted
+  memory.restarted = {
+    id,
+    names: new Set([...(earlier?.names ?? []), ...done]),
+    times: new Map([...(earlier?.times ?? []), ...[...times].filter(([name]) => done.includes(name))]),
+  }
+}
+
 /** The remedy must still fit into the message. */
 const MAX_REJECTION_LENGTH = 400
+const OWN_POLICIES = ['mintonce-logins-workloads', 'mintonce-logins-rollouts']
 
 function describeRejection({ message }: CallError): string {
   const reason = message.replace(/^could not restart \S+ \((\d+)\)/, '$1').slice(0, MAX_REJECTION_LENGTH)
-  const isOwnPolicy = message.includes('mintonce-logins-workloads')
-  return isOwnPolicy
-    ? 'a mutating webhook or policy changes it too, which the policy mintonce-logins-workloads forbids'
+  const ownPolicy = OWN_POLICIES.find((name) => message.includes(name))
+  return ownPolicy
+    ? `a mutating webhook or policy changes it too, which the policy ${ownPolicy} forbids`
     : reason
 }

@@ -42,6 +42,7 @@ test('when only the helper has moved, only its policies get one, and none is cal
   expect(findings).toMatchObject([
     { level: 'error', object: 'validatingadmissionpolicy/mintonce-logins-secrets' },
     { level: 'error', object: 'validatingadmissionpolicy/mintonce-logins-workloads' },
+    { level: 'error', object: 'validatingadmissionpolicy/mintonce-logins-rollouts' },
   ])
 })
 

@@ -1,0 +1,50 @@
+/**
+ * Connects Argo Rollouts to the other consumers of a Secret. A Rollout with `workloadRef` has no pod template, so the
+ * object alone does not show which Secrets it uses.
+ */
+import { type Consumer, isArgoRollout, isPod, kubectlName } from './consumers.ts'
+
+export const isRolloutPod = ({ controller }: Consumer): boolean => controller?.startsWith('rollout/') === true
+
+/**
+ * Adds the Rollouts that use the Secret through a Deployment or through their pods, and marks those Deployments so that
+ * they are not restarted. `rollouts` are all the Rollouts in the namespace.
+ */
+export function linkRollouts(
+  consumers: readonly Consumer[],
+  rollouts: readonly Consumer[],
+): readonly Consumer[] {
+  if (rollouts.length === 0 && !consumers.some(isRolloutPod)) return consumers
+
+  const byName = new Map(consumers.map((consumer) => [kubectlName(consumer), consumer]))
+  const podsByController = Map.groupBy(consumers.filter(isPod), ({ controller }) => controller)
+  const indirect = rollouts.flatMap((rollout) => {
+    const name = kubectlName(rollout)
+    const source = byName.get(rollout.argo?.workloadRef ?? '') ?? podsByController.get(name)?.[0]
+    return source && !byName.has(name) ? withTemplateOf(source, rollout) : []
+  })
+
+  const referrers = new Map(rollouts.map(({ argo }) => [argo?.workloadRef, argo]))
+  const listed = new Set<string | undefined>(rollouts.map(kubectlName))
+  const hasUnlistedRollout = consumers.some((pod) => isRolloutPod(pod) && !listed.has(pod.controller))
+
+  const direct = consumers.flatMap((consumer): Consumer | readonly Consumer[] => {
+    if (consumer.kind !== 'deployment')
+      return isArgoRollout(consumer) ? withTemplateOf(consumer, consumer) : consumer
+    const name = kubectlName(consumer)
+    const referrer = referrers.get(name)
+    const isIdle = !podsByController.has(name) && (consumer.isScaledToZero || referrer?.scalesDownWorkload)
+    // Without permission to list Rollouts, any idle Deployment may hold the template of one. It needs no restart anyway.
+    if (isIdle && (referrer || hasUnlistedRollout)) return []
+    return referrer ? { ...consumer, restartBlocker: 'workloadRef' } : consumer
+  })
+  return [...direct, ...indirect]
+}
+
+const withTemplateOf = (source: Consumer, rollout: Consumer): Consumer => ({
+  ...rollout,
+  uses: source.uses,
+  literals: source.literals,
+  hasReloader: Boolean(rollout.hasReloader || source.hasReloader),
+  waitsForReadyPods: source.hasReadinessProbe === true,
+})
