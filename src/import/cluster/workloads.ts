@@ -22,6 +22,7 @@ export interface Manifest extends k8s.KubernetesObject {
   readonly spec?: {
     readonly replicas?: number
     readonly paused?: boolean
+    readonly workloadRef?: { readonly kind?: string; readonly name?: string }
     readonly updateStrategy?: {
       readonly type?: string
       readonly rollingUpdate?: { readonly partition?: number }
@@ -61,6 +62,12 @@ export interface Template {
   readonly patchObstacle?: string | undefined
   /** Why a changed template does not replace its pods, as a clause. */
   readonly rolloutObstacle?: string | undefined
+  /** Why a rotation does not replace its pods, as a clause. */
+  readonly restartObstacle?: string | undefined
+  /** The name of the Argo Rollout that runs its pods. */
+  readonly argoRollout?: string | undefined
+  /** For an Argo Rollout: the object that holds its pod template. */
+  readonly workloadRef?: WorkloadName | undefined
   readonly isRollingOut?: boolean
   /** Only a Helm release has this template. Helm creates the object during an operation. */
   readonly isHook?: boolean
@@ -84,6 +91,7 @@ export const titleOf = (workload: WorkloadName): string => `${workload.namespace
 export function toTemplate(kind: string, object: Manifest): Template {
   const { metadata = {} } = object
   const template = findTemplate(kind, object as Json) as k8s.V1PodTemplateSpec | undefined
+  const rolloutObstacle = findRolloutObstacle(kind, object)
   return {
     kind,
     namespace: metadata.namespace ?? '',
@@ -93,8 +101,20 @@ export function toTemplate(kind: string, object: Manifest): Template {
     podLabels: template?.metadata?.labels ?? {},
     manager: findManager(metadata),
     patchObstacle: findPatchObstacle(kind, metadata),
-    rolloutObstacle: findRolloutObstacle(kind, object),
+    rolloutObstacle,
+    restartObstacle: rolloutObstacle,
     isRollingOut: isRollingOut(kind, object),
+    ...(kind === 'Rollout' && describeArgoRollout(object)),
+  }
+}
+
+function describeArgoRollout({ metadata = {}, spec = {} }: Manifest): Partial<Template> {
+  const { name, namespace = '' } = metadata
+  const { replicas = 1, workloadRef } = spec
+  return {
+    argoRollout: name,
+    workloadRef: workloadRef && { kind: workloadRef.kind ?? '', namespace, name: workloadRef.name ?? '' },
+    restartObstacle: replicas === 1 ? `the Argo Rollout ${name} has only one replica` : undefined,
   }
 }
 
@@ -158,11 +178,7 @@ export function assignPods(
   )
   for (const pod of pods) {
     const { namespace, spec, labels, controller = `pod/${pod.name}` } = pod
-    const candidates = [
-      controller,
-      controller.replace(/^job\/(.*)-\d+$/, 'cronjob/$1'),
-      controller.replace(/^replicaset\/(.*)-\w+$/, 'rollout/$1'),
-    ]
+    const candidates = [controller, controller.replace(/^job\/(.*)-\d+$/, 'cronjob/$1')]
     const owner = candidates.map((name) => byTitle.get(`${namespace}/${name}`)).find(Boolean)
     if (pod.isFinished) owner?.pastAddresses.push(...pod.addresses)
     else owner?.pods.push(pod)
@@ -175,8 +191,36 @@ export function assignPods(
       ...template,
       patchObstacle: obstacle,
       rolloutObstacle: obstacle,
+      restartObstacle: obstacle,
       pods: [pod],
       pastAddresses: [],
+    })
+  }
+  return resolveWorkloadRefs([...byTitle.values()])
+}
+
+/** Moves the pods of an Argo Rollout to the Deployment that holds their template, which is the object to change. */
+function resolveWorkloadRefs(templates: readonly TemplateWithPods[]): readonly TemplateWithPods[] {
+  const byTitle = new Map(templates.map((each) => [titleOf(each), each]))
+  for (const rollout of templates) {
+    if (!rollout.workloadRef) continue
+    const source = byTitle.get(titleOf(rollout.workloadRef))
+    if (!source) {
+      // ReplicaSets and PodTemplates are not listed, so a pod has to stand for the template.
+      byTitle.set(titleOf(rollout), { ...rollout, spec: rollout.pods[0]?.spec ?? rollout.spec })
+      continue
+    }
+    const obstacle = `the Argo Rollout ${rollout.name} uses its pod template`
+    const hasOwnPods = source.pods.some(({ controller }) => controller === resourceOf(source))
+    byTitle.delete(titleOf(rollout))
+    byTitle.set(titleOf(source), {
+      ...source,
+      argoRollout: rollout.name,
+      rolloutObstacle: obstacle,
+      restartObstacle: hasOwnPods ? obstacle : rollout.restartObstacle,
+      isRollingOut: Boolean(source.isRollingOut || rollout.isRollingOut),
+      pods: [...source.pods, ...rollout.pods],
+      pastAddresses: [...(source.pastAddresses ?? []), ...(rollout.pastAddresses ?? [])],
     })
   }
   return [...byTitle.values()]

@@ -20,12 +20,15 @@ export function toDeploymentSteps(proposal: Proposal): readonly Step[] {
   )
   return [
     ...deployments.flatMap((deployment) => deploy(proposal, deployment)),
-    ...stuck.map((workload) =>
-      manualStep(`Replace the pods of ${titleOf(workload)} manually, because ${workload.rolloutObstacle}.`),
-    ),
+    ...stuck.map((workload) => manualStep(describeManualRollout(workload))),
     ...applications.flatMap((application) => moveManually(application, movedByValues)),
   ]
 }
+
+const describeManualRollout = (workload: Workload): string =>
+  workload.argoRollout
+    ? `The change starts an update of the Argo Rollout ${workload.namespace}/${workload.argoRollout}. Promote it, and wait until its old pods are gone.`
+    : `Replace the pods of ${titleOf(workload)} manually, because ${workload.rolloutObstacle}.`
 
 const rollsOut = ({ kind, isHook, rolloutObstacle }: Workload): boolean =>
   !isHook && kind !== 'CronJob' && !rolloutObstacle

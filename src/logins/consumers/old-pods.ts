@@ -56,6 +56,9 @@ interface Advice {
   readonly text: string
 }
 
+const wait = (text: string): Advice => ({ needsPerson: false, text })
+const act = (text: string): Advice => ({ needsPerson: true, text })
+
 const NAMED_PODS = 3
 
 /**
@@ -90,8 +93,6 @@ function advise(
   workload: Consumer | undefined,
   rollbackAdvice: string | undefined,
 ): Advice {
-  const wait = (text: string) => ({ needsPerson: false, text })
-  const act = (text: string) => ({ needsPerson: true, text })
   const kubectl = kubectlIn(namespace)
   const name = kubectlName(pod)
   const deletePod = `${kubectl} delete ${name}`
@@ -124,18 +125,7 @@ function advise(
       workload.restartBlocker === 'oneReplica' ? `. Or accept the downtime, and run: ${deletePod}` : ''
     return act(`They stay because ${cause}. ${remedy}${alternative}`)
   }
-  if (isArgoRollout(workload)) {
-    if (!workload.argo?.isRestarting)
-      return act(
-        `They stay although Argo Rollouts has ended the restart of ${pod.controller}. ${otherwise} its pods one at a time. Run: ${deletePod}`,
-      )
-    if (pod.unreadySince !== undefined)
-      return act(
-        `Argo Rollouts evicts no pod of ${pod.controller} while too many are unready. If ${name} stays, run: ${deletePod}`,
-      )
-    const progress = `Wait for Argo Rollouts to restart ${pod.controller}. It evicts a pod only while enough others are ready and PodDisruptionBudgets allow it`
-    return wait([progress, caution].filter(Boolean).join('. '))
-  }
+  if (isArgoRollout(workload)) return adviseOnArgoRestart(pod, workload, deletePod, caution)
   if (workload.waitsForReadyPods && pod.unreadySince !== undefined)
     return act(`They stay because ${pod.controller} replaces no pod while one is unready. Run: ${deletePod}`)
 
@@ -146,4 +136,17 @@ function advise(
     needsPerson: workload.hasFailedRollout === true,
     text: [state, caution].filter(Boolean).join('. '),
   }
+}
+
+/** The Login controller has set `spec.restartAt`, and the rest is up to Argo. */
+function adviseOnArgoRestart(pod: Consumer, rollout: Consumer, deletePod: string, caution: string): Advice {
+  const name = kubectlName(rollout)
+  if (!rollout.argo?.isRestarting)
+    return act(`They stay although Argo Rollouts has finished restarting ${name}. Run: ${deletePod}`)
+  if (pod.unreadySince !== undefined)
+    return act(
+      `Argo Rollouts evicts no pod of ${name} while too many are unready. If ${kubectlName(pod)} stays, run: ${deletePod}`,
+    )
+  const progress = `Wait for Argo Rollouts to restart ${name}. It evicts a pod only if enough others are ready and no PodDisruptionBudget forbids it`
+  return wait([progress, caution].filter(Boolean).join('. '))
 }

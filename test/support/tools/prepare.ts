@@ -30,7 +30,13 @@ async function forOtherSuites(): Promise<void> {
   if (IS_USUAL_RUN) return
 
   for (const release of EARLIER_RELEASES) await buildRelease(release)
-  for (const module of ['external-secrets', 'flux-values', 'oauth2-proxy', 'terraform-provider-caller'])
+  for (const module of [
+    'argo-rollouts',
+    'external-secrets',
+    'flux-values',
+    'oauth2-proxy',
+    'terraform-provider-caller',
+  ])
     await goTools(module)
   await fluxNotificationCrds()
   await installOpenSearch()

@@ -66,7 +66,7 @@ test('30 Logins that ask at once share one round of lists', async () => {
   const secrets = times(30, (index) => `secret-${index}`)
   const { find, calls } = start({ 'shop/pods': secrets.map((secret) => pod(secret, secret)) })
   expect(await Promise.all(secrets.map((secret) => find(secret)))).toEqual(secrets.map((secret) => [secret]))
-  expect(calls).toHaveLength(5)
+  expect(calls).toHaveLength(6)
 })
 
 test('a list that began before the call is not used, and the late callers share the next one', async () => {
@@ -194,7 +194,7 @@ describe('watches', () => {
   test('they bring every change of a large namespace, without another list', async () => {
     const { watched, pods, watches, calls } = await startLarge()
     const listed = calls.length
-    expect([...watches.values()].map(({ from }) => from)).toEqual(times(5, () => '1'))
+    expect([...watches.values()].map(({ from }) => from)).toEqual(times(6, () => '1'))
     pods()?.send('MODIFIED', pod('p', 'a', 'b'), '2')
     pods()?.send('ADDED', pod('r', 'a'), '3')
     expect([await watched('a'), await watched('b')]).toEqual([
@@ -251,7 +251,7 @@ describe('watches', () => {
       'no pass uses them',
       async ({ watches }) => {
         for (let rounds = 0; rounds < 2; rounds += 1) {
-          expect(watches.size).toBe(5)
+          expect(watches.size).toBe(6)
           for (const watch of [...watches.values()]) watch.end()
           await vi.advanceTimersByTimeAsync(21_000)
         }
@@ -291,6 +291,6 @@ describe('watches', () => {
       Object.fromEntries(namespaces.map((namespace) => [`${namespace}/pods`, [filler]])),
     )
     await soon(Promise.all(namespaces.map((namespace) => findConsumers({ namespace, name: 'a' }))))
-    expect(watches.size).toBe(8 * 5)
+    expect(watches.size).toBe(8 * 6)
   })
 })
