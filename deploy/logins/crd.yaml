@@ -206,7 +206,8 @@ spec:
                   description: >-
                     Whether the helper restarts the Deployments, StatefulSets and DaemonSets that name the Secret. To restart
                     them, it sets the annotation `login.credentials.cozystack.io/LOGIN` in their pod templates, where `LOGIN` is
-                    the Login's name. The default is true. See docs/logins.md#without-restarts.
+                    the Login's name. It restarts an Argo Rollout by setting `spec.restartAt`. The default is true. See
+                    docs/logins.md#without-restarts.
                   type: boolean
                 overlapSeconds:
                   description: >-

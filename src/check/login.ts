@@ -4,6 +4,8 @@ import { at } from '../core/json.ts'
 import { ADDRESS_KEYS, addressTemplates } from '../core/server-address.ts'
 import type { Sentence } from '../engines/engine.ts'
 import { findTargets } from '../engines/secret-writers.ts'
+import { linkRollouts } from '../logins/consumers/argo-rollouts.ts'
+import { ALL_ROLLOUTS } from '../logins/consumers/consumers.ts'
 import { adviseDualPassword, allowsDualPassword } from '../logins/obstacles/fixed-username.ts'
 import { findObstacles, type Obstacle } from '../logins/obstacles/obstacles.ts'
 import { describeBlock } from '../logins/obstacles/review.ts'
@@ -173,9 +175,9 @@ function findRotationObstacles(
   accounts: readonly Account[],
   input: Input,
 ): readonly Obstacle[] {
-  const consumers = input
-    .workloads(secretName, namespace)
-    .flatMap((entry) => entry.consumers.get(secretName) ?? [])
+  const consumersOf = (name: string) =>
+    input.workloads(name, namespace).flatMap((entry) => entry.consumers.get(name) ?? [])
+  const consumers = linkRollouts(consumersOf(secretName), consumersOf(ALL_ROLLOUTS))
   const obstacles = findObstacles({
     namespace,
     secretName,

@@ -15,6 +15,7 @@ import { ACCOUNT_SELECTOR } from '../credentials/view/view.ts'
 import { WRITER_KINDS } from '../engines/secret-writers.ts'
 import { workloads } from '../engines/workloads.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
+import { ALL_ROLLOUTS } from '../logins/consumers/consumers.ts'
 import { LOGIN_API_VERSION, type Login, secretName } from '../logins/login.ts'
 import { ACCOUNT_SET_API_VERSION, ACCOUNT_SETS, type AccountSet } from '../operator/account-set.ts'
 
@@ -163,7 +164,7 @@ async function findKinds(reader: ClusterReader, attempt: Attempt) {
 }
 
 /** The kinds in which the Login controller finds the consumers of a Secret. The other kinds show through their pods and Deployments. */
-const CONSUMER_KINDS = ['Pod', 'Deployment', 'StatefulSet', 'DaemonSet', 'CronJob']
+const CONSUMER_KINDS = ['Pod', 'Deployment', 'StatefulSet', 'DaemonSet', 'CronJob', 'Rollout']
 
 /** Reduces an object as soon as it arrives, and drops a workload that reads no account Secret or login Secret. */
 function createFilter({ accounts, logins }: Subjects, namespaces: ReadonlySet<string>) {
@@ -182,7 +183,7 @@ function createFilter({ accounts, logins }: Subjects, namespaces: ReadonlySet<st
     // Nobody writes the manifest of a pod that a controller made.
     const references = isControlled(object) ? [] : entry.references.filter(({ name }) => isOurs(name))
     const consumers = CONSUMER_KINDS.includes(entry.kind)
-      ? [...entry.consumers].filter(([name]) => isOurs(name))
+      ? [...entry.consumers].filter(([name]) => isOurs(name) || name === ALL_ROLLOUTS)
       : []
     const matters = references.length > 0 || consumers.length > 0 || entry.alteredRoles.size > 0
     return matters ? { ...entry, references, consumers: new Map(consumers) } : undefined

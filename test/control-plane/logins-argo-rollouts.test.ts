@@ -202,14 +202,16 @@ describe.concurrent('a rotation', SLOW, () => {
     expect((await web.rollout()).spec.restartAt).toBe(restartAt)
   })
 
-  test('resumes a restart that a canary update has canceled, and leaves the canary paused', async () => {
+  test('resumes a restart that was canceled during a canary update, and leaves the canary paused', async () => {
     const web = await startRollout(INLINE)
     await web.forbidEvictions()
     await request(web.shop, 1)
     await web.until('WaitingForPods', 'Wait for Argo Rollouts')
     const { restartAt } = (await web.rollout()).spec
     await web.patch(NEW_VERSION)
-    await web.untilStatus({ phase: 'Paused', restartedAt: restartAt })
+    await web.untilStatus({ phase: 'Paused' })
+    // Argo documents that an update cancels a restart. This version continues it, so the test records the cancellation.
+    await web.patch({ status: { restartedAt: restartAt } }, '--subresource=status')
 
     await web.kubectl('delete', 'pdb', 'web')
     await web.until('Delivered')
@@ -284,7 +286,7 @@ test(
 )
 
 test('the admission policy allows the Login controller to change only spec.restartAt', SLOW, async () => {
-  const web = await startRollout({ ...INLINE, minReadySeconds: 1 })
+  const web = await startRollout({ ...INLINE, revisionHistoryLimit: 3 })
   const send = (method: string, path: string, body?: object) =>
     place.asHelper(
       new Request(`${KUBE_ORIGIN}${path}`, {
@@ -299,7 +301,7 @@ test('the admission policy allows the Login controller to change only spec.resta
     { spec: { template: { spec: { containers: [{ name: 'app', image: 'other' }] } } } },
     { spec: { replicas: 0 } },
     { spec: { paused: true } },
-    { spec: { minReadySeconds: null } },
+    { spec: { revisionHistoryLimit: null } },
     { spec: { strategy: { canary: { steps: null } } } },
     { spec: BY_REFERENCE },
     { metadata: { labels: LABELS } },

@@ -62,8 +62,11 @@ function findProblems(state: State, application: ApplicationState, workload: Wor
     const message = `${title} takes the new password, but not the new username. Take both from the Secret ${application.secretName}.`
     findings.push({ id: `old-username:${title}`, message })
   }
-  if (application.strategy === 'keep' && workload.rolloutObstacle) {
-    const message = `A rotation would lock out the pods of ${title}, because ${workload.rolloutObstacle}. Let a rolling update replace them.`
+  if (application.strategy === 'keep' && workload.restartObstacle) {
+    const remedy = workload.argoRollout
+      ? 'Let the Rollout run all of them, with at least two replicas.'
+      : 'Let a rolling update replace them.'
+    const message = `A rotation would lock out the pods of ${title}, because ${workload.restartObstacle}. ${remedy}`
     findings.push({ id: `no-restart:${title}`, message })
   }
 
@@ -82,8 +85,10 @@ function findProblems(state: State, application: ApplicationState, workload: Wor
   return findings
 }
 
-const adviseOnOldPods = ({ rolloutObstacle }: Workload): string =>
-  rolloutObstacle ? `Replace them manually, because ${rolloutObstacle}.` : 'Wait for its rollout.'
+function adviseOnOldPods({ argoRollout, rolloutObstacle }: Workload): string {
+  if (argoRollout) return `Promote the Argo Rollout ${argoRollout}, and wait until its update is complete.`
+  return rolloutObstacle ? `Replace them manually, because ${rolloutObstacle}.` : 'Wait for its rollout.'
+}
 
 function hasOldUsername(
   { topology }: State,

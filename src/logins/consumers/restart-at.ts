@@ -39,8 +39,8 @@ export function chooseRestartTimes(
 function chooseRestartAt(rollout: Consumer, earliest: number, now: number): number | undefined {
   if (!hasRestartAt(rollout, earliest, now)) return earliest
   if (rollout.argo?.isRestarting) return undefined
-  // Argo cancels a restart when an update begins, and the stable pods stay for as long as that update is paused or
-  // aborted. Any other value resumes the restart.
+  // Argo considers the restart complete, but old pods remain. Its clock may be ahead, or an update may have canceled
+  // the restart. Any other value resumes it.
   const next = (rollout.argo?.restartAt ?? earliest) + SECOND_MS
   return next < earliest + MAX_ATTEMPTS * SECOND_MS ? next : undefined
 }

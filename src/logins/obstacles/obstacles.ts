@@ -219,7 +219,7 @@ const findBlockedRestart: Rule = (consumer, { spec, accounts, passwordKeys, name
 /** What a person can do before the rotation, so that it is not blocked. */
 function adviseOnRestartBlocker({ restartBlocker }: Consumer, replace: string): string {
   if (restartBlocker === undefined) return 'let the helper restart it'
-  if (restartBlocker === 'paused') return `${replace} now`
+  if (restartBlocker === 'paused' || restartBlocker === 'oneReplica') return `${replace} now`
   const isStrategy = restartBlocker === 'OnDelete' || restartBlocker === 'partition'
   return isStrategy ? 'let a rolling update replace all its pods' : `${replace} after each rotation`
 }
@@ -239,10 +239,11 @@ const findFailedRollout: Rule = (consumer, { spec, accounts, passwordKeys, ready
 
 const findOrderedRollout: Rule = (consumer, { spec, accounts }) => {
   if (spec.restart === false || accounts.length > 1 || !consumer.waitsForReadyPods) return undefined
+  const alternative = consumer.kind === 'statefulset' ? ', or use podManagementPolicy: Parallel' : ''
   return {
     reason: 'OrderedRollout',
     blocks: false,
-    message: `${kubectlName(consumer)} replaces no pod while one is unready, so if its readiness probe needs the database, a rotation of the only account stops it until you delete its pods: ${ADD_ACCOUNT}, or use podManagementPolicy: Parallel`,
+    message: `${kubectlName(consumer)} replaces no pod while one is unready, so if its readiness probe needs the database, a rotation of the only account stops it until you delete its pods: ${ADD_ACCOUNT}${alternative}`,
   }
 }
 

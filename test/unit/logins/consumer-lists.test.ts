@@ -74,7 +74,8 @@ test('a list that began before the call is not used, and the late callers share 
   const release = hold()
   const early = find('a')
   await vi.advanceTimersByTimeAsync(0)
-  lists['shop/pods'] = [pod('new', 'a')]
+  // Rollouts are listed first, so theirs is the response that is being held back.
+  lists['shop/rollouts'] = [workload('new', 'a')]
   const late = [find('a'), find('a')]
   release()
   expect(await soon(Promise.all([early, ...late]))).toEqual([[], ['new'], ['new']])
