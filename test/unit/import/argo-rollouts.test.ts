@@ -64,7 +64,9 @@ async function verify(replicas: number, secretOfPod: string): Promise<string> {
 }
 
 test('verify accepts a Rollout whose pods use the new Secret', async () => {
-  expect(await verify(2, 'web-login')).toContain('ok Every pod of shop/deployment/web uses the Secret shop/web-login.')
+  expect(await verify(2, 'web-login')).toContain(
+    'ok Every pod of shop/deployment/web uses the Secret shop/web-login.',
+  )
 })
 
 test('verify reports the stable pods of a Rollout that has not been promoted', async () => {

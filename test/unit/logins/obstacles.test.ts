@@ -111,7 +111,7 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ["belong to Knative's Service", a('Service', TAKES_ALL), 'ManualRestart warns', 'ksvc/web belongs to Knative'],
     ["belong to Knative's Deployment", a('Deployment', TAKES_ALL, { metadata: ownedBy('Revision', 'web-1') }), 'ManualRestart warns', 'Knative'],
     ['outlast a failed rollout', { consumers: [FAILED, RUNNING] }, 'FailedRollout warns'],
-    ['belong to a Rollout', a('Rollout', TAKES_ALL), 'ManualRestart warns'],
+    ['belong to a ReplicationController', a('ReplicationController', TAKES_ALL), 'ManualRestart warns'],
     ['cannot be restarted', REFUSING, 'RestartRefused warns', 'rollout restart deployment/web'],
     ['are replaced in order', a('StatefulSet', PROBED), ''],
   ],

@@ -190,6 +190,7 @@ export class World {
       this.#notePods()
       return this.unique()
     },
+    setRestartAt: () => Promise.reject(new Error('the simulation has no Argo Rollouts')),
     annotatePods: async (_namespace, _workload, annotations, { isDryRun = false } = {}) => {
       if (this.isRestartRefused) throw new CallError('a webhook denied the request', 422)
       if (!isDryRun) this.#template = { ...this.#template, ...annotations }
