@@ -10,7 +10,7 @@ import type { Shop } from './logins-place.ts'
 
 const CRDS = ['rollout', 'experiment', 'analysis-run', 'analysis-template', 'cluster-analysis-template']
 
-export async function applyArgoRolloutsCrds(plane: ControlPlane): Promise<void> {
+async function applyArgoRolloutsCrds(plane: ControlPlane): Promise<void> {
   const folder = await goSource('argo-rollouts', 'github.com/argoproj/argo-rollouts', 'manifests/crds')
   await plane.apply(await readManifests(...CRDS.map((name) => join(folder, `${name}-crd.yaml`))))
   await definitionsAreServed(plane)
