@@ -1,4 +1,5 @@
-# An APIService owns a whole group and version. Cozystack owns core.cozystack.io/v1alpha1, so this uses another group.
+# An APIService owns an entire group and version. This one uses a separate group because Cozystack already owns
+# core.cozystack.io/v1alpha1.
 apiVersion: apiregistration.k8s.io/v1
 kind: APIService
 metadata:
@@ -6,7 +7,7 @@ metadata:
   labels:
     app.kubernetes.io/name: mintonce
     app.kubernetes.io/component: apiserver
-    # A first installation applies this once the pods are ready: docs/platform/install-apiservice.md.
+    # On first installation, apply this after the pods are ready. See docs/platform/install-apiservice.md.
     credentials.cozystack.io/stage: apiservice
   annotations:
     # cert-manager's cainjector fills in caBundle from the Secret of this Certificate.
@@ -14,7 +15,7 @@ metadata:
 spec:
   group: credentials.cozystack.io
   version: v1alpha1
-  # The order in discovery, the same as for Cozystack's own APIServices.
+  # The discovery order, which matches the APIServices of Cozystack.
   groupPriorityMinimum: 1000
   versionPriority: 15
   service:

@@ -1,4 +1,4 @@
-# This installation's CA, and the serving certificate that it signs. cainjector puts the CA into the APIService.
+# The CA for this installation and the serving certificate that it signs. cainjector injects the CA into the APIService.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
@@ -27,8 +27,8 @@ spec:
   privateKey:
     algorithm: ECDSA
     size: 256
-    # Keeping the key keeps old certificates valid under the renewed CA. With a new key, kube-apiserver would switch to
-    # the new CA before the pods do.
+    # Reusing the key keeps existing certificates valid when the CA is renewed. With a new key, kube-apiserver would
+    # switch to the new CA before the pods do.
     rotationPolicy: Never
   usages: [cert sign, crl sign]
   issuerRef:
@@ -65,7 +65,7 @@ spec:
     size: 256
     rotationPolicy: Always
   usages: [digital signature, server auth]
-  # The names by which kube-apiserver calls the Services of the APIService and of the webhooks.
+  # The DNS names that kube-apiserver uses to reach the APIService and the webhooks.
   dnsNames: [mintonce-apiserver.mintonce.svc, mintonce-admission.mintonce.svc]
   issuerRef:
     group: cert-manager.io

@@ -7,10 +7,10 @@ metadata:
     app.kubernetes.io/name: mintonce
     app.kubernetes.io/component: apiserver
   annotations:
-    # Components select by this: the pods have an admission port.
+    # Kustomize components select on this label, which indicates that the pods have an admission port.
     credentials.cozystack.io/serves-webhooks: "true"
 spec:
-  # While no pod is ready, the cluster's discovery is incomplete and namespaces cannot be deleted.
+  # If no pod is ready, API discovery is incomplete and namespaces cannot be deleted.
   replicas: 2
   strategy:
     type: RollingUpdate
@@ -30,7 +30,7 @@ spec:
       serviceAccountName: mintonce
       # Service links would add MINTONCE_… variables that look like settings.
       enableServiceLinks: false
-      # Covers the drain, the deadline of running requests, and five more seconds after which the process exits.
+      # Allows for the drain period, the request timeout, and five more seconds after which the process exits.
       terminationGracePeriodSeconds: 35
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
@@ -46,7 +46,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector: *pods
           matchLabelKeys: [pod-template-hash]
-      # No fixed user or group: the image names one, and OpenShift assigns its own.
+      # The user and group are not set here: the image specifies them, and OpenShift assigns its own.
       securityContext:
         runAsNonRoot: true
         seccompProfile:
@@ -100,7 +100,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 3
             failureThreshold: 3
-          # It asks the Kubernetes API, which may take as long as MINTONCE_KUBE_TIMEOUT_SECONDS.
+          # The probe calls the Kubernetes API, which can take up to MINTONCE_KUBE_TIMEOUT_SECONDS.
           readinessProbe:
             httpGet:
               path: /readyz
@@ -113,7 +113,7 @@ spec:
             requests:
               cpu: 50m
               memory: 96Mi
-            # No CPU limit: a mint computes only briefly, and throttling would only delay it.
+            # No CPU limit: minting uses short bursts of CPU, and throttling would only add latency.
             limits:
               memory: 256Mi
           volumeMounts:

@@ -1,5 +1,6 @@
-# mintonce behind the aggregation layer. Needs cert-manager.
-# Install it in stages, as docs/platform/install-apiservice.md does; upgrade it with kubectl apply -k deploy/apiserver/
+# Runs the mint service behind the aggregation layer. Requires cert-manager.
+# Install it in stages, as described in docs/platform/install-apiservice.md.
+# To upgrade: kubectl apply -k deploy/apiserver/
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,4 +1,4 @@
-# Limits traffic to and from the pods. Needs a network plug-in that enforces policies.
+# Restricts traffic to and from the pods. Requires a network plugin that enforces NetworkPolicies.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -14,17 +14,18 @@ spec:
       app.kubernetes.io/component: apiserver
   policyTypes: [Ingress, Egress]
   ingress:
-    # Open to all: no selector matches kube-apiserver, and its addresses differ between clusters. Every caller needs a
-    # bearer token, or a client certificate from the front proxy's CA.
+    # Open to all sources, because no selector matches kube-apiserver and its addresses vary between clusters. Every
+    # caller must present a bearer token or a client certificate from the front-proxy CA.
     - ports:
         - protocol: TCP
           port: https
-    # Also open to all, and unauthenticated: anyone who reaches this port can forge a review. At worst that creates
-    # account Secrets with unknown passwords. Narrow it to your control plane nodes in an overlay.
+    # Also open to all sources, and unauthenticated: anyone who can reach this port can forge an AdmissionReview. At
+    # worst, this creates account Secrets with unknown passwords. Use an overlay to restrict it to your control plane
+    # nodes.
     - ports:
         - protocol: TCP
           port: admission
-    # Metrics are unauthenticated, so only monitoring namespaces may reach them. Name yours in an overlay.
+    # Metrics are unauthenticated. Only monitoring namespaces are allowed to reach them; specify yours in an overlay.
     - from:
         - namespaceSelector:
             matchExpressions:

@@ -1,4 +1,4 @@
-# Not called "mintonce": that is the name of the Knative Service, which may be installed beside this one.
+# The name "mintonce" is taken by the Knative Service, which can be installed alongside this one.
 apiVersion: v1
 kind: Service
 metadata:
@@ -36,7 +36,8 @@ spec:
       targetPort: admission
       appProtocol: https
 ---
-# Separate, so that the Services for kube-apiserver have one port each. Headless, so that a scraper finds every pod.
+# A separate Service, so that those used by kube-apiserver have one port each. It is headless so that scrapers discover
+# every pod.
 apiVersion: v1
 kind: Service
 metadata:

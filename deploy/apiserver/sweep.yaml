@@ -1,5 +1,5 @@
-# Keeps account Secrets in step with their applications when the function missed a change. docs/platform/restore.md says when to
-# suspend it.
+# Keeps account Secrets in sync with their applications if the mint service misses a change. See
+# docs/platform/restore.md for when to suspend it.
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -43,7 +43,7 @@ spec:
               image: ghcr.io/mintonce/mintonce
               command: [node, dist/cli.js, sweep]
               env:
-                # A page of five hundred releases takes longer than one object.
+                # Listing a page of 500 releases takes longer than reading a single object.
                 - name: MINTONCE_KUBE_TIMEOUT_SECONDS
                   value: "9"
                 - name: MINTONCE_LOG_LEVEL
@@ -52,7 +52,7 @@ spec:
                 requests:
                   cpu: 50m
                   memory: 96Mi
-                # It holds the account Secrets of the cluster, and a page of releases.
+                # The job keeps the account Secrets of the cluster and one page of releases in memory.
                 limits:
                   memory: 512Mi
               securityContext:
@@ -61,7 +61,7 @@ spec:
                   drop: [ALL]
                 readOnlyRootFilesystem: true
 ---
-# The pod accepts no connections, and calls only the Kubernetes API.
+# Denies all ingress. The pod only calls the Kubernetes API.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,11 +1,12 @@
-# The admission webhooks for HelmReleases. docs/platform/keeping-in-step.md#admission describes each.
+# The admission webhooks for HelmReleases. See docs/platform/keeping-in-step.md#admission.
 #
-# They cover only the kinds listed below. In an overlay, list the kinds whose ApplicationDefinition has spec.credentials.
-# While no pod is ready, creating such an application or changing its values fails. Other writes are not affected.
+# They apply only to the kinds listed below. Use an overlay to list the kinds whose ApplicationDefinition has
+# spec.credentials. If no pod is ready, creating such an application or changing its values fails. Other writes are not
+# affected.
 #
-# For that reason a first installation applies this file last, by the label credentials.cozystack.io/stage.
+# For this reason, apply this file last on first installation, using the label credentials.cozystack.io/stage.
 #
-# The function answers within eight seconds, with an error if it ran out of time. kube-apiserver waits for ten.
+# The mint service responds within eight seconds, with an error if it times out. kube-apiserver waits for ten.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingWebhookConfiguration
 metadata:
@@ -18,7 +19,7 @@ metadata:
     # cert-manager's cainjector fills in every caBundle from the Secret of this Certificate.
     cert-manager.io/inject-ca-from: mintonce/mintonce-apiserver
 webhooks:
-  # Creates account Secrets before the application is stored, and refuses invalid names.
+  # Creates account Secrets before the application is stored, and rejects invalid names.
   - name: values.validate.credentials.cozystack.io
     admissionReviewVersions: [v1]
     clientConfig: &validate
@@ -39,7 +40,7 @@ webhooks:
           operator: In
           values: [Postgres, MariaDB, ClickHouse, Redis]
     matchConditions:
-      # Finalizers are never held up.
+      # Never blocks finalizers.
       - name: is-not-being-deleted
         expression: "!has(object.metadata.deletionTimestamp)"
       - name: changes-values
@@ -68,7 +69,7 @@ webhooks:
     failurePolicy: Ignore
     sideEffects: NoneOnDryRun
     timeoutSeconds: 10
-  # A suspended release is resumed before it is deleted: Flux would skip its uninstall.
+  # A suspended release must be resumed before it is deleted, or Flux would skip the uninstall.
   - name: delete.validate.credentials.cozystack.io
     admissionReviewVersions: [v1]
     clientConfig: *validate

@@ -1,5 +1,6 @@
-# Anyone who can create and read Secrets can get a token for any ServiceAccount, because the control plane fills in
-# Secrets of type kubernetes.io/service-account-token. This policy limits the function to the Secrets that it manages.
+# Anyone who can create and read Secrets can get a token for any ServiceAccount, because the control plane populates
+# Secrets of type kubernetes.io/service-account-token. This policy restricts the mint service to the Secrets that it
+# manages.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -17,11 +18,11 @@ spec:
   matchConditions:
     - name: the-function-itself
       expression: request.userInfo.username == 'system:serviceaccount:mintonce:mintonce'
-  # The Opaque Secrets that the function may update, but neither create nor delete.
+  # The Opaque Secrets that the mint service can update, but cannot create or delete.
   variables:
     - name: updatesOpaque
       expression: request.operation == 'UPDATE' && [oldObject, object].all(secret, secret.type == 'Opaque')
-    # The owner opts in with the label. The function can neither add nor remove it.
+    # The owner opts in by setting the label. The mint service cannot add or remove it.
     - name: updatesOpaqueAccount
       expression: >-
         variables.updatesOpaque && request.name.endsWith('.account') && [oldObject, object].all(secret,
@@ -37,7 +38,7 @@ spec:
     - name: updatesOwnCa
       expression: variables.updatesOpaque && request.namespace == 'mintonce' && request.name == 'mintonce-ca'
   validations:
-    # The existing Secret must be one that the function manages.
+    # The existing Secret must be managed by the mint service.
     - expression: >-
         oldObject == null || variables.updatesOpaqueAccount || variables.revokesOpaqueAccount || variables.updatesOwnCa
         || (oldObject.metadata.name.endsWith('.account') && oldObject.type == 'kubernetes.io/basic-auth')
@@ -46,7 +47,7 @@ spec:
         'mintonce may change or delete only Secrets named *.account of type kubernetes.io/basic-auth and *.tenant-ca of '
         + 'type Opaque, and ' + oldObject.metadata.name + ' is of type ' + oldObject.type
         + '. It may also update an Opaque *.account that has the label credentials.cozystack.io/account=true'
-    # So must the Secret that is written.
+    # The same applies to the Secret being written.
     - expression: >-
         object == null || variables.updatesOpaqueAccount || variables.revokesOpaqueAccount || variables.updatesOwnCa
         || (object.metadata.name.endsWith('.account') && object.type == 'kubernetes.io/basic-auth')
@@ -54,15 +55,15 @@ spec:
       messageExpression: >-
         'mintonce may write only Secrets named *.account of type kubernetes.io/basic-auth and *.tenant-ca of type '
         + 'Opaque, and ' + object.metadata.name + ' would be of type ' + object.type
-    # Tenants read this Secret, so even a bug must not add a CA's private key to it.
+    # Tenants can read this Secret. It must never contain the private key of a CA, even as the result of a bug.
     - expression: >-
         object == null || !object.metadata.name.endsWith('.tenant-ca') || !has(object.data)
         || object.data.all(key, key == 'ca.crt')
       messageExpression: >-
         'mintonce may write nothing but ca.crt into a Secret named *.tenant-ca, and ' + object.metadata.name
         + ' would hold more'
-    # Nor may ca.crt hold a private key. CEL cannot decode base64 here, so these are the three possible encodings of
-    # "PRIVATE KEY". None of them occurs in a certificate.
+    # ca.crt must not contain a private key either. CEL cannot decode base64 here, so the rule matches the three
+    # possible encodings of "PRIVATE KEY". None of them occurs in a certificate.
     - expression: >-
         object == null || !object.metadata.name.endsWith('.tenant-ca') || !has(object.data)
         || !('ca.crt' in object.data)
@@ -70,8 +71,9 @@ spec:
       messageExpression: >-
         'mintonce may write certificates only into a Secret named *.tenant-ca, and ca.crt of ' + object.metadata.name
         + ' would hold a private key'
-    # Only on a platform may the function read HelmReleases, and create their Secrets. Elsewhere its right to create comes
-    # from deploy/operator/people.yaml, and kubectl and Helm apply that right before the policy beside it.
+    # The mint service can read HelmReleases and create their Secrets only on a platform. Elsewhere, its create
+    # permission comes from deploy/operator/people.yaml, and kubectl and Helm apply that permission before the
+    # accompanying policy.
     - expression: >-
         request.operation != 'CREATE' || (object.metadata.name.matches('^.+[.].+[.].+-[0-9a-f]{8}[.]account$')
         && object.metadata.?labels[?'credentials.cozystack.io/team'].hasValue())

@@ -1,5 +1,5 @@
-# mintonce, the helper for Logins and the operator for AccountSets: kubectl apply -k deploy/complete
-# All three run the same image, so one `images` line in an overlay covers them. See docs/account-sets.md.
+# Installs the mint service, the Login controller and the AccountSet operator: kubectl apply -k deploy/complete
+# All three use the same image, which you can override with one `images` entry in an overlay. See docs/account-sets.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,12 +1,12 @@
-# Adds spec.credentials to the platform's ApplicationDefinition, a JSON patch (RFC 6902) that can be applied twice:
+# An idempotent JSON patch (RFC 6902) that adds spec.credentials to the ApplicationDefinition CRD of the platform:
 #
 #   kubectl patch crd applicationdefinitions.cozystack.io --type=json \
 #     --patch-file=deploy/crd/applicationdefinition-credentials.patch.yaml
 #
-# Unknown fields are kept, not pruned. Most clients do not ask the API server for strict validation, and a pruned
-# `onwer: platform` would hand a platform account to a tenant; mintonce refuses the whole block instead and names the
-# field. There are no defaults: what is read back is what was written, and equals the annotation
-# credentials.cozystack.io/definition where somebody has both.
+# Unknown fields are preserved. Most clients do not request strict validation, and pruning a typo such as
+# `onwer: platform` would hand a platform account to a tenant. Instead, mintonce rejects the whole block and reports the
+# field. The schema has no defaults, so the block reads back exactly as written and can be compared with the
+# credentials.cozystack.io/definition annotation if both are present.
 - op: test
   path: /spec/versions/0/name
   value: v1alpha1

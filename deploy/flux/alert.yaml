@@ -1,5 +1,5 @@
-# An Alert must list each namespace, because Flux has no wildcard for them. With --no-cross-namespace-refs,
-# notification-controller drops events from other namespaces: rely on the tick there.
+# An Alert must list each namespace, because Flux does not support a wildcard here. With --no-cross-namespace-refs,
+# notification-controller drops events from other namespaces. In that case, rely on the periodic tick.
 apiVersion: notification.toolkit.fluxcd.io/v1beta3
 kind: Alert
 metadata:

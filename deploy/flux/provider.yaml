@@ -1,4 +1,5 @@
-# Signs each call with the key "token" of a Secret beside it, which is one of the function's MINTONCE_FLUX_KEYS.
+# Signs each request with the "token" key of a Secret in the same namespace. The token must be one of the
+# MINTONCE_FLUX_KEYS of the mint service.
 apiVersion: notification.toolkit.fluxcd.io/v1beta3
 kind: Provider
 metadata:
@@ -9,8 +10,9 @@ metadata:
     app.kubernetes.io/component: flux
 spec:
   type: generic-hmac
-  # The Knative Service. Behind an APIService, use https://mintonce-apiserver.mintonce.svc/hooks/flux with a certSecretRef
-  # to a Secret that holds only the installation's ca.crt. Given a key too, Flux would present it as a client.
+  # The Knative Service. Behind an APIService, use https://mintonce-apiserver.mintonce.svc/hooks/flux with a
+  # certSecretRef to a Secret that contains only the ca.crt of the installation. If it also contained a key, Flux would
+  # use it as a client certificate.
   address: http://mintonce.mintonce.svc.cluster.local/hooks/flux
   secretRef:
     name: mintonce-flux

@@ -1,6 +1,6 @@
-# For a control plane that cannot reach the pods' network, as on EKS with an overlay network.
+# For a control plane that cannot reach the pod network, such as EKS with an overlay network.
 # A component for deploy/standalone and deploy/apiserver. Each replica needs a separate node.
-# It turns metrics off, so do not add deploy/monitoring.
+# It disables metrics; do not combine it with deploy/monitoring.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
@@ -21,7 +21,7 @@ patches:
               - name: mintonce
                 ports: [{containerPort: 9090, $patch: delete}]
                 env: [{name: MINTONCE_METRICS_PORT, $patch: delete}]
-  # Both other profiles refuse the host's network.
+  # The baseline and restricted profiles do not allow host networking.
   - target: {kind: Namespace, name: mintonce}
     patch: |
       - {op: add, path: /metadata/labels/pod-security.kubernetes.io~1enforce, value: privileged}

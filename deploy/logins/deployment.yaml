@@ -7,7 +7,8 @@ metadata:
     app.kubernetes.io/name: mintonce
     app.kubernetes.io/component: logins
 spec:
-  # Applications keep their passwords while it is down. Two at once are safe, so it needs no leader election.
+  # Applications keep their passwords while the controller is down. Concurrent instances are safe, which makes leader
+  # election unnecessary.
   replicas: 1
   selector:
     matchLabels: *labels
@@ -61,7 +62,8 @@ spec:
               drop: [ALL]
             readOnlyRootFilesystem: true
 ---
-# Metrics are unauthenticated and name every Login, so only monitoring namespaces may reach them. Name yours in an overlay.
+# Metrics are unauthenticated and include the name of every Login. Only monitoring namespaces are allowed to reach them;
+# specify yours in an overlay.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,5 +1,5 @@
-# The helper that delivers passwords to applications: kubectl apply -k deploy/logins
-# It needs mintonce behind the APIService. With mintonce on Knative, use knative/logins. See docs/logins.md.
+# Installs the Login controller, which delivers passwords to applications: kubectl apply -k deploy/logins
+# Requires the mint service behind the APIService. On Knative, use knative/logins instead. See docs/logins.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -10,7 +10,7 @@ spec:
   endpoints:
     - port: metrics
 ---
-# Without the helper for Logins, this Service has no endpoints, and nothing is scraped.
+# If the Login controller is not installed, this Service has no endpoints and nothing is scraped.
 apiVersion: v1
 kind: Service
 metadata:
@@ -38,10 +38,11 @@ spec:
       app.kubernetes.io/component: logins
   endpoints:
     - port: metrics
-      # Keeps the Login's namespace in the label `namespace`, where Prometheus would put the pod's.
+      # Keeps the namespace of the Login in the `namespace` label, which Prometheus would otherwise set to that of the
+      # pod.
       honorLabels: true
 ---
-# Without the operator for AccountSets, this Service has no endpoints, and nothing is scraped.
+# If the AccountSet operator is not installed, this Service has no endpoints and nothing is scraped.
 apiVersion: v1
 kind: Service
 metadata:
@@ -69,5 +70,6 @@ spec:
       app.kubernetes.io/component: operator
   endpoints:
     - port: metrics
-      # Keeps the AccountSet's namespace in the label `namespace`, where Prometheus would put the pod's.
+      # Keeps the namespace of the AccountSet in the `namespace` label, which Prometheus would otherwise set to that of
+      # the pod.
       honorLabels: true

@@ -1,4 +1,4 @@
-# RBAC cannot limit the operator to its own Secrets, or keep it from setting a password. This policy does.
+# Restricts the operator to its own Secrets and prevents it from setting a password, which RBAC cannot do.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -33,7 +33,7 @@ spec:
       expression: "oldObject == null ? {} : oldObject.metadata.?annotations.orValue({})"
     - name: newAnnotations
       expression: "object == null ? variables.oldAnnotations : object.metadata.?annotations.orValue({})"
-    # A team's Secret has the format of its people's passwords, in place of one of its own.
+    # A team Secret specifies the password format for its members instead of a format of its own.
     - name: formats
       expression: >-
         ['format', 'team-format'].map(name, 'credentials.cozystack.io/' + name)
@@ -52,17 +52,18 @@ spec:
         [variables.oldData, variables.newData].all(data, data.all(key,
         key == 'username' || variables.oldData[?key] == variables.newData[?key]))
       message: the operator may write only the key username, and must leave every other key as it is
-    # With the format plaintext, the next mint would store the password itself, and the operator could read it.
+    # With the plaintext format, minting would store the password itself, where the operator could read it.
     - expression: >-
         object == null || (variables.formats.size() > 0
         && variables.formats.all(format, format in ['scram-sha-256', 'caching_sha2_password', 'mysql-native']))
       message: the operator may declare only the formats scram-sha-256, caching_sha2_password and mysql-native
-    # Only a person's own mint makes their Secret.
+    # The Secret of a team member is created only when that member mints a password.
     - expression: >-
         object == null || [variables.oldAnnotations, variables.newAnnotations]
         .all(annotations, !('credentials.cozystack.io/person' in annotations))
       message: the operator may delete a Secret with the annotation credentials.cozystack.io/person, but may not write one
-    # The first three decide what a mint writes. The last two are the record of mints and revokes.
+    # The first three control what is written when a password is minted. The last two are the mint and revocation
+    # history.
     - expression: >-
         ['key', 'template', 'htpasswd-key', 'origin', 'history'].map(name, 'credentials.cozystack.io/' + name)
         .all(name, variables.oldAnnotations[?name] == variables.newAnnotations[?name])
@@ -81,8 +82,8 @@ spec:
   policyName: mintonce-operator-secrets
   validationActions: [Deny]
 ---
-# The author of an AccountSet chooses a Secret, and the host to which the operator sends its password. Without this
-# policy, the right to write AccountSets would be the right to read every Secret in the namespace.
+# The author of an AccountSet chooses a Secret and the host to which the operator sends its password. Without this
+# policy, anyone with permission to write AccountSets could read every Secret in the namespace.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -103,19 +104,22 @@ spec:
       expression: "oldObject == null ? dyn({}) : dyn(oldObject.spec.server)"
     - name: after
       expression: dyn(object.spec.server)
-    # Every field of spec.server but these two decides what the operator sends, or where, or how safely, or (as owners
-    # and additionalDatabases do) which objects an access opens. A list's order counts: `owner` acts as the first owner.
+    # Except for these two, every field of spec.server affects what the operator sends, where it sends it, how securely,
+    # or (owners and additionalDatabases) which objects an access level covers. List order matters, because `owner` acts
+    # as the first owner.
     - name: keepsConnection
       expression: >-
         [variables.before, variables.after].all(server, server.all(field, field in ['database', 'clientHost']
         || (field in variables.before && field in variables.after && variables.before[field] == variables.after[field])))
-    # With these fields, the operator uses its login's rights on whatever database the AccountSet names.
+    # With these fields, the operator uses the privileges of its admin user on any database that the AccountSet
+    # specifies.
     - name: opensDatabase
       expression: >-
         [dyn(oldObject), dyn(object)].map(set, set != null && (set.spec.server.?createDatabase.orValue(false)
         || set.spec.?accounts.orValue([]).exists(account, has(account.access))
         || set.spec.?teams.orValue([]).exists(team, has(team.access))))
-    # The first such field counts as a change too. Otherwise an author could change the database first, and add it then.
+    # Adding the first such field also counts as a change. Otherwise, an author could change the database first and add
+    # the field afterward.
     - name: keepsDatabase
       expression: >-
         !variables.opensDatabase[1] || (variables.opensDatabase[0]

@@ -7,7 +7,8 @@ metadata:
     app.kubernetes.io/name: mintonce
     app.kubernetes.io/component: operator
 spec:
-  # While it is down, passwords keep working, and mints and revokes wait. Two at once are safe, so it needs no leader election.
+  # While the operator is down, existing passwords keep working, and new passwords and revocations are not applied.
+  # Concurrent instances are safe, which makes leader election unnecessary.
   replicas: 1
   selector:
     matchLabels: *labels
@@ -42,7 +43,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 3
             failureThreshold: 3
-          # Ready while it can watch AccountSets and their Secrets. A database that is down does not change that.
+          # Ready while it can watch AccountSets and their Secrets. A database outage does not affect readiness.
           readinessProbe:
             httpGet:
               path: /readyz
@@ -61,8 +62,8 @@ spec:
               drop: [ALL]
             readOnlyRootFilesystem: true
 ---
-# Metrics are unauthenticated and name every AccountSet, so only monitoring namespaces may reach them. Name yours in an overlay.
-# Outgoing traffic is open, because a database can have any address and port.
+# Metrics are unauthenticated and include the name of every AccountSet. Only monitoring namespaces are allowed to reach
+# them; specify yours in an overlay. Egress is unrestricted because a database can have any address and port.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,5 +1,5 @@
-# The operator that keeps users in PostgreSQL, MySQL and MariaDB servers: kubectl apply -k deploy/operator
-# It never calls mintonce, so it is the same behind the APIService and on Knative. See docs/account-sets.md.
+# Installs the AccountSet operator, which manages PostgreSQL, MySQL and MariaDB users: kubectl apply -k deploy/operator
+# It never calls the mint service and works with both the APIService and Knative. See docs/account-sets.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,5 +1,6 @@
-# A team member's first mint creates that person's Secret. This file gives the function that right, and the policy that
-# limits it. Until this policy is in force, the last rule of deploy/base/admission-policy.yaml stands in for it.
+# The mint service creates the Secret of a team member when that member first mints a password. This file contains the
+# permission to do so and the policy that restricts it. Until the policy takes effect, the last rule in
+# deploy/base/admission-policy.yaml applies instead.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -33,7 +34,7 @@ spec:
       expression: "variables.creates ? {} : oldObject.?data.orValue({})"
     - name: newData
       expression: object.?data.orValue({})
-    # A team's Secret and its people's Secrets have both labels.
+    # Team Secrets and member Secrets have both labels.
     - name: concernsTeam
       expression: >-
         [variables.oldLabels, variables.newLabels].exists(labels,
@@ -42,21 +43,23 @@ spec:
       expression: >-
         variables.newLabels[?'delivery.credentials.cozystack.io/account-set'].orValue('') + '.'
         + variables.newLabels[?'credentials.cozystack.io/team'].orValue('') + '.'
-    # SET.TEAM.PERSON-DIGEST.account has one part more than the Secret of a team or of a listed account.
+    # SET.TEAM.PERSON-DIGEST.account has one more segment than the Secret name of a team or a listed account.
     - name: isPerson
       expression: >-
         object.type == 'kubernetes.io/basic-auth'
         && variables.newAnnotations[?'credentials.cozystack.io/person'].orValue('') != ''
         && object.metadata.name.startsWith(variables.namePrefix)
         && object.metadata.name.substring(variables.namePrefix.size()).matches('^[-a-z0-9]+-[0-9a-f]{8}[.]account$')
-    # The labels and annotations that a mint or a revoke writes, and those that only the first mint writes.
+    # The labels and annotations that are written when minting or revoking, and those that are written only the first
+    # time.
     - name: writable
       expression: >-
         (['expires', 'origin', 'history', 'format', 'max-ttl', 'require-reason', 'address', 'tls-mode', 'tls-ca']
         + (variables.creates ? ['account', 'team', 'person'] : [])).map(name, 'credentials.cozystack.io/' + name)
         + (variables.creates ? ['delivery.credentials.cozystack.io/account-set'] : [])
   validations:
-    # Only on a platform may the function read HelmReleases. It creates their Secrets with a right of its own.
+    # The mint service can read HelmReleases only on a platform, where it has a separate permission to create their
+    # Secrets.
     - expression: >-
         !variables.creates || variables.concernsTeam || authorizer.group('helm.toolkit.fluxcd.io')
         .resource('helmreleases').namespace(request.namespace).check('get').allowed()
@@ -65,12 +68,12 @@ spec:
       message: >-
         mintonce may not write a team's Secret. A person's Secret must be named SET.TEAM.PERSON-DIGEST.account, be of
         type kubernetes.io/basic-auth, and have the annotation credentials.cozystack.io/person
-    # The operator may serve more namespaces than the function does.
+    # The operator may serve more namespaces than the mint service does.
     - expression: >-
         !variables.creates || !variables.concernsTeam
         || authorizer.group('').resource('secrets').namespace(request.namespace).check('update').allowed()
       message: mintonce may create a person's Secret only in a namespace that it serves
-    # Other programs' labels and annotations pass, because a mutating webhook may add them to every Secret.
+    # Third-party labels and annotations are allowed, because a mutating webhook may add them to every Secret.
     - expression: >-
         !variables.concernsTeam
         || [[variables.oldLabels, variables.newLabels], [variables.oldAnnotations, variables.newAnnotations]].all(pair,
@@ -99,7 +102,7 @@ spec:
   policyName: mintonce-people
   validationActions: [Deny]
 ---
-# What the function needs in each namespace that has teams.
+# The permissions that the mint service needs in each namespace that has teams.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

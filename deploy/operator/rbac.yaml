@@ -7,7 +7,7 @@ metadata:
     app.kubernetes.io/name: mintonce
     app.kubernetes.io/component: operator
 ---
-# What the operator needs in each namespace that has AccountSets. It has no right to mint.
+# The permissions that the operator needs in each namespace that has AccountSets. It is not allowed to mint.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -45,8 +45,8 @@ subjects:
     name: mintonce-operator
     namespace: mintonce
 ---
-# Bind this role in the database's namespace. It is not part of Kubernetes' role edit, because the author of an
-# AccountSet chooses which host the operator connects to, and where it sends the administrator's password.
+# Bind this role in the namespace of the database. It is not aggregated into the built-in edit role, because the author
+# of an AccountSet chooses the host to which the operator connects and sends the admin password.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -1,4 +1,5 @@
-# For clusters that refuse a Role in kube-system, such as GKE Autopilot. The ClusterRole still names one ConfigMap.
+# For clusters that do not allow a Role in kube-system, such as GKE Autopilot. The ClusterRole is still limited to one
+# ConfigMap.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -1,5 +1,6 @@
-# For a control plane that reaches only the ports 443 and 10250 of pods, as on private GKE.
-# A component for deploy/standalone and deploy/apiserver. Do not add deploy/host-network: the kubelet has the node's 10250.
+# For a control plane that can reach pods only on ports 443 and 10250, such as private GKE.
+# A component for deploy/standalone and deploy/apiserver. Do not combine it with deploy/host-network, because the
+# kubelet uses port 10250 on the node.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
@@ -13,7 +14,8 @@ patches:
       kind: Deployment
       metadata: {name: any}
       spec: {template: {spec: {containers: [{name: mintonce, env: [{name: PORT, value: "10250"}]}]}}}
-  # The webhooks take the other open port. The sysctl lets any user bind it, and the profile "restricted" allows that.
+  # The webhooks use the other open port. The sysctl lets any user bind to it and is allowed by the "restricted"
+  # profile.
   - target: &webhooks {kind: Deployment, annotationSelector: credentials.cozystack.io/serves-webhooks}
     patch: |
       - {op: test, path: /spec/template/spec/containers/0/ports/1/name, value: admission}

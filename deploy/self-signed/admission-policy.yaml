@@ -1,5 +1,5 @@
-# The right to patch a webhook configuration would let the function intercept any write in the cluster.
-# This policy lets it change caBundle, and no other setting.
+# Permission to patch a webhook configuration would let the mint service intercept any write in the cluster. This policy
+# allows it to change only caBundle.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

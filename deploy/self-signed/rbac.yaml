@@ -1,4 +1,4 @@
-# Rights on named objects only. admission-policy.yaml narrows the patches to the field caBundle.
+# Permissions on named objects only. admission-policy.yaml restricts patches to the caBundle field.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

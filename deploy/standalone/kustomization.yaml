@@ -1,4 +1,4 @@
-# mintonce on any cluster, without Cozystack, Flux or cert-manager: kubectl apply -k deploy/standalone
+# Installs the mint service without Cozystack, Flux or cert-manager: kubectl apply -k deploy/standalone
 # This is deploy/apiserver without the webhooks and the sweep. See docs/install.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

@@ -1,8 +1,8 @@
-# The function publishes the CAs of engines, without their keys: docs/platform/trust-anchor.md. A component for an overlay, on
-# knative/ and deploy/apiserver/ alike:
+# Makes the mint service publish the CA certificates of database engines, without their keys. See
+# docs/platform/trust-anchor.md. Use this component in an overlay on knative/ or deploy/apiserver/:
 #   resources: [../../knative]
 #   components: [../../deploy/trust-anchor]
-# It switches publishing on in the Knative Service, the Deployment and the sweep, whichever are present.
+# It enables publishing in the Knative Service, the Deployment and the sweep, whichever are present.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

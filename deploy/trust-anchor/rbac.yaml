@@ -1,4 +1,4 @@
-# Extra rights for publishing CAs. The base already allows writing Events and *.tenant-ca Secrets.
+# Additional permissions for publishing CAs. The base already allows writing Events and *.tenant-ca Secrets.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -30,8 +30,8 @@ subjects:
     name: mintonce
     namespace: mintonce
 ---
-# Lets platform administrators request an immediate sync. It must not aggregate into tenant roles: the platform decides
-# what is published. The rule names both API groups, because the served group is a setting.
+# Lets platform administrators request an immediate sync. It must not be aggregated into tenant roles, because the
+# platform decides what is published. The rule lists both API groups because the served group is configurable.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

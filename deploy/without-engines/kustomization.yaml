@@ -1,4 +1,4 @@
-# Leaves out the role mintonce:engines, which can get any ConfigMap. The condition Applied is then Unknown.
+# Removes the mintonce:engines role, which can get any ConfigMap. Without it, the Applied condition is Unknown.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

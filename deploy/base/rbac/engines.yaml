@@ -1,4 +1,5 @@
-# Lets the function read what the operators report, for the condition Applied. Without it, the condition is Unknown.
+# Allows the mint service to read the status that database operators report. Without it, the Applied condition is
+# Unknown.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

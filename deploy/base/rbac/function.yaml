@@ -1,4 +1,4 @@
-# The function's rights. RBAC cannot limit them to one type of Secret, so admission-policy.yaml does.
+# Permissions for the mint service. RBAC cannot restrict them to one type of Secret; admission-policy.yaml does that.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -21,7 +21,7 @@ rules:
   - apiGroups: [cozystack.io]
     resources: [credentialtemplates]
     verbs: [get, list]
-  # For an owner reference with blockOwnerDeletion.
+  # Required to set an owner reference with blockOwnerDeletion.
   - apiGroups: [cozystack.io]
     resources: [credentialtemplates/finalizers]
     verbs: [update]
@@ -50,7 +50,8 @@ subjects:
     name: mintonce
     namespace: mintonce
 ---
-# Lets the function read the front proxy's CA. The built-in extension-apiserver-authentication-reader grants more.
+# Allows the mint service to read the front-proxy CA. The built-in extension-apiserver-authentication-reader role grants
+# more than is needed.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

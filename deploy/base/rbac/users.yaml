@@ -1,6 +1,6 @@
-# Roles for users and pipelines. The labels aggregate them into Cozystack's tenant roles: view passes its rules on to use,
-# admin and super-admin, and admin to super-admin. cozy:tenant, the role of a tenant's ServiceAccount, has its own label.
-# The rules name both API groups, because the served group is a setting.
+# Roles for users and pipelines. The labels aggregate them into the Cozystack tenant roles: use, admin and super-admin
+# inherit from view, and super-admin inherits from admin. cozy:tenant, the role of a tenant's ServiceAccount, has its
+# own label. The rules list both API groups because the served group is configurable.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -1,6 +1,6 @@
-# The kinds to convert, each with the block that its ApplicationDefinition will have once its chart has switched. If the
-# cluster's definition already has a different block, nothing is converted; a further reserved name is no difference.
-# Adapt this to your kinds and platform accounts.
+# The kinds to convert, each with the block that its ApplicationDefinition will have after its chart has switched. If
+# the definition in the cluster already has a different block, nothing is converted. An additional reserved name does
+# not count as a difference. Adapt this file to your kinds and platform accounts.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,5 +1,6 @@
-# What both parts of a conversion share: the blocks of the kinds that convert, and what they may write of their record.
-# ../hook and ../job build on it. Both need the namespace of deploy/base, and the image of an overlay: docs/platform/converting.md.
+# Resources shared by both stages of a conversion: the definitions of the kinds to convert, and the policy for writing
+# the conversion record. ../hook and ../job build on this base. Both require the namespace from deploy/base and an
+# overlay that sets the image. See docs/platform/converting.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

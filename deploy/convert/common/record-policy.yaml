@@ -1,4 +1,5 @@
-# RBAC cannot limit `create` to a name. This policy lets the hook and the job write only the ConfigMaps of the record.
+# RBAC cannot restrict `create` by name. This policy limits the hook and the job to the ConfigMaps of the conversion
+# record.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

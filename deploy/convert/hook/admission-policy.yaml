@@ -1,5 +1,5 @@
-# The hook may only give accounts their first value. It acts only in namespaces named tenant-*: if yours have other names,
-# change them here.
+# The hook can only set the initial value of an account. It is limited to namespaces named tenant-*. If your namespaces
+# have other names, change the pattern here.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

@@ -1,5 +1,5 @@
-# A problem with one release does not fail the hook. Exit code 1 concerns the whole fleet, such as an unreachable API
-# server, and is retried. Exit code 2 means a wrong command, and is not.
+# A problem with a single release does not fail the hook. Exit code 1 indicates a fleet-wide problem, such as an
+# unreachable API server, and is retried. Exit code 2 indicates a usage error and is not retried.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -35,7 +35,7 @@ spec:
       restartPolicy: Never
       # Service links would add MINTONCE_… variables that look like settings.
       enableServiceLinks: false
-      # Lets a running call finish.
+      # Allows an in-flight request to finish.
       terminationGracePeriodSeconds: 60
       securityContext:
         runAsNonRoot: true
@@ -52,7 +52,7 @@ spec:
             - --platform-namespace=mintonce
             - --definitions=/etc/mintonce/definitions/definitions.yaml
           env:
-            # A page of five hundred releases takes longer than one object.
+            # Listing a page of 500 releases takes longer than reading a single object.
             - name: MINTONCE_KUBE_TIMEOUT_SECONDS
               value: "9"
             - name: MINTONCE_LOG_LEVEL
@@ -61,7 +61,7 @@ spec:
             requests:
               cpu: 100m
               memory: 128Mi
-            # It holds every release of the kinds that convert.
+            # The job keeps every release of the converted kinds in memory.
             limits:
               memory: 512Mi
           securityContext:
@@ -78,7 +78,7 @@ spec:
           configMap:
             name: mintonce-convert-definitions
 ---
-# The pod accepts no connections, and calls only the Kubernetes API.
+# Denies all ingress. The pod only calls the Kubernetes API.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

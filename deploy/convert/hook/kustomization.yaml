@@ -1,6 +1,6 @@
-# The first part of a conversion, before any chart changes: kubectl apply -k, from an overlay that names the image.
-# A chart that carries these files runs it before each upgrade: Helm 3 and Flux run what has the annotation
-# helm.sh/hook: pre-upgrade in the order of its weights, and create it anew every time. docs/platform/converting.md walks through it.
+# The first stage of a conversion, to be run before any chart changes. Use kubectl apply -k with an overlay that sets
+# the image. If a chart includes these files, the hook runs before each upgrade: Helm 3 and Flux recreate the resources
+# annotated with helm.sh/hook: pre-upgrade every time, in order of weight. See docs/platform/converting.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

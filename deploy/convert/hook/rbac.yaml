@@ -1,4 +1,4 @@
-# The hook has its own ServiceAccount. RBAC cannot limit it to one type of Secret, so admission-policy.yaml does.
+# The hook has its own ServiceAccount. RBAC cannot restrict it to one type of Secret; admission-policy.yaml does that.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -24,10 +24,11 @@ metadata:
     helm.sh/hook-weight: "-5"
     helm.sh/hook-delete-policy: before-hook-creation
 rules:
-  # <release>-credentials is read, account Secrets are written. In every namespace: tenants come and go.
+  # Reads <release>-credentials and writes account Secrets. This is cluster-wide because tenants are added and removed.
   - apiGroups: [""]
     resources: [secrets]
-    # With OwnerReferencesPermissionEnforcement, changing an owner requires `delete`. The admission policy refuses deletions.
+    # With OwnerReferencesPermissionEnforcement, changing an owner requires `delete`. The admission policy denies
+    # deletions.
     verbs: [get, create, update, delete]
   - apiGroups: [helm.toolkit.fluxcd.io]
     resources: [helmreleases]
@@ -59,7 +60,7 @@ subjects:
     name: mintonce-convert-hook
     namespace: mintonce
 ---
-# The record: one ConfigMap for each 700 releases, up to ten of them.
+# The conversion record: up to ten ConfigMaps, each covering 700 releases.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

@@ -1,9 +1,9 @@
-# Limits the job's writes and commands where RBAC cannot. The job acts only on applications in namespaces named tenant-*.
-# If yours have other names, change each of these policies.
+# Restricts the writes and commands of the job where RBAC cannot. The job is limited to applications in namespaces named
+# tenant-*. If your namespaces have other names, change each of these policies.
 #
-# Secrets: the job may write account Secrets that the hook skipped, change or remove keys in the legacy Secret, and keep
-# rotation state in this namespace. If a kind's `legacy.secretName` is neither <release>-credentials nor Redis's
-# <release>-auth, add that name to `isFromBefore`.
+# Secrets: the job can write account Secrets that the hook skipped, change or remove keys in the legacy Secret, and
+# store rotation state in this namespace. If the `legacy.secretName` of a kind is neither <release>-credentials nor
+# <release>-auth (Redis), add that name to `isFromBefore`.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

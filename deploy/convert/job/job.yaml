@@ -1,5 +1,5 @@
-# Exit code 1 means that releases are left, or that the fleet could not be read: find out why before running it again. A
-# killed pod is replaced, and the next one continues its work.
+# Exit code 1 means that some releases are not converted yet, or that the fleet could not be read. Investigate before
+# you run the job again. If the pod is killed, its replacement resumes the work.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -31,7 +31,7 @@ spec:
       restartPolicy: Never
       # Service links would add MINTONCE_… variables that look like settings.
       enableServiceLinks: false
-      # Lets a running call finish.
+      # Allows an in-flight request to finish.
       terminationGracePeriodSeconds: 60
       securityContext:
         runAsNonRoot: true
@@ -49,7 +49,7 @@ spec:
             - --definitions=/etc/mintonce/definitions/definitions.yaml
             - --deadline=1800
           env:
-            # A page of five hundred releases takes longer than one object.
+            # Listing a page of 500 releases takes longer than reading a single object.
             - name: MINTONCE_KUBE_TIMEOUT_SECONDS
               value: "9"
             - name: MINTONCE_LOG_LEVEL
@@ -58,7 +58,7 @@ spec:
             requests:
               cpu: 100m
               memory: 128Mi
-            # It holds every release of the kinds that convert.
+            # The job keeps every release of the converted kinds in memory.
             limits:
               memory: 512Mi
           securityContext:
@@ -75,7 +75,7 @@ spec:
           configMap:
             name: mintonce-convert-definitions
 ---
-# The pod accepts no connections, and calls only the Kubernetes API.
+# Denies all ingress. The pod only calls the Kubernetes API.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

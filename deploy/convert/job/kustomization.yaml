@@ -1,5 +1,6 @@
-# The second part of a conversion, after the charts have switched: kubectl apply -k, from an overlay that names the image.
-# It fails while releases are left, and can be run again: kubectl delete job, and apply. docs/platform/converting.md walks through it.
+# The second stage of a conversion, to be run after the charts have switched. Use kubectl apply -k with an overlay that
+# sets the image. The job fails if any release is not converted yet. To run it again, delete the Job and reapply. See
+# docs/platform/converting.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,5 +1,5 @@
-# The job's ServiceAccount. It can run commands in pods, which makes it mintonce's most powerful one.
-# admission-policy.yaml limits it. Delete all of this when the conversion is done.
+# The ServiceAccount for the job. It can run commands in pods, which makes it the most privileged one in mintonce.
+# admission-policy.yaml restricts it. Delete these resources when the conversion is complete.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -35,8 +35,8 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [list]
-  # A WebSocket is opened by a GET, which is the verb get, and since 1.35 kube-apiserver asks for create beside it
-  # (kubernetes/kubernetes#133515, pkg/registry/core/pod/rest/subresources.go).
+  # A WebSocket is opened with a GET request, which maps to the get verb. Since 1.35, kube-apiserver also requires
+  # create (kubernetes/kubernetes#133515, pkg/registry/core/pod/rest/subresources.go).
   - apiGroups: [""]
     resources: [pods/exec]
     verbs: [get, create]
@@ -60,7 +60,7 @@ subjects:
     name: mintonce-convert-job
     namespace: mintonce
 ---
-# The record, which the hook has begun.
+# The conversion record, which the hook creates.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

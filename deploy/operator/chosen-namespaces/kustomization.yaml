@@ -1,5 +1,5 @@
-# Leaves out the operator's rights in all namespaces. Bind the ClusterRole mintonce:operator in each namespace that has
-# AccountSets, and name those namespaces with --namespace: docs/install.md#chosen-namespaces-only.
+# Removes the cluster-wide permissions of the operator. Bind the ClusterRole mintonce:operator in each namespace that
+# has AccountSets, and list those namespaces with --namespace. See docs/install.md#chosen-namespaces-only.
 # In each namespace that has teams, also bind the ClusterRole mintonce:people to the ServiceAccount mintonce.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component

@@ -1,4 +1,4 @@
-# Adds the rights that the CredentialTemplates of Cozystack 1.8 and newer need.
+# Adds the permissions required for CredentialTemplates in Cozystack 1.8 and later.
 # A component for deploy/standalone and knative/standalone.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component

@@ -1,4 +1,5 @@
-# What the function needs in each namespace that has accounts. The admission policy limits which Secrets it may update.
+# The permissions that the mint service needs in each namespace that has accounts. The admission policy restricts which
+# Secrets it can update.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -1,4 +1,4 @@
-# The rights that stay cluster-wide, even in an installation for chosen namespaces.
+# The permissions that remain cluster-wide, even if the installation is limited to selected namespaces.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -10,12 +10,12 @@ rules:
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]
     verbs: [create]
-  # Expiry finds the chosen namespaces by their binding.
+  # The expiry scan finds the selected namespaces by their RoleBinding.
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [rolebindings]
     resourceNames: ["mintonce:accounts"]
     verbs: [list]
-  # Needed without Cozystack too: the API server checks RBAC before it says that a group does not exist.
+  # Also required without Cozystack: the API server checks RBAC before it reports that a group does not exist.
   - apiGroups: [cozystack.io]
     resources: [applicationdefinitions]
     verbs: [list]

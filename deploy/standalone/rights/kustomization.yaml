@@ -1,5 +1,5 @@
-# Narrows the function's rights to what self-declared Secrets need, and adds the user roles to Kubernetes' own.
-# Shared by deploy/standalone and knative/standalone.
+# Reduces the permissions of the mint service to what self-declared Secrets need, and aggregates the user roles into the
+# built-in Kubernetes roles. Shared by deploy/standalone and knative/standalone.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:
