@@ -1,5 +1,6 @@
-# mintonce on Knative Serving, the helper for Logins and the operator for AccountSets: kubectl apply -k knative/complete
-# Only mintonce scales to zero. See docs/account-sets.md.
+# Installs the mint service on Knative Serving, the Login controller and the AccountSet operator:
+#   kubectl apply -k knative/complete
+# Only the mint service scales to zero. See docs/account-sets.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,8 +1,8 @@
-# Knative Eventing calls the function: when something happens to an application, and every five minutes in any case. An
-# overlay includes it like this:
+# Makes Knative Eventing call the mint service whenever an application changes, and also every five minutes.
+# Include it in an overlay:
 #   resources: [../../knative]
 #   components: [../../knative/eventing]
-# docs/platform/keeping-in-step.md says what that is for, and what to do where the feature authentication-oidc is off.
+# See docs/platform/keeping-in-step.md for details, including what to do if the authentication-oidc feature is disabled.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

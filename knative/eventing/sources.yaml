@@ -1,5 +1,6 @@
-# An event only names a HelmRelease, which the function then reads itself. Keep the mode: in mode Resource, events would
-# carry application values (and, with trust-anchor-secrets, Secret data) through brokers and dead-letter sinks.
+# An event only identifies a HelmRelease, which the mint service then reads itself. Do not change the mode: in Resource
+# mode, events would carry application values (and, with trust-anchor-secrets, Secret data) through brokers and
+# dead-letter sinks.
 apiVersion: sources.knative.dev/v1
 kind: ApiServerSource
 metadata:
@@ -13,12 +14,12 @@ spec:
   # A reference: kind, namespace and name.
   mode: Reference
   serviceAccountName: mintonce-events
-  # All namespaces. Without the field, only the one of the source.
+  # All namespaces. Without this field, the source watches only its own namespace.
   namespaceSelector: {}
   resources:
     - apiVersion: helm.toolkit.fluxcd.io/v2
       kind: HelmRelease
-      # Applications only: other releases are none of the function's business.
+      # Applications only. The mint service does not manage other releases.
       selector:
         matchLabels:
           apps.cozystack.io/application.group: apps.cozystack.io
@@ -36,7 +37,7 @@ spec:
     # unless you put a key in ceOverrides.extensions.mintoncekey. Knative accepts that only as plain text.
     audience: mintonce-events
 ---
-# Catches what events miss: a source stops retrying within seconds, and reports an older object only when it changes.
+# Catches missed events: a source stops retrying within seconds and reports an existing object only when it changes.
 apiVersion: sources.knative.dev/v1
 kind: PingSource
 metadata:

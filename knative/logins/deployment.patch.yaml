@@ -17,7 +17,7 @@ spec:
               mountPath: /var/run/secrets/mintonce
               readOnly: true
       volumes:
-        # Only mintonce accepts this token: the Kubernetes API does not.
+        # Only the mint service accepts this token. The Kubernetes API does not.
         - name: token
           projected:
             sources:

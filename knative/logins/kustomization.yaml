@@ -1,4 +1,4 @@
-# The helper that delivers passwords to applications, for mintonce on Knative: kubectl apply -k knative/logins
+# Installs the Login controller for use with the mint service on Knative: kubectl apply -k knative/logins
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

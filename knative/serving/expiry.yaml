@@ -1,4 +1,5 @@
-# Revokes overdue passwords (docs/expiry.md). It calls the Kubernetes API itself, so the function stays at zero pods.
+# Revokes expired passwords (docs/expiry.md). It calls the Kubernetes API directly, which lets the mint service stay
+# scaled to zero.
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -22,7 +23,7 @@ spec:
         app.kubernetes.io/component: expiry
     spec:
       backoffLimit: 0
-      # A run that hangs holds back the next ones.
+      # A hung run would block subsequent runs.
       activeDeadlineSeconds: 120
       template:
         metadata:

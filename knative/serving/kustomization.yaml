@@ -1,4 +1,4 @@
-# What knative/ and knative/standalone share. Kustomize does not let a folder build on its parent.
+# Resources shared by knative/ and knative/standalone. Kustomize does not allow a directory to use its parent as a base.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
@@ -8,7 +8,7 @@ resources:
 components:
   - ../../deploy/image
 patches:
-  # Promises that expiry.yaml runs. Without it, the function refuses deadlines.
+  # Declares that expiry.yaml is running. Without this setting, the mint service rejects requests with a TTL.
   - target: {group: serving.knative.dev, kind: Service, name: mintonce}
     patch: |
       - {op: add, path: /spec/template/spec/containers/0/env/-, value: {name: MINTONCE_EXPIRY, value: tick}}

@@ -5,7 +5,7 @@ metadata:
   namespace: mintonce
   labels:
     app.kubernetes.io/name: mintonce
-    # An answer holds a password. Remove this line once the cluster's gateway takes TLS only.
+    # Responses contain passwords. Remove this line only when the cluster gateway accepts nothing but TLS.
     networking.knative.dev/visibility: cluster-local
 spec:
   template:
@@ -13,17 +13,18 @@ spec:
       labels:
         app.kubernetes.io/name: mintonce
       annotations:
-        # The function keeps no state, so it can scale to zero. The next request then waits a few seconds for a pod.
+        # The mint service is stateless and can scale to zero. The next request then waits a few seconds for a pod to
+        # start.
         autoscaling.knative.dev/min-scale: "0"
         autoscaling.knative.dev/max-scale: "5"
     spec:
       serviceAccountName: mintonce
       # Service links would add MINTONCE_… variables that look like settings.
       enableServiceLinks: false
-      # A mint waits for the Kubernetes API most of its time, and computes only briefly.
+      # Minting uses little CPU and spends most of its time waiting for the Kubernetes API.
       containerConcurrency: 50
-      # Also the pod's grace period: the queue proxy drains for 30 s before the function gets SIGTERM, which drains for 3 s
-      # and ends what is in flight by its deadline (20 s).
+      # Also the grace period of the pod. The queue proxy drains for 30 s before the mint service receives SIGTERM. The
+      # service then drains for 3 s and finishes in-flight requests within their timeout (20 s).
       timeoutSeconds: 60
       containers:
         - name: mintonce
@@ -42,8 +43,9 @@ spec:
               value: "5"
             - name: MINTONCE_LOG_LEVEL
               value: info
-          # Without a period, the queue proxy asks every 50 ms, and a start from zero does not wait for the next second.
-          # Each answer then has 100 ms, which is too little for /readyz when the Kubernetes API is far away.
+          # Without a period, the queue proxy probes every 50 ms, and a cold start does not wait for the next full
+          # second. Each probe then has a 100 ms timeout, which is too short for /readyz if the Kubernetes API has high
+          # latency.
           readinessProbe:
             httpGet:
               path: /livez
