@@ -1,4 +1,4 @@
-# An AccountSet for a Cluster of CloudNativePG, with a standby. See "With CloudNativePG" in docs/account-sets.md.
+# An AccountSet for a CloudNativePG Cluster with a standby. See "With CloudNativePG" in docs/account-sets.md.
 apiVersion: postgresql.cnpg.io/v1
 kind: Cluster
 metadata:
@@ -11,19 +11,19 @@ spec:
   smartShutdownTimeout: 10 # the operator stays connected, and would delay each shutdown by three minutes
   bootstrap:
     initdb:
-      # The login of mintonce's operator. CloudNativePG generates its password, in the Secret billing-app.
-      # Never list it in managed.roles: CloudNativePG would take away its right to revoke.
+      # The admin user for the AccountSet operator. CloudNativePG generates its password in the Secret billing-app.
+      # Never list it in managed.roles: CloudNativePG would remove the privileges that it needs to revoke passwords.
       owner: mintonce
       database: mintonce # CloudNativePG always creates one database. This one stays empty
-      postInitApplicationSQL: # the login gets what it needs, and is not a superuser
+      postInitApplicationSQL: # grants the admin user what it needs, without making it a superuser
         - ALTER ROLE mintonce CREATEROLE CREATEDB
         - GRANT pg_signal_backend, pg_read_all_stats TO mintonce
   managed:
     services:
       additional:
-        # A revoke must end the sessions on every instance, but billing-ro and billing-r send each connection to only
-        # one. This name has the address of each, also of one that is not ready, because that can still have sessions.
-        # CloudNativePG puts the name into the servers' certificate.
+        # Revoking a password must terminate sessions on every instance, but billing-ro and billing-r route each
+        # connection to only one. This name resolves to all instances, including unready ones, which can still have
+        # sessions. CloudNativePG adds the name to the server certificate.
         - selectorType: r
           serviceTemplate:
             metadata: { name: billing-instances }
@@ -37,13 +37,13 @@ metadata:
 spec:
   server:
     engine: postgresql
-    adminSecret: billing-app # the operator's login: do not give this Secret to an application
+    adminSecret: billing-app # the admin credentials: do not give this Secret to an application
     host: billing-rw
     replicas: [billing-instances]
     database: app
     createDatabase: true
     tls:
-      caSecret: billing-ca # CloudNativePG makes it
+      caSecret: billing-ca # created by CloudNativePG
     clientTLS:
       mode: verify-full # applications and people get that CA too
   accounts:
@@ -64,4 +64,4 @@ spec:
     namespace: db
     names: [billing.web-a, billing.web-b]
   secret:
-    caFile: /etc/database/ca.crt # where the application mounts the Secret's key ca.crt
+    caFile: /etc/database/ca.crt # where the application mounts the ca.crt key of the Secret

@@ -1,7 +1,8 @@
-# For a new Cluster, use cloudnative-pg-18.yaml. This file stays for those who have applied it, and works only on
-# PostgreSQL 15. Before you upgrade the Cluster, follow "A login that is a managed role" in docs/upgrading.md.
+# For a new Cluster, use cloudnative-pg-18.yaml. This file is kept for existing installations and works only on
+# PostgreSQL 15.
+# Before you upgrade the Cluster, follow "A login that is a managed role" in docs/upgrading.md.
 #
-# An AccountSet for a Cluster of CloudNativePG. That operator keeps one role, the login of mintonce's operator.
+# An AccountSet for a CloudNativePG Cluster. CloudNativePG manages one role: the admin user for the AccountSet operator.
 apiVersion: postgresql.cnpg.io/v1
 kind: Cluster
 metadata:
@@ -30,7 +31,7 @@ spec:
       - name: app
         login: false # the accounts act as this role, and could otherwise give it a password
 ---
-# This account and this Login make the Secret billing-admin, so that no manifest holds a password.
+# This account and Login generate the Secret billing-admin, which keeps the password out of the manifests.
 apiVersion: v1
 kind: Secret
 type: kubernetes.io/basic-auth
@@ -67,7 +68,7 @@ spec:
     host: billing-rw.db.svc
     database: app
     tls:
-      caSecret: billing-ca # CloudNativePG makes it
+      caSecret: billing-ca # created by CloudNativePG
   accounts:
     - name: web
       role: app

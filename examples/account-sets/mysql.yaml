@@ -1,5 +1,5 @@
-# An AccountSet for a MySQL server that you already run. First create the operator's login (docs/account-sets-login.md),
-# the Secret catalog-admin with its keys username and password, and the Secret catalog-ca with the server's CA as ca.crt.
+# An AccountSet for an existing MySQL server. First create the admin user (docs/account-sets-login.md), the Secret
+# catalog-admin with the keys username and password, and the Secret catalog-ca with the server CA as ca.crt.
 apiVersion: delivery.credentials.cozystack.io/v1alpha1
 kind: AccountSet
 metadata:
@@ -14,7 +14,7 @@ spec:
     tls:
       caSecret: catalog-ca
     clientTLS:
-      mode: require # clients encrypt. To check the certificate too, they need the CA: see docs/tls.md
+      mode: require # clients use TLS. To verify the certificate, they also need the CA: see docs/tls.md
   accounts:
     - name: web
       privileges: [ALL]

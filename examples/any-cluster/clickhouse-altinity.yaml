@@ -1,4 +1,4 @@
-# Not run: written from the sources of Altinity's operator 0.25.6.
+# Not tested: based on the source code of the Altinity operator 0.25.6.
 # A Login needs `settleSeconds: 150`: the kubelet takes a minute or two to update the file.
 apiVersion: v1
 kind: Secret
@@ -31,7 +31,7 @@ spec:
       - name: main
         secret: { auto: "true" } # distributed queries would otherwise log in as `default`
     settings:
-      # ClickHouse watches the file only if the server's settings name it too.
+      # ClickHouse watches the file only if the server settings also refer to it.
       include_from: /etc/clickhouse-server/secrets.d/account/reports.web.account/web.xml
     files:
       # The operator owns users.d, and mounts this key in secrets.d. The pods wait for the first mint.

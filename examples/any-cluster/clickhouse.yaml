@@ -40,5 +40,6 @@ spec:
     - name: accounts
       projected:
         sources:
-          # Naming the key makes the pod wait for the first mint. Without the file, `default` needs no password.
+          # Listing the key makes the pod wait for the first password. Without the file, `default` can log in without a
+          # password.
           - secret: { name: events.web.account, items: [{ key: web.xml, path: web.xml }] }

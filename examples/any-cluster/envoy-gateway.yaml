@@ -1,6 +1,7 @@
-# Not run: written from the source of Envoy Gateway 1.9 (d32f2829). It protects an HTTPRoute named "docs".
-# Envoy Gateway watches the Secret, so a change takes seconds: a Login's default settleSeconds is enough.
-# Until the first mint, the route answers 500. Without this SecurityPolicy it is open, so apply the route last.
+# Not tested: based on the source code of Envoy Gateway 1.9 (d32f2829). Protects an HTTPRoute named "docs".
+# Envoy Gateway watches the Secret and applies changes within seconds. The default settleSeconds of a Login is enough.
+# The route returns 500 until a password is minted. Apply the route last: without this SecurityPolicy, it is
+# unprotected.
 apiVersion: v1
 kind: Secret
 type: Opaque
@@ -9,7 +10,7 @@ metadata:
   labels:
     credentials.cozystack.io/account: "true"
   annotations:
-    credentials.cozystack.io/format: htpasswd-sha1 # Envoy takes no other hash
+    credentials.cozystack.io/format: htpasswd-sha1 # the only hash that Envoy supports
     credentials.cozystack.io/username: admin
     credentials.cozystack.io/htpasswd-key: .htpasswd
 ---

@@ -1,9 +1,10 @@
-# One Kafka user for a person, with Strimzi 1.2.0, which takes no hash. For an application, take rotating/kafka.yaml.
+# One Kafka user for a person, with Strimzi 1.2.0, which does not accept hashes. For an application, use
+# rotating/kafka.yaml.
 # The Kafka "events" needs the User Operator, and "authentication: { type: scram-sha-512 }" on every listener:
-# a listener without authentication lets everybody in.
-# Strimzi does not watch this Secret, but reads it every 2 minutes. To apply a mint or revoke at once,
-# change any annotation of the KafkaUser. A paused KafkaUser ignores every mint and revoke.
-# Until the first mint, the KafkaUser is not ready and has no password. Open connections outlive a revoke.
+# a listener without authentication accepts any client.
+# Strimzi does not watch this Secret, but reads it every 2 minutes. To apply a new password or a revocation immediately,
+# change any annotation on the KafkaUser. A paused KafkaUser ignores both.
+# Until a password is minted, the KafkaUser is not ready and has no password. Revoking does not close open connections.
 apiVersion: v1
 kind: Secret
 type: kubernetes.io/basic-auth

@@ -5,7 +5,7 @@ metadata:
   name: shop.web.account
   labels:
     credentials.cozystack.io/account: "true"
-    k8s.mariadb.com/watch: "" # mariadb-operator notices a change
+    k8s.mariadb.com/watch: "" # makes mariadb-operator watch for changes
   annotations:
     credentials.cozystack.io/format: mysql-native
 stringData:
@@ -18,7 +18,7 @@ metadata:
 spec:
   mariaDbRef: { name: shop }
   retryInterval: 2s
-  # Not passwordSecretKeyRef: with that, the stored hash itself would be the password.
+  # Do not use passwordSecretKeyRef, which would treat the stored hash as the password.
   passwordHashSecretKeyRef: { name: shop.web.account, key: password }
 ---
 apiVersion: k8s.mariadb.com/v1alpha1
@@ -27,6 +27,6 @@ metadata:
   name: shop
 spec:
   image: docker.io/library/mariadb:10.11
-  storage: { ephemeral: true } # for trying it out: the data goes with the pod
+  storage: { ephemeral: true } # for evaluation only: the data is deleted with the pod
   startupProbe: { initialDelaySeconds: 2, periodSeconds: 2, failureThreshold: 90 }
   readinessProbe: { initialDelaySeconds: 2, periodSeconds: 2 }

@@ -1,6 +1,6 @@
-# Not run: written from the source of Percona's operator for MongoDB 1.22.0. It takes no hash.
-# The operator looks at the Secret every 5 seconds, and creates the user only after the first mint.
-# From then on it reports what it has applied. A Login's default settleSeconds is enough once the cluster is ready.
+# Not tested: based on the source code of the Percona operator for MongoDB 1.22.0, which does not accept hashes.
+# The operator polls the Secret every 5 seconds and creates the user once a password has been minted. From then on, it
+# reports what it has applied. The default settleSeconds of a Login is enough once the cluster is ready.
 apiVersion: v1
 kind: Secret
 type: kubernetes.io/basic-auth

@@ -64,5 +64,5 @@ spec:
       projected:
         sources:
           - configMap: { name: bus }
-          # Naming the key makes the pod wait for the first mint.
+          # Listing the key makes the pod wait until the first password is minted.
           - secret: { name: bus.app.account, items: [{ key: user.conf, path: users/app.conf }] }

@@ -40,5 +40,5 @@ spec:
     - name: config
       configMap: { name: site }
     - name: account
-      # Naming the key makes the pod wait for the first mint.
+      # Listing the key makes the pod wait until the first password is minted.
       secret: { secretName: site.admin.account, items: [{ key: auth, path: auth }] }

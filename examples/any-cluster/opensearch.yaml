@@ -1,8 +1,8 @@
-# For a server with exactly one user: each mint or revoke deletes all other users and roles.
+# For a server with exactly one user: minting or revoking deletes all other users and roles.
 # Prefer rotating/opensearch.yaml, which has a Secret for each user.
 #
-# Not run: written from the sources of OpenSearch's security plug-in 3.5.
-# A Login needs settleSeconds: 180, because the kubelet takes a minute or two to update the file, and then it is uploaded.
+# Not tested: based on the source code of the OpenSearch security plugin 3.5.
+# A Login needs settleSeconds: 180, because the kubelet takes a minute or two to update the file before it is uploaded.
 #
 # First create two Secrets with ca.crt, tls.crt and a PKCS #8 tls.key, from a CA that signs nothing else:
 # search-tls for the server (also valid as a client), and search-admin-tls for a client with the subject CN=admin.
@@ -81,7 +81,7 @@ spec:
     - name: admin
       secret: { secretName: search-admin-tls }
     - name: account
-      # Naming the key makes the pod wait for the first mint.
+      # Listing the key makes the pod wait until the first password is minted.
       secret:
         secretName: search.admin.account
         items: [{ key: internal_users.yml, path: internal_users.yml }]

@@ -1,7 +1,7 @@
-# Not run: written from the sources of Outline's VPN server (outline-server 4f59eea8, outline-ss-server 1.9.3-rc2).
-# Shadowsocks derives its encryption key from the password, so it takes no hash.
-# The pod does not start before the first mint. A change reaches the file within 2 minutes, and the probe then
-# restarts the server, which ends all connections: give a Login settleSeconds: 180.
+# Not tested: based on the source code of the Outline VPN server (outline-server 4f59eea8, outline-ss-server 1.9.3-rc2).
+# Shadowsocks derives its encryption key from the password and therefore cannot use a hash.
+# The pod does not start until a password is minted. A change reaches the file within 2 minutes. The probe then restarts
+# the server, which closes all connections. A Login needs settleSeconds: 180.
 apiVersion: v1
 kind: Secret
 type: Opaque

@@ -1,4 +1,4 @@
-# Prometheus reads its web configuration for each request, so it needs no reload.
+# Prometheus reads its web configuration on every request and does not need to be reloaded.
 # A Login needs settleSeconds: 150, because the kubelet takes a minute or two to update the file.
 apiVersion: v1
 kind: Secret
@@ -48,5 +48,6 @@ spec:
     - name: config
       configMap: { name: metrics }
     - name: account
-      # Naming the key makes the pod wait for the first mint. An empty file would let everybody in.
+      # Listing the key makes the pod wait until the first password is minted. An empty file would disable
+      # authentication.
       secret: { secretName: metrics.admin.account, items: [{ key: web.yml, path: web.yml }] }

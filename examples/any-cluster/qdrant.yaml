@@ -1,7 +1,8 @@
-# Not run: written from the source of Qdrant's chart 1.19.0. The API key is the password; Qdrant takes no hash.
-# The pod does not start before the first mint. It reads the key only at its start, so a mint or revoke needs a restart.
-# Stakater's Reloader does that. Without it, the old key works until you run: kubectl rollout restart statefulset/vectors-qdrant
-# Give a Login enough settleSeconds to restart every pod, such as 120 for one.
+# Not tested: based on the source code of the Qdrant chart 1.19.0. The API key is the password; Qdrant does not accept
+# hashes. The pod does not start until a password is minted.
+# Qdrant reads the key only at startup and must be restarted after minting or revoking. Stakater Reloader does this.
+# Without it, the old key works until you run: kubectl rollout restart statefulset/vectors-qdrant
+# Give a Login enough settleSeconds to restart every pod, such as 120 for a single pod.
 apiVersion: v1
 kind: Secret
 type: kubernetes.io/basic-auth
@@ -31,7 +32,8 @@ spec:
       cluster: { enabled: false } # in cluster mode, port 6335 needs no key
     podAnnotations:
       secret.reloader.stakater.com/reload: vectors.api.account
-    # Not apiKey.valueFrom: that copies the key into Helm's history, and lets everybody in before the first mint.
+    # Do not use apiKey.valueFrom: it copies the key into the Helm history and allows unauthenticated access until a
+    # password is minted.
     env:
       - name: QDRANT__SERVICE__API_KEY
         valueFrom:

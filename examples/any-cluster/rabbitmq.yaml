@@ -1,7 +1,9 @@
-# For RabbitMQ's Messaging Topology Operator 1.20 or newer, and a RabbitmqCluster named "queue".
-# CI sends this Secret to a real RabbitMQ as the operator's source (1.20.1) does. The operator itself was not run.
-# The operator watches the Secret, so a change takes seconds: a Login's default settleSeconds is enough.
-# Until the first mint, it reports an error and creates no user. Open connections outlive a revoke.
+# For the RabbitMQ Messaging Topology Operator 1.20 or later, and a RabbitmqCluster named "queue".
+# CI applies this Secret to a real RabbitMQ server in the same way as the operator source code (1.20.1). The operator
+# itself has not been tested.
+# The operator watches the Secret and applies changes within seconds. The default settleSeconds of a Login is enough.
+# Until a password is minted, it reports an error and does not create the user. Revoking does not close open
+# connections.
 apiVersion: v1
 kind: Secret
 type: Opaque
@@ -9,10 +11,10 @@ metadata:
   name: queue.orders.account
   labels:
     credentials.cozystack.io/account: "true"
-    rabbitmq.com/topology-operator: "true" # the operator sees no other Secrets
+    rabbitmq.com/topology-operator: "true" # the operator ignores Secrets without this label
   annotations:
     credentials.cozystack.io/format: rabbitmq-sha512
-    # Under the key password, the stored hash itself would be the password.
+    # Do not use the key `password`, which would treat the stored hash as the password.
     credentials.cozystack.io/key: passwordHash
 stringData:
   username: orders

@@ -46,8 +46,8 @@ spec:
       volumeMounts:
         - { name: account, mountPath: /etc/account } # no subPath: it would never get a new key
         - { name: data, mountPath: /data }
-    # SeaweedFS's other ports need no key, and the S3 gateway's gRPC port can even add one.
-    # So the server listens on loopback, and this container publishes only S3.
+    # The other SeaweedFS ports are unauthenticated, and the gRPC port of the S3 gateway can even add keys. The server
+    # therefore listens on loopback, and this container exposes only S3.
     - name: s3
       image: docker.io/alpine/socat:1.8.0.0
       command: [socat, "TCP-LISTEN:8333,bind=0.0.0.0,fork,reuseaddr", "TCP:127.0.0.1:8334"]
@@ -56,5 +56,6 @@ spec:
     - name: data
       emptyDir: {}
     - name: account
-      # Naming the key makes the pod wait for the first mint. A file without identities would let everybody in.
+      # Listing the key makes the pod wait until the first password is minted. A file without identities would disable
+      # authentication.
       secret: { secretName: files.app.account, items: [{ key: s3.json, path: s3.json }] }

@@ -22,7 +22,7 @@ kind: IngressRoute
 metadata:
   name: wiki
 spec:
-  entryPoints: [web] # use websecure for anything real: the password travels in a header
+  entryPoints: [web] # use websecure in production: the password is sent in a header
   routes:
     - kind: Rule
       match: Host(`localhost`)
@@ -37,7 +37,7 @@ spec:
   selector: { app: wiki }
   ports: [{ port: 80 }]
 ---
-# Stands for your application.
+# A stand-in for your application.
 apiVersion: v1
 kind: Pod
 metadata:

@@ -51,5 +51,5 @@ spec:
     - name: accounts
       projected:
         sources:
-          # Naming the key makes the pod wait for the first mint.
+          # Listing the key makes the pod wait until the first password is minted.
           - secret: { name: cache.web.account, items: [{ key: web.acl, path: web.acl }] }

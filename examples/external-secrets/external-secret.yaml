@@ -4,9 +4,9 @@ metadata:
   name: orders-login
   namespace: default
 spec:
-  # Any other policy replaces the password again and again.
+  # Any other policy would replace the password repeatedly.
   refreshPolicy: CreatedOnce
-  # The same for operators that do not know the policy yet: once synced, never again.
+  # Has the same effect on operator versions that do not support refreshPolicy: the Secret is synced only once.
   refreshInterval: 0s
   target:
     name: orders-login

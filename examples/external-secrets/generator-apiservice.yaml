@@ -1,4 +1,4 @@
-# Mints each time that it is asked: only an ExternalSecret with `refreshPolicy: CreatedOnce` may name it, and only one.
+# Mints a password on every request. Reference it from only one ExternalSecret, with `refreshPolicy: CreatedOnce`.
 apiVersion: generators.external-secrets.io/v1alpha1
 kind: Webhook
 metadata:
@@ -6,7 +6,7 @@ metadata:
   namespace: default
 spec:
   url: https://kubernetes.default.svc/apis/credentials.cozystack.io/v1alpha1/namespaces/default/credentials/orders.web/mint
-  # The certificate of kube-apiserver: this ConfigMap is in every namespace.
+  # The CA for kube-apiserver. This ConfigMap exists in every namespace.
   caProvider:
     type: ConfigMap
     name: kube-root-ca.crt
@@ -19,7 +19,7 @@ spec:
   # username, password, issuedAt and id.
   result:
     jsonPath: $.status
-  # Longer than a mint may take: whoever gives up early mints once more.
+  # Longer than minting can take. A client that times out early would mint a second password.
   timeout: 60s
   secrets:
     - name: minter

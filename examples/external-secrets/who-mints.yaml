@@ -1,4 +1,4 @@
-# May mint for one account, and nothing else. External Secrets Operator calls with its token.
+# Can only mint passwords for one account. External Secrets Operator authenticates with its token.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -7,12 +7,12 @@ apiVersion: delivery.credentials.cozystack.io/v1alpha1
 kind: Login
 metadata: { name: orders, namespace: shop }
 spec:
-  credentials: { namespace: db, names: [orders.web-a, orders.web-b] } # they take turns
+  credentials: { namespace: db, names: [orders.web-a, orders.web-b] } # used alternately
   secret:
     name: orders-login
     data:
       DATABASE_URL: postgresql://{username}:{password}@orders-rw.db/app
-  rotation: { schedule: "0 3 1 * *", request: 1 } # any other request rotates once
+  rotation: { schedule: "0 3 1 * *", request: 1 } # change request to trigger one rotation
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -29,7 +29,7 @@ spec:
     spec:
       terminationGracePeriodSeconds: 5
       containers:
-        # Stands for your application: it logs in every second, and also while its pod is stopping.
+        # A stand-in for your application. It logs in every second, including while its pod is terminating.
         - name: orders
           image: ghcr.io/cloudnative-pg/postgresql:15-minimal-trixie
           command: [sh, -c]

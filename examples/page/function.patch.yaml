@@ -11,7 +11,8 @@ spec:
           env:
             - name: MINTONCE_UI
               value: "on"
-            # The proxy sends each person's ID token, and mintonce verifies it. The audience is the proxy's client id.
+            # The proxy sends the ID token of each user, and the mint service verifies it. The audience is the client ID
+            # of the proxy.
             - name: MINTONCE_AUTHENTICATION_CONFIG
               value: |
                 apiVersion: apiserver.config.k8s.io/v1

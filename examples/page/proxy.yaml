@@ -11,7 +11,7 @@ spec:
     metadata:
       labels: { app.kubernetes.io/name: mintonce-page }
     spec:
-      # The proxy has no rights in the cluster.
+      # The proxy has no permissions in the cluster.
       automountServiceAccountToken: false
       containers:
         - name: oauth2-proxy
@@ -31,9 +31,10 @@ spec:
             - --upstream=https://mintonce-apiserver.mintonce.svc
             - --pass-authorization-header
             - --pass-basic-auth=false
-            # After a sign-in has expired, the page's calls get 401 in place of a redirect.
+            # After a session expires, API calls from the web UI get a 401 response instead of a redirect.
             - --api-route=^/apis/
-            # Renews the ID token, or ends the session when the token has expired. Otherwise the cookie would outlive it.
+            # Refreshes the ID token, or terminates the session if the token has expired. Otherwise, the cookie would
+            # outlive the token.
             - --cookie-refresh=30s
             - --cookie-expire=8h
             - --cookie-name=__Host-mintonce
@@ -43,7 +44,7 @@ spec:
               valueFrom: { secretKeyRef: { name: mintonce-page, key: client-secret } }
             - name: OAUTH2_PROXY_COOKIE_SECRET
               valueFrom: { secretKeyRef: { name: mintonce-page, key: cookie-secret } }
-            # Trusts mintonce's CA, beside the public ones.
+            # Trusts the mintonce CA in addition to the public CAs.
             - name: SSL_CERT_DIR
               value: /etc/mintonce/ca
           ports:

@@ -1,4 +1,4 @@
-# The Cluster of examples/any-cluster/postgres.yaml, with two more accounts.
+# The Cluster from examples/any-cluster/postgres.yaml, with two additional accounts.
 apiVersion: v1
 kind: Secret
 type: kubernetes.io/basic-auth

@@ -18,11 +18,11 @@ rules:
     resources: [secrets]
     resourceNames: [orders-login]
     verbs: [get, update]
-  # For --first only. RBAC cannot limit a create by name.
+  # Required only for --first. RBAC cannot restrict `create` by name.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]
-  # DRAINED.
+  # Required for the DRAINED command.
   - apiGroups: [apps]
     resources: [deployments]
     resourceNames: [orders-api]

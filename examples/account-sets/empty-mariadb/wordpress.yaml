@@ -1,5 +1,5 @@
-# WordPress, with a fixed user name. To open it, run: kubectl -n shop port-forward service/blog 8000:80
-# It has no volume, so a rotation loses its uploads and signs its users out. Add one for /var/www/html to keep them.
+# WordPress, with a fixed username. To open it, run: kubectl -n shop port-forward service/blog 8000:80
+# Because it has no volume, a rotation discards uploads and signs users out. To avoid this, mount one at /var/www/html.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -47,12 +47,12 @@ spec:
             - name: WORDPRESS_DB_PASSWORD
               valueFrom:
                 secretKeyRef: { name: blog, key: password }
-          # A new pod gets requests only when it has logged in to the database.
+          # A new pod receives requests only after it has logged in to the database.
           readinessProbe:
             httpGet: { path: /wp-login.php, port: 80 }
             periodSeconds: 3
             timeoutSeconds: 30
-          # An old pod keeps answering until the Service has stopped sending it requests.
+          # An old pod keeps serving until the Service stops routing requests to it.
           lifecycle:
             preStop:
               sleep: { seconds: 15 }

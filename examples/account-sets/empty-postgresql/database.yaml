@@ -1,11 +1,12 @@
-# An empty PostgreSQL server, from the official image. It stands for yours: one pod, no backups. See docs/account-sets.md.
+# An empty PostgreSQL server that uses the official image. It is a stand-in for your own server: one pod, no backups.
+# See docs/account-sets.md.
 apiVersion: v1
 kind: Namespace
 metadata:
   name: db
 ---
-# This account and this Login make the Secret orders-admin with a random password, so that no manifest holds one. You
-# can create that Secret in any other way. Do not rotate it: the image reads the password only at its first start.
+# This account and Login generate the Secret orders-admin with a random password, which keeps it out of the manifests.
+# You can also create the Secret in any other way. Do not rotate it: the image reads the password only on first startup.
 apiVersion: v1
 kind: Secret
 type: Opaque
@@ -28,7 +29,7 @@ metadata:
 spec:
   credentials:
     names: [orders-admin]
-  settleSeconds: 0 # the server takes the password from the Login's Secret, so there is nothing to wait for
+  settleSeconds: 0 # no delay is needed: the server reads the password from the Login's Secret
 ---
 apiVersion: v1
 kind: Service
@@ -55,7 +56,7 @@ spec:
     metadata:
       labels: { app: orders }
     spec:
-      securityContext: { runAsUser: 999, runAsGroup: 999, fsGroup: 999 } # the image's user postgres
+      securityContext: { runAsUser: 999, runAsGroup: 999, fsGroup: 999 } # the postgres user of the image
       containers:
         - name: postgres
           image: docker.io/library/postgres:18
@@ -70,7 +71,7 @@ spec:
             - name: POSTGRES_PASSWORD
               valueFrom:
                 secretKeyRef: { name: orders-admin, key: password }
-            # Without this, the server asks no password of a client that comes through a forwarded port.
+            # Without this, the server does not require a password from clients that connect through a forwarded port.
             - name: POSTGRES_INITDB_ARGS
               value: --auth-host=scram-sha-256
           readinessProbe:

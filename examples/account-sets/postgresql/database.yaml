@@ -1,14 +1,15 @@
-# For a new server, use ../empty-postgresql. This folder stays for those who have applied it. Both have the same
-# names, so do not apply one over the other.
+# For a new server, use ../empty-postgresql. This directory is kept for existing installations. Both use the same object
+# names; do not apply one over the other.
 #
-# A PostgreSQL server without any operator. It stands for yours: one pod, no backups. See docs/account-sets.md.
+# A PostgreSQL server without a database operator. It is a stand-in for your own server: one pod, no backups. See
+# docs/account-sets.md.
 apiVersion: v1
 kind: Namespace
 metadata:
   name: db
 ---
-# The password of the operator's login is minted too, so that no manifest holds one. This account and this Login make
-# the Secret orders-admin. The server and the operator both wait for it.
+# The admin password is also minted, which keeps it out of the manifests. This account and Login generate the Secret
+# orders-admin. Both the server and the operator wait for it.
 apiVersion: v1
 kind: Secret
 type: Opaque
@@ -32,7 +33,7 @@ metadata:
 spec:
   credentials:
     names: [orders-admin]
-  settleSeconds: 0 # the server takes the password from the Login's Secret, so there is nothing to wait for
+  settleSeconds: 0 # no delay is needed: the server reads the password from the Login's Secret
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -40,7 +41,8 @@ metadata:
   name: orders-start
   namespace: db
 data:
-  # The database, the role that owns it, and the least login of docs/account-sets-login.md. One statement on each line.
+  # The database, its owner role, and the least-privilege admin user from docs/account-sets-login.md. One statement per
+  # line.
   first-start.sql: |
     CREATE ROLE app NOLOGIN;
     CREATE DATABASE app OWNER app;
@@ -93,7 +95,7 @@ spec:
     metadata:
       labels: { app: orders }
     spec:
-      securityContext: { runAsUser: 999, runAsGroup: 999, fsGroup: 999 } # the image's user postgres
+      securityContext: { runAsUser: 999, runAsGroup: 999, fsGroup: 999 } # the postgres user of the image
       containers:
         - name: postgres
           image: docker.io/library/postgres:15
@@ -109,7 +111,7 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 5
           lifecycle:
-            preStop: # after SIGTERM, PostgreSQL would wait for its clients to leave
+            preStop: # after SIGTERM, PostgreSQL would wait for its clients to disconnect
               exec: { command: [pg_ctl, stop, --mode=fast] }
           volumeMounts:
             - { name: data, mountPath: /data }

@@ -6,7 +6,7 @@ metadata:
 spec:
   server:
     engine: postgresql
-    adminSecret: orders-admin # the operator's login, and the server's address
+    adminSecret: orders-admin # the admin credentials and the server address
     tls:
       mode: require # the example's certificate is self-signed
   accounts:

@@ -28,7 +28,7 @@ spec:
     spec:
       terminationGracePeriodSeconds: 3
       containers:
-        # Stands for your application: it logs in twice a second, and also while its pod is stopping.
+        # A stand-in for your application. It logs in twice a second, including while its pod is terminating.
         - name: orders
           image: docker.io/library/postgres:15
           command: [sh, -c]

@@ -1,6 +1,6 @@
-# Two Kafka users that take turns, for Strimzi 1.2.0 and the namespace "default". docs/recipes.md explains them.
+# Two alternating Kafka users, for Strimzi 1.2.0 and the namespace "default". See docs/recipes.md.
 # The Kafka "events" needs the User Operator, and "authentication: { type: scram-sha-512 }" on every listener.
-# If it has authorization, give both KafkaUsers the same ACLs.
+# If authorization is enabled, give both KafkaUsers the same ACLs.
 apiVersion: v1
 kind: Secret
 type: kubernetes.io/basic-auth
@@ -9,7 +9,7 @@ metadata:
   labels:
     credentials.cozystack.io/account: "true"
   annotations:
-    credentials.cozystack.io/format: plaintext # Strimzi takes no hash
+    credentials.cozystack.io/format: plaintext # Strimzi does not accept hashes
     credentials.cozystack.io/deliver-to: default/billing
 stringData:
   username: billing-a
@@ -35,7 +35,7 @@ metadata:
   labels:
     credentials.cozystack.io/account: "true"
   annotations:
-    credentials.cozystack.io/format: plaintext # Strimzi takes no hash
+    credentials.cozystack.io/format: plaintext # Strimzi does not accept hashes
     credentials.cozystack.io/deliver-to: default/billing
 stringData:
   username: billing-b

@@ -1,8 +1,8 @@
-# OpenSearch with a Secret for each user, and two users that take turns, for the namespace "default".
-# docs/recipes.md explains it.
+# OpenSearch with one Secret per user and two alternating users, for the namespace "default". See docs/recipes.md.
 #
 # First create two Secrets with ca.crt, tls.crt and a PKCS #8 tls.key, from a CA that signs nothing else:
-# logs-tls for the server (also valid for localhost, and as a client), and logs-admin-tls for a client with the subject CN=admin.
+# logs-tls for the server (also valid for localhost, and as a client), and logs-admin-tls for a client with the subject
+# CN=admin.
 apiVersion: v1
 kind: Secret
 type: Opaque
@@ -115,7 +115,7 @@ spec:
           - { key: ca.crt, path: ca.crt }
           - { key: tls.crt, path: tls.crt }
           - { key: tls.key, path: tls.key }
-    # Each path is a username. The pod waits until every account has a value, which the Login's helper gives it.
+    # Each path is a username. The pod waits until the Login controller has given every account a value.
     - name: users
       projected:
         sources:

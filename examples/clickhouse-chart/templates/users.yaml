@@ -12,7 +12,7 @@ kind: Secret
 metadata:
   name: {{ $name }}
   labels:
-    internal.cozystack.io/tenantresource: "false"   # leaving the label out would not remove it
+    internal.cozystack.io/tenantresource: "false"   # omitting the label would not remove it
 data: {{ toJson $passwords }}
 
 {{- /*

@@ -1,4 +1,4 @@
-# These go into the tenant's own cluster, beside the applications. See docs/cozystack.md.
+# Apply these in the tenant cluster, alongside the applications. See docs/cozystack.md.
 apiVersion: v1
 kind: Namespace
 metadata: { name: shop }

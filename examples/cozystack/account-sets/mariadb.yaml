@@ -5,10 +5,10 @@ metadata: { name: cart, namespace: tenant-acme }
 spec:
   server:
     engine: mariadb
-    adminSecret: mariadb-cart-credentials # each of its keys is a user's name
+    adminSecret: mariadb-cart-credentials # each key is a username
     adminUser: root
     adminSecretKeys: { password: root }
-    # With `replicas: 1` in the values, there is no Service "-primary". Take mariadb-cart, here and in clientHost.
+    # With `replicas: 1` in the values, there is no "-primary" Service. Use mariadb-cart here and in clientHost.
     host: mariadb-cart-primary
     replicas: [mariadb-cart-internal] # mariadb-operator's headless Service
     clientHost: mariadb-cart-primary.tenant-acme.svc.cozy.local
@@ -20,7 +20,7 @@ spec:
   teams:
     - { name: analysts, access: read, maxTTL: 8h }
 ---
-# The tenant's administrators can mint already. This lets the group "use" mint and revoke their own passwords.
+# Tenant administrators can already mint. This lets members of the "use" group mint and revoke their own passwords.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: { name: cart-analysts, namespace: tenant-acme }

@@ -18,7 +18,7 @@ spec:
   teams:
     - { name: analysts, access: read, maxTTL: 8h }
 ---
-# The chart has no headless Service. This one has the address of every instance, so that a revoke reaches them all.
+# The chart has no headless Service. This one resolves to every instance, so that a revocation reaches all of them.
 apiVersion: v1
 kind: Service
 metadata: { name: postgres-orders-instances, namespace: tenant-acme }
@@ -28,7 +28,7 @@ spec:
   selector: { cnpg.io/cluster: postgres-orders, cnpg.io/podRole: instance }
   ports: [{ name: postgres, port: 5432 }]
 ---
-# The tenant's administrators can mint already. This lets the group "use" mint and revoke their own passwords.
+# Tenant administrators can already mint. This lets members of the "use" group mint and revoke their own passwords.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: { name: orders-analysts, namespace: tenant-acme }

@@ -16,7 +16,7 @@ spec:
       containers:
         - name: api
           image: registry.example.org/orders-api:1.0.0
-          # Another name is another template: the pods are replaced.
+          # Changing the name changes the pod template, which replaces the pods.
           env:
             - name: PGUSER
               valueFrom:

@@ -1,4 +1,4 @@
-# All in one Application: the database, then the login, then what logs in.
+# A single Application deploys the database, then the credentials, then the workload that uses them.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [../database, ../login, ../api]

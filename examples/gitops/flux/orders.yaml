@@ -7,7 +7,7 @@ spec:
   interval: 10m
   path: ./database
   prune: true
-  # Holds the Job back until the account exists and the Cluster is ready.
+  # Delays the Job until the account exists and the Cluster is ready.
   wait: true
   timeout: 15m
   sourceRef:
@@ -26,7 +26,7 @@ spec:
   path: ./login
   prune: true
   wait: true
-  # A Job's template cannot be changed: it is made anew, and finds its Secret.
+  # A Job template is immutable. Flux recreates the Job, which then finds the existing Secret.
   force: true
   sourceRef:
     kind: GitRepository

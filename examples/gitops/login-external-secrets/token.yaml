@@ -1,4 +1,4 @@
-# Kubernetes fills in the token. It never expires, and can only mint one account.
+# Kubernetes populates the token. It never expires and can mint passwords for only one account.
 apiVersion: v1
 kind: Secret
 metadata:

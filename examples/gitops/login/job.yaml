@@ -1,11 +1,11 @@
-# Mints once: the Secret that it makes is how it knows.
+# Mints a password only once. Later runs find the Secret that it created and exit.
 apiVersion: batch/v1
 kind: Job
 metadata:
   name: orders-login-1
   namespace: default
 spec:
-  # Until the account is there, nothing is minted.
+  # Nothing is minted until the account exists.
   backoffLimit: 8
   template:
     spec:

@@ -14,12 +14,12 @@ rules:
     resources: [credentials/mint]
     resourceNames: [orders.web]
     verbs: [create]
-  # What was read before the mint must be so at the mint.
+  # The Job reads the Credential first and mints only if it has not changed since.
   - apiGroups: [credentials.cozystack.io]
     resources: [credentials]
     resourceNames: [orders.web]
     verbs: [get]
-  # RBAC knows no name at a create. The rest is for this one Secret only.
+  # RBAC cannot restrict `create` by name. The other verbs are limited to one Secret.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]
