@@ -1,4 +1,4 @@
-{{- /* Does the same as objects.yaml for the helper. After --reuse-values, any key of logins may be missing. */}}
+{{- /* Does the same as objects.yaml for the Login controller. After --reuse-values, any key of logins may be missing. */}}
 {{- $logins := .Values.logins | default dict }}
 {{- $namespaces := $logins.namespaces | default list | uniq }}
 {{- if and $logins.accountNamespaces (not $namespaces) }}

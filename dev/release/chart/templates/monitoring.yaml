@@ -1,4 +1,4 @@
-{{- /* Picks from what kustomize built of deploy/monitoring. After --reuse-values, any key may be missing. */}}
+{{- /* Selects objects from the kustomize output for deploy/monitoring. After --reuse-values, any key may be missing. */}}
 {{- $monitoring := .Values.monitoring | default dict }}
 {{- $installed := dict "logins" (.Values.logins | default dict).enabled "operator" (.Values.operator | default dict).enabled }}
 {{- $switches := dict "Service" "serviceMonitor" "ServiceMonitor" "serviceMonitor" "PrometheusRule" "alerts" "ConfigMap" "dashboard" }}

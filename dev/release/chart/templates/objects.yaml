@@ -1,4 +1,4 @@
-{{- /* Reads what kustomize built for the variant, and applies the values to it. */}}
+{{- /* Reads the kustomize output for the variant and applies the values to it. */}}
 {{- if ne .Release.Namespace "mintonce" }}
   {{- fail "install with --namespace mintonce: the admission policies name that namespace" }}
 {{- end }}
