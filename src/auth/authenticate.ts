@@ -1,4 +1,4 @@
-/** Finds out who is calling. front-proxy.ts, jwt.ts and token-review.ts each verify one kind of credential. */
+/** Authenticates the caller. front-proxy.ts, jwt.ts and token-review.ts each verify one kind of credential. */
 import { ok, type Result } from '../core/result.ts'
 import { type Authenticator, type Caller, type Presented, unauthenticated } from './authenticator.ts'
 

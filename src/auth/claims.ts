@@ -14,9 +14,8 @@ export function unverifiedClaims(token: string): unknown {
 }
 
 /**
- * Maps verified claims to a caller, like kube-apiserver's `oidc` authenticator. It also refuses `system:`
- * names and names that fail `isCleanName`. One bad group rejects the token, so a caller never has only some
- * of its groups.
+ * Maps verified claims to a caller, like kube-apiserver's `oidc` authenticator. It also rejects `system:` names and
+ * names that fail `isCleanName`. One bad group rejects the token, so a caller never has only some of its groups.
  */
 export function callerFrom(claims: Json, rules: ClaimRules): Result<Caller> {
   if (isServiceAccountToken(claims)) {

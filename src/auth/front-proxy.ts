@@ -36,9 +36,9 @@ const MAX_NAME_BYTES = 128
 
 /**
  * Identifies the caller by the headers of kube-apiserver's front proxy
- * (`k8s.io/apiserver/pkg/authentication/request/headerrequest`). They count only with a client certificate
- * from the request-header CA that has an allowed name. Such a request never falls back to its Authorization
- * header: a missing or ambiguous username is refused.
+ * (`k8s.io/apiserver/pkg/authentication/request/headerrequest`). The headers are trusted only with a client certificate
+ * from the request-header CA that has an allowed name. Such a request never falls back to its Authorization header: a
+ * missing or ambiguous username is rejected.
  */
 export function createFrontProxyAuthenticator({ requestHeader, log }: FrontProxyOptions): Authenticator {
   return {

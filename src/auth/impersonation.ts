@@ -32,7 +32,7 @@ export async function impersonated(
   return rejection ?? ok(callerAs(wanted.value, caller))
 }
 
-/** In upstream's order, so that a refusal names the same value. */
+/** Follows the upstream order, so that a denial reports the same value. */
 function listRequiredAccess({ username, uid, groups, extra }: Identity): readonly Access[] {
   const core = { verb: 'impersonate', group: '', version: 'v1' } as const
   const authentication = { ...core, group: 'authentication.k8s.io' }
@@ -93,7 +93,7 @@ type Line = HeaderLines['lines'][number]
 /**
  * Reads `Impersonate-User`, `-Uid`, `-Group` and `-Extra-<key>`. Returns undefined if there are none.
  *
- * Upstream ignores an empty header, a second user and an unknown header name. We refuse them, because the
+ * Upstream ignores an empty header, a second user and an unknown header name. We reject them, because the
  * caller would act under an identity that it did not intend.
  */
 function readIdentity({ lines: all, areJoined }: HeaderLines): Result<Identity | undefined> {
@@ -122,7 +122,7 @@ function readIdentity({ lines: all, areJoined }: HeaderLines): Result<Identity |
 
 const isKnown = (name: string): boolean => [USER, UID, GROUP].includes(name) || name.startsWith(EXTRA)
 
-/** Decodes a header's value, and refuses an ambiguous one. */
+/** Decodes a header value and rejects it if it is ambiguous. */
 function readValue([name, value]: Line, areJoined: boolean): Result<string> {
   if (value === '') return malformed(`${shown(name)} is empty`)
   if (areJoined && value.includes(',')) {
@@ -148,7 +148,7 @@ function parseImpersonatedExtra({ lines }: HeaderLines): Result<Identity['extra'
   return ok(extra)
 }
 
-/** Upstream keeps a key with a broken escape as it is. We refuse it as ambiguous. */
+/** Upstream keeps a key with a broken escape unchanged. We reject it as ambiguous. */
 function decodeKey(encoded: string): string | undefined {
   try {
     const key = decodeURIComponent(encoded)

@@ -9,7 +9,7 @@ export const parseStrictUrl = (text: string): URL | undefined =>
 export const isSecure = ({ protocol, hostname }: URL, allowLoopbackHttp: boolean): boolean =>
   protocol === 'https:' || (allowLoopbackHttp && protocol === 'http:' && LOOPBACK.test(hostname))
 
-/** Credentials in a URL would be sent to the server, and `fetch` refuses them. */
+/** Credentials in a URL would be sent to the server, and `fetch` rejects them. */
 export const hasCredentials = ({ username, password }: URL): boolean => username !== '' || password !== ''
 
 /** kube-apiserver's in-cluster names, the usual `--service-account-issuer`. */
