@@ -1,4 +1,4 @@
-/** Bitnami's part of the table in charts.ts. */
+/** The Bitnami entries of the table in charts.ts. */
 import { type Chart, POSTGRES_HOST, ROTATION, type SavedPassword } from './chart.ts'
 
 const BITNAMI = '`bitnami/charts`'

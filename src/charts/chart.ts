@@ -1,4 +1,4 @@
-/** What mintonce knows about a public Helm chart and its application. `charts.ts` has the table. */
+/** Types that describe a public Helm chart and its application. The table of charts is in `charts.ts`. */
 import type { Json } from '../core/json.ts'
 
 /** The server in the examples of docs/charts.md. */
