@@ -1,4 +1,4 @@
-/** `owners` and `additionalDatabases` say where an `access` holds. This finds lists that do less than they seem to. */
+/** `owners` and `additionalDatabases` define the scope of an `access`. Finds lists that cover less than they appear to. */
 import type { Sentence } from '../engines/engine.ts'
 import { quote } from '../manifests/sentences.ts'
 import type { AccountSetManifest } from './account-set-manifest.ts'

@@ -1,4 +1,4 @@
-/** Warns of an unfinished rotation of the admin password, and of what makes a scheduled one fail. */
+/** Warns about an unfinished admin password rotation, and about problems that would make a scheduled rotation fail. */
 import { at, textAt } from '../core/json.ts'
 import type { Sentence } from '../engines/engine.ts'
 import { quote } from '../manifests/sentences.ts'

@@ -1,4 +1,4 @@
-/** An account's Secret and its Login must name each other. */
+/** Checks that an account Secret and its Login reference each other. */
 import { textAt } from '../core/json.ts'
 import { ACCOUNT_SET_LABEL } from '../core/labels.ts'
 import { credentialNamedBy, SECRET_SUFFIX } from '../credentials/naming.ts'

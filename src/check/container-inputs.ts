@@ -1,4 +1,4 @@
-/** Mistakes that are easy to make with a chart's values, and that show only inside a container's spec. */
+/** Detects common mistakes in chart values that are visible only in a container spec. */
 import { posix } from 'node:path'
 import { at, type Json } from '../core/json.ts'
 import { read, SECRET_KEY, type Shaped } from '../engines/shape.ts'

@@ -1,4 +1,4 @@
-/** Compares a self-declared Secret with the objects in the same input that name it. `src/engines` has the facts. */
+/** Compares a self-declared Secret with the objects in the same input that reference it. The rules are in `src/engines`. */
 import { own } from '../core/json.ts'
 import { ACCOUNT_SET_LABEL } from '../core/labels.ts'
 import { credentialNamedBy, SECRET_SUFFIX } from '../credentials/naming.ts'

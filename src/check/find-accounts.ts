@@ -1,4 +1,4 @@
-/** What the input says about the accounts of a Login. */
+/** Finds the accounts of a Login in the input. */
 import { textAt } from '../core/json.ts'
 import { ACCOUNT_SET_LABEL } from '../core/labels.ts'
 import { SECRET_SUFFIX } from '../credentials/naming.ts'

@@ -1,4 +1,4 @@
-/** The kinds that the checks know. */
+/** The resource kinds that the checks support. */
 import { type Json, textAt } from '../core/json.ts'
 import type { EngineOperator } from '../engines/engine.ts'
 import { OPERATORS } from '../engines/index.ts'

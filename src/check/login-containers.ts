@@ -1,4 +1,4 @@
-/** Warns of containers that take a Login's Secret in a way that cannot work. */
+/** Warns about containers that consume the Secret of a Login in a way that cannot work. */
 
 import { quote } from '../manifests/sentences.ts'
 import type { Entry } from './entry.ts'

@@ -1,4 +1,4 @@
-/** Reads the manifest of a Login, and finds the problems that it has by itself. */
+/** Parses a Login manifest and reports the problems that do not depend on other objects. */
 import { type Json, textAt } from '../core/json.ts'
 import { read } from '../engines/shape.ts'
 import { findScheduleProblem } from '../logins/login.ts'

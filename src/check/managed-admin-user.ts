@@ -1,5 +1,5 @@
 /**
- * From PostgreSQL 16 on, the admin user's privilege to change a user is a membership in that user. CloudNativePG removes the
+ * In PostgreSQL 16 and later, the admin user must be a member of a role to alter it. CloudNativePG removes the
  * memberships that a managed role does not list.
  */
 import { SECRET_SUFFIX } from '../credentials/naming.ts'

@@ -1,4 +1,4 @@
-/** Finds a mistake in `kind` or `apiVersion` that would make the checks skip an object as somebody else's. */
+/** Detects a typo in `kind` or `apiVersion` that would make the checks skip an object as unrelated. */
 import { editDistance } from '../core/edit-distance.ts'
 import { at, type Json, textAt } from '../core/json.ts'
 import { hasPlaceholder } from '../manifests/placeholder.ts'

@@ -1,4 +1,4 @@
-/** What the check of one object finds. `check` prints it, and `doctor` turns it into findings. */
+/** The result of checking one object. `check` prints it, and `doctor` converts it to findings. */
 
 import type { Sentence } from '../engines/engine.ts'
 import { distinct } from '../manifests/sentences.ts'

@@ -1,4 +1,4 @@
-/** Reads the manifest of a Secret. */
+/** Parses a Secret manifest. */
 import { at, isObject, type Json, textAt } from '../core/json.ts'
 import { encodeData, fromBase64 } from '../core/text.ts'
 import { SECRET_SUFFIX } from '../credentials/naming.ts'

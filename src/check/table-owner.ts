@@ -1,6 +1,6 @@
 /**
- * In PostgreSQL, a table belongs to the role that created it. So two accounts that take turns must act as one role
- * (docs/postgresql-roles.md).
+ * In PostgreSQL, a table belongs to the role that created it. Two alternating accounts must therefore act as the same
+ * role (docs/postgresql-roles.md).
  */
 import { textAt } from '../core/json.ts'
 import type { Sentence } from '../engines/engine.ts'

@@ -1,4 +1,4 @@
-/** The server's own code checks an account Secret, so each stand-in here is a valid value. */
+/** The mint service's own code validates the account Secret, so each placeholder here must be a valid value. */
 import { type Json, own } from '../../core/json.ts'
 import { encodeData } from '../../core/text.ts'
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
