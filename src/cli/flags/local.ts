@@ -1,4 +1,4 @@
-/** The flags and help of the commands that serve on this machine: `ui`, `demo` and `dev`. */
+/** The flags and help of the commands that run a local server: `ui`, `demo` and `dev`. */
 import { Option, type Command as Parser } from 'commander'
 import type { ClusterOptions } from '../../cluster/connect.ts'
 import { isDnsSubdomain } from '../../k8s/names.ts'

@@ -1,4 +1,4 @@
-/** What the declarations of all commands share: the form of the help, the common flags, and the parsers of values. */
+/** Shared by all command declarations: the help format, common flags and value parsers. */
 import { InvalidArgumentError, Option, type Command as Parser } from 'commander'
 import type { ClusterOptions } from '../../cluster/connect.ts'
 import { parseDuration } from '../../core/text.ts'

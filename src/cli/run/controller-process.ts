@@ -1,4 +1,4 @@
-/** What `deliver` and `operator` share as processes: the port for probes, and an orderly end. */
+/** Process setup shared by `deliver` and `operator`: the probe port and graceful shutdown. */
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'

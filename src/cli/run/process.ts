@@ -1,4 +1,4 @@
-/** What the commands take from this process: its output, its settings and its signals. */
+/** Process dependencies of the commands: output streams, settings and signals. */
 import { type Config, readConfig } from '../../config/config.ts'
 import { readText } from '../../k8s/node-files.ts'
 import { parseSettings } from '../../k8s/node-yaml.ts'

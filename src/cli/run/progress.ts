@@ -1,4 +1,4 @@
-/** Shows on standard error what a long command is doing. A short run prints nothing. */
+/** Shows the progress of a long-running command on standard error. A short run prints nothing. */
 import { visible } from '../../core/text.ts'
 
 const INTERVAL_MS = 5000

@@ -1,4 +1,4 @@
-/** Gives the commands that log in to a database the plugin's tunnel. */
+/** Provides the kubectl plugin's tunnel to commands that connect to a database. */
 import type { ClusterOptions } from '../../cluster/connect.ts'
 import type { OpenTunnel } from '../../import/connect.ts'
 import { ImportError } from '../../import/findings.ts'
