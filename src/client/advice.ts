@@ -29,7 +29,7 @@ export const isRedirect = (code: number): boolean => code === 0 || (code >= 300 
 export function mayBeStored(failure: ClientFailure): boolean {
   if (failure.kind === 'silence') return failure.neverSent !== true
   const { code } = failure
-  // Redirects are not followed, and a 4xx is a refusal, even from a proxy.
+  // Redirects are not followed, and a 4xx is a rejection, even from a proxy.
   if (isRedirect(code) || (code >= 400 && code < 500)) return false
   if (failure.kind === 'foreign') {
     // The response came from a proxy, or was truncated.

@@ -1,13 +1,13 @@
 /**
  * What to do after a failure. The client itself never retries.
  *
- * - `never`: nothing was changed, and the same call would fail again. The message says what to correct.
- * - `after`: nothing was changed. The same call may work in so many seconds.
+ * - `never`: nothing was changed, and the same call would fail again. The message explains what to fix.
+ * - `after`: nothing was changed. The same call may work after the given number of seconds.
  * - `read-again`: nothing was changed, because of a conflict or an expired list.
  *   Read, then decide.
- * - `mint-again`: the password may have been replaced, and nobody has the new one. Mint again, once you can keep the answer:
- *   the newest password is the one that counts.
- * - `revoke-again`: the password may have been revoked. Revoking again does no harm.
+ * - `mint-again`: the password may have been replaced, and nobody has the new one. Mint again, when you can store the result:
+ *   only the newest password is valid.
+ * - `revoke-again`: the password may have been revoked. Revoking again is safe.
  *
  * @example
  * ```ts
@@ -92,7 +92,7 @@ export const NOTHING_STORED = [
 export type FailureCode =
   (typeof NOTHING_STORED)[number] | 'InternalError' | 'OutcomeUnknown' | 'ValueAltered'
 
-/** The server refused with a `metav1.Status`. */
+/** The server rejected the request with a `metav1.Status`. */
 export interface Refusal {
   readonly kind: 'status'
   /** The HTTP status. */
@@ -141,7 +141,7 @@ export type ClientFailure = Refusal | ForeignAnswer | Silence
 export type Failure = ClientFailure & Outcome
 
 /**
- * The result of a call: check `ok` first. `warnings` holds the response's Warning headers, also after a refusal.
+ * The result of a call: check `ok` first. `warnings` holds the response's Warning headers, even after a failure.
  *
  * @example
  * ```ts

@@ -1,4 +1,4 @@
-/** Reads a list that comes in pages. */
+/** Reads a paginated list. */
 
 export interface Page<T> {
   readonly metadata: { readonly continue?: string }
@@ -7,7 +7,7 @@ export interface Page<T> {
 
 type PageAnswer<T> = { readonly ok: true; readonly value: Page<T> } | { readonly ok: false }
 
-/** Adds each page's items to `items` as it arrives. Returns the last answer, which is the first that fails if any does. */
+/** Appends the items of each page to `items` as it arrives. Returns the last response, or the first failed one. */
 export async function readPages<T, Answer extends PageAnswer<T>>(
   items: T[],
   readPage: (next: string | undefined) => Promise<Answer>,
