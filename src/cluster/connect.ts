@@ -12,7 +12,10 @@ export interface ClusterOptions {
   readonly context: string | undefined
 }
 
-/** Opens a kubeconfig, and prints why a login fails: a failed call carries only an error code. */
+/**
+ * Opens a kubeconfig and prints the cause of any authentication failure, because a failed call carries only an error
+ * code.
+ */
 export const openCluster = (cluster: ClusterOptions & { readonly idleMs?: number }) =>
   openKubeconfig({ ...cluster, onLoginFailure: (message) => process.stderr.write(`mintonce: ${message}\n`) })
 
