@@ -39,7 +39,7 @@ function readNames(read: VariableReader): AnchorNames {
   return new Map()
 }
 
-/** Refuses unknown fields, so that a misspelt one is noticed. */
+/** Rejects unknown fields to catch typos. */
 function ruleOf(value: unknown): NameRule | undefined {
   if (!isObject(value) || Object.keys(value).some((field) => field !== 'source' && field !== 'key'))
     return undefined

@@ -127,7 +127,7 @@ export async function readConfig(variables: Variables, host: Host = {}): Promise
 }
 
 const NAME = '[a-z0-9]([-a-z0-9]*[a-z0-9])?'
-/** A host name, a domain suffix, or an IP address as written in a URL. */
+/** A hostname, a domain suffix, or an IP address as written in a URL. */
 const HOST = new RegExp(`^(\\.?${NAME}(\\.${NAME})*|\\[[0-9a-f:.]+\\])$`)
 
 export function readWebhookHosts(read: VariableReader): WebhookHosts {

@@ -11,7 +11,7 @@ export interface SelfSignedConfig {
   /** The Secret that holds the CA. */
   readonly namespace: string
   readonly secretName: string
-  /** The names and the lifetime of a serving certificate. */
+  /** The names and the validity period of a serving certificate. */
   readonly dnsNames: readonly string[]
   readonly lifetimeMs: number
 }
