@@ -1,4 +1,4 @@
-/** The pause after the first failure, and the longest one. Both are in milliseconds. */
+/** The delay after the first failure and the maximum delay, in milliseconds. */
 interface BackOff {
   readonly first: number
   readonly longest: number

@@ -1,6 +1,6 @@
 /**
- * Runs work by key, such as `namespace/name`: never twice at once for one key, and only a few keys at a time.
- * Namespaces take turns, and none can take all slots.
+ * A keyed work queue, with keys such as `namespace/name`. Each key runs at most once at a time, and overall concurrency
+ * is limited. Namespaces are served in turn, and none can occupy all slots.
  */
 
 const SLOTS = { all: 8, ofNamespace: 4, reserved: 2 }

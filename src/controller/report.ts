@@ -1,4 +1,4 @@
-/** How the Login controller and the operator report on an object: in its status and in Events. */
+/** Status and Event reporting shared by the Login controller and the operator. */
 import type { Log } from '../core/deps.ts'
 import { cutBytes, visible } from '../core/text.ts'
 import type { KubeEvent } from '../k8s/objects.ts'

@@ -1,4 +1,4 @@
-/** Reads the API server's responses within a fixed number of bytes, however large the objects and the lists are. */
+/** Reads API server responses with bounded memory, regardless of the size of the objects and lists. */
 import { StringDecoder } from 'node:string_decoder'
 import type { Fetch } from '../core/deps.ts'
 import { parseJson, textAt } from '../core/json.ts'
@@ -120,7 +120,7 @@ export async function readPath(fetch: Fetch, path: string, accept: string, body?
 const rejection = ({ status }: Response, text = '') =>
   new CallError(textAt(parseJson(text), 'message') ?? 'refused', status)
 
-/** Hands over the page's objects. Undefined if the page is too large. */
+/** Emits the objects in one page of a list. Undefined if the page is too large. */
 async function readPage<T>(fetch: Fetch, request: Omit<ListRequest<T>, 'what'>, limit: number, next: string) {
   const { path, query, accept = 'application/json', onItem, onBytes } = request
   const search = new URLSearchParams({ ...query, limit: String(limit), ...(next && { continue: next }) })

@@ -1,4 +1,4 @@
-/** One watch of the Kubernetes API, from its request until the server ends it. */
+/** A single Kubernetes watch, from the request until the server closes it. */
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
 import type { Fetch } from '../core/deps.ts'
