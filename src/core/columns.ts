@@ -1,4 +1,4 @@
-/** Rows in columns, three spaces apart, as kubectl prints them. */
+/** Formats rows as columns separated by three spaces, like kubectl. */
 export function formatColumns(rows: readonly (readonly string[])[]): string {
   const widths = rows.reduce<readonly number[]>(
     (widest, row) => row.map((cell, column) => Math.max(widest[column] ?? 0, cell.length)),

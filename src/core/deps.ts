@@ -28,7 +28,7 @@ export type Later = (work: () => Promise<unknown>) => void
 export interface Metrics {
   /** A request was answered. */
   readonly request: (labels: RequestLabels, seconds: number) => void
-  /** A call to the Kubernetes API was answered, refused, or given up. */
+  /** A Kubernetes API call completed, was rejected or was abandoned. */
   readonly kubeCall: (labels: KubeCallLabels, seconds: number) => void
   /** An engine has applied a password that somebody was waiting for. */
   readonly applied: (labels: { readonly engine: string }, seconds: number) => void

@@ -1,4 +1,4 @@
-/** These occur before a connection exists, or while credentials are loaded. */
+/** These errors occur before a connection is established, or while credentials are being loaded. */
 const NEVER_SENT = new Set([
   'ECONNREFUSED',
   'ENOTFOUND',

@@ -19,8 +19,8 @@ export interface Access {
 }
 
 /**
- * How a call to the Kubernetes API failed. The API's own texts are kept out: an admission message may quote the
- * object that it refused, stored value included.
+ * Describes a failed Kubernetes API call. It omits the API server's message, because an admission error may quote the
+ * rejected object, including the stored value.
  */
 export type KubeFailure =
   /** 409 on an update or a delete: a precondition did not hold. */
@@ -47,7 +47,7 @@ export type KubeFailure =
   /** 410: the `continue` token of a list is too old. */
   | { readonly reason: 'kube_expired' }
   | { readonly reason: 'kube_overloaded'; readonly retryAfterSeconds: number | undefined }
-  /** 401: our own credentials were refused. */
+  /** 401: our own credentials were rejected. */
   | { readonly reason: 'kube_unauthenticated' }
   /** 404 without a Status: the group version is not served. */
   | { readonly reason: 'kube_not_served'; readonly groupVersion: string }
@@ -143,7 +143,7 @@ export type Failure =
       readonly cause: KubeFailure
       readonly leftoverDeleted: boolean
     }
-  /** An admission plug-in changed the value, so the stored verifier matches no known password. */
+  /** An admission plugin changed the value, so the stored verifier matches no known password. */
   | {
       readonly reason: 'value_altered'
       readonly name: string

@@ -1,4 +1,4 @@
-/** Readers for untrusted values. They see only own properties, so `__proto__` is an ordinary key. */
+/** Accessors for untrusted values. They read only own properties, which makes `__proto__` an ordinary key. */
 
 export type Json = { readonly [key: string]: unknown }
 

@@ -1,4 +1,4 @@
-/** The events that `Log` accepts. The compiler asks for a description of each in dev/reference/tables/log-events.ts. */
+/** The events that `Log` accepts. The compiler requires a description of each in dev/reference/tables/log-events.ts. */
 export type LogEvent =
   | 'access_review_error'
   | 'account_secret'

@@ -1,6 +1,6 @@
 /**
- * A message that keeps the fields of a resource apart from the text around them. A status names such a field by its
- * path, and a command by the flag that sets it.
+ * A message that keeps resource fields separate from the surrounding text. A status refers to such a field by its path,
+ * and a command by the flag that sets it.
  */
 
 interface Field {

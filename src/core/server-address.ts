@@ -42,7 +42,10 @@ export function parseServerAddress(text: string | undefined): ServerAddress | un
   return { scheme, host: name ?? ipv6 ?? '', port, database, rest: withoutPassword(rest) }
 }
 
-/** Every reader of the Credential sees the address. And a client would prefer such an option to the minted password. */
+/**
+ * Anyone who can read the Credential can see the address. A client would also prefer such an option to the minted
+ * password.
+ */
 function withoutPassword(rest: string): string {
   const [place = '', query] = rest.split('?')
   const options = query?.split('&').filter((option) => !PASSWORD_OPTION.test(option))

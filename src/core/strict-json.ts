@@ -1,4 +1,4 @@
-/** An object while its keys are read, or an array (no keys). */
+/** An object whose keys are being parsed, or an array (no keys). */
 interface Frame {
   readonly keys: Set<string> | undefined
   key: string

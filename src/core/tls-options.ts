@@ -1,4 +1,7 @@
-/** How clients spell a TLS mode and the CA's file. docs/tls.md says which of them were run. */
+/**
+ * The syntax that each client uses for the TLS mode and the CA file. See docs/tls.md for which clients have been
+ * tested.
+ */
 import { checksCertificate, type TlsMode } from './client-tls.ts'
 
 export interface TlsWithFile {
