@@ -1,6 +1,6 @@
 /**
- * In an installation for chosen namespaces, mintonce may read only some Secrets. Its lists and watches must succeed all
- * the same: Argo CD lists every kind of the cluster, and one failure stops all of its Applications.
+ * When mintonce is installed for selected namespaces, it can read only some Secrets. List and watch requests must still
+ * succeed: Argo CD lists every kind in the cluster, and a single failure blocks all of its Applications.
  */
 import { forEachLimited } from '../core/concurrency.ts'
 import { ok, type Result } from '../core/result.ts'
@@ -15,7 +15,7 @@ export const BINDING = 'mintonce:accounts'
 const CONCURRENCY = 4
 /** Informers end their watches after five to ten minutes. */
 const IDLE_MS = 4 * 60_000
-/** Clients refuse to watch from "" or "0". */
+/** Clients will not start a watch from "" or "0". */
 const OLDEST_VERSION = '1'
 
 /**

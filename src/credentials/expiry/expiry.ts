@@ -119,8 +119,8 @@ const wasForbidden = (failure: Failure): boolean =>
 const MAX_ATTEMPTS = 3
 
 /**
- * An ordinary revoke. It reads the Secret again, and writes only over the version whose expiry time it saw. False if
- * another write has ended the password first.
+ * An ordinary revocation. It rereads the Secret and overwrites only the version whose expiry time it saw. Returns false
+ * if another write has already invalidated the password.
  */
 async function expire(services: ExpiryServices, target: Target, attempt = 1): Promise<Result<boolean>> {
   const { kube, deps, deadlineMs } = services

@@ -1,4 +1,4 @@
-/** Finds the overdue passwords: with one list for the cluster, or else with one for each chosen namespace. */
+/** Finds overdue passwords, using one cluster-wide list or, failing that, one list per selected namespace. */
 import type { Deps } from '../../core/deps.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import { isFresh } from '../../core/time-limit.ts'

@@ -1,4 +1,4 @@
-/** The TTL of a new password: what the caller asks for, within the account's limit. */
+/** Determines the TTL of a new password: the requested value, within the limit of the account. */
 import { fail, ok, type Result } from '../../core/result.ts'
 import { type Account, secretWithRules, type Target } from '../account.ts'
 import { MAX_TTL, readMaxTtl } from '../secret/expiry-time.ts'

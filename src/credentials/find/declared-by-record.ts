@@ -1,4 +1,7 @@
-/** A password outlives its declaration. If that is broken or gone, a revoke follows the Secret's record instead. */
+/**
+ * A password can outlive its declaration. If the declaration is invalid or missing, revocation uses the record in the
+ * Secret instead.
+ */
 import { encodeData } from '../../core/text.ts'
 import { usernameProblem } from '../../definitions/rules.ts'
 import { formats } from '../../formats/index.ts'
@@ -12,8 +15,8 @@ import { valueId, valuesAt } from '../secret/value-location.ts'
 import { accountInPlace } from './declared-by-secret.ts'
 
 /**
- * Undefined if the record does not say what to replace. If a platform claims the name, or the Secret lacks the account
- * label, mintonce ends only a password that it has demonstrably minted.
+ * Undefined if the record does not specify what to replace. If a platform claims the name, or the Secret lacks the
+ * account label, mintonce revokes only a password that it has demonstrably minted.
  */
 export function declaredByRecord(secret: StoredSecret, isClaimed: boolean): Account | undefined {
   const last = lastWrite(secret)

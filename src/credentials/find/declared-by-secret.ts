@@ -1,4 +1,4 @@
-/** Accounts on any cluster: a Secret with the account label, a format and a username declares itself. */
+/** Self-declared accounts, which work on any cluster: a Secret with the account label, a format and a username. */
 import { textAt } from '../../core/json.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import { cutBytes } from '../../core/text.ts'

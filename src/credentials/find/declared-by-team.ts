@@ -1,4 +1,4 @@
-/** A team's Secret declares one account for each member. The member's first mint creates its Secret. */
+/** A team Secret declares one account per member. The member's Secret is created when they first mint a password. */
 import { textAt } from '../../core/json.ts'
 import { ACCOUNT_SET_LABEL, TEAM_LABEL } from '../../core/labels.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
@@ -27,7 +27,7 @@ export function declaredByTeam(member: Member, isRevoke: boolean): Result<Accoun
   const { annotations } = teamSecret.metadata
   const format = formats.get(textAt(annotations, TEAM_FORMAT) ?? '')
   if (!format || format.storesPlaintext) return rejectEdited(name, TEAM_FORMAT)
-  // Kubernetes cannot tell who has left a group, so only expiry ends their access.
+  // Kubernetes cannot tell who has left a group, so only expiry removes their access.
   if (!isRevoke && textAt(annotations, MAX_TTL) === undefined) return rejectEdited(name, MAX_TTL)
   if (!isRevoke && teamSecret.metadata.deletionTimestamp !== undefined)
     return fail({ reason: 'secret_terminating', name, secret: teamSecret.metadata.name })

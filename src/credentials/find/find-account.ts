@@ -89,7 +89,10 @@ function chooseAccount(
   return chooseForRevoke(declared, secret, isDecided && answer.isClaimed)
 }
 
-/** A revoke must end the stored password. It follows the declaration if that would end it, and otherwise the record. */
+/**
+ * Revocation must invalidate the stored password. It uses the declaration if that achieves this, and the record
+ * otherwise.
+ */
 function chooseForRevoke(
   declared: Result<Account>,
   secret: StoredSecret,

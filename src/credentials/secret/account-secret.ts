@@ -1,4 +1,4 @@
-/** What all account Secrets have in common, however they are declared. */
+/** Definitions common to all account Secrets, regardless of how they are declared. */
 import { textAt } from '../../core/json.ts'
 import { decodeData } from '../../core/text.ts'
 import type { Secret, StoredSecret } from '../../k8s/objects.ts'

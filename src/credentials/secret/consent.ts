@@ -1,4 +1,4 @@
-/** An account's Secret can name the Login that gets its password. A request must then name the same Login. */
+/** An account Secret can specify the Login that receives its password. Requests must then specify the same Login. */
 import { textAt } from '../../core/json.ts'
 import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
 import { fail, ok, type Result } from '../../core/result.ts'

@@ -1,4 +1,4 @@
-/** Compares what a Secret holds with what its record says was written. Other tools and people write Secrets too. */
+/** Compares the contents of a Secret with its record, to detect writes by other tools or people. */
 import { textAt } from '../../core/json.ts'
 import { decodeData } from '../../core/text.ts'
 import type { Secret } from '../../k8s/objects.ts'

@@ -1,4 +1,4 @@
-/** Tools that manage a Secret can undo a mint or revoke. They leave traces in its metadata. */
+/** Detects tools that manage a Secret and could revert a new password or a revocation, from the traces in its metadata. */
 import { at, own, parseJson, textAt } from '../../core/json.ts'
 import { cutBytes } from '../../core/text.ts'
 import { isPatchable } from '../../engines/secret-writers.ts'

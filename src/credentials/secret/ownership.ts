@@ -1,4 +1,4 @@
-/** An account Secret belongs to a HelmRelease or a CredentialTemplate, or it declares itself. */
+/** An account Secret belongs to a HelmRelease or a CredentialTemplate, or is self-declared. */
 import { own, textAt } from '../../core/json.ts'
 import type { ObjectMeta, OwnerReference, Secret } from '../../k8s/objects.ts'
 

@@ -1,4 +1,4 @@
-/** An account's Secret can demand that each mint says why. */
+/** An account Secret can require a reason for every mint request. */
 import { textAt } from '../../core/json.ts'
 import type { Secret } from '../../k8s/objects.ts'
 

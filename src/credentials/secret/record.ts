@@ -87,7 +87,10 @@ export function writeTemplateRecord({ origin, history }: AccountRecord): Annotat
   }
 }
 
-/** The newest ten entries. `by` and `impersonator` are cut: user names have no limit, annotations do (256 KiB). */
+/**
+ * The newest ten entries. `by` and `impersonator` are truncated, because usernames have no size limit but annotations
+ * do (256 KiB).
+ */
 export function addEntry(history: readonly HistoryEntry[], entry: HistoryEntry): readonly HistoryEntry[] {
   return [trim(entry), ...history].slice(0, MAX_ENTRIES)
 }

@@ -1,4 +1,4 @@
-/** The annotation `template`: the text of a file around an account's value. */
+/** The `template` annotation, which embeds the value of an account in the text of a file. */
 import { utf8 } from '../../core/text.ts'
 import { formats } from '../../formats/index.ts'
 import { TEMPLATE } from './ownership.ts'

@@ -1,4 +1,4 @@
-/** An account's Secret can name the Service through which people open a tunnel to the server. */
+/** An account Secret can specify the Service through which users open a tunnel to the server. */
 import type { ClientTls } from '../../core/client-tls.ts'
 import { textAt } from '../../core/json.ts'
 import type { Secret } from '../../k8s/objects.ts'

@@ -1,6 +1,6 @@
 /**
- * Where a Secret holds an account's value: in a whole key, in one line of an htpasswd file, or in the text of a template.
- * Files are handled as strings of bytes, so that other users' lines survive in any encoding.
+ * Locates the value of an account in a Secret: a whole key, one line of an htpasswd file, or part of a template. Files
+ * are handled as byte strings, which preserves the lines of other users in any encoding.
  */
 import { sha256 } from '#digests'
 import { textAt } from '../../core/json.ts'

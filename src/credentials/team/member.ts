@@ -1,4 +1,4 @@
-/** To a member, the team's name means their own account. */
+/** Resolves a team name to the calling member's own account. */
 import { fail, ok, type Result } from '../../core/result.ts'
 import { utf8 } from '../../core/text.ts'
 import type { Kube, KubeCallOptions } from '../../k8s/kube.ts'

@@ -6,7 +6,7 @@ export interface Team {
   readonly set: string
   /** Its name in `spec.teams`. */
   readonly name: string
-  /** `[CLUSTER/]NAMESPACE/SET`, as in the database's notes. With it, two AccountSets on one server get different users. */
+  /** `[CLUSTER/]NAMESPACE/SET`, as in the ownership markers. With it, two AccountSets on one server get different users. */
   readonly owner: string
 }
 

@@ -1,6 +1,7 @@
 /**
- * A team has two kinds of Secret. The operator makes the team's Secret, which never holds a password. A member's first
- * mint makes a person's Secret, which is an ordinary account Secret that also names its team and its person.
+ * A team has two kinds of Secret. The operator creates the team Secret, which never contains a password. A member's
+ * Secret is created when they first mint. It is an ordinary account Secret that also identifies the team and the
+ * person.
  */
 import { textAt } from '../../core/json.ts'
 import { ACCOUNT_SET_LABEL, TEAM_LABEL } from '../../core/labels.ts'

@@ -1,4 +1,7 @@
-/** A person's user follows from their name in Kubernetes. Some sign-ins give one name to many people, or many to one. */
+/**
+ * A member's database user is derived from their Kubernetes username. Some authentication methods give one username to
+ * many people, or many usernames to one person.
+ */
 
 const UNSAFE_NAMES: readonly { readonly pattern: RegExp; readonly problem: string }[] = [
   {

@@ -1,4 +1,4 @@
-/** What a member sees under the team's name: their own account, or the team's Secret in its place. */
+/** Builds the view that a member gets for the team name: their own account, or the team Secret as a stand-in. */
 import type { Engines } from '../../engines/applied.ts'
 import type { Kube } from '../../k8s/kube.ts'
 import { type CredentialView, completeView, readCredential, type StoredCredential } from '../view/view.ts'

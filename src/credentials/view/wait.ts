@@ -1,4 +1,4 @@
-/** `spec.waitSeconds`: holds back the answer to a mint or revoke until the engine has applied what it wrote. */
+/** `spec.waitSeconds`: delays the response to a mint or revoke request until the engine has applied the change. */
 import type { Deps } from '../../core/deps.ts'
 import { createQuota } from '../../core/quota.ts'
 import { createAlarm, whenAborted } from '../../core/time-limit.ts'

@@ -1,6 +1,6 @@
 /**
- * A watch of Credentials is a watch of their Secrets, translated. The condition Applied changes without the Secret, so it is
- * followed separately, and sent under the Secret's unchanged resourceVersion.
+ * Translates a watch on Secrets into a watch on Credentials. The Applied condition can change while the Secret does
+ * not. It is tracked separately and sent with the unchanged resourceVersion of the Secret.
  */
 import type { Failure } from '../../core/failure.ts'
 import { fail, ok, type Result } from '../../core/result.ts'

@@ -1,4 +1,7 @@
-/** A new value ends the old password only if it lands where the old one was, for the same user and in the same format. */
+/**
+ * A new value invalidates the old password only if it is written to the same location, for the same user and in the
+ * same format.
+ */
 import type { Deps } from '../../core/deps.ts'
 import { formats } from '../../formats/index.ts'
 import type { Secret } from '../../k8s/objects.ts'
@@ -12,8 +15,8 @@ import { allValues, hasOtherUsers, isSameLocation, replaceLines, valuesAt } from
 const MAX_REPLACED = 4
 
 /**
- * Ends the account's earlier values elsewhere in the Secret that is about to be written, and warns of what may still
- * log in. A mint leaves a copy that somebody made: some engines accept two passwords during a rotation.
+ * Invalidates the account's earlier values elsewhere in the Secret that is about to be written, and warns of what may
+ * still log in. Minting keeps a copy that somebody made: some engines accept two passwords during a rotation.
  */
 export async function endOldValues(
   next: Secret,

@@ -46,7 +46,7 @@ export async function store(
 
   const stored = written.ok ? written : await settle(kube, intent, written.failure, options)
   if (!stored.ok) return stored
-  // An admission plug-in could leave the caller with a password that opens nothing, or that never ends.
+  // An admission plugin could leave the caller with a password that does not work or never expires.
   const isIntact = holdsOurValue(intent, stored.value) && holdsOurExpiryTime(write.secret, stored.value)
   return isIntact ? stored : altered(intent, options)
 }
