@@ -1,4 +1,7 @@
-/** Compares account sources with the application's schema. The server does not: it would stop serving the kind. */
+/**
+ * Compares account sources with the application schema. The mint service skips this check, because a failure would stop
+ * it from serving the kind.
+ */
 import { at, isObject, type Json, own, textAt } from '../core/json.ts'
 import { fail } from '../core/result.ts'
 import type { ApplicationDefinition } from '../k8s/objects.ts'

@@ -1,4 +1,4 @@
-/** Which hosts a definition may name: exact names, and suffixes that begin with a dot. */
+/** The hosts that a definition may refer to: exact names, and suffixes that begin with a dot. */
 export type WebhookHosts = readonly string[]
 
 /** Services of the cluster, and nothing else. */
