@@ -1,4 +1,4 @@
-/** `mintonce demo`: the real server in front of a sandbox, and a story that calls it. */
+/** `mintonce demo`: runs a scripted scenario against the real server, backed by a sandbox. */
 import { readConfig } from '../config/config.ts'
 import { createHttpsClient } from '../k8s/node-https.ts'
 import { sendOver } from '../k8s/send.ts'

@@ -1,4 +1,4 @@
-/** The API as curl sees it: a Secret that declares itself, and then an application on a platform. */
+/** Demonstrates the HTTP API with a self-declared Secret, and then with an application on a platform. */
 import { stringify } from 'yaml'
 import { createClient } from '../client/client.ts'
 import { exampleSecret, orderedRelease } from '../sandbox/example.ts'

@@ -1,4 +1,7 @@
-/** The README's story: the members of a team get their own passwords. It prints what the kubectl plugins would. */
+/**
+ * The scenario from the README, in which team members get their own passwords. Its output matches that of the kubectl
+ * plugins.
+ */
 import { type Answer, createClient, type Issued } from '../client/client.ts'
 import { formatColumns } from '../core/columns.ts'
 import { namePerson } from '../credentials/team/names.ts'
