@@ -1,4 +1,4 @@
-/** Runs the checks of `check` on the live accounts, and adds what only a cluster can tell. */
+/** Runs the `check` rules on live accounts, plus the checks that require a cluster. */
 
 import { checkSecret, checkWriter } from '../check/secret.ts'
 import { age, type ClusterReader } from '../cluster/reader.ts'

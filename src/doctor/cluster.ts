@@ -1,4 +1,4 @@
-/** What the cluster itself must offer. These checks run before an installation, and after it. */
+/** Checks the cluster prerequisites, both before and after installation. */
 
 import { BlockList, isIPv6 } from 'node:net'
 import type {

@@ -1,4 +1,4 @@
-/** Whether something revokes passwords at their expiry time (docs/expiry.md), and whether the sweep runs. */
+/** Checks that passwords are revoked at their expiry time (docs/expiry.md) and that the sweep runs. */
 
 import type { V1CronJob } from '@kubernetes/client-node'
 import { age, type ClusterReader } from '../cluster/reader.ts'

@@ -1,4 +1,4 @@
-/** What a check finds, and how findings become a report. */
+/** The findings of the checks, and how they are formatted as a report. */
 
 import { formatColumns } from '../core/columns.ts'
 import { cutBytes, visible } from '../core/text.ts'

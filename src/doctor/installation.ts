@@ -1,4 +1,4 @@
-/** Finds how mintonce was installed, which decides what to check and how to word a remedy. */
+/** Detects how mintonce was installed, which determines what to check and which fixes to suggest. */
 
 import type { V1APIService, V1Deployment, V1ObjectMeta, V1PodTemplateSpec } from '@kubernetes/client-node'
 import type { ClusterReader, KnativeService } from '../cluster/reader.ts'

@@ -1,4 +1,4 @@
-/** Finds working passwords whose Login is gone. Deleting a Login, or its namespace, revokes nothing. */
+/** Finds valid passwords whose Login no longer exists. Deleting a Login or its namespace does not revoke its passwords. */
 
 import type { ClusterReader } from '../cluster/reader.ts'
 import { forEachLimited } from '../core/concurrency.ts'

@@ -1,4 +1,4 @@
-/** Why the pods of the mint service, a controller or a CronJob do not run. */
+/** Diagnoses why the pods of the mint service, a controller or a CronJob are not running. */
 
 import type { V1ContainerStatus, V1Deployment, V1Pod } from '@kubernetes/client-node'
 import { age, type ClusterReader, ReadError } from '../cluster/reader.ts'

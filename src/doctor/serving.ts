@@ -1,4 +1,7 @@
-/** The path from kube-apiserver to the mint service: the certificates, the Service, the APIService and a real request. */
+/**
+ * Checks the path from kube-apiserver to the mint service: the certificates, the Service, the APIService and a real
+ * request.
+ */
 
 import type { V1Deployment } from '@kubernetes/client-node'
 import { type ClusterReader, ReadError } from '../cluster/reader.ts'

@@ -1,6 +1,6 @@
 /**
- * The admission policies name mintonce's ServiceAccounts inside an expression. Kustomize's `namespace:` moves a
- * ServiceAccount and its permissions, and leaves the expression as it is.
+ * The admission policies refer to the mintonce ServiceAccounts inside an expression. Setting `namespace:` in kustomize
+ * moves a ServiceAccount and its permissions, but does not update the expression.
  */
 import type { V1ValidatingAdmissionPolicy } from '@kubernetes/client-node'
 import type { ClusterReader } from '../cluster/reader.ts'
