@@ -1,4 +1,4 @@
-/** mintonce's own operator. It reports on each user in its AccountSet's status: see `src/operator/account-set.ts`. */
+/** The AccountSet operator. It reports on each user in the AccountSet status: see `src/operator/account-set.ts`. */
 import { adviseOnPooler } from '../core/pooler.ts'
 import {
   applied,

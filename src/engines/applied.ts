@@ -1,4 +1,4 @@
-/** The condition Applied: whether the engine's operator has applied the value that an account Secret holds. */
+/** The Applied condition: whether the database operator has applied the value in an account Secret. */
 
 import { forEachLimited } from '../core/concurrency.ts'
 import type { Deps } from '../core/deps.ts'

@@ -1,4 +1,4 @@
-/** Altinity's operator for ClickHouse, 0.25 to 0.27. It watches no Secrets. */
+/** Altinity's operator for ClickHouse, 0.25 to 0.27. It does not watch Secrets. */
 import { own, parseJson } from '../core/json.ts'
 import { sha256 } from '../formats/sha256.ts'
 import { applied, type Engine, pending, type Reference, unknown } from './engine.ts'

@@ -1,4 +1,4 @@
-/** CloudNativePG 1.30, and the block `password` that is proposed for the DatabaseRole of 1.31. */
+/** CloudNativePG 1.30, and the `password` block that is proposed for the DatabaseRole of 1.31. */
 import { own, parseJson, textsOf } from '../core/json.ts'
 import {
   type Cluster,

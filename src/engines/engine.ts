@@ -1,4 +1,4 @@
-/** What the file of an operator provides, and the words that all of them share. */
+/** The interface that each engine file implements, and the messages that they share. */
 import type { Json } from '../core/json.ts'
 import { encodeData } from '../core/text.ts'
 import type { EngineKind } from '../k8s/kube.ts'
@@ -72,7 +72,7 @@ export interface Reference {
   readonly takes?: readonly string[]
   /** What to do about another format, if there is a better way than changing the format. */
   readonly advice?: Sentence
-  /** Set if the reader logs in with the value. A pod is `likely` to: it could also be the server. */
+  /** Set if the consumer logs in with the value. For a pod this is only `likely`, because it could also be the server. */
   readonly client?: 'certain' | 'likely'
   /** Why it certainly cannot work. */
   readonly problem?: Sentence
@@ -175,9 +175,9 @@ export interface EngineVerdict {
 export interface DatabaseReport {
   /** The user can log in with a password that the Secret does not have. */
   readonly hasOtherPassword?: true
-  /** What the user's level cannot read or write. */
+  /** What the user's access level cannot read or write. */
   readonly missingRights?: string
-  /** A revoke does not end the user's sessions. */
+  /** Revoking a password does not terminate the user's sessions. */
   readonly keepsSessions?: true
   /** The AccountSet's `spec.server.clientHost`, which may be a connection pooler. */
   readonly clientHost?: string

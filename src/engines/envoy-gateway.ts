@@ -1,4 +1,4 @@
-/** Envoy Gateway 1.9. It reports nothing. */
+/** Envoy Gateway 1.9. It does not report a status. */
 import type { DeclaredSecret, EngineOperator, Reference, Sentence } from './engine.ts'
 import { read } from './shape.ts'
 

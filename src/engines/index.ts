@@ -1,4 +1,7 @@
-/** The questions that a mint, the condition Applied and `definition check` ask about operators. A new one is a file and a line here. */
+/**
+ * Queries about database operators, used by minting, the Applied condition and `definition check`. To support another
+ * operator, add a file and a line here.
+ */
 import type { Failure } from '../core/failure.ts'
 import { own } from '../core/json.ts'
 import { ACCOUNT_SET_LABEL } from '../core/labels.ts'
@@ -59,7 +62,7 @@ export async function judge(
   stored: Stored,
   objects: Objects & { readonly failures: readonly Failure[] },
 ): Promise<EngineVerdict & { readonly engine?: string }> {
-  // An AccountSet is the only reader of its Secrets, and it also reports on a user without a password.
+  // An AccountSet is the only consumer of its Secrets, and it also reports on a user without a password.
   const isOfAccountSet = stored.accountSet !== undefined
   if (stored.value === '' && !isOfAccountSet) return unknown('NoPassword', 'no password has been minted yet')
   const verdicts = await Promise.all(

@@ -1,4 +1,4 @@
-/** ingress-nginx. It reports nothing. */
+/** ingress-nginx. It does not report a status. */
 import type { EngineOperator } from './engine.ts'
 import { read } from './shape.ts'
 

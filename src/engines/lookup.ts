@@ -1,4 +1,4 @@
-/** Finds things by a key and a namespace, in a time that does not depend on how many others there are. */
+/** An index for constant-time lookup by key and namespace. */
 
 /** A manifest without a namespace could be applied to any, so it is found in every namespace. */
 interface Namespaced {

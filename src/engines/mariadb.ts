@@ -92,7 +92,7 @@ const userReferences = (spec: Shaped<typeof PASSWORDS>, username: string): reado
     username,
     advice: 'use passwordHashSecretKeyRef',
   },
-  // The format depends on the plug-in, whose name is in another Secret.
+  // The format depends on the plugin, whose name is in another Secret.
   { field: 'passwordPlugin.pluginArgSecretKeyRef', ...spec.passwordPlugin.pluginArgSecretKeyRef, username },
 ]
 

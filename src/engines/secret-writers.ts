@@ -1,4 +1,4 @@
-/** External Secrets, Sealed Secrets and sops-secrets-operator. They write a Secret, and undo what others write there. */
+/** External Secrets, Sealed Secrets and sops-secrets-operator. They manage a Secret and revert changes made by others. */
 import type { Json } from '../core/json.ts'
 import { NAMED, read } from './shape.ts'
 

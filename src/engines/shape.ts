@@ -1,4 +1,4 @@
-/** Gives types to objects that other projects define. Manifests are not validated, so any field may hold anything. */
+/** Types for third-party objects. Manifests are not validated, so any field may contain any value. */
 import { isObject, type Json, own } from '../core/json.ts'
 
 /** Describes the fields to read: `{ name: String, roles: [{ login: Boolean }] }`. `Object` is a map with any keys. */

@@ -1,6 +1,7 @@
 /**
- * Lets any number of waits and watches cost the API server as much as one. They share recent reads of the operators'
- * objects. While somebody follows a namespace, a watch keeps its lists current; without that permission, they expire.
+ * Shares recent reads of database operator objects, so that any number of waits and watches put the same load on the
+ * API server as one. While a namespace has subscribers, a watch keeps its cached lists current. Without permission to
+ * watch, the lists expire.
  */
 import { createShare } from '../core/concurrency.ts'
 import type { Deps } from '../core/deps.ts'
@@ -37,7 +38,10 @@ interface Entry<T> {
 const IDLE_MS = 20_000
 /** A kind that has no objects here, or that we may not read, seldom has news. */
 const QUIET_MS = 1000
-/** A new list and watch follow after this time, whether the last watch was refused, has ended or has silently died. */
+/**
+ * The list and watch are restarted after this interval, whether the last watch was rejected, closed or silently
+ * dropped.
+ */
 const WATCH_MS = 30_000
 /** Each is a connection. */
 const MAX_WATCHES = 64

@@ -1,4 +1,4 @@
-/** Strimzi's user operator 1.2, for Kafka. It takes no hash, and does not report which password it applied. */
+/** Strimzi's user operator 1.2, for Kafka. It does not accept hashes or report which password it applied. */
 import type { EngineOperator } from './engine.ts'
 import { read, SECRET_KEY } from './shape.ts'
 

@@ -1,4 +1,4 @@
-/** Traefik 3. It reports nothing. */
+/** Traefik 3. It does not report a status. */
 import { own } from '../core/json.ts'
 import type { DeclaredSecret, EngineOperator, Reference } from './engine.ts'
 import { read } from './shape.ts'

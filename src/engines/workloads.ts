@@ -1,4 +1,4 @@
-/** Pods, and the objects that make them. Most are clients, which need the password itself. */
+/** Pods, and the objects that create them. Most are clients, which need the password itself. */
 import type { EngineOperator, Reference } from './engine.ts'
 import { NAMED, read, SECRET_KEY, type Shaped } from './shape.ts'
 
