@@ -24,9 +24,9 @@ export async function readBody(c: Context<Env>, maxBytes = MAX_BODY_BYTES): Prom
 }
 
 /**
- * Reads a body of any type. Unlike `hono/body-limit`, it obeys the route's deadline and the port's memory budget.
- * Fails with `body_too_large`, `overloaded`, `media_type_unsupported` (compressed), `request_malformed` (broken off)
- * or `caller_gone`.
+ * Reads a body of any type. Unlike `hono/body-limit`, it respects the route's timeout and the port's memory budget.
+ * Fails with `body_too_large`, `overloaded`, `media_type_unsupported` (compressed), `request_malformed` (broken off) or
+ * `caller_gone`.
  */
 export async function readRawBody(
   c: Context<Env>,

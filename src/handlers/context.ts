@@ -38,7 +38,7 @@ export type Reserve = (bytes: number) => boolean
 interface Variables {
   /** The API group that is served. */
   group: string
-  /** Fires when the caller hangs up, or at the route's deadline. */
+  /** Fires when the caller disconnects or the route times out. */
   signal: AbortSignal
   /** Fires when the write of a mint or revoke must have ended. Set by `writeTimeouts`. */
   writeSignal: AbortSignal

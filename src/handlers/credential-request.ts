@@ -22,7 +22,7 @@ export interface CredentialRequest {
   readonly warnings: readonly string[]
 }
 
-/** The object that a path names; a body that names another is refused. */
+/** The object identified by the path. A body that refers to another object is rejected. */
 interface PathObject {
   readonly apiVersion: string
   readonly name: string

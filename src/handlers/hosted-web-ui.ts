@@ -1,7 +1,7 @@
 import type { Log } from '../core/deps.ts'
 import type { Api } from './web-ui.ts'
 
-/** Adds the web UI for use behind a login proxy. If the web UI is disabled, none of its code is loaded. */
+/** Adds the web UI for use behind an authenticating proxy. If the web UI is disabled, none of its code is loaded. */
 export async function withWebUiIfOn(
   api: Api,
   { hasWebUi, group }: { readonly hasWebUi: boolean; readonly group: string },

@@ -1,4 +1,4 @@
-/** What the response to a mint or revoke warns of, besides the findings of the write itself. */
+/** Warnings for the response to a mint or revoke request, in addition to those from the write itself. */
 import { timeLimit, whenAborted } from '../core/time-limit.ts'
 import type { Account, Target } from '../credentials/account.ts'
 import type { Member } from '../credentials/team/member.ts'
@@ -12,7 +12,7 @@ export function warnOfTeamMint({ person }: Member): readonly string[] {
   return warning ? [warning] : []
 }
 
-/** After a leak, an administrator may believe that a revoke of the team's name ends everybody's password. */
+/** After a leak, an administrator may believe that revoking the team name revokes every member's password. */
 export function warnOfTeamRevoke(member: Member, { name, namespace }: Target): readonly string[] {
   const endAll = `an administrator can end the passwords of the whole team with "kubectl revoke --everyone ${name} -n ${namespace}"`
   if (member.secret) return [`this ends only your own password: ${endAll}`]

@@ -57,7 +57,7 @@ const onlyErrors: MiddlewareHandler<Env> = (_, next) =>
     throw Object.assign(new Error(), { name: 'thrown value' })
   })
 
-/** Refuses a path that a proxy could read differently. `c.req.path` is of no use here: it is already decoded. */
+/** Rejects a path that a proxy could interpret differently. `c.req.path` is of no use here: it is already decoded. */
 const plainPath: MiddlewareHandler<Env> = async (c, next) => {
   const checked = checkTarget(c.env.rawTarget ?? c.req.url.replace(/^\w+:\/\/[^/]*/, ''))
   return checked.ok ? next() : reject(c, checked.failure)
@@ -89,7 +89,7 @@ const logCrash =
     return crashResponse()
   }
 
-/** The first middleware of every route. Labels the request for metrics, and refuses it if the port is full. */
+/** The first middleware of every route. Labels the request for metrics and rejects it if the port is at capacity. */
 export const countAs =
   (verb: Verb | 'probe'): MiddlewareHandler<Env> =>
   async (c, next) => {

@@ -10,7 +10,7 @@ const SAFE_PATH = /^(\/|(\/[A-Za-z0-9._~:@!$&'()*+,=-]+)+)$/
 
 /**
  * Checks a request target before it is decoded or normalised. A proxy may authorise `.../x/mint/..%2f..%2fb/…` as one
- * object while a URL parser resolves it to another, so such paths are refused.
+ * object while a URL parser resolves it to another, so such paths are rejected.
  */
 export function checkTarget(target: string): Result<undefined> {
   const [path = ''] = target.split('?', 1)
@@ -46,8 +46,9 @@ const KNOWN = new Set(['dryRun', 'fieldManager', 'fieldValidation', 'pretty', 't
 const FIELD_VALIDATION = ['Strict', 'Warn', 'Ignore'] as const
 
 /**
- * Parses the query of a mint, revoke or sync. kube-apiserver does not validate `dryRun` for aggregated APIs, so
- * anything but a single `All` is refused. So are unknown parameters: `?dryrun=All` would otherwise be a real mint.
+ * Parses the query of a mint, revoke or sync request. kube-apiserver does not validate `dryRun` for aggregated APIs, so
+ * anything but a single `All` is rejected. So are unknown parameters: `?dryrun=All` would otherwise mint a real
+ * password.
  */
 export function parseQuery(parameters: URLSearchParams): Result<Query> {
   const unknown = [...parameters.keys()].find((name) => !KNOWN.has(name))

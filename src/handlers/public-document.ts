@@ -50,7 +50,7 @@ export const serveDocument =
   async (c) =>
     answerDocument(c, await document())
 
-/** Refuses a client that does not accept JSON. Protobuf is not served. */
+/** Rejects a client that does not accept JSON. Protobuf is not served. */
 export const jsonOnly: MiddlewareHandler<Env> = async (c, next) => {
   const type = negotiate(c.req.header('Accept'))
   return type.ok ? next() : reject(c, type.failure)

@@ -15,7 +15,10 @@ export interface Services {
   readonly group: string
   /** How long a mint or revoke may take in all, in milliseconds. */
   readonly deadlineMs: number
-  /** When its write must have begun, so that the write and the read after it fit into the deadline. */
+  /**
+   * The latest time at which the write can start, so that it and the following read finish before the request times
+   * out.
+   */
   readonly writeByMs: number
   readonly version: string
   readonly deps: Deps

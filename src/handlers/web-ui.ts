@@ -18,7 +18,7 @@ const CONTENT_SECURITY_POLICY = [
   "base-uri 'none'",
   "form-action 'none'",
   "frame-ancestors 'none'",
-  // The browser then refuses every assignment that would turn text into markup.
+  // The browser then rejects every assignment that would turn text into markup.
   "require-trusted-types-for 'script'",
 ].join('; ')
 
@@ -48,8 +48,8 @@ export function withWebUi(api: Api, settings: WebUiSettings, log: Log): Api {
 }
 
 /**
- * A login proxy turns a cookie into a token, and a browser sends that cookie from other sites too. `hono/csrf` does not
- * fit: it rejects programs, which send neither of these headers.
+ * An authenticating proxy turns a cookie into a token, and a browser sends that cookie from other sites too.
+ * `hono/csrf` does not fit: it rejects programs, which send neither of these headers.
  */
 function isFromAnotherOrigin({ headers, url }: Request): boolean {
   const site = headers.get('Sec-Fetch-Site')
