@@ -1,4 +1,4 @@
-/** A user's credentials, and how the server is asked about them. */
+/** The credentials of a user, and how they are checked against the server. */
 
 /** Never log or show this. */
 export interface UserCredentials {

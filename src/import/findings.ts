@@ -1,4 +1,4 @@
-/** What `import` finds in a server of any kind. Each name in here is untrusted text. */
+/** The results of inspecting a server of any kind. Every name in them is untrusted text. */
 import { ExplainedError } from '../core/message.ts'
 
 export interface User {
@@ -32,7 +32,7 @@ export interface Findings {
   readonly contents: readonly string[]
   /** Those that can log in to the application's databases. */
   readonly users: readonly User[]
-  /** In all databases, because a revoke ends them all. */
+  /** In all databases, because revoking the password terminates them all. */
   readonly sessions: readonly Sessions[]
   /** It lets some clients on the network in without a password, so a wrong one may work too. */
   readonly trustsClients?: boolean

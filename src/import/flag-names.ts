@@ -1,4 +1,4 @@
-/** Names the fields of an AccountSet's `spec.server` by the flags that set them, because the user of `import` has given only flags. */
+/** Maps the fields of `spec.server` to the flags that set them, because users of `import` provide only flags. */
 import { formatForCommand, type Message } from '../core/message.ts'
 import { shellWord } from '../core/text.ts'
 

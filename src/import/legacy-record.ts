@@ -1,6 +1,6 @@
 /**
- * Version 0.5.0 wrote no import.json. This derives the record from the rest of its folder. It plans only the revocations
- * that the folder's README has, and never guesses which user an application had.
+ * Version 0.5.0 did not write import.json. This derives the record from the rest of its folder. It plans only the
+ * revocations listed in the README of the folder, and never guesses which user an application had.
  */
 import { at, type Json } from '../core/json.ts'
 import { read, type Shaped } from '../engines/shape.ts'

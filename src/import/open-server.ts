@@ -1,4 +1,4 @@
-/** Connects to a server of any kind, for as long as a piece of work takes. */
+/** Connects to a server of any kind for the duration of a task. */
 import { type OpenTunnel, type Target, withConnection } from './connect.ts'
 import { openMysql } from './mysql/server.ts'
 import { openPostgresql } from './postgresql/server.ts'

@@ -1,4 +1,4 @@
-/** What `import` proposes, and the parts of that decision that all kinds of server share. */
+/** The plan that `import` proposes, and the planning logic shared by all kinds of server. */
 import type { AccountSpec, ServerSpec } from '../operator/account-set.ts'
 import type { PasswordManager } from './cluster/password-managers.ts'
 import { titleOf } from './cluster/workloads.ts'

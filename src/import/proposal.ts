@@ -1,4 +1,4 @@
-/** All that `import` knows when it writes the folder and prints the steps. */
+/** The data from which `import` writes the folder and prints the steps. */
 import type { Endpoint } from '../operator/database.ts'
 import { resourceOf } from './cluster/workloads.ts'
 import type { Deployment } from './deployment/deployments.ts'

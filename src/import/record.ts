@@ -1,4 +1,7 @@
-/** import.json: what `verify`, `prepare` and `finish` need to know of the plan. It refers to Secrets, and holds no password. */
+/**
+ * import.json: the parts of the plan that `verify`, `prepare` and `finish` need. It refers to Secrets and does not
+ * contain passwords.
+ */
 import { isObject, own, parseJson } from '../core/json.ts'
 import { read } from '../engines/shape.ts'
 import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'

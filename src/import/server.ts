@@ -1,4 +1,4 @@
-/** What `import`, `verify` and `finish` ask of a database server of any kind. */
+/** The interface through which `import`, `verify` and `finish` access a database server of any kind. */
 
 import type { Endpoint } from '../operator/database.ts'
 import type { CheckPassword, UserCredentials } from './credentials.ts'

@@ -1,4 +1,4 @@
-/** What the commands of `mintonce import` take from the process that runs them. */
+/** The process dependencies of the `mintonce import` commands. */
 import type { Client } from '../client/client.ts'
 import type { Fetch } from '../core/deps.ts'
 import { ExplainedError } from '../core/message.ts'

@@ -1,4 +1,4 @@
-/** Small pieces of sentences. */
+/** Helpers for composing messages. */
 import { visible } from '../core/text.ts'
 
 export const countOf = (count: number, noun: string): string =>

@@ -1,4 +1,4 @@
-/** Finds out whether mintonce is installed, and whether an AccountSet manages the database already. */
+/** Detects whether mintonce is installed and whether an AccountSet already manages the database. */
 
 import { type ClusterReader, ReadError } from '../../cluster/reader.ts'
 import { ACCOUNT_SET_API_VERSION, type AccountSet, type ServerSpec } from '../../operator/account-set.ts'

@@ -1,4 +1,7 @@
-/** What a container receives: its variables, arguments and mounted files. Never show a value, because it may be a password. */
+/**
+ * The inputs of a container: environment variables, arguments and mounted files. Never print a value, because it may be
+ * a password.
+ */
 import { posix } from 'node:path'
 import type * as k8s from '@kubernetes/client-node'
 

@@ -1,4 +1,4 @@
-/** Lets a search of the cluster continue without what the user may not read, and records what that was. */
+/** Lets a cluster search skip the resources that the user cannot read, and records what was skipped. */
 import { ReadError } from '../../cluster/reader.ts'
 
 export type Permissions = ReturnType<typeof trackPermissions>

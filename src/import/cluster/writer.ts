@@ -1,4 +1,4 @@
-/** The few writes of `prepare` and `finish`. */
+/** The Kubernetes writes made by `prepare` and `finish`. */
 import { describeError } from '../../controller/call-error.ts'
 import { TIMEOUT_MS } from '../../controller/responses.ts'
 import type { Fetch } from '../../core/deps.ts'

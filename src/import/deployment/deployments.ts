@@ -1,4 +1,7 @@
-/** How each change reaches the cluster, and its files. A tool that deploys a workload would undo a patch of the live object. */
+/**
+ * Determines how each change is deployed and which files it needs. A tool that deploys a workload would revert a patch
+ * to the live object.
+ */
 import type { Json } from '../../core/json.ts'
 import type { Manager } from '../cluster/managers.ts'
 import type { Workload } from '../cluster/workloads.ts'

@@ -1,4 +1,4 @@
-/** Patches in the form that kustomize, a Helm post-renderer and Flux take. */
+/** Patches in the formats that kustomize, a Helm post-renderer and Flux accept. */
 import { block, comment, fields, item, textOf, under } from '../output/yaml.ts'
 import type { Patch } from './patches.ts'
 

@@ -1,4 +1,4 @@
-/** Which variables and files of an application come from which key of its Login's Secret. */
+/** Maps the environment variables and files of an application to keys in the Secret of its Login. */
 import { posix } from 'node:path'
 import type { Redirection } from '../evidence/changes.ts'
 import type { Client } from '../evidence/clients.ts'

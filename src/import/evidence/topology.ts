@@ -1,4 +1,4 @@
-/** Where a hostname leads, where a session comes from, and which workloads are the server and its poolers. */
+/** Resolves hostnames and session addresses, and identifies the workloads that run the server and its poolers. */
 import { isIP } from 'node:net'
 import type { V1Service } from '@kubernetes/client-node'
 import type { Container } from '../cluster/inputs.ts'

@@ -1,4 +1,4 @@
-/** Brings logins.yaml up to date for a kept user, so that applying the folder again changes nothing. It keeps the user's edits. */
+/** Updates logins.yaml for a kept user, so that reapplying the folder is a no-op. Manual edits are preserved. */
 import { randomUUID } from 'node:crypto'
 import { realpath, rename, rm, writeFile } from 'node:fs/promises'
 import { isSeq, parseAllDocuments } from 'yaml'

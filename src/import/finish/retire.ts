@@ -1,4 +1,4 @@
-/** Revokes one old password, and waits until the server confirms that. Each way can be interrupted and repeated. */
+/** Revokes one old password and waits for the server to confirm it. Each method can be interrupted and repeated. */
 import { capitalize } from '../../core/text.ts'
 import { findCondition, LOGIN_API_VERSION, readyCondition } from '../../logins/login.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../operator/account-set.ts'

@@ -1,4 +1,4 @@
-/** The printed `helm upgrade` fits the release as `import` has read it. After some changes, it would undo them. */
+/** The printed `helm upgrade` command matches the release at the time of the import. It would revert some later changes. */
 import { isSameJson } from '../../core/json.ts'
 import { readAppliedPatches } from './applied-patches.ts'
 import type { FullRelease } from './releases.ts'

@@ -1,4 +1,4 @@
-/** Reads Helm's own record of a release, which is the only place that has its hooks. It can hold passwords. */
+/** Reads Helm's own record of a release, which is the only source for its hooks. It can contain passwords. */
 import { gunzipSync } from 'node:zlib'
 import type { ClusterReader } from '../../cluster/reader.ts'
 import { type Json, parseJson } from '../../core/json.ts'

@@ -1,4 +1,4 @@
-/** The Helm releases that have clients, and whether values or a post-renderer change each. */
+/** Finds the Helm releases that contain clients, and decides whether to change each through values or a post-renderer. */
 import type { Recipe } from '../../charts/chart.ts'
 import type { ClusterReader } from '../../cluster/reader.ts'
 import type { Workload } from '../cluster/workloads.ts'

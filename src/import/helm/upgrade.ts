@@ -1,4 +1,4 @@
-/** The `helm upgrade` that deploys a change, and what to know about later upgrades. */
+/** The `helm upgrade` command that deploys a change, and advice for later upgrades. */
 import { shellWord } from '../../core/text.ts'
 import { titleOf } from '../cluster/workloads.ts'
 import { type HelmDeployment, valuesFileOf } from '../deployment/deployments.ts'

@@ -1,4 +1,7 @@
-/** Decides for one user of MySQL or MariaDB whether its clients can keep it, need a copy of it, or must stay as they are. */
+/**
+ * Decides for one user of MySQL or MariaDB whether its clients can keep it, need a copy of it, or must remain
+ * unchanged.
+ */
 import { shellWord } from '../../core/text.ts'
 import { findUsernameProblem } from '../../operator/servers/index.ts'
 import { isAdminTool } from '../evidence/admin-tools.ts'

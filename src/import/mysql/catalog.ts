@@ -1,4 +1,4 @@
-/** A snapshot of the server's accounts and of the settings that decide what they may do. */
+/** A snapshot of the server's accounts and of the settings that determine their privileges. */
 import { isOwnDatabase } from '../../operator/servers/access.ts'
 import { Denied } from '../../operator/servers/errors.ts'
 import type { Query } from '../../operator/servers/mysql/client.ts'

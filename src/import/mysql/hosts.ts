@@ -1,4 +1,7 @@
-/** Finds the account that a pod logs in to. A tunnel has another address, so a test login would not show it. */
+/**
+ * Finds the account that a pod logs in as. A test login would not reveal it, because a tunnel has a different source
+ * address.
+ */
 import type { AccountName } from './grants.ts'
 import { bestOf, type HostRules, hasWildcard, matchesHost, rankHost } from './patterns.ts'
 
@@ -31,7 +34,10 @@ export function matchAccounts<T extends AccountName>(
   return [...possible.filter((each) => certain.every((other) => rank(each) >= rank(other))), ...certain]
 }
 
-/** The accounts that would take the logins of `username`@'%' from these addresses. An anonymous user can be one. */
+/**
+ * The accounts that would match connections instead of `username`@'%' from these addresses. An anonymous user can be
+ * among them.
+ */
 export function findShadowingAccounts(
   rules: HostRules,
   accounts: readonly AccountName[],

@@ -1,4 +1,4 @@
-/** What the sessions of a user may do, given the addresses that they come from. */
+/** The effective privileges of a user's sessions, given their source addresses. */
 import { isOwnDatabase } from '../../operator/servers/access.ts'
 import { identifier } from '../../operator/servers/mysql/client.ts'
 import { PRIVILEGES, patternOf } from '../../operator/servers/mysql/names.ts'

@@ -1,4 +1,7 @@
-/** MySQL and MariaDB behind the interface that `import`, `verify` and `finish` use. It never logs in as an application. */
+/**
+ * Implements the server interface of `import`, `verify` and `finish` for MySQL and MariaDB. It never logs in as an
+ * application.
+ */
 import { openClient, type Query } from '../../operator/servers/mysql/client.ts'
 import type { ConnectedServer } from '../connect.ts'
 import { ImportError } from '../findings.ts'

@@ -1,4 +1,4 @@
-/** SQL that a person pastes into a client. */
+/** Formats SQL for users to paste into a client. */
 import { toHex, utf8 } from '../../core/text.ts'
 import { oneLine } from '../wording.ts'
 

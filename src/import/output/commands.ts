@@ -1,4 +1,4 @@
-/** Writes commands for the cluster that `import` has read. Each one can be pasted into a shell as it is. */
+/** Builds commands for the cluster that `import` inspected. Each can be pasted into a shell unchanged. */
 import { shellWord } from '../../core/text.ts'
 import type { ImportServices } from '../services.ts'
 

@@ -1,4 +1,4 @@
-/** The files of the folder. None holds a password. */
+/** The files in the import folder. None of them contains a password. */
 import { writeDeploymentFiles } from '../deployment/deployments.ts'
 import { describeLaterUpgrades } from '../helm/upgrade.ts'
 import { type Proposal, toRecord } from '../proposal.ts'

@@ -1,4 +1,4 @@
-/** Writes the folder, and never overwrites a file. */
+/** Writes the import folder without overwriting any file. */
 import { lstat, mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { codeOf } from '../../core/error-code.ts'

@@ -1,4 +1,4 @@
-/** Lays text out for a terminal. */
+/** Formats text for a terminal. */
 import { oneLine } from '../wording.ts'
 
 const WIDTH = 110

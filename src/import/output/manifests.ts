@@ -1,4 +1,4 @@
-/** The AccountSet and the Logins of the folder. */
+/** The AccountSet and Login manifests in the import folder. */
 import { UNTIL_FINISH } from '../../manifests/files.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../operator/account-set.ts'
 import { titleOf } from '../cluster/workloads.ts'

@@ -1,4 +1,4 @@
-/** The folder's README: the plan and its steps, and how to back out. */
+/** The README of the import folder: the plan, its steps and how to roll back. */
 import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
 import { listCredentials } from '../../operator/account-set.ts'
 import { toRollbackSteps } from '../deployment/steps.ts'

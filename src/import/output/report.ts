@@ -1,4 +1,4 @@
-/** What `import` prints. It should fit on about one screen. */
+/** The report that `import` prints. It should fit on about one screen. */
 import { formatColumns } from '../../core/columns.ts'
 import { shellWord } from '../../core/text.ts'
 import { readsSecret, titleOf } from '../cluster/workloads.ts'

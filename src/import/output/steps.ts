@@ -1,4 +1,4 @@
-/** The numbered steps. Each command runs as it is, and the old passwords work until the last step. */
+/** The numbered steps. Each command can be run unchanged, and the old passwords work until the last step. */
 import { toDeploymentSteps } from '../deployment/steps.ts'
 import type { Proposal } from '../proposal.ts'
 import { listOf } from '../wording.ts'

@@ -1,4 +1,4 @@
-/** Writes YAML with comments, in the manual's style. Any text stays text, also in YAML 1.1, which kubectl reads. */
+/** Writes commented YAML in the style of the manual. Strings remain strings even in YAML 1.1, which kubectl uses. */
 import { isObject } from '../../core/json.ts'
 import { oneLine } from '../wording.ts'
 

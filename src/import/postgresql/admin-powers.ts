@@ -1,4 +1,7 @@
-/** Condenses what an application loses with its admin user. That can be hundreds of privileges, of which few matter. */
+/**
+ * Summarizes the privileges that an application loses when it stops using an admin user. There can be hundreds, of
+ * which few matter.
+ */
 import type { Difference } from '../server.ts'
 import { distinct, listOf } from '../wording.ts'
 

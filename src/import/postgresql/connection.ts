@@ -1,4 +1,4 @@
-/** Read-only sessions on the AccountSet's server: as the admin user, or as an application would have them. */
+/** Read-only sessions on the AccountSet's server: as the admin user, or as an application would open them. */
 import { CONNECT_MS, QUERY_MS } from '../../operator/servers/connection.ts'
 import { Outage, safeMessage, withTimeout } from '../../operator/servers/errors.ts'
 import { type Client, openClient, type Query, tlsOf } from '../../operator/servers/postgresql/client.ts'
@@ -28,7 +28,7 @@ export async function asAdmin<T>(
   }
 }
 
-/** Empty if the server rejects the login, as a managed service does for its own databases despite CONNECT. */
+/** Empty if the server rejects the connection, as a managed service does for its own databases despite CONNECT. */
 export async function listIfAdmitted<T>(
   connected: ConnectedServer,
   database: string,

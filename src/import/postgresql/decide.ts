@@ -1,4 +1,4 @@
-/** Chooses the owners and the entries for a PostgreSQL database. New users act as the role that the old one was. */
+/** Chooses the owners and the entries for a PostgreSQL database. New users act as the role of the old user. */
 import type { PrivilegeSpec } from '../../operator/account-set.ts'
 import { readDatabaseMarker } from '../../operator/servers/ownership-marker.ts'
 import { roleNameOf } from '../../operator/servers/postgresql/level-roles.ts'

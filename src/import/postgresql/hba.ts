@@ -1,4 +1,7 @@
-/** Resolves pg_hba.conf for the application's pods. A login through a tunnel comes from another address, and proves nothing. */
+/**
+ * Resolves pg_hba.conf for the application's pods. A test login would prove nothing, because a tunnel has a different
+ * source address.
+ */
 import { BlockList, isIP } from 'node:net'
 import type { Query } from '../../operator/servers/postgresql/client.ts'
 import type { Difference } from '../server.ts'

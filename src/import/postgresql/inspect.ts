@@ -1,4 +1,4 @@
-/** Reads who owns what in PostgreSQL, and who can log in. It needs a few queries, and five more for each database. */
+/** Reads object ownership and the roles that can log in from PostgreSQL. It runs a few queries, plus five per database. */
 import { readMarker } from '../../operator/servers/ownership-marker.ts'
 import type { Query } from '../../operator/servers/postgresql/client.ts'
 import { PUBLIC_PRIVILEGES } from '../../operator/servers/postgresql/escalations.ts'
@@ -76,7 +76,7 @@ export interface Obstacle {
   readonly name: string
 }
 
-/** What every user may do in one database, and so the levels too. */
+/** The privileges that every user has in one database, and that the access levels therefore have too. */
 interface PublicPrivileges {
   readonly hasTemp: boolean
   readonly isPublicOpen: boolean

@@ -1,4 +1,4 @@
-/** Checks a password against the stored verifier, or with a login if the admin user cannot read that. */
+/** Checks a password against the stored verifier, or by logging in if the admin user cannot read the verifier. */
 import { matchesServerVerifier } from '../../formats/server-verifier.ts'
 import type { Query } from '../../operator/servers/postgresql/client.ts'
 import type { ConnectedServer } from '../connect.ts'

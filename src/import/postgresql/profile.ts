@@ -1,4 +1,7 @@
-/** A profile is what the server lets one session do in one database. It comes from that session, or from the catalog. */
+/**
+ * A profile is the set of effective privileges of one session in one database. It is read from that session or from the
+ * catalog.
+ */
 import type { Query } from '../../operator/servers/postgresql/client.ts'
 import { splitList } from '../../operator/servers/postgresql/settings.ts'
 import type { Difference } from '../server.ts'

@@ -1,4 +1,7 @@
-/** Names in SQL that a person reads and runs. No character in them can end a line, or move a terminal's cursor. */
+/**
+ * Quotes identifiers for SQL that users read and run. The result cannot contain line breaks or terminal control
+ * characters.
+ */
 import { identifier, literal } from '../../operator/servers/postgresql/client.ts'
 
 const INVISIBLE = /[\p{C}\p{Zl}\p{Zp}]/gu

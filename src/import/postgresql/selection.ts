@@ -1,4 +1,4 @@
-/** Decides which clients belong to this database, and which of them must stay as they are. */
+/** Decides which clients belong to this database, and which of them must remain unchanged. */
 
 import { findUsernameProblem } from '../../operator/servers/index.ts'
 import { roleNameOf } from '../../operator/servers/postgresql/level-roles.ts'

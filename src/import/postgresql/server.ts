@@ -1,4 +1,4 @@
-/** PostgreSQL behind the interface that `import`, `verify` and `finish` use. */
+/** Implements the server interface of `import`, `verify` and `finish` for PostgreSQL. */
 
 import type { ConnectedServer } from '../connect.ts'
 import type { Sessions } from '../findings.ts'

@@ -1,4 +1,4 @@
-/** What the user should know about a PostgreSQL database before the first step. */
+/** Warnings about a PostgreSQL database that the user should see before the first step. */
 import { shellWord } from '../../core/text.ts'
 import type { Plan, Request } from '../plan.ts'
 import { listOf } from '../wording.ts'
@@ -58,7 +58,7 @@ function describeOtherDatabases({ name, isAdministrator, otherDatabases }: Role,
   return `${name} also has ${listOf(otherDatabases)}. The application keeps its rights there. To let readers in too, add flags such as --additional-databases ${shellWord(example)}.`
 }
 
-/** The operator's SQL names the levels' roles, which do not exist yet. So it cannot be one of the steps. */
+/** The operator's SQL refers to the access level roles, which do not exist yet. It therefore cannot be one of the steps. */
 function describePublicPrivileges(
   { publicPrivileges, roles }: PostgresqlFindings,
   owners: readonly string[],

@@ -1,4 +1,4 @@
-/** Reads an import's folder. */
+/** Reads an import folder. */
 import { readdir, readFile } from 'node:fs/promises'
 import { codeOf } from '../../core/error-code.ts'
 import { isObject, type Json, textAt } from '../../core/json.ts'
