@@ -35,7 +35,7 @@ const MAX_DEFINITION_PAGES = 100
 
 interface KubeOptions extends Pick<Deps, 'now' | 'metrics'> {
   readonly send: Send
-  /** Receives the API server's reasons for refusals. */
+  /** Receives the reason for each request that the API server rejects. */
   readonly log?: Deps['log']
   /** The time limit for each call, including reading its response. */
   readonly timeoutMs: number

@@ -25,7 +25,7 @@ export interface Call {
   readonly what: string
   /** A longer answer is a failure. */
   readonly maxBytes?: number
-  /** Every Secret that a refusal could quote. Without this list, its text is not logged. */
+  /** Every Secret that a rejection message could quote. Without this list, the message is not logged. */
   readonly secrets?: readonly Secret[] | undefined
 }
 

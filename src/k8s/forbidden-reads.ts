@@ -1,6 +1,6 @@
 /**
- * A kube-apiserver that has just started answers 403 until it has loaded the RBAC rules. So one 403 does not prove that a
- * permission is missing.
+ * A kube-apiserver that has just started returns 403 until it has loaded the RBAC rules. A single 403 therefore does
+ * not prove that a permission is missing.
  */
 import type { Deps, Log } from '../core/deps.ts'
 import { fail, type Result } from '../core/result.ts'

@@ -100,7 +100,7 @@ export interface Kube {
   readonly getCredentialTemplate: Get<CredentialTemplate>
   readonly getSecret: Get<StoredSecret>
   readonly listSecrets: List<StoredSecret>
-  /** From the API server's cache: possibly stale, and in one page. A refusal is not logged. */
+  /** From the API server's cache: possibly stale, and in one page. A rejection is not logged. */
   readonly listCachedSecrets: List<StoredSecret>
   /** The namespaces that have a RoleBinding of this name. */
   readonly namespacesBinding: (name: string, options?: KubeCallOptions) => Promise<Result<readonly string[]>>

@@ -26,13 +26,13 @@ export interface PluginCredential {
 interface RunOptions {
   /** `spec.cluster` of the ExecCredential. */
   readonly cluster: object
-  /** Whether the plug-in may write to standard error, and read from the terminal. */
+  /** Whether the plugin may write to standard error, and read from the terminal. */
   readonly mayPrompt: boolean
   readonly signal: AbortSignal | undefined
 }
 
 /**
- * Runs a credential plug-in. Errors name it, and never quote its output. The runner in `@kubernetes/client-node` passes
+ * Runs a credential plugin. Errors name it, and never quote its output. The runner in `@kubernetes/client-node` passes
  * no cluster information, hides prompts, and cannot be stopped.
  */
 export async function runCredentialPlugin(

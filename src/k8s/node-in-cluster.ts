@@ -15,7 +15,7 @@ interface InClusterOptions {
   readonly now: () => number
 }
 
-/** How long a file is cached. The kubelet replaces a token at 80 % of its lifetime, which is usually an hour. */
+/** How long a file is cached. The kubelet replaces a token at 80 % of its TTL, which is usually an hour. */
 export const READ_AGAIN_MS = 10_000
 /** Reviews are POSTs that store nothing. */
 const REVIEWS = /\/(tokenreviews|subjectaccessreviews|selfsubjectreviews)(\?|$)/

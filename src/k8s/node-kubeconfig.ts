@@ -25,7 +25,7 @@ interface KubeconfigOptions {
   readonly cluster?: string | undefined
   readonly user?: string | undefined
   readonly impersonate?: Impersonation
-  /** Whether a credential plug-in may talk to the user. */
+  /** Whether a credential plugin may interact with the user. */
   readonly mayPrompt?: boolean
   /** Receives the reason when a request cannot log in, once until the reason changes. */
   readonly onLoginFailure?: (message: string) => void
@@ -52,7 +52,7 @@ interface KubeconfigAccess {
   readonly context: string
   readonly namespace: string
   readonly hasPlugin: boolean
-  /** Logs in. The signal stops a credential plug-in. */
+  /** Logs in. The signal stops a credential plugin. */
   readonly credentials: (signal?: AbortSignal) => Promise<Credentials>
   /** Logs in first, unless it is given the credentials. */
   readonly fetch: (request: Request, credentials?: Credentials) => Promise<Response>
@@ -67,11 +67,11 @@ export async function openKubeconfig(options: KubeconfigOptions = {}): Promise<K
   const kubeconfig = await load(options.path, options.env ?? process.env)
   const chosen = choose(kubeconfig, options)
   const logIn = createLogin(kubeconfig, options)
-  // Report a missing file now. A plug-in runs only when a request needs it.
+  // Report a missing file now. A plugin runs only when a request needs it.
   if (!chosen.hasPlugin) await logIn()
   let pendingCredentials: Promise<Credentials> | undefined
   let reported = ''
-  // Concurrent requests share one run of a credential plug-in.
+  // Concurrent requests share one run of a credential plugin.
   const credentials = (signal?: AbortSignal) => {
     pendingCredentials ??= logIn(signal)
       .catch((error: Error) => {
@@ -244,7 +244,7 @@ function createLogin(kubeconfig: KubeConfig, { impersonate, mayPrompt = false }:
   }
 }
 
-/** What `provideClusterInfo` gives a plug-in (k8s.io/client-go/pkg/apis/clientauthentication/v1, Cluster). */
+/** What `provideClusterInfo` gives a plugin (k8s.io/client-go/pkg/apis/clientauthentication/v1, Cluster). */
 const clusterInfo = (cluster: FullCluster | null, { ca }: RequestOptions) => ({
   server: cluster?.server,
   'tls-server-name': cluster?.tlsServerName,

@@ -1,4 +1,7 @@
-/** Makes the API server's reason for a refusal safe to log. A policy may quote the old or the new Secret in it. */
+/**
+ * Redacts a rejection message from the API server so that it is safe to log. A policy may quote the old or new Secret
+ * in it.
+ */
 import { at, textAt } from '../core/json.ts'
 import { decodeData } from '../core/text.ts'
 import type { Secret } from './objects.ts'

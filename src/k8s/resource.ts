@@ -19,7 +19,7 @@ export const RELEASE = { apiVersion: 'helm.toolkit.fluxcd.io/v2', kind: 'HelmRel
 
 /**
  * The calls for one kind of object. `shape` completes each object that is read. A write takes the `secrets` that a
- * refusal could quote. Without a namespace, a list covers the cluster.
+ * rejection message could quote. Without a namespace, a list covers the cluster.
  */
 export function resource<T>(
   call: KubeCaller,

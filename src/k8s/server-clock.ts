@@ -1,4 +1,7 @@
-/** A pod's clock can be wrong. All replicas share the API server's, and each of its responses shows it in `Date`. */
+/**
+ * The clock of a pod can be wrong. All replicas use the API server's clock instead, which every response reports in its
+ * `Date` header.
+ */
 import type { Deps, Log } from '../core/deps.ts'
 import { parseHttpDate } from '../core/text.ts'
 import { isFresh } from '../core/time-limit.ts'
@@ -8,7 +11,7 @@ import type { Send } from './send.ts'
 const RESOLUTION_MS = 1000
 /** A server may reuse the header for a moment. Within this distance, the local clock is right, and more exact. */
 const TOLERANCE_MS = 1000
-/** A header that is further off is taken for a broken proxy's. Following it could end every password at once. */
+/** A larger offset is assumed to come from a broken proxy. Using it could expire every password at once. */
 const MAX_OFFSET_MS = 7 * 86_400_000
 const WARN_EVERY_MS = 3_600_000
 
@@ -27,7 +30,7 @@ export function createServerClock(now: Deps['now'], log?: Log) {
     }
     const isFollowed = Math.abs(least) <= MAX_OFFSET_MS
     const isOffsetInRange = least <= offsetMs && offsetMs < most
-    // The least offset never ends a password early.
+    // The smallest offset never expires a password early.
     if (isFollowed && !isOffsetInRange) offsetMs = least
     if (isFresh(warnedAt, WARN_EVERY_MS, receivedAt)) return
     warnedAt = receivedAt

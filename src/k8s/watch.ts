@@ -15,7 +15,7 @@ export async function watch<T>(
   { signal, ...selection }: WatchOptions,
 ): Promise<KubeResult<AsyncGenerator<WatchEvent<T>>>> {
   let chunks: KubeAnswer['chunks']
-  // An ordinary call reads a refusal. For a stream it sees an empty object.
+  // An ordinary call reads an error response. For a stream, it sees an empty object.
   const open: Send = async (request) => {
     const answer = await send({ ...request, signal, isStream: true })
     chunks = answer.chunks
@@ -26,7 +26,7 @@ export async function watch<T>(
   return opened.ok ? ok(eventsIn(chunks, what) as AsyncGenerator<WatchEvent<T>>) : opened
 }
 
-/** For a caller that polls when a watch is refused or ends, and so needs neither bookmarks nor errors. */
+/** For a caller that polls when a watch is rejected or closed, and therefore needs neither bookmarks nor errors. */
 export async function* changes<T>(events: Result<AsyncIterable<WatchEvent<T>>>) {
   for await (const event of events.ok ? events.value : []) {
     if (event.type === 'ERROR') return
