@@ -5,7 +5,7 @@ const SUPERVISOR_SCRIPT =
   'exec 3<&0; (read _ <&3; [ -z "$1" ] || rm -rf "$1"; kill -TERM -$$) >&- 2>&- & shift; exec kubectl "$@" </dev/null'
 
 /**
- * Starts a kubectl that runs until its `stdin` is destroyed, which also happens if the plug-in is killed. It is detached
+ * Starts a kubectl that runs until its `stdin` is destroyed, which also happens if the plugin is killed. It is detached
  * from the terminal, so Ctrl-C does not reach it.
  */
 export const startBackgroundKubectl = (

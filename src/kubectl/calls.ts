@@ -20,7 +20,7 @@ export type Called<T> = { readonly ok: true; readonly value: T } | Failed
 
 interface Failed extends Exit {
   readonly ok: false
-  /** The HTTP status, if the server has refused the call. */
+  /** The HTTP status, if the server rejected the call. */
   readonly status?: number | undefined
 }
 

@@ -247,7 +247,7 @@ function parsePort(text = ''): number | undefined {
   return /^[1-9]\d*$/.test(text) && Number(text) <= HIGHEST_PORT ? Number(text) : undefined
 }
 
-/** Whether the plug-in stays until the password is no longer needed. */
+/** Whether the plugin keeps running until the password is no longer needed. */
 const hasSession = ({ values, argv }: Args): boolean => argv.length > 0 || values.has('hold')
 
 const isDryRun = (values: Values): boolean => last(values, 'dry-run') === 'server'

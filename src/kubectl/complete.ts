@@ -76,7 +76,7 @@ interface Names {
   readonly hasTimedOut: boolean
 }
 
-/** Lists credentials until the last page or the deadline. */
+/** Lists credentials until the last page or the timeout. */
 async function findNames(
   verb: PluginVerb,
   target: KubectlScope,

@@ -53,7 +53,7 @@ function parseExtras(pairs: readonly string[]): Record<string, string[]> {
   return Object.fromEntries(extras)
 }
 
-/** Only kubectl knows how to match kuberc's allowlist, so any restriction forbids every credential plug-in here. */
+/** Only kubectl knows how to match kuberc's allowlist, so any restriction forbids every credential plugin here. */
 async function checkPluginPolicy(): Promise<void> {
   const { KUBERC, KUBECTL_KUBERC } = process.env
   if (KUBERC === 'off' || KUBECTL_KUBERC === 'false') return

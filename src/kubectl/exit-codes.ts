@@ -156,7 +156,7 @@ function hintFor(failure: ClientFailure, attempt: Attempt): string | undefined {
     return `The server does not serve ${group}: name its API group with --group.`
   if (failure.code === 400 && failure.message.includes('unknown field "spec.reason"'))
     return 'The server is too old to record a reason: upgrade mintonce, or leave out --reason.'
-  // kubectl passes on only the text of a 422. The plug-in has checked any reason that it sent, so this one is missing.
+  // kubectl passes on only the text of a 422. The plugin has checked any reason that it sent, so this one is missing.
   // The server's message may name the flag already.
   if (
     failure.code === 422 &&

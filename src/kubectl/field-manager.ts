@@ -23,7 +23,7 @@ const OURS = {
 
 /**
  * An update takes over only the fields that it changes. The username stays the same, so it would still belong to the
- * kubectl that wrote it, or to an earlier version of this plug-in. This moves both keys to our manager.
+ * kubectl that wrote it, or to an earlier version of this plugin. This moves both keys to our manager.
  */
 export function claimKeys(entries: readonly ManagedFields[] = []): readonly ManagedFields[] {
   const others = entries.filter(({ manager }) => manager !== FIELD_MANAGER)

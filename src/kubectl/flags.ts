@@ -3,7 +3,7 @@ import { FORMATS } from './output.ts'
 /** The group of the APIService. */
 export const AGGREGATED_GROUP = 'credentials.cozystack.io'
 
-/** The subresource that a plug-in calls. */
+/** The subresource that a plugin calls. */
 export type PluginVerb = 'mint' | 'revoke'
 
 export interface Flag {

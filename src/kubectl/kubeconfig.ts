@@ -1,4 +1,4 @@
-/** Asks kubectl which cluster, user and namespace it will use. This sends nothing to the API server. */
+/** Asks kubectl which cluster, user and namespace it will use. This does not contact the API server. */
 import { own, parseJson, textAt } from '../core/json.ts'
 import { readText } from '../k8s/node-files.ts'
 import { EXIT, KubectlError } from './exit-codes.ts'

@@ -1,4 +1,4 @@
-/** Advice about the sessions that a revoke does not terminate. */
+/** Advice about the sessions that remain open after a password is revoked. */
 import { adviseOnPooler } from '../core/pooler.ts'
 import { parseServerAddress } from '../core/server-address.ts'
 

@@ -1,4 +1,7 @@
-/** What the plug-ins print. A new output format is one entry in FORMATS: flags, help and completion follow. */
+/**
+ * The output formats of the plugins. To add one, add an entry to FORMATS. Flags, help and completion are derived from
+ * it.
+ */
 import type { Issued } from '../client/client.ts'
 import { fillTemplate, PLACEHOLDER } from '../core/template.ts'
 import { shellQuote, visible } from '../core/text.ts'

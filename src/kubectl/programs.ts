@@ -1,4 +1,4 @@
-/** How the credentials reach a program. A new family of programs is one entry in PROGRAMS. */
+/** Passes credentials to a program. To support another family of programs, add an entry to PROGRAMS. */
 import { spawnSync } from 'node:child_process'
 import {
   accessSync,

@@ -11,7 +11,7 @@ export interface KubectlProxy {
   readonly socketPath: string
   /** Rejects if the server's response did not arrive. `wasNeverSent` tells whether the request has left. */
   readonly fetch: (request: Request, signal: AbortSignal) => Promise<Response>
-  /** Passes on each line of a watch. Resolves when the watch ends or is refused. */
+  /** Forwards each line of a watch. Resolves when the watch ends or is rejected. */
   readonly watch: (path: string, onLine: (line: string) => void, signal: AbortSignal) => Promise<void>
 }
 

@@ -6,15 +6,18 @@ import { join } from 'node:path'
 import { startBackgroundKubectl } from './background-kubectl.ts'
 import type { KubectlProxy } from './proxy-client.ts'
 
-/** A proxy that listens. It runs no credential plug-in before its first request. */
+/** A listening proxy. It does not run a credential plugin before its first request. */
 export interface StartedProxy extends KubectlProxy {
-  /** Passes on what the credential plug-in says from now on. If the login needs a terminal, this ends the proxy. */
+  /**
+   * Forwards the output of the credential plugin from now on. If authentication requires a terminal, this stops the
+   * proxy.
+   */
   readonly logIn: (show: ((text: string) => void) | undefined) => Promise<KubectlProxy | undefined>
 }
 
 const START_TIMEOUT_MS = 30_000
 
-/** The lines that kubectl logs itself. The rest of its standard error comes from a credential plug-in. */
+/** The lines that kubectl logs itself. The rest of its standard error comes from a credential plugin. */
 const LOG_LINES = /^([IWE]\d{4} [\d:.]+ +\d+ \S+\.go:\d+\]|[\d/]+ [\d:]+ httputil:) .*\n?/gm
 
 /** Undefined if the proxy cannot start. It ends with this process. */

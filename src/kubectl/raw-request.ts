@@ -43,7 +43,7 @@ export async function sendRaw(
   const verb = request.method === 'GET' ? ['get'] : [write, `--filename=${body.filename}`]
   const trace = hasPlugin && timeoutMs ? [TRACE] : []
   const args = [...verb, `--raw=${prefix}${pathname}${search}`, VERBOSITY, ...trace, ...flags]
-  // Not kubectl's --request-timeout: it includes the login, and makes kubectl ignore a pod's ServiceAccount.
+  // Not kubectl's --request-timeout: it includes authentication, and makes kubectl ignore a pod's ServiceAccount.
   const timeout = new AbortController()
   let timer: NodeJS.Timeout | undefined
   const startTimer = () => {

@@ -10,14 +10,15 @@ export interface FinishedProcess {
 }
 
 /**
- * kubectl exits with 1 for every failure, and prints the same message for "mintonce is down" and "the response was lost".
- * At this level its log has the HTTP status and the Status object. Headers start at level 7 and bodies at level 8.
+ * kubectl exits with 1 for every failure, and prints the same message for "mintonce is down" and "the response was
+ * lost". At this verbosity, its log has the HTTP status and the Status object. Headers start at level 7 and bodies at
+ * level 8.
  */
 export const VERBOSITY = '--v=6'
 
 /** Also logs name look-ups and connections. The log then has headers, with credentials masked, but still no bodies. */
 export const TRACE = '--vmodule=round_trippers=9'
-/** kubectl turns to the network only after its credential plug-in has finished. */
+/** kubectl uses the network only after its credential plugin has finished. */
 export const LOGGED_IN = /round_trippers\.go:\d+\] "?HTTP Trace: /
 
 /** kubectl prints this to standard output, where the user cannot see it, if the kubeconfig has no credentials. */

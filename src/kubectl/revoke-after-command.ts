@@ -1,4 +1,7 @@
-/** The revoke at the end of `kubectl mint NAME -- COMMAND`. It ends only our password, and says if that may still work. */
+/**
+ * Revokes the password at the end of `kubectl mint NAME -- COMMAND`. It revokes only the password that this command
+ * minted, and warns if that may still work.
+ */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Credential, Issued } from '../client/client.ts'
 import { visible } from '../core/text.ts'

@@ -1,7 +1,7 @@
 /**
- * Each kubectl process runs the credential plug-in again, so a command with several requests shares one `kubectl proxy`.
- * An ordinary kubectl sends the first request if there may be a login, because it has the terminal. It also takes over
- * whenever the proxy fails: it explains a wrong kubeconfig, and renews an expired token.
+ * Each kubectl process runs the credential plugin again, so a command with several requests shares one `kubectl proxy`.
+ * An ordinary kubectl sends the first request if authentication may be interactive, because it has the terminal. It
+ * also takes over whenever the proxy fails: it explains a wrong kubeconfig, and renews an expired token.
  */
 import { wasNeverSent } from '../core/error-code.ts'
 import { whenAborted } from '../core/time-limit.ts'
@@ -10,8 +10,8 @@ import type { KubectlProxy } from './proxy-client.ts'
 import type { Transport } from './transport.ts'
 
 /**
- * `start` resolves to undefined if a proxy does not work here. It is then not called again. `first` is a proxy that needs
- * no login, and so gets the first request too.
+ * `start` resolves to undefined if a proxy does not work here. It is then not called again. `first` is a proxy that
+ * does not need interactive authentication, and therefore gets the first request too.
  */
 export function shareProxy(
   ordinary: Required<Pick<Transport, 'fetch' | 'watch'>>,

@@ -1,10 +1,10 @@
 /**
- * In an AccountSet, a revoke ends all sessions of the user. So the commands that run for one account on this machine
- * leave the revoke to the last of them.
+ * In an AccountSet, revoking a password terminates all sessions of the user. Local commands that use the same account
+ * therefore leave the revocation to whichever exits last.
  *
  * Each command keeps two files in a private folder. It listens on a Unix socket while it runs: unlike a process id, that
- * cannot outlive a killed process, or belong to another one. Its note stays until the last command ends. The names of
- * both are digests of the account and of the password's id, and neither has any content.
+ * cannot outlive a killed process, or belong to another one. The second file stays until the last command exits. The
+ * names of both are digests of the account and of the password's id, and neither has any content.
  */
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
@@ -47,7 +47,7 @@ export async function joinTerminals(
   if (Buffer.byteLength(socketOf(ownNote)) > MAX_SOCKET_PATH_BYTES) throw new Error('its path is too long')
   makePrivateFolder(folder)
 
-  // The socket comes first, so a note without a listener always means that its command has ended.
+  // The socket is created first, so that a second file without a listener always means that its command has exited.
   const server = createServer((socket) => socket.destroy()).unref()
   await once(server.listen(socketOf(ownNote)), 'listening')
   try {

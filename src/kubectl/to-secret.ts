@@ -96,7 +96,7 @@ export async function prepareSecret(
     }
   }
 
-  // A new value, so that an immutable Secret refuses it.
+  // A new value, so that an immutable Secret rejects it.
   await insist({ username: 'dry-run', password: randomUUID() }, true).catch((error: Error) => {
     const code =
       error instanceof KubectlError && error.exitCode !== EXIT.unknown ? error.exitCode : EXIT.unavailable

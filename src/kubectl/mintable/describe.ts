@@ -1,4 +1,4 @@
-/** The words for a Credential, in the list of `kubectl mint` and in completion. */
+/** Describes a Credential for the list that `kubectl mint` prints and for shell completion. */
 import type { Credential } from '../../client/client.ts'
 
 /** A member's read of a team's name also has a `person`. */

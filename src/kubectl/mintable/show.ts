@@ -1,6 +1,6 @@
 /**
- * `kubectl mint` without a name. That may be a script with an empty variable, which must not take the list for its
- * password. So the list goes to standard error, and the command fails as any other incomplete command line does.
+ * Handles `kubectl mint` without a name. The caller may be a script with an empty variable, which must not mistake the
+ * list for its password. The list is therefore printed to standard error, and the command fails with a usage error.
  */
 import { isName } from '../../client/address.ts'
 import { formatColumns } from '../../core/columns.ts'

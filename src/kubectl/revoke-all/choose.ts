@@ -1,4 +1,4 @@
-/** Decides which Credentials `--person` and `--everyone` mean. */
+/** Decides which Credentials `--person` and `--everyone` select. */
 
 import type { Credential } from '../../client/client.ts'
 import { editDistance } from '../../core/edit-distance.ts'
@@ -31,8 +31,9 @@ export function passwordStateOf(credential: Credential, subject: Subject): Passw
 }
 
 /**
- * Whether `--wait` revokes this account again. `Applied` may predate a manual unlock, and only a new revoke makes the
- * operator check. A Login's account is exempt: it can share its user with the application, whose sessions would end.
+ * Whether `--wait` revokes this account again. `Applied` may predate a manual unlock, and only a new revocation makes
+ * the operator check. A Login's account is exempt: it can share its user with the application, whose sessions would be
+ * terminated.
  */
 export const needsRepeat = (credential: Credential, subject: Subject): boolean =>
   passwordStateOf(credential, subject) === 'revoked' && credential.spec.deliverTo === undefined

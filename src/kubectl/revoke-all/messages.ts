@@ -1,4 +1,4 @@
-/** What `--person` and `--everyone` say about the Credentials that they do not revoke, and in their last line. */
+/** The messages of `--person` and `--everyone`: why Credentials were not revoked, and the final summary. */
 import type { Credential } from '../../client/client.ts'
 import { shellWord } from '../../core/text.ts'
 import type { RevokeAll } from '../command-line.ts'

@@ -38,7 +38,7 @@ interface Context {
   readonly revoke: (credential: Credential) => Promise<Called<unknown>>
   /** Whether the server has warned about any revoke so far. */
   readonly hasServerWarned: () => boolean
-  /** Prints a line for a password that has ended. */
+  /** Prints a line for a password that has been revoked. */
   readonly report: (credential: Credential) => Promise<void>
   readonly say: (line: string) => void
 }
@@ -140,7 +140,10 @@ function createContext(search: Search, kubectl: Kubectl, io: Io, onUnprinted: ()
   }
 }
 
-/** Each round decides from a new list. So a new password of the same person still ends, and somebody else's does not. */
+/**
+ * Each round decides from a new list. A new password of the same person is therefore still revoked, but someone else's
+ * is not.
+ */
 async function revokeInRounds(
   first: readonly Credential[],
   context: Context,

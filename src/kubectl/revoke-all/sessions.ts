@@ -1,4 +1,7 @@
-/** A mint ends no session. So a person can still be connected to an account whose password is now somebody else's. */
+/**
+ * Minting does not terminate sessions. A person can therefore still be connected to an account whose current password
+ * belongs to someone else.
+ */
 import type { Credential } from '../../client/client.ts'
 import { adviseOnOpenSessions, adviseOnPoolers } from '../open-sessions.ts'
 import { revokeCommand } from '../revoke-command.ts'
@@ -11,7 +14,7 @@ const FULL_HISTORY = 10
 
 type History = Credential['status']['history']
 
-/** Names each account that the person has minted since its last revoke, and says how to end their session. */
+/** Lists each account that the person has minted since it was last revoked, and explains how to terminate their session. */
 export function warnOfSessions(search: Search, listed: readonly Credential[]): string[] {
   const { subject } = search
   if (!('person' in subject)) return []
@@ -27,7 +30,7 @@ export function warnOfSessions(search: Search, listed: readonly Credential[]): s
   ]
 }
 
-/** A revoke that the engine has not applied has ended nothing yet. */
+/** A revocation has no effect until the engine has applied it. */
 function sinceLastRevoke(credential: Credential): History {
   const { history } = credential.status
   const firstApplied = isUnapplied(credential) ? history.findIndex((entry) => !isRevoke(entry)) : 0

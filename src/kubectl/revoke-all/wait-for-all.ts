@@ -1,4 +1,7 @@
-/** `--wait` for many revokes. One list answers for all of them, where a wait for each would need a thousand watches. */
+/**
+ * `--wait` for many revocations. A single list request covers all of them, whereas waiting for each could take a
+ * thousand watches.
+ */
 import type { Credential } from '../../client/client.ts'
 import { createAlarm, timeLimit } from '../../core/time-limit.ts'
 import type { Called } from '../calls.ts'

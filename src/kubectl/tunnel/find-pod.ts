@@ -33,7 +33,7 @@ interface Workload {
   readonly spec: { readonly selector: { readonly matchLabels?: Labels; readonly matchExpressions?: unknown } }
 }
 
-/** Reads below the namespace, in the core API unless another is given. Undefined after a refusal. */
+/** Reads below the namespace, in the core API unless another is given. Undefined if the request is rejected. */
 type Read = <T>(path: string, api?: string) => Promise<T | undefined>
 
 /** `port` is the number or the name of a container's port. */
@@ -46,7 +46,10 @@ const FINDERS: readonly (readonly [type: RegExp, finder: Finder])[] = [
   [/^(sts|statefulsets?)(\.apps)?$/, ofWorkload('statefulsets')],
 ]
 
-/** Undefined for every case that is left to kubectl: another type, a refusal, an unknown port, or no running pod. */
+/**
+ * Undefined for every case that is left to kubectl: another type, a rejected request, an unknown port, or no running
+ * pod.
+ */
 export async function findPod(
   { fetch }: Pick<Kubectl, 'fetch'>,
   namespace: string,

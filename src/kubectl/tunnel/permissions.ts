@@ -1,4 +1,4 @@
-/** How kube-apiserver names the permission that it has denied. */
+/** Matches the denied permission in an error message from kube-apiserver. */
 const DENIED = /cannot (\w+) resource "([^"]+)"/
 
 /** The next step after kubectl was denied a tunnel. It reports only the first missing permission, so this lists them all. */

@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream'
 /** Opens one connection to the pod. The signal ends it, and releases all that it holds. */
 export type Connect = (signal: AbortSignal) => Promise<Duplex>
 
-/** A server waits only so long for a login: MySQL for ten seconds. */
+/** Servers limit the time allowed for authentication: MySQL to ten seconds. */
 const REUSE_WITHIN_MS = 2000
 
 /** Like `connect`, but the first call gets `spare` if it comes in time. Aborting `trial` ends the spare. */

@@ -1,4 +1,4 @@
-/** `--forward`: listens on a local port, and carries each connection to a pod. */
+/** `--forward`: listens on a local port, and forwards each connection to a pod. */
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
@@ -130,7 +130,7 @@ async function connectThroughProxy(
   signal: AbortSignal,
 ): Promise<Duplex | undefined> {
   if (!kubectl.proxySocket) return undefined
-  // Each connection looks for the pod again. That follows a failover, and renews an expired login.
+  // Each connection looks for the pod again. That follows a failover, and renews expired credentials.
   const pod = await findPod(kubectl, namespace, forward, signal)
   const socketPath = pod && (await kubectl.proxySocket(signal))
   if (!pod || !socketPath) return undefined

@@ -15,7 +15,7 @@ const HEARTBEAT_MS = 5000
 /** The protocol cannot close only one direction. So after the client's last byte, it closes once the pod is silent. */
 const LINGER_MS = 1000
 
-/** Rejects if the upgrade is refused. The signal ends the connection. */
+/** Rejects if the upgrade fails. The signal closes the connection. */
 export async function connectOverWebSocket(
   socketPath: string,
   path: string,
