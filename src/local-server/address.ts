@@ -1,4 +1,4 @@
-/** The address of a server on this machine. */
+/** The address of a local server. */
 import type { Serving } from '../node/server.ts'
 
 /** Explains a failure to listen, with advice. */

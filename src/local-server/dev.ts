@@ -1,4 +1,4 @@
-/** `mintonce dev`: the mint service on this machine. */
+/** `mintonce dev`: runs the mint service locally. */
 import { resolve } from 'node:path'
 import { createApp } from '../app.ts'
 import type { Config } from '../config/config.ts'

@@ -1,4 +1,7 @@
-/** Other users and other web pages can reach loopback too. This gate lets in only the browser that has our address. */
+/**
+ * Other local users and other web pages can also reach loopback. This gate admits only the browser that was given our
+ * URL.
+ */
 import { randomBytes } from 'node:crypto'
 import { isOneOf } from '../core/same-secret.ts'
 import { text } from '../handlers/answer.ts'

@@ -1,4 +1,4 @@
-/** Prepares the sandbox for the web UI: it gives the accounts a past, and plays the operator. */
+/** Prepares the sandbox for the web UI: it gives the accounts a history and simulates the operator. */
 import { createApp } from '../app.ts'
 import { createClient } from '../client/client.ts'
 import { type Config, readConfig } from '../config/config.ts'
