@@ -1,4 +1,4 @@
-/** The resource Login, as `deploy/logins/crd.yaml` defines it. */
+/** The Login resource, as defined in `deploy/logins/crd.yaml`. */
 import { Cron } from 'croner'
 
 export const GROUP = 'delivery.credentials.cozystack.io'

@@ -1,4 +1,4 @@
-/** Which keys of which Secrets a pod takes. */
+/** Finds the Secret keys that a pod consumes. */
 import { read, type Shaped } from '../../engines/shape.ts'
 import { POD } from '../../engines/workloads.ts'
 

@@ -1,4 +1,4 @@
-/** A phase of the planner: removing the new account from the spec gives up an unfinished rotation. */
+/** A phase of the planner: removing the new account from the spec abandons an unfinished rotation. */
 import { toTimestamp } from '../../core/text.ts'
 import { isListed } from '../accounts.ts'
 import { rotationRequest } from '../login.ts'

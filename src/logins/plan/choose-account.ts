@@ -1,4 +1,4 @@
-/** Which account gets the next password: the one whose mint does the least harm. */
+/** Chooses the account that gets the next password: the one for which minting is least disruptive. */
 import { decodeData } from '../../core/text.ts'
 import { hasLivePassword, holds, isRejectedByEngine, type LoginAccount, listedAccounts } from '../accounts.ts'
 import { fullName, type Name } from '../login.ts'

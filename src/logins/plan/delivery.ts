@@ -1,4 +1,7 @@
-/** The first half of a rotation: ask for obstacles, claim the Secret, mint the idle account, wait for the engine, and write the password. */
+/**
+ * The first half of a rotation: check for obstacles, claim the Secret, mint the idle account, wait for the engine, and
+ * write the password.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import type { V1Secret } from '@kubernetes/client-node'
 import { decodeData, toTimestamp } from '../../core/text.ts'

@@ -2,7 +2,7 @@
  * Decides the next step for one Login. It is pure: `reconcile/reconcile.ts` reads the cluster, carries out the step,
  * and asks again. A rotation takes these steps. Whenever it has to wait, the current reconciliation ends.
  *
- *   ask for obstacles → record (the claim) → mint → deliver     delivery.ts
+ *   check for obstacles → record (the claim) → mint → deliver   delivery.ts
  *   restart → revoke → finish                                   retirement.ts
  *
  * The claim is an annotation on the Secret. It records which controller instance is about to mint which account.

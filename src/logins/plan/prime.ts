@@ -1,6 +1,7 @@
 /**
  * Some engines cannot work with an account that has never had a value: a server does not start without its file, and
- * RabbitMQ's operator retries the user's permissions ever more slowly. The idle account gets a value that nobody knows.
+ * RabbitMQ's operator retries the user's permissions with increasing delays. The idle account gets a value that nobody
+ * knows.
  */
 import { type LoginAccount, listedAccounts } from '../accounts.ts'
 import { fullName, type Name } from '../login.ts'

@@ -1,4 +1,7 @@
-/** A phase of the planner: an administrator's revoke of the active account lasts until `rotation.request` changes. */
+/**
+ * A phase of the planner: if an administrator revokes the active account, it stays revoked until `rotation.request`
+ * changes.
+ */
 import { hasLivePassword, holds, type LoginAccount } from '../accounts.ts'
 import { fullName, hasNewRequest, type Login } from '../login.ts'
 import { findUnrecorded } from '../secret/record.ts'
@@ -15,7 +18,7 @@ export function respectRevoke(observed: ObservedState, last: Delivery): LoginSte
   return rest('Revoked', describeRevoke(observed, active))
 }
 
-/** The request that was in force while the active password still worked. Only a later change ends a revoke. */
+/** The request that was in force while the active password still worked. Only a later change restores a revoked account. */
 export function requestBeforeRevoke({ status }: Login, last: Delivery): string {
   const isStatusCurrent = status?.active?.id === last.id
   return isStatusCurrent ? (status.observedRequest ?? '') : last.request

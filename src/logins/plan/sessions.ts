@@ -1,6 +1,6 @@
 /**
- * A phase of the planner: an AccountSet can see who is connected. That shows what pods cannot, such as a copy of the
- * Secret, a saved password, or a client outside the cluster.
+ * A phase of the planner that uses the sessions reported by an AccountSet. They reveal clients that inspecting pods
+ * cannot, such as those that use a copy of the Secret or a saved password, or that run outside the cluster.
  */
 import type { LoginAccount } from '../accounts.ts'
 import { fullName } from '../login.ts'
@@ -9,7 +9,7 @@ import { type LoginStep, type ObservedState, rest } from './step.ts'
 /** The first two checks that the Login controller sees may have started before the last old pod terminated. */
 export const CHECKS_NEEDED = 3
 
-/** Waits until a check that began after the last old pod had ended finds no session of the old account. */
+/** Waits until a check that started after the last old pod terminated finds no sessions for the old account. */
 export function awaitSessions(
   { sessionChecks }: ObservedState,
   old: LoginAccount,

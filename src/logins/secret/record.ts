@@ -1,4 +1,7 @@
-/** What the Login's status repeats of the Secret's record, in case the Secret is deleted or restored from a backup. */
+/**
+ * The parts of the Secret's record that are copied to the Login status, in case the Secret is deleted or restored from
+ * a backup.
+ */
 import type { V1Secret } from '@kubernetes/client-node'
 import { type Accounts, holds } from '../accounts.ts'
 import { fullName, type Login } from '../login.ts'
