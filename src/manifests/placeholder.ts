@@ -4,7 +4,7 @@
 const SYNTAXES: readonly RegExp[] = [
   /\$[{(]?[A-Za-z_]/, // Flux, envsubst and kustomize: ${NAME}, ${NAME:=VALUE}, $NAME, $(NAME)
   /\{\{/,             // Helm
-  /<path:/,           // the Vault plug-in of Argo CD
+  /<path:/,           // the Vault plugin of Argo CD
   /^ENC\[\w+,/,       // SOPS
 ]
 

@@ -1,4 +1,4 @@
-/** What Kubernetes demands of every object's metadata. A CRD does not state it. */
+/** Validates the metadata rules that Kubernetes applies to every object. They are not part of a CRD. */
 
 import type { Json } from '../../core/json.ts'
 import { formatForStatus } from '../../core/message.ts'

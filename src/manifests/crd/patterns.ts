@@ -1,4 +1,7 @@
-/** A schema has no message for a `pattern`, so these say in words what each field needs. A test finds a missing one. */
+/**
+ * A schema has no error message for a `pattern`. These messages describe what each field requires, and a test detects
+ * missing ones.
+ */
 const NAME = 'must be a name, in lower-case letters, digits, "-" and "."'
 const LABEL = 'must be a name, in lower-case letters, digits and "-"'
 const KEY = 'must be a key of the Secret, in letters, digits, "-", "_" and "."'
