@@ -90,8 +90,8 @@ function pauserOf(socket: Socket): (isPaused: boolean) => void {
 const LINGER_MS = 500
 
 /**
- * A response that is sent at once, but ends only when the upload has. Closing a socket with unread bytes resets the connection,
- * and a caller who is refused during an upload would lose the error.
+ * A response that is sent at once, but ends only when the upload has. Closing a socket with unread bytes resets the
+ * connection, and a caller whose request is rejected during an upload would lose the error.
  */
 export class LingeringResponse<
   Incoming extends IncomingMessage = IncomingMessage,

@@ -9,7 +9,7 @@ interface LogOutput {
   readonly write: (line: string) => void
   /** Resolves with the error code of the first write that fails. */
   readonly broken: Promise<string>
-  /** Once a write has failed, refuses new requests and withholds the responses to those in progress. */
+  /** Once a write has failed, rejects new requests and withholds the responses to those in progress. */
   readonly guard: (app: App) => App
 }
 

@@ -27,7 +27,7 @@ export interface MetricsServing {
   readonly stop: () => Promise<void>
 }
 
-/** In seconds, up to the longest deadline that can be configured. */
+/** In seconds, up to the longest request timeout that can be configured. */
 const BUCKETS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 20, 50]
 const RECEIVE_MS = 10_000
 /** A valid kind of a CRD: a DNS-1035 label in any case. */
@@ -68,7 +68,7 @@ export async function openMetrics(options: MetricsOptions): Promise<MetricsServi
       metrics.trackCertificate('serving', async () => {
         const { validFromDate, validToDate } = tls.served()
         const endsAt = validToDate.getTime()
-        // A self-signed certificate is backdated, so its dates would overstate a short lifetime.
+        // A self-signed certificate is backdated, so its dates would overstate a short validity period.
         return { endsAt, lifetimeMs: selfSigned?.lifetimeMs ?? endsAt - validFromDate.getTime() }
       })
     },
@@ -178,7 +178,7 @@ function stateMetrics(
 
   return {
     scanned({ overdue, isComplete, at }) {
-      // A scan that could not list has not seen the overdue passwords end.
+      // A scan that failed to list cannot confirm that the overdue passwords were revoked.
       if (isComplete || overdue > 0) overduePasswords.set(overdue)
       if (isComplete) lastScan.set(at / 1000)
     },

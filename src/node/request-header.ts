@@ -16,9 +16,9 @@ const ALLOWED_NAMES = 'requestheader-allowed-names'
 const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/
 
 /**
- * Parses the ConfigMap's `data`. Refuses two settings that upstream accepts, because they could let any
- * certificate holder pose as any user: an empty list of allowed names, and a CA that also signs users'
- * certificates. `pins` can only narrow what the cluster trusts.
+ * Parses the ConfigMap's `data`. Rejects two settings that upstream accepts, because they could let any certificate
+ * holder pose as any user: an empty list of allowed names, and a CA that also signs users' certificates. `pins` can
+ * only narrow what the cluster trusts.
  */
 export function parseRequestHeader(data: unknown, pins: FrontProxyPins): ParsedRequestHeader {
   const problems: string[] = []
@@ -64,7 +64,7 @@ function readAuthority(data: unknown, pinned: readonly string[], problems: strin
   const isAmong = (cas: readonly X509Certificate[], { publicKey }: X509Certificate) =>
     cas.some((each) => each.publicKey.equals(publicKey))
   const chosen = bundle.filter((ca) => pinned.length === 0 || pinned.includes(fingerprint(ca)))
-  // Whole chains are judged by their listing alone, so that running installations still start. tls.ts refuses users.
+  // Whole chains are judged by their listing alone, so that running installations still start. tls.ts rejects users.
   const isShared = (ca: X509Certificate) =>
     isAmong(pinned.length === 0 && !isLastIntermediate(ca, bundle) ? forUsers : aboveUsers, ca)
   const remedy = describePins(bundle.filter((ca) => !isAmong(aboveUsers, ca)))
