@@ -1,4 +1,4 @@
-/** What `mintonce rotate-admin` stores in an admin Secret. These names are a stored format. */
+/** The keys and annotations that `mintonce rotate-admin` stores in an admin Secret. These names are a stored format. */
 import { textAt } from '../../core/json.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import { ACCOUNT_SETS } from '../account-set.ts'

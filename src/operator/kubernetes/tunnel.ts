@@ -1,6 +1,6 @@
 /**
- * What people need to verify the server at the end of `spec.server.tunnel`. The tunnel leads to the server itself, whereas
- * `clientHost` and `clientTLS` may describe a pooler, which has another name and another CA.
+ * The settings that users need to verify the server at the end of `spec.server.tunnel`. The tunnel leads to the server
+ * itself, whereas `clientHost` and `clientTLS` may describe a pooler, which has another name and another CA.
  */
 import { checksCertificate, type PublicCa, type TlsMode, toPublicCa } from '../../core/client-tls.ts'
 import type { AccountSet, ServerSpec } from '../account-set.ts'

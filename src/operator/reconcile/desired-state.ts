@@ -1,4 +1,4 @@
-/** Turns the account Secrets into what the database should hold. */
+/** Derives the desired state of the database from the account Secrets. */
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import { shortDigest } from '../../credentials/secret/value-location.ts'
 import {

@@ -1,4 +1,7 @@
-/** `status.removed`: whom the AccountSet has removed, so that it can lock them again after a restore of the database. */
+/**
+ * `status.removed`: the users that the AccountSet has removed, recorded so that it can lock them again after a database
+ * restore.
+ */
 import type { AccountSet, Removals, TeamStatus } from '../account-set.ts'
 import type { OpenUser } from '../database.ts'
 import type { Item } from './match.ts'

@@ -1,4 +1,4 @@
-/** A renamed user keeps its password and its ownership marker. A revoke must lock it under its new name too. */
+/** A renamed user keeps its password and its ownership marker. Revocation must lock it under its new name too. */
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import { readRecord } from '../../credentials/secret/record.ts'
 import { type Identity, indexByUser, type OpenUser, type UserResult } from '../database.ts'

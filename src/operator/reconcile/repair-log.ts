@@ -1,4 +1,4 @@
-/** Remembers an AccountSet's repairs, and notices when the same user needs one again and again. */
+/** Tracks the repairs for an AccountSet and detects when the same user needs repeated repairs. */
 import { isDeepStrictEqual } from 'node:util'
 import { parseTimestamp, toTimestamp } from '../../core/text.ts'
 import type { AccountSet, RepairedUser } from '../account-set.ts'

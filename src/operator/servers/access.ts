@@ -1,4 +1,4 @@
-/** What each kind of server must be able to do for `access` and `createDatabase`. */
+/** The interface that each kind of server implements for `access` and `createDatabase`. */
 import type { Access } from '../account-set.ts'
 import type { Endpoint, LevelPrivileges, Repair } from '../database.ts'
 

@@ -1,6 +1,6 @@
 /**
- * The only two kinds of error that leave a connection. A driver's exception carries the SQL, and so a verifier: it is never
- * passed on, not even as a `cause`.
+ * The only two error types that a connection throws. A driver exception contains the SQL, which can include a verifier.
+ * It is never propagated, not even as a `cause`.
  */
 
 import { codeOf, isUntrusted } from '../../core/error-code.ts'

@@ -1,4 +1,7 @@
-/** The kinds of server. A new one is a `Driver` and a line here. Its name also goes into `ServerSpec` and the CRD's enum. */
+/**
+ * The supported kinds of server. To add one, implement a `Driver`, list it here, and add its name to `ServerSpec` and
+ * the enum in the CRD.
+ */
 import type { ServerSpec } from '../account-set.ts'
 import type { Driver } from './connection.ts'
 import { mariadb } from './mysql/mariadb.ts'

@@ -99,7 +99,7 @@ const isText = (value: unknown): value is string => typeof value === 'string'
 export interface DatabaseMarker {
   readonly database: string
   /**
-   * PostgreSQL: what the role with this comment is for. `notes` is the stored name of the marker role,
+   * PostgreSQL: the purpose of the role with this comment. `notes` is the stored name of the marker role,
    * DATABASE_mintonce. Only that one has `creation` and `ownerRole`.
    */
   readonly is: Access | 'notes'
@@ -108,13 +108,13 @@ export interface DatabaseMarker {
   /** PostgreSQL: the role that accounts with `access: owner` act as. */
   readonly ownerRole?: string | undefined
   /**
-   * For `read` and `write`: `done` once the access level has first got all its privileges. A role of 0.4.0 has
+   * For `read` and `write`: `done` once the access level has first received all its privileges. A role of 0.4.0 has
    * neither.
    */
   readonly grants?: 'begun' | 'done' | undefined
   /** For `notes`: the admin that owned the database when the access levels were created without `server.owners`. */
   readonly adminSource?: string | undefined
-  /** For `notes`: how far the grants of each source have got, by a digest of the source and its database. */
+  /** For `notes`: the progress of the grants for each source, keyed by a digest of the source and its database. */
   readonly sources?: Readonly<Record<string, string>> | undefined
 }
 

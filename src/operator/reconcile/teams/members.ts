@@ -1,4 +1,4 @@
-/** The people of one AccountSet, and what the database has said about each of them. */
+/** The team members of one AccountSet, and the last known database state of each. */
 import type { AccountSet, UserStatus } from '../../account-set.ts'
 import type { AccountSecret } from '../../kubernetes/account-secret.ts'
 import { haveSameUser, type Person, readPersonIn } from './person.ts'

@@ -1,4 +1,4 @@
-/** Who a person's Secret is for, and what the database should hold for them. */
+/** The identity in a member's Secret, and the desired database state for that member. */
 import { parseTimestamp } from '../../../core/text.ts'
 import { SECRET_SUFFIX } from '../../../credentials/naming.ts'
 import { shortDigest } from '../../../credentials/secret/value-location.ts'

@@ -1,4 +1,7 @@
-/** How `status.teams` says what is known of each team and its people. A person has no row, unless something is wrong. */
+/**
+ * Builds `status.teams` from the known state of each team and its members. A member is listed only if there is a
+ * problem.
+ */
 import { tidy } from '../../../controller/report.ts'
 import { teamCredential } from '../../../credentials/team/names.ts'
 import type { AccountSet, TeamStatus } from '../../account-set.ts'

@@ -1,4 +1,4 @@
-/** A team's own Secret. It tells the mint service that the team exists, and how to mint for its members. */
+/** The team Secret, which tells the mint service that the team exists and how to mint passwords for its members. */
 import { CallError } from '../../../controller/call-error.ts'
 import { TEAM_LABEL } from '../../../core/labels.ts'
 import { SECRET_SUFFIX } from '../../../credentials/naming.ts'

@@ -1,4 +1,4 @@
-/** Who else can get in: the accounts that are not locked, and have some privilege on the application's data. */
+/** Finds other users with access: the accounts that are not locked and have a privilege on the application's data. */
 import type { AccountRow, OtherUserRow } from '../connection.ts'
 import { ownerInMarker } from '../ownership-marker.ts'
 import { bytes } from './names.ts'

@@ -1,4 +1,4 @@
-/** What the files of this folder know about the server that they talk to. */
+/** The server information that the files in this directory share. */
 import type { Endpoint, HostAndPort } from '../../database.ts'
 import type { StoredCode } from '../connection.ts'
 import type { Query } from './client.ts'

@@ -1,4 +1,4 @@
-/** Asks MySQL or MariaDB for everything that leads to a warning. */
+/** Queries MySQL or MariaDB for every condition that causes a warning. */
 import { listDatabasesOf } from '../access.ts'
 import type { Connection, Definer, Survey } from '../connection.ts'
 import { Missing, Rejection } from '../errors.ts'

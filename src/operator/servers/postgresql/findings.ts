@@ -1,4 +1,4 @@
-/** Counts the objects that a check has found, and names them in a message. */
+/** Counts the objects that a check has found and lists them in a message. */
 import { identifier } from './client.ts'
 import type { DatabaseContext } from './database-context.ts'
 import { isAdministrative, isOurUser, RELATION_NAME, RELATIONS, roleId } from './objects.ts'

@@ -1,5 +1,5 @@
 /**
- * What the access levels get on an object, and the marker grant that records that they have got it.
+ * The privileges that the access levels get on an object, and the marker grant that records that they were granted.
  *
  * The marker is a harmless grant to the role DATABASE_mintonce, which has no users. It commits with the other grants,
  * and survives a dump and a change of owner. It distinguishes a new object from one that somebody has hidden from an

@@ -24,7 +24,7 @@ export async function warnOfAdminCode(context: DatabaseContext, role: string): P
   )
 }
 
-/** No SQL, because the application may be the caller that the function is for. */
+/** No SQL is suggested, because the application may be the intended caller of the function. */
 export async function warnOfCallableCode(context: DatabaseContext, role: string): Promise<readonly string[]> {
   const functions = await context.query<{ name: string }>(`
     SELECT p.oid::regprocedure::text AS name FROM ${callableBy([role])} AND prorettype NOT IN ('trigger'::regtype, 'event_trigger'::regtype)

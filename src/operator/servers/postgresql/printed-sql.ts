@@ -1,4 +1,4 @@
-/** Every piece of PostgreSQL that mintonce asks a person to run goes through this file. */
+/** All SQL that mintonce asks a user to run on PostgreSQL goes through this file. */
 
 /**
  * Any account that can create objects may overload a function or an operator in a schema on the admin's search path.

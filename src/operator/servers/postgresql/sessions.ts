@@ -38,7 +38,7 @@ export function sessionCalls(query: Query) {
   return {
     findSessions: (usernames) => query<Session>(SESSIONS, [usernames]),
     async findPeers() {
-      // In the other order, a connection that finishes its login between the two queries would be in neither.
+      // In the other order, a connection that finishes authenticating between the two queries would be in neither.
       const starting = await query<Peer>(STARTING)
       return [...starting, ...(await query<Peer>(KNOWN))]
     },

@@ -1,4 +1,4 @@
-/** Finds the functions that could set a user's password after its revoke. */
+/** Finds the functions that could set a user's password after it has been revoked. */
 import type { StoredCode } from '../connection.ts'
 import { Outage } from '../errors.ts'
 import { type Client, identifier, type Query } from './client.ts'

@@ -1,4 +1,4 @@
-/** Asks PostgreSQL, in one query, for everything that leads to a warning. */
+/** Queries PostgreSQL, in a single statement, for every condition that causes a warning. */
 
 import { toTimestamp } from '../../../core/text.ts'
 import type { Survey } from '../connection.ts'
