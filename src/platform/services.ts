@@ -16,7 +16,7 @@ export interface PlatformServices extends Services {
   readonly graceMs: number
   /** The mint service's own username, for a credential's history. */
   readonly self: () => Promise<Result<string>>
-  /** Brings all releases in step. */
+  /** Syncs all releases. */
   readonly sweep: (services: SyncServices, options: SweepOptions) => Promise<Result<unknown>>
   /** The enabled ways to declare a CA. Undefined if trust anchors are off. */
   readonly anchors: AnchorSettings | undefined

@@ -1,4 +1,7 @@
-/** Will the chart and the engine find this Secret? Mint, admission, conversion and `definition check` all ask here. */
+/**
+ * Checks that the chart and the engine will find a Secret. Used by minting, admission, conversion and
+ * `definition check`.
+ */
 import type { Cause } from '../../core/failure.ts'
 import { filledAt, isObject, own } from '../../core/json.ts'
 import type { CredentialRules } from '../../definitions/rules.ts'

@@ -1,6 +1,6 @@
 /**
- * Accounts of Cozystack 1.8 and newer. Its controller writes the same Secrets, so a mint writes exactly what the
- * controller would. Seeding, deletion and the template's status stay the controller's.
+ * Accounts of Cozystack 1.8 and later. The Cozystack controller writes the same Secrets, so minting writes exactly what
+ * the controller would. The controller remains responsible for seeding, deletion and the template status.
  */
 import { at, isObject, own, textAt } from '../../core/json.ts'
 import { fail, ok, type Result } from '../../core/result.ts'

@@ -1,4 +1,4 @@
-/** The legacy Secret, in which a chart that knows no account Secrets keeps its users' plaintext passwords. */
+/** The legacy Secret, in which a chart that does not support account Secrets stores plaintext passwords. */
 import { filledAt } from '../../core/json.ts'
 import { ok, type Result } from '../../core/result.ts'
 import type { CredentialRules } from '../../definitions/rules.ts'

@@ -1,4 +1,4 @@
-/** The accounts that a platform declares. A CredentialTemplate wins over an ApplicationDefinition. */
+/** The accounts that a platform declares. A CredentialTemplate takes precedence over an ApplicationDefinition. */
 import { fail, ok, type Result } from '../../core/result.ts'
 import type { Target } from '../../credentials/account.ts'
 import type { AccountSource } from '../../credentials/find/find-account.ts'

@@ -1,4 +1,4 @@
-/** The objects of a platform that an Event can be about. */
+/** The platform objects that an Event can refer to. */
 
 import type { Regarding } from '../../credentials/events.ts'
 import type { Application } from '../../credentials/secret/application.ts'

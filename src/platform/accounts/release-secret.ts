@@ -1,4 +1,4 @@
-/** The account Secret of a HelmRelease: whose it is, and how to create, change, adopt and release it. */
+/** The account Secret of a HelmRelease: its ownership, and how to create, change, adopt and release it. */
 import { own, textAt } from '../../core/json.ts'
 import { decodeData, encodeData } from '../../core/text.ts'
 import {

@@ -1,8 +1,8 @@
 /**
- * Finds signs that a release's chart does not use its account Secrets, so that a mint or revoke changes nothing.
+ * Finds signs that a release's chart does not use its account Secrets, in which case minting or revoking has no effect.
  *
  * A password in the legacy Secret is such a sign until the conversion's job deletes it. The account Secret's origin
- * proves nothing, because the hook and a mint write it whichever chart runs. A chart that has switched keeps the
+ * proves nothing, because the hook and the mint service write it regardless of the chart. A chart that has switched keeps the
  * legacy Secret until the job has run, so the messages say "unless".
  */
 import type { Kube, KubeCallOptions } from '../../k8s/kube.ts'

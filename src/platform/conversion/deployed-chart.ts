@@ -1,4 +1,7 @@
-/** Asks Helm's own record whether a chart reads account Secrets. An upgrade of the platform gives an old chart a new version too. */
+/**
+ * Uses Helm's release record to determine whether a chart reads account Secrets. The version is not enough, because a
+ * platform upgrade also gives an old chart a new version.
+ */
 import { at, own, parseJson, textAt } from '../../core/json.ts'
 import { ok, type Result } from '../../core/result.ts'
 import { decodeData, fromBase64 } from '../../core/text.ts'

@@ -224,7 +224,7 @@ async function convertAll(services: ConvertServices, targets: readonly HookTarge
 const UNTOUCHED: Converted = { accounts: [], skips: [], notes: [] }
 const FIRST_WAIT_MS = 500
 
-/** Fails only if our credentials are rejected, or an admission plug-in alters what we write. */
+/** Fails only if our credentials are rejected, or an admission plugin alters what we write. */
 async function convertWithRetries(services: ConvertServices, target: HookTarget): Promise<Result<Converted>> {
   for (let attempt = 1; ; attempt += 1) {
     const conversion = await convertRelease(services, target)

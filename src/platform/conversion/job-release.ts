@@ -61,8 +61,8 @@ export interface FinishedRelease {
 }
 
 /**
- * Converts a release's accounts and, once its chart has switched, clears and rotates the old passwords. Safe
- * to interrupt at any point and run again. A dry run never waits. Fails only if our credentials are refused.
+ * Converts a release's accounts and, once its chart has switched, clears and rotates the old passwords. Safe to
+ * interrupt at any point and run again. A dry run never waits. Fails only if our credentials are rejected.
  */
 export async function pollRelease(
   services: JobServices,

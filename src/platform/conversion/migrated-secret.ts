@@ -109,8 +109,8 @@ export async function deriveFromLegacy(
 const MAX_RACES = 5
 
 /**
- * Writes with a precondition. After a lost race it reads again, and a concurrent mint wins. A refusal that
- * affects only this account becomes a skip; any other failure is passed on.
+ * Writes with a precondition. After a lost race it reads again, and a concurrent mint wins. A rejection that affects
+ * only this account becomes a skip; any other failure is propagated.
  */
 async function write(
   services: ConvertServices,
@@ -133,7 +133,7 @@ async function write(
   if (written.ok) {
     if (holdsValue(written.value, stored))
       return ok({ is: 'written', secret: written.value, stored, history })
-    // An admission plug-in that alters this value would alter them all, so this is fatal.
+    // An admission plugin that alters this value would alter them all, so this is fatal.
     const name = toCredentialName(account.name)
     return fail({ reason: 'value_altered', name, secret: account.secretName, dryRun })
   }

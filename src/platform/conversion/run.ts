@@ -1,4 +1,4 @@
-/** What the hook and the job share: their options, how a run fails, and how a release is reported. */
+/** Shared by the hook and the job: options, failure handling and per-release reporting. */
 
 import type { Failure } from '../../core/failure.ts'
 import type { Json } from '../../core/json.ts'

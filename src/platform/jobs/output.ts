@@ -1,4 +1,4 @@
-/** How the jobs report to the person or the pod that runs them. */
+/** Output of the jobs, for a terminal or a pod log. */
 import type { Failure } from '../../core/failure.ts'
 
 export interface JobOutput {

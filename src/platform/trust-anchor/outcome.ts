@@ -20,7 +20,7 @@ export type AnchorReason =
   | 'ProjectionTerminating'
   | 'ProjectionImmutable'
   | 'CanonicalNameOccupied'
-  /** The API server refused the write (quota, policy, webhook or RBAC). `reconcile` also fails. */
+  /** The API server rejected the write (quota, policy, webhook or RBAC). `reconcile` also fails. */
   | 'WriteRefused'
 
 export type AnchorOutcome =

@@ -37,9 +37,9 @@ interface Attempt extends AnchorVerdict {
 const ATTEMPTS = { projection: byProjection, label: byLabel, name: byName }
 
 /**
- * Publishes a declaration's CA as `<release>.tenant-ca`. Idempotent. A missing, empty or rejected source is
- * an outcome, not a failure, and leaves the target unchanged. Fails with a `kube_*` reason; a refused write
- * is first reported on the declaration.
+ * Publishes a declaration's CA as `<release>.tenant-ca`. Idempotent. A missing, empty or rejected source is an outcome,
+ * not a failure, and leaves the target unchanged. Fails with a `kube_*` reason; a rejected write is first reported on
+ * the declaration.
  */
 export async function reconcile(
   services: AnchorServices,

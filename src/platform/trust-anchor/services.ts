@@ -35,7 +35,7 @@ export interface AnchorServices {
   readonly settings: AnchorSettings
 }
 
-/** The services, with the namespace and deadline that all calls of one task share. */
+/** The services, with the namespace and timeout that all calls of one task share. */
 export interface Scope<Namespace = string> extends AnchorServices {
   readonly namespace: Namespace
   readonly options: KubeCallOptions

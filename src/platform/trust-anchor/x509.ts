@@ -19,8 +19,8 @@ export interface CertificateFacts {
 }
 
 /**
- * Undefined unless the bytes are exactly one well-formed certificate. The runtime's TLS library parses it, but
- * OpenSSL tolerates mistakes that stricter clients refuse, so the structure is checked first.
+ * Undefined unless the bytes are exactly one well-formed certificate. The runtime's TLS library parses it, but OpenSSL
+ * tolerates mistakes that stricter clients reject, so the structure is checked first.
  */
 export async function readCertificate(der: Uint8Array): Promise<CertificateFacts | undefined> {
   const certificate = fieldAt(der, 0)

@@ -135,7 +135,7 @@ const POLL_MS = 2_000
 /** Allows for a restart of the API server. */
 const MAX_FAILED_IN_A_ROW = 5
 
-/** Polls a release until `step` returns true or fails. The last poll is at or after the deadline. */
+/** Polls a release until `step` returns true or fails. The last poll is at or after the timeout. */
 async function waitFor(
   services: ConvertServices,
   watch: Watch,

@@ -97,7 +97,7 @@ async function wireSecrets(
   const { name } = release.metadata
   if (name === '') return { patch: [], warnings: [UNNAMED] }
   const declared = await resolveDeclared(rules, release)
-  // The accounts are unknown. Validation refuses the write, unless the problem already existed.
+  // The accounts are unknown. Validation rejects the write, unless the problem already existed.
   if (declared.causes.length > 0) return UNCHANGED
   const { accounts } = nameAccounts(declared, name)
   const value = wired(current, await referencesTo(accounts, valuesPath), name)

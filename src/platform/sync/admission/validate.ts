@@ -76,8 +76,8 @@ async function admitCreate(services: AdmissionServices, review: AdmissionRequest
   const { rules, release } = served.value
   const declared = await resolveDeclared(rules, release)
   const problems = findReleaseProblems(rules, declared, release)
-  // The API server also sends a create for an existing name, with a new UID, before it refuses it. Write nothing,
-  // and ignore problems that the stored release already has, so that the client gets `AlreadyExists`.
+  // The API server also sends a create for an existing name, with a new UID, before it rejects it. Write nothing, and
+  // ignore problems that the stored release already has, so that the client gets `AlreadyExists`.
   if (stored.value !== undefined) {
     const before = findReleaseProblems(rules, await resolveDeclared(rules, stored.value), stored.value)
     const { introduced } = ratchet(problems, before)
@@ -100,8 +100,8 @@ const isRestored = async (...read: Parameters<typeof readExistingSecrets>): Prom
   (await readExistingSecrets(...read)).some(({ existing }) => existing?.is === 'ours')
 
 /**
- * Validates an update. Refuses only what the write introduces: invalid names, or accounts whose Secrets
- * cannot be created. Existing problems become warnings.
+ * Validates an update. Rejects only what the write introduces: invalid names, or accounts whose Secrets cannot be
+ * created. Existing problems become warnings.
  */
 async function admitUpdate(services: AdmissionServices, review: AdmissionRequest, options: AuthoredOptions) {
   // In parallel, because the API server is waiting.
@@ -181,8 +181,8 @@ async function removalWarnings(
 }
 
 /**
- * Refuses to delete a suspended release. helm-controller would skip the uninstall, and leave the engine
- * running with passwords that can no longer be changed. A failed read allows the delete.
+ * Denies the deletion of a suspended release. helm-controller would skip the uninstall, and leave the engine running
+ * with passwords that can no longer be changed. A failed read allows the delete.
  */
 async function admitDelete(services: AdmissionServices, review: AdmissionRequest, options: KubeCallOptions) {
   const { name, oldObject } = review
