@@ -1,4 +1,4 @@
-/** `--wait` and `--leaked`: prints each step until the rotation has ended, and every revoke has a result. */
+/** `--wait` and `--leaked`: prints each step until the rotation is complete and every revocation has a result. */
 import { CallError } from '../controller/call-error.ts'
 import { fullName, type Login } from '../logins/login.ts'
 import { judgeProgress, type Progress } from './progress.ts'

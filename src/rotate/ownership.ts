@@ -1,4 +1,7 @@
-/** Decides whether `--leaked` may revoke an account. A Login can list any name, so being listed proves nothing. */
+/**
+ * Decides whether `--leaked` may revoke an account. Being listed in a Login is not enough, because a Login can list any
+ * name.
+ */
 import type { Credential } from '../client/client.ts'
 import { CallError } from '../controller/call-error.ts'
 import { fullName, type Login, type Name } from '../logins/login.ts'

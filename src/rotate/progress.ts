@@ -1,4 +1,4 @@
-/** Judges from a Login's status how far one request for a rotation has come. */
+/** Determines the progress of a rotation request from the Login status. */
 import { findCondition, type Login, readyCondition, rotationRequest } from '../logins/login.ts'
 
 export type Progress =

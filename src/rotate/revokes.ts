@@ -1,4 +1,4 @@
-/** `--leaked`: revokes the accounts of a Login, and judges what has become of each revoke. */
+/** `--leaked`: revokes the accounts of a Login and determines the outcome of each revocation. */
 import { adviseOnPooler } from '../core/pooler.ts'
 import { EXIT as PLUGIN_EXIT } from '../kubectl/exit-codes.ts'
 import { judgeApplied } from '../kubectl/wait.ts'

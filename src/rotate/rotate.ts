@@ -1,4 +1,4 @@
-/** The steps of `mintonce rotate`: read the Login, revoke its accounts after a leak, ask for a rotation, and follow it. */
+/** The steps of `mintonce rotate`: read the Login, revoke its accounts after a leak, request a rotation, and follow it. */
 import { CallError } from '../controller/call-error.ts'
 import { own } from '../core/json.ts'
 import { fullName, type Login, type Name } from '../logins/login.ts'

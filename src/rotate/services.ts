@@ -1,4 +1,4 @@
-/** What `mintonce rotate` works with. It can neither mint nor read a Secret, so it never sees a password. */
+/** The dependencies of `mintonce rotate`. It cannot mint or read a Secret, and therefore never sees a password. */
 import type { Client } from '../client/client.ts'
 import type { LoginApi } from './login-api.ts'
 
