@@ -32,7 +32,7 @@ function readAs({ metadata, spec }: AccountSet, secret: Secret): Endpoint | unde
   }
 }
 
-/** `readers` are the AccountSets that name the Secret. Returns those that get the new password. */
+/** `readers` are the AccountSets that reference the Secret. Returns those that get the new password. */
 export function checkReaders(readers: readonly AccountSet[], rotated: Endpoint, preview: Preview): readonly Follower[] {
   const secretName = `Secret "${preview.before.metadata.name}"`
   const followers: Follower[] = []

@@ -1,4 +1,4 @@
-/** What `mintonce rotate-admin` takes from the process that runs it. */
+/** The process dependencies of `mintonce rotate-admin`. */
 import type { Deps } from '../core/deps.ts'
 import type { ServerSpec } from '../operator/account-set.ts'
 import type { Endpoint, HostAndPort } from '../operator/database.ts'

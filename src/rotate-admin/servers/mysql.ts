@@ -1,4 +1,4 @@
-/** The admin user's own password on MySQL and MariaDB. */
+/** Changes the admin user's own password on MySQL and MariaDB. */
 import { fingerprint } from '../../core/text.ts'
 import type { Endpoint, HostAndPort } from '../../operator/database.ts'
 import { IDLE_SECONDS, LOCK_WAIT_SECONDS } from '../../operator/servers/connection.ts'

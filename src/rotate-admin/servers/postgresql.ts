@@ -1,4 +1,4 @@
-/** The admin user's own password on PostgreSQL. */
+/** Changes the admin user's own password on PostgreSQL. */
 import { fingerprint } from '../../core/text.ts'
 import { requireWritable } from '../../operator/servers/postgresql/admin-user.ts'
 import { literal, openClient, type Query } from '../../operator/servers/postgresql/client.ts'
