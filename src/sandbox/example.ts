@@ -1,4 +1,4 @@
-/** The example tenant: what a platform holds for somebody who ordered four applications. */
+/** The example tenant: the platform objects for a tenant with four applications. */
 
 export const TENANT = 'tenant-acme'
 const MINT_SERVICE = { namespace: 'mintonce', name: 'mintonce' } as const

@@ -6,8 +6,9 @@ import { createStore, type Store } from './store.ts'
 import { collectGarbage, create } from './write.ts'
 
 /**
- * An in-memory version of the part of the Kubernetes API that mintonce uses. It refuses with the codes and reasons of
- * kube-apiserver, but not always in its words. It has no schemas: unknown fields outside `metadata` are stored.
+ * An in-memory version of the part of the Kubernetes API that mintonce uses. Its errors have the same codes and reasons
+ * as those of kube-apiserver, but not always the same messages. It has no schemas: unknown fields outside `metadata`
+ * are stored.
  */
 export interface Sandbox {
   /** Calls as this user, subject to RBAC. */
@@ -30,7 +31,7 @@ interface SandboxOptions extends Pick<Deps, 'now' | 'randomBytes'> {
   readonly manifests: readonly object[]
 }
 
-/** Throws when a manifest is refused. */
+/** Throws when a manifest is rejected. */
 export function createSandbox(options: SandboxOptions): Sandbox {
   const store = createStore(options)
   const server: Server = { store, snapshots: new Map(), tokens: new Map(), isDefinitionPatched: true }

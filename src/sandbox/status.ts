@@ -1,6 +1,6 @@
 import type { Json } from '../core/json.ts'
 
-/** A refusal. It is thrown where it is found, and answered as a `metav1.Status`. */
+/** An API error. It is thrown where it is detected and returned as a `metav1.Status`. */
 export class StatusError extends Error {
   readonly status: Json & { readonly code: number }
 

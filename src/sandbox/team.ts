@@ -1,4 +1,7 @@
-/** The objects of a team. No operator runs in the sandbox, so it gets the Secret that the operator would make. */
+/**
+ * The objects of a team. Because no operator runs in the sandbox, they include the Secret that the operator would
+ * create.
+ */
 import { ACCOUNT_SET_LABEL, TEAM_LABEL } from '../core/labels.ts'
 
 const KEY = 'credentials.cozystack.io/'

@@ -1,4 +1,7 @@
-/** The checks of kube-apiserver that a write by mintonce could fail. They name the same field, in fewer words. */
+/**
+ * The kube-apiserver validations that a write by mintonce could fail. They report the same fields, with shorter
+ * messages.
+ */
 import { isObject, isSameJson, type Json, own, textAt } from '../core/json.ts'
 import { encodeData, utf8 } from '../core/text.ts'
 import { isDnsLabel, isDnsSubdomain, isLabelKey, isLabelValue } from '../k8s/names.ts'
