@@ -19,7 +19,7 @@ interface ApiOptions {
 }
 
 const PAGE_SIZE = 500
-/** Longer than any request deadline of the mint service. */
+/** Longer than any request timeout of the mint service. */
 const TIME_LIMIT_MS = 60_000
 /** The header Date has whole seconds, and arrives late. */
 const SKEW_TOLERANCE_MS = 5000

@@ -1,4 +1,4 @@
-/** Writes CSV that a spreadsheet reads as text, whatever the cells hold. */
+/** Writes CSV that a spreadsheet treats as text, regardless of the cell contents. */
 import { visible } from '../core/text.ts'
 
 /** Without it, Excel does not read the file as UTF-8. */

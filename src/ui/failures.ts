@@ -14,7 +14,7 @@ export interface Explanation {
 
 type Caller = WebUiSettings['caller']['from']
 
-/** mintonce answers 401. A login proxy redirects, or answers 401 or 403 with its own page. */
+/** The mint service returns 401. An authenticating proxy redirects, or returns 401 or 403 with its own page. */
 function isSignedOut(failure: Failure): boolean {
   if (failure.kind === 'silence') return false
   if (failure.code === 401) return true

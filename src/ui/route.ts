@@ -1,4 +1,7 @@
-/** What the address bar says. It is all in the query, because a login proxy loses a fragment during the sign-in. */
+/**
+ * The route, as stored in the URL. It uses only the query string, because an authenticating proxy drops the fragment
+ * during sign-in.
+ */
 import { isName } from '../client/address.ts'
 
 export type Section = 'accounts' | 'logins' | 'account-sets'

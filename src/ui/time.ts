@@ -1,4 +1,4 @@
-/** Times and durations, as people say them. */
+/** Formats times and durations for display. */
 
 export const [MINUTE, HOUR, DAY] = [60, 3600, 86_400]
 
@@ -40,6 +40,6 @@ export function countdown(seconds: number): string {
   return `${Math.floor(seconds / HOUR)}:${part(seconds / MINUTE)}:${part(seconds)}`
 }
 
-/** In the reader's time zone. */
+/** In the viewer's time zone. */
 export const absolute = (timestamp: string): string =>
   new Date(timestamp).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'short' })

@@ -1,4 +1,4 @@
-/** How a state should feel. Each tone is a class in the style sheet. */
+/** The visual tone of a state. Each tone is a class in the style sheet. */
 export type Tone = 'good' | 'waiting' | 'bad' | 'neutral'
 
 export interface Labelled {

@@ -1,4 +1,4 @@
-/** Search, filters and order of the table of accounts. */
+/** Searching, filtering and sorting for the accounts table. */
 import type { Credential } from '../../client/client.ts'
 import { DAY, secondsUntil } from '../time.ts'
 import {

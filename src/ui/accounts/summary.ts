@@ -1,4 +1,4 @@
-/** What the web UI shows about an account, in the table and in its own view. */
+/** The account summary that the web UI shows in the table and in the detail view. */
 import type { Credential } from '../../client/client.ts'
 import { isWholeTeam } from '../teams/people.ts'
 import type { Labelled } from '../tone.ts'
@@ -33,7 +33,7 @@ export function describeState(credential: Credential): Labelled {
 export function describeWorks(credential: Credential): Labelled {
   const applied = findApplied(credential)
   const isRevoked = credential.status.password.origin === 'Revoked'
-  // Only some engines end a password by themselves.
+  // Only some engines expire a password on their own.
   if (credential.status.password.overdue) return { tone: 'waiting', label: 'May still work' }
   if (applied?.status === 'True' && isRevoked && isPlaintext(credential))
     return { tone: 'waiting', label: 'In the Secret' }

@@ -44,7 +44,7 @@ function findCurrentStep(login: Login): StepName | undefined {
 
 export function listSteps(login: Login): readonly Step[] {
   const current = findCurrentStep(login)
-  // With one account, the mint itself ends the old password. Only an AccountSet reports sessions.
+  // With one account, minting itself invalidates the old password. Only an AccountSet reports sessions.
   const hasOldAccount = login.spec.credentials.names.length > 1 || Boolean(login.status?.retiring?.length)
   const isPart = (name: StepName) =>
     name === 'sessions' ? current === name : name !== 'revoke' || hasOldAccount

@@ -1,4 +1,4 @@
-/** Says what a mint or revoke replaces, before it is sent. */
+/** Shows what minting or revoking will replace, before the request is sent. */
 
 import { useRef, useState } from 'hono/jsx/dom'
 import { adviseOnPooler } from '../../core/pooler.ts'

@@ -1,4 +1,4 @@
-/** How to log in with a minted password. */
+/** Instructions for logging in with a minted password. */
 import type { Issued } from '../../client/client.ts'
 import { CA_KEY, type ClientTls, toClientTls } from '../../core/client-tls.ts'
 import { parseServerAddress, type ServerAddress, uriTemplate } from '../../core/server-address.ts'

@@ -1,4 +1,4 @@
-/** The dialog of a mint or revoke. The password lives only in its state, and leaves the page with it. */
+/** The dialog for minting and revoking. The password is kept only in the dialog state and is discarded with it. */
 import { flushSync, useEffect, useLayoutEffect, useRef, useState } from 'hono/jsx/dom'
 import type { Answer, Credential, Failure, Issued } from '../../client/client.ts'
 import { useWebUi } from '../context.ts'

@@ -1,4 +1,4 @@
-/** Follows a mint or revoke until the engine has applied it. */
+/** Tracks a new password or a revocation until the engine has applied it. */
 import type { Credential, Issued } from '../../client/client.ts'
 import { findApplied } from '../accounts/summary.ts'
 import type { Labelled } from '../tone.ts'

@@ -1,7 +1,7 @@
 import type { Credential } from '../../client/client.ts'
 import { findReasonProblem } from '../../core/reason.ts'
 
-/** A revoke never needs a reason, so that nothing delays the end of a leaked password. */
+/** Revoking never requires a reason, so that nothing delays the response to a leaked password. */
 export const needsReason = (verb: 'mint' | 'revoke', { spec }: Credential): boolean =>
   verb === 'mint' && spec.requireReason === true
 

@@ -1,4 +1,4 @@
-/** The answer to a mint or revoke. */
+/** Shows the result of minting or revoking. */
 import { useState } from 'hono/jsx/dom'
 import type { Issued } from '../../client/client.ts'
 import { CA_KEY } from '../../core/client-tls.ts'

@@ -1,4 +1,4 @@
-/** Small pieces that every view uses. */
+/** Small components shared by all views. */
 import type { Child } from 'hono/jsx/dom'
 import { useWebUi } from '../context.ts'
 import { absolute, relative } from '../time.ts'

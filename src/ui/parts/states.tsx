@@ -1,4 +1,4 @@
-/** What a view shows when it is empty, loading, forbidden or out of reach. */
+/** The empty, loading, forbidden and unreachable states of a view. */
 import type { Child } from 'hono/jsx/dom'
 import { useWebUi } from '../context.ts'
 import { type Explanation, explainRead } from '../failures.ts'

@@ -1,4 +1,4 @@
-/** The top of a list, and of one object's view. */
+/** The headers of list and detail views. */
 import type { Child } from 'hono/jsx/dom'
 import { useWebUi } from '../context.ts'
 import type { Section } from '../route.ts'

@@ -1,4 +1,4 @@
-/** Who has access now through a team. This needs `list`, which a member's Role does not give. */
+/** Shows who currently has access through a team. This requires `list`, which a member's Role does not grant. */
 import { useEffect, useState } from 'hono/jsx/dom'
 import type { Credential } from '../../client/client.ts'
 import { visible } from '../../core/text.ts'

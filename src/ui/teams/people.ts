@@ -1,4 +1,4 @@
-/** Which Credentials are teams, and which are their people. */
+/** Classifies Credentials as teams and team members. */
 import type { Credential } from '../../client/client.ts'
 
 /** A list shows the team itself under this name. A get shows the caller's own account in the team. */
