@@ -1,2 +1,2 @@
-/** The released version, as in package.json: that file itself would be 3 KiB in each bundle. */
+/** The released version, as in package.json. Importing that file would add 3 KiB to each bundle. */
 export const VERSION = '0.5.0'
