@@ -37,7 +37,7 @@ interface Built {
   readonly services: PlatformServices | undefined
 }
 
-/** The trigger of wrangler.toml that only ends overdue passwords. */
+/** The trigger of wrangler.toml that only revokes overdue passwords. */
 const EXPIRY_CRON = '* * * * *'
 
 let built: Promise<Built> | undefined
@@ -51,7 +51,10 @@ export default {
     return app.fetch(request, { afterResponse })
   },
 
-  /** Ends overdue passwords, or sweeps, for a cron trigger. Rejects on failure, so that the runtime records it. */
+  /**
+   * Handles a cron trigger by revoking overdue passwords or running a sweep. Rejects on failure, so that the runtime
+   * records it.
+   */
   async scheduled(
     { cron }: { readonly cron: string },
     env: WorkerEnv,
