@@ -1,4 +1,5 @@
 /** The text of psql.sh, which runs handover.sql. The password never appears in a file or among a command's arguments. */
+import type { Tunnel } from '../../client/client.ts'
 import { shellWord } from '../../core/text.ts'
 import type { Proposal, ServerPod } from '../proposal.ts'
 import { commandsFor } from './commands.ts'
@@ -47,11 +48,31 @@ function inPod(kubectl: (...words: readonly string[]) => string, pod: ServerPod)
 
 function onThisMachine(proposal: Proposal): readonly string[] {
   const { host, port, tlsMode } = proposal.adminConnection
+  const { tunnel } = proposal.server
+  const psql = (port: number | string) =>
+    `PGUSER=$user PGDATABASE=$1 PGSSLMODE=${tlsMode} psql -Xw -h ${shellWord(host)} -p ${port} -f "$2"`
   return [
     ...(tlsMode.startsWith('verify') ? [...findCa(proposal), 'export PGSSLROOTCERT'] : []),
     UNSET,
     'export PGPASSWORD',
-    `PGUSER=$user PGDATABASE=$1 PGSSLMODE=${tlsMode} psql -Xw -h ${shellWord(host)} -p ${port} -f "$2"`,
+    ...(tunnel ? throughTunnel(proposal, tunnel, psql('"$port"')) : [psql(port)]),
+  ]
+}
+
+/** `psql` finds the local port in `$port`. The subshell has its own trap, and leaves the one for the CA's file alone. */
+function throughTunnel(proposal: Proposal, { service, port }: Tunnel, psql: string): readonly string[] {
+  const target = ['--address=127.0.0.1', `svc/${service}`, `:${port}`]
+  return [
+    "# psql connects through a tunnel, and still verifies the server's own hostname.",
+    '(',
+    '  log=$(mktemp)',
+    `  ${commandsFor(proposal).kubectl('-n', proposal.namespace, 'port-forward', ...target)} > "$log" &`,
+    '  tunnel=$!',
+    `  trap 'rm "$log"; kill $tunnel 2> /dev/null || true' EXIT`,
+    `  until grep -q '^Forwarding from' "$log"; do kill -0 $tunnel 2> /dev/null; sleep 1; done`,
+    `  port=$(sed -n 's/^Forwarding from 127.0.0.1:\\([0-9]*\\) .*/\\1/p' "$log")`,
+    `  PGHOSTADDR=127.0.0.1 ${psql}`,
+    ')',
   ]
 }
 
