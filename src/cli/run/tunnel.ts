@@ -1,5 +1,6 @@
 /** Gives the commands that log in to a database the plugin's tunnel. */
 import type { ClusterOptions } from '../../cluster/connect.ts'
+import { fieldAt, message } from '../../core/message.ts'
 import type { OpenTunnel } from '../../import/connect.ts'
 import { ImportError } from '../../import/findings.ts'
 import { KubectlError } from '../../kubectl/exit-codes.ts'
@@ -14,15 +15,16 @@ export function tunnelsThrough({ path, context }: ClusterOptions): OpenTunnel {
     const kubectl = await openKubectl(flags)
     const failure = `the Service ${namespace}/${forward.resource.replace('svc/', '')} cannot be reached through a tunnel`
     if (!kubectl)
-      throw new ImportError(`${failure}: install kubectl, or give a --host that this machine can reach`)
+      throw new ImportError(
+        message`${failure}: install kubectl, or give a ${fieldAt('server.host')} that this machine can reach`,
+      )
     const describe = (error: KubectlError) =>
       `${failure}: ${error instanceof TunnelError ? error.reason : error.message}`
     const report = (error: KubectlError) => complain(describe(error))
     return openTunnel(forward, { kubectl, namespace, flags }, report).catch((error: unknown) => {
       if (!(error instanceof KubectlError)) throw error
-      const advice =
-        "Check --host and --port, that the server's pod runs, and that you may create pods/portforward"
-      throw new ImportError(`${describe(error)}. ${advice}`)
+      const advice = message`Check ${fieldAt('server.host')} and ${fieldAt('server.port')}, that the server's pod runs, and that you may create pods/portforward`
+      throw new ImportError(message`${describe(error)}. ${advice}`)
     })
   }
 }

@@ -2,6 +2,7 @@
 
 import type { V1Service } from '@kubernetes/client-node'
 import { type ClusterReader, ReadError } from '../../cluster/reader.ts'
+import { fieldAt, message } from '../../core/message.ts'
 import { listReadyPods, type PodPort, slicesOf } from '../../k8s/endpoint-slices.ts'
 import type { ServerSpec } from '../../operator/account-set.ts'
 import { ImportError } from '../findings.ts'
@@ -28,13 +29,15 @@ export async function findServiceOf(reader: ClusterReader, host: string): Promis
     const clusterDomains = await readClusterDomains(reader)
     if (clusterDomains.length === 0 && (await readService().catch(undefinedIfUnreadable)))
       throw new ImportError(
-        `the host ${host} may be the Service ${namespace}/${name} or a server outside the cluster, because the cluster's domain cannot be read from the ConfigMap kube-system/coredns. For the Service, give --host ${name}.${namespace}.svc. Otherwise give another name of the server, or its address`,
+        message`the host ${host} may be the Service ${namespace}/${name} or a server outside the cluster, because the cluster's domain cannot be read from the ConfigMap kube-system/coredns. For the Service, give ${fieldAt('server.host')} ${name}.${namespace}.svc. Otherwise give another name of the server, or its address`,
       )
     if (!clusterDomains.includes(domain)) return undefined
   }
   const service = await readService()
   if (service) return service
-  throw new ImportError(`the namespace ${namespace} has no Service "${name}": correct --host or --namespace`)
+  throw new ImportError(
+    message`the namespace ${namespace} has no Service "${name}": correct ${fieldAt('server.host')} or --namespace`,
+  )
 }
 
 /** Reports a wrong name or port before the tunnel is opened, whose own error would not name the setting. */
@@ -46,11 +49,11 @@ export async function requireTunnelService(
   const service = await reader.get('v1/services', name, namespace)
   if (!service)
     throw new ImportError(
-      `the namespace ${namespace} has no Service "${name}": create the relay, or correct --tunnel-service (spec.server.tunnel.service)`,
+      message`the namespace ${namespace} has no Service "${name}": deploy the relay, or correct ${fieldAt('server.tunnel.service')}`,
     )
   if (!service.spec?.ports?.some((each) => each.port === port))
     throw new ImportError(
-      `the Service ${namespace}/${name} has no port ${port}: correct --tunnel-port (spec.server.tunnel.port)`,
+      message`the Service ${namespace}/${name} has no port ${String(port)}: correct ${fieldAt('server.tunnel.port')}`,
     )
 }
 

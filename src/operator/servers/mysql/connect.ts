@@ -6,6 +6,7 @@ import type { Endpoint, HostAndPort } from '../../database.ts'
 import { withClient } from '../access.ts'
 import { type Connection, IDLE_SECONDS, LOCK_WAIT_SECONDS } from '../connection.ts'
 import { nameOf, notPrepared, Outage, Rejection } from '../errors.ts'
+import { tryEachPassword } from '../passwords.ts'
 import { accessCalls } from './access.ts'
 import { type AdminCapabilities, createAdminUserCheck, requireWritable } from './admin-user.ts'
 import { applyChange } from './alter-user.ts'
@@ -54,7 +55,9 @@ export async function connectWith(
 
 /** Runs `work` on a second connection to the same server. */
 function onSecondConnection(server: Server, signal: AbortSignal, work: (second: Server) => Promise<void>) {
-  return withClient(openClient(server.endpoint, server.host), signal, async ({ query }) => {
+  // The password or token may have changed since the first connection.
+  const opening = tryEachPassword(openClient)(server.endpoint, server.host)
+  return withClient(opening, signal, async ({ query }) => {
     await query(`${SET_UP}, sql_mode = '${server.dialect.sqlMode}'`)
     await work({ ...server, query })
   })

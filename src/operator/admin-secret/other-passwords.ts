@@ -1,1 +1,0 @@
-export { tryEachPassword } from '../servers/passwords.ts'
