@@ -31,6 +31,9 @@ const SPECS = {
         replicas: ['orders-ro', '[::1]:5432'],
         tls: { caSecret: 'ca' },
         clientTLS: { mode: 'verify-ca', caSecret: 'ca' },
+        adminAuth: 'token',
+        poolerAuth: { user: 'pgbouncer' },
+        tunnel: { service: 'orders-relay', port: 5432 },
       },
       accounts: [
         { name: 'web', access: 'owner', deliverTo: 'shop/orders' },

@@ -12,6 +12,7 @@ import { build, objectsIn } from '../support/control-plane/shipped.ts'
 import { type ControlPlane, startControlPlane } from '../support/control-plane/start.ts'
 import type { Anything } from '../support/kube.ts'
 import { readObjects } from '../support/pages/page.ts'
+import { checkObjects } from '../support/processes/check.ts'
 import { succeed } from '../support/processes/command.ts'
 import { program } from '../support/tools/programs.ts'
 import { testPeoplePolicy } from './people-policy.ts'
@@ -261,6 +262,43 @@ describe("the operator's token", () => {
   })
 })
 
+const OPT_INS = {
+  adminAuth: 'token',
+  poolerAuth: { user: 'pgbouncer' },
+  tunnel: { service: 'orders-relay', port: 5432 },
+}
+
+describe('the API server and check agree', () => {
+  const NEEDS_TLS = 'adminAuth token requires tls.mode verify-full or verify-ca'
+
+  test.each([
+    OPT_INS,
+    { adminAuth: 'token', tls: { caSecret: 'ca' } },
+    { adminAuth: 'token', tls: { mode: 'verify-ca' }, engine: 'mysql' },
+    { adminAuth: 'password', tls: { mode: 'disable' } },
+  ])('that %j is valid', async (server) => {
+    const set = accountSet('new', server)
+    expect(await asAdmin('POST', SETS + DRY, set)).toMatchObject({ code: 201 })
+    expect(await checkObjects([set])).toMatchObject({ code: 0 })
+  })
+
+  test.each([
+    [{ adminAuth: 'token', tls: { mode: 'require' } }, NEEDS_TLS],
+    [{ adminAuth: 'token', tls: { mode: 'disable' } }, NEEDS_TLS],
+    [{ adminAuth: 'iam' }, 'spec.server.adminAuth'],
+    [{ poolerAuth: { user: 'pgbouncer' }, engine: 'mysql' }, 'poolerAuth is only for PostgreSQL'],
+    [{ poolerAuth: {} }, 'spec.server.poolerAuth.user'],
+    [{ tunnel: { service: 'relay' } }, 'spec.server.tunnel.port'],
+    [{ tunnel: { service: 'relay', port: 65_536 } }, 'spec.server.tunnel.port'],
+    [{ tunnel: { service: 'relay.other', port: 5432 } }, 'spec.server.tunnel.service'],
+  ])('that %j is invalid', async (server, message) => {
+    const set = accountSet('new', server)
+    expect(await asAdmin('POST', SETS + DRY, set)).toMatchObject(refusal(message))
+    const { code, stdout, stderr } = await checkObjects([set])
+    expect([code, stdout + stderr]).toEqual([1, expect.stringContaining(message)])
+  })
+})
+
 describe('the author of an AccountSet', () => {
   const needs = (secret: string) => refusal(`you need the right to get the Secret ${secret} that`, 403)
   const change = (user: string, patch: object) => asUser(user, 'PATCH', `${SETS}/orders${DRY}`, patch)
@@ -287,9 +325,25 @@ describe('the author of an AccountSet', () => {
     { adminSecretKeys: { host: 'password' } },
     { owners: ['app'] },
     { additionalDatabases: ['billing'] },
+    ...Object.entries(OPT_INS).map(([field, value]) => ({ [field]: value })),
   ])('must be allowed to read the admin Secret to set %j', async (server) => {
     expect(await change('editor', { spec: { server } })).toMatchObject(needs('admin'))
     expect(await change('owner', { spec: { server } })).toMatchObject({ code: 200 })
+  })
+
+  test.each([
+    { adminAuth: 'password' },
+    { adminAuth: null },
+    { poolerAuth: { user: 'other' } },
+    { poolerAuth: null },
+    { tunnel: { service: 'other' } },
+    { tunnel: { port: 5433 } },
+    { tunnel: null },
+  ])('must be allowed to read the admin Secret to change an existing field to %j', async (server) => {
+    await plane.apply([accountSet('opted-in', OPT_INS)])
+    const patch = (user: string) => asUser(user, 'PATCH', `${SETS}/opted-in${DRY}`, { spec: { server } })
+    expect(await patch('editor')).toMatchObject(needs('admin'))
+    expect(await patch('owner')).toMatchObject({ code: 200 })
   })
 
   test('must be allowed to read a new admin Secret', async () => {

@@ -30,6 +30,8 @@ export const IMAGES = {
   pgbouncer: 'ghcr.io/cloudnative-pg/pgbouncer:1.25.1',
   mariadb: 'docker.io/library/mariadb:10.11',
   nginx: 'docker.io/library/nginx:stable',
+  /** Holds Debian's 2.6. */
+  haproxy: 'docker.io/library/haproxy:3.2',
   traefik: 'docker.io/library/traefik:v3.7.1',
   /** Holds Debian's 18.16. */
   clickhouse: 'docker.io/clickhouse/clickhouse-server:25.8',
@@ -82,6 +84,7 @@ const RECIPES: readonly Recipe[] = [
   [OF_DEBIAN, debian],
   [OF_MINTONCE, mintonce],
   [[IMAGES.traefik], traefik],
+  [[IMAGES.haproxy], haproxy],
   [[IMAGES.clickhouse], clickhouse],
   [[IMAGES.valkey], valkey],
   [OF_POSTGRES_18, postgres18],
@@ -223,6 +226,10 @@ function pgbouncer(): Promise<Archive> {
     await writeFile(join(dirname(root), 'Containerfile'), 'FROM scratch\nCOPY root /')
     return [dirname(root)]
   })
+}
+
+function haproxy(): Promise<Archive> {
+  return ofPackages(IMAGES.haproxy, { withDependencies: ['haproxy'], alone: [] }, {}, ['ENV PATH=/usr/sbin'])
 }
 
 function wordpress(): Promise<Archive> {

@@ -114,7 +114,9 @@ const kubelet = await file('kubelet.json', {
   // A mounted Secret changes this long after a write. A minute is the default.
   syncFrequency: sized({ usual: '10s', soak: '1m' }),
 })
-const corefile = `. {\nbind ${ADDRESS}\nkubernetes cluster.local {\nkubeconfig ${plane.kubeconfig} mintonce-test\n}\n}\n`
+/** A test writes the hostnames of servers outside the cluster into this file. */
+const hosts = await file('hosts', '')
+const corefile = `. {\nbind ${ADDRESS}\nhosts ${hosts} {\nreload 1s\nfallthrough\n}\nkubernetes cluster.local {\nkubeconfig ${plane.kubeconfig} mintonce-test\n}\n}\n`
 await start('kubelet', admin, node, `--config=${kubelet}`, `--node-ip=${ADDRESS}`)
 await start('kube-scheduler', admin, '--leader-elect=false', '--secure-port=0')
 await start(
@@ -147,6 +149,8 @@ const env = {
   KUBECACHEDIR: join(FOLDER, 'kubectl-cache'),
   TEST_IMAGE: IMAGES.mintonce,
   ON_TEST_NODE: '1',
+  TEST_NODE_ADDRESS: ADDRESS,
+  TEST_NODE_HOSTS: hosts,
   PATH: [
     dirname(process.execPath),
     dirname(plane.binaries.kubectl),

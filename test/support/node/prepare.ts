@@ -22,6 +22,7 @@ const UNUSED_BY: Readonly<Record<string, readonly string[]>> = {
     IMAGES.postgres18,
     IMAGES.pgbouncer,
     IMAGES.traefik,
+    IMAGES.haproxy,
     IMAGES.valkey,
     IMAGES.wordpress,
     IMAGES.django,
