@@ -1,9 +1,9 @@
 /** Real servers that hand the admin user's password to an external checker, as a managed service does with a token. */
 import { once } from 'node:events'
-import { mkdir, writeFile } from 'node:fs/promises'
 import { globSync } from 'node:fs'
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { type AddressInfo, createServer } from 'node:net'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { copyFromDebian, mariadbInstallation, prepare, serve } from '../support/databases/mysql.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'
 import { createCa, type DatabaseServer, HOST } from '../support/databases/server.ts'
@@ -49,7 +49,10 @@ export async function startPostgresqlWithLdap(): Promise<TokenServer> {
   const { username } = server.endpoint
   const [{ hba_file: file } = {}] = await server.asAdmin('SHOW hba_file')
   const ldap = `ldap ldapserver=${HOST} ldapport=${port} ldapprefix="cn="`
-  await writeFile(String(file), `hostssl all ${username} ${HOST}/32 ${ldap}\nhost all all ${HOST}/32 scram-sha-256\n`)
+  await writeFile(
+    String(file),
+    `hostssl all ${username} ${HOST}/32 ${ldap}\nhost all all ${HOST}/32 scram-sha-256\n`,
+  )
   await server.asAdmin(`ALTER ROLE ${username} PASSWORD NULL`)
   await server.asAdmin('SELECT pg_reload_conf()')
   return {
@@ -67,7 +70,8 @@ export async function startPostgresqlWithLdap(): Promise<TokenServer> {
 /** Returns a script that starts `program` with its PAM configuration in the server's folder, instead of /etc/pam.d. */
 async function withPrivatePam(place: Place, program: string, tokenFile: string): Promise<string> {
   const root = await unpackedFromDebian('libpam-wrapper')
-  const copy = (pattern: string) => copyFromDebian(place, 'libpam-wrapper', globSync(pattern, { cwd: root })[0] ?? pattern)
+  const copy = (pattern: string) =>
+    copyFromDebian(place, 'libpam-wrapper', globSync(pattern, { cwd: root })[0] ?? pattern)
   const wrapper = await copy('usr/lib/*/libpam_wrapper.so')
   const exportItems = await copy('usr/lib/*/pam_wrapper/pam_get_items.so')
   const checker = join(place.folder, 'check-token')
@@ -88,6 +92,14 @@ async function withPrivatePam(place: Place, program: string, tokenFile: string):
   return script
 }
 
+/** pam_wrapper copies the configuration to /tmp, and cannot remove it when the server is killed. */
+async function removePamCopies({ folder }: Place): Promise<void> {
+  for (const file of globSync('/tmp/pam.*/mysql')) {
+    const rules = await readFile(file, 'utf8').catch(() => '')
+    if (rules.includes(folder)) await rm(dirname(file), { recursive: true, force: true })
+  }
+}
+
 export async function startMariadbWithPam(flags: readonly string[]): Promise<TokenServer> {
   const installation = await mariadbInstallation({})
   return installation.inPlace('mariadb-pam', async (place) => {
@@ -99,6 +111,10 @@ export async function startMariadbWithPam(flags: readonly string[]): Promise<Tok
     const server = await prepare(withPam, place, authority, served)
     const { username } = server.endpoint
     await server.asAdmin(`ALTER USER ${username}@'%' IDENTIFIED VIA pam`)
-    return { ...server, accept: (token) => writeFile(tokenFile, token) }
+    return {
+      ...server,
+      accept: (token) => writeFile(tokenFile, token),
+      stop: () => server.stop().finally(() => removePamCopies(place)),
+    }
   })
 }

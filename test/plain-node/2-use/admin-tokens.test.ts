@@ -17,7 +17,11 @@ import { command } from '../../support/processes/command.ts'
 import { installed } from '../../support/tools/path.ts'
 
 const EXAMPLE = 'examples/admin-token'
-const AZURE = { AZURE_CLIENT_ID: 'client', AZURE_TENANT_ID: 'tenant', AZURE_FEDERATED_TOKEN_FILE: '/federated' }
+const AZURE = {
+  AZURE_CLIENT_ID: 'client',
+  AZURE_TENANT_ID: 'tenant',
+  AZURE_FEDERATED_TOKEN_FILE: '/federated',
+}
 
 /** It logs its arguments. */
 const STAND_IN = `#!/bin/sh
@@ -39,7 +43,12 @@ async function withStandIns(recipe: string, token: string, exitCode = 0): Promis
   cronJob.spec.jobTemplate.spec.backoffLimit = 0
   const { initContainers, containers, volumes } = cronJob.spec.jobTemplate.spec.template.spec
   const [[fetch], [store]] = [initContainers, containers]
-  const env = { ...AZURE, PATH: '/stand-ins:/usr/bin:/bin', STAND_IN_TOKEN: token, STAND_IN_CODE: `${exitCode}` }
+  const env = {
+    ...AZURE,
+    PATH: '/stand-ins:/usr/bin:/bin',
+    STAND_IN_TOKEN: token,
+    STAND_IN_CODE: `${exitCode}`,
+  }
   fetch.image = IMAGES.node
   fetch.env.push(...Object.entries(env).map(([name, value]) => ({ name, value })))
   fetch.volumeMounts.push({ name: 'stand-ins', mountPath: '/stand-ins' })
@@ -57,7 +66,10 @@ async function runJob(name: string): Promise<{ readonly succeeded: boolean; read
   await kubectl(`-n db create job ${name} --from=cronjob/orders-admin-token`)
   await kubectl(`-n db wait job/${name} --timeout=3m --for=jsonpath={.status.conditions[0].type}`)
   const { status } = await get(`-n db job ${name}`)
-  return { succeeded: !/^Fail/.test(status.conditions[0].type), log: await kubectl(`-n db logs job/${name} -c fetch`) }
+  return {
+    succeeded: !/^Fail/.test(status.conditions[0].type),
+    log: await kubectl(`-n db logs job/${name} -c fetch`),
+  }
 }
 
 const storedToken = async (): Promise<string> => atob((await get('-n db secret orders-admin')).data.password)

@@ -38,7 +38,12 @@ const asMember = (...args: readonly string[]) => command('kubectl', args, { env:
 const mint = (...args: readonly string[]) => asMember('mint', '-n', 'db', 'orders.analysts', ...args)
 
 /** The mode and the hostname that psql has verified, and the address from which the server sees it. */
-const DESCRIBE_SESSION = ['--', 'sh', '-c', 'echo $PGSSLMODE $PGHOST $(psql -XAtc "select inet_client_addr()")']
+const DESCRIBE_SESSION = [
+  '--',
+  'sh',
+  '-c',
+  'echo $PGSSLMODE $PGHOST $(psql -XAtc "select inet_client_addr()")',
+]
 
 const relayAddress = async (): Promise<string> => (await get('-n db pod orders-relay-0')).status.podIP
 
@@ -48,6 +53,7 @@ async function findTunnelProblems(): Promise<readonly string[]> {
 }
 
 beforeAll(async () => {
+  await withOperator()
   server = await startOutsideServer(HOST)
   await server.asSuperuser('CREATE ROLE app')
   await server.asSuperuser('CREATE DATABASE app OWNER app')
@@ -55,7 +61,6 @@ beforeAll(async () => {
     block.startsWith('kubectl mint') ? `export KUBECONFIG=${member}\n${block}` : block,
   )
   member = await signIn(page.folder, 'maria@example.org', 'analysts')
-  await withOperator()
   await apply([
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'db' } },
     secret('orders-admin', { username: 'postgres', password: server.password }),
@@ -95,7 +100,15 @@ test("psql verifies the server's hostname", async () => {
 })
 
 test('the member has a tunnel to no other pod, and the pod network cannot reach the relay', async () => {
-  const forward = await asMember('auth', 'can-i', '-n', 'db', 'create', 'pods/other-0', '--subresource=portforward')
+  const forward = await asMember(
+    'auth',
+    'can-i',
+    '-n',
+    'db',
+    'create',
+    'pods/other-0',
+    '--subresource=portforward',
+  )
   expect(forward.stdout).toBe('no\n')
   const socket = connect(5432, await relayAddress())
   await expect(once(socket, 'connect').finally(() => socket.destroy())).rejects.toThrow('ECONNREFUSED')
@@ -131,7 +144,8 @@ test('import, its psql.sh and import verify use the relay', async () => {
       spec: { selector: { matchLabels: labels }, template },
     },
   ])
-  const inFolder = (program: string, ...args: readonly string[]) => command(program, args, { cwd: page.folder })
+  const inFolder = (program: string, ...args: readonly string[]) =>
+    command(program, args, { cwd: page.folder })
 
   expect(await page.run('#relay-import')).toContain(`${HOST}:5432, database shop`)
   await writeFile(join(page.folder, 'probe.sql'), 'select inet_client_addr();')

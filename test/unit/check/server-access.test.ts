@@ -39,5 +39,7 @@ test.each([
 
 test('a manifest that would overwrite the token gets a warning', async () => {
   const secret = { ...SECRET, stringData: { ...SECRET.stringData, password: '' } }
-  expect(await warningsOf([WITH_TOKEN, secret])).toEqual([expect.stringContaining('overwrites the current token')])
+  expect(await warningsOf([WITH_TOKEN, secret])).toEqual([
+    expect.stringContaining('overwrites the current token'),
+  ])
 })

@@ -17,7 +17,10 @@ test.each([
     const managedFields = ages.map((age) => ({ time: ago(age) }))
     return Response.json({ metadata: {}, items: [{ metadata: { name: 'admin', managedFields } }] })
   })
-  const set: Anything = { metadata: { name: 'orders', namespace: 'db' }, spec: { server: { adminAuth, adminSecret: 'admin' } } }
+  const set: Anything = {
+    metadata: { name: 'orders', namespace: 'db' },
+    spec: { server: { adminAuth, adminSecret: 'admin' } },
+  }
   const problems = (await checkAdminToken(reader, set)).map(({ problem }) => problem)
   expect(problems).toEqual(Array(count).fill(expect.stringContaining('has probably expired')))
 })

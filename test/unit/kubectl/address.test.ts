@@ -31,6 +31,10 @@ test.each([
   [undefined, POOLER],
 ])('through %s, a client verifies %j', (resource, expected) => {
   const status = { username: 'jane', issuedAt: '', ...POOLER, tunnel: { ...RELAY, ...SERVER } }
-  const route = resource ? { namespace: 'db', forward: { text: '', resource, localPort: 0, port: '1' } } : undefined
-  expect(atEndOfRoute({ metadata: { name: 'a', namespace: 'db' }, status }, route).status).toMatchObject(expected)
+  const route = resource
+    ? { namespace: 'db', forward: { text: '', resource, localPort: 0, port: '1' } }
+    : undefined
+  expect(atEndOfRoute({ metadata: { name: 'a', namespace: 'db' }, status }, route).status).toMatchObject(
+    expected,
+  )
 })

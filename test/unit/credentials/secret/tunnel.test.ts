@@ -10,8 +10,15 @@ const TEAM = 'credentials/orders.analysts'
 test.each(['', 'relay', 'relay:0', 'relay:65536', 'relay.other:5432', '--help:1', '../pods/x:1', 'a:1\n'])(
   'the annotation %j is ignored, with an explanation',
   (text) => {
-    const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'a', annotations: { [TUNNEL]: text } } } as const
-    expect(readTunnel(secret)).toEqual({ tunnel: undefined, problems: [expect.stringContaining('SERVICE:PORT')] })
+    const secret = {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { name: 'a', annotations: { [TUNNEL]: text } },
+    } as const
+    expect(readTunnel(secret)).toEqual({
+      tunnel: undefined,
+      problems: [expect.stringContaining('SERVICE:PORT')],
+    })
   },
 )
 

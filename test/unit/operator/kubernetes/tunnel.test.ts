@@ -7,7 +7,13 @@ import { AUTHORITIES } from '../../../support/samples/authorities.ts'
 const { first: SERVER_CA, second: POOLER_CA } = AUTHORITIES
 const KEY = '-----BEGIN PRIVATE KEY-----\nMIIEvQIBADANBg==\n-----END PRIVATE KEY-----\n'
 const RELAY = { service: 'relay', port: 6000 }
-const SERVER = { engine: 'postgresql', adminSecret: 'admin', host: 'db.example.org', database: 'app', tunnel: RELAY } as const
+const SERVER = {
+  engine: 'postgresql',
+  adminSecret: 'admin',
+  host: 'db.example.org',
+  database: 'app',
+  tunnel: RELAY,
+} as const
 const POOLER = { clientHost: 'pooler:6432', clientTLS: { mode: 'verify-ca', caSecret: 'pooler' } }
 const ADDRESS = 'postgresql://db.example.org:5432/app'
 const VERIFIED = { mode: 'verify-full', ca: SERVER_CA }
@@ -29,7 +35,10 @@ test.each([
   [{ tls: { mode: 'require' } }, { ...RELAY, tls: { mode: 'require' } }],
   [{ tls: { mode: 'require' }, clientTLS: { mode: 'verify-full' } }, RELAY],
   [POOLER, { ...RELAY, address: ADDRESS, tls: VERIFIED }],
-  [{ ...POOLER, tls: { mode: 'disable' } }, { ...RELAY, address: ADDRESS, tls: { mode: 'disable' } }],
+  [
+    { ...POOLER, tls: { mode: 'disable' } },
+    { ...RELAY, address: ADDRESS, tls: { mode: 'disable' } },
+  ],
 ])('the tunnel of a server with %j', async (server, expected) => {
   const world = await worldWith(server)
   expect([world.ready().reason, tunnelOf(world)]).toEqual(['Applied', expected])
@@ -54,5 +63,7 @@ test('removing the field removes all its annotations', async () => {
 test('a CA that is too large is reported, and clients still verify the server', async () => {
   const world = await worldWith({}, SERVER_CA.repeat(100))
   expect(tunnelOf(world)?.tls).toEqual({ mode: 'verify-full' })
-  expect(world.ready().message).toContain('for spec.server.tunnel, ca.crt in Secret "admin" has more than 16 KiB')
+  expect(world.ready().message).toContain(
+    'for spec.server.tunnel, ca.crt in Secret "admin" has more than 16 KiB',
+  )
 })
