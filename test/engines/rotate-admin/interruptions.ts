@@ -73,6 +73,7 @@ export function testInterruptions(kit: Kit): void {
 
   test.each(NUMBERED_STEPS)('loses its connection at step %i, %s, and resumes after two other runs', async (stepNumber) => {
     const place = await createPlace(kit)
+    await place.settle()
     const stalled = await place.stallAt(stepNumber)
     stalled.disconnect()
     for (const _ of [1, 2]) expect((await place.rotate()).code).toBe(0)

@@ -397,19 +397,20 @@ describe('trouble', () => {
     expect(world.server.closed).toBe(1)
   })
 
-  test('the connection stays until the admin Secret changes, which a refused login finds at once', async () => {
+  test('the connection survives a new admin password, and is replaced for a new admin user', async () => {
     const world = await readyWorld([JANE])
     world.clock.aheadMs += RESYNC_MS
     expect(await world.reconcile()).toEqual(['get admin'])
     world.store(secretWith('admin', { username: 'admin', password: 'second' }))
     world.clock.aheadMs += RESYNC_MS
     await world.reconcile()
-    world.store(secretWith('admin', { username: 'admin', password: 'third' }))
+    expect(world.server.opened[0]?.passwordSource?.current().password).toBe('second')
+    world.store(secretWith('admin', { username: 'other', password: 'third' }))
     world.server.problem = { reason: 'LoginRefused', message: 'no' }
     await world.reconcile()
     await world.reconcile()
-    expect(world.server.opened.map(({ password }) => password)).toEqual(['admin-password', 'second', 'third'])
-    expect(world.server.closed).toBe(2)
+    expect(world.server.opened.map(({ password }) => password)).toEqual(['admin-password', 'third'])
+    expect(world.server.closed).toBe(1)
   })
 
   test('a failed call shows in the status only if it lasts', async () => {

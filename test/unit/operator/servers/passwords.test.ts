@@ -52,3 +52,25 @@ test('it starts with the password that worked last, and goes back when that one 
   Object.assign(errors, { a: undefined, b: wrong('old') })
   expect([await logIn(), tried]).toEqual(['accepted', ['a', 'b', 'b', 'b', 'a']])
 })
+
+test('reads the Secret again only after every known password was rejected, and tries each password once', async () => {
+  const errors = { a: wrong('first'), b: wrong('second'), c: undefined as Outage | undefined }
+  const steps: unknown[] = []
+  let passwords = { password: 'a', otherPasswords: ['b'] }
+  const passwordSource = {
+    current: () => passwords,
+    async refresh() {
+      steps.push('refresh')
+      passwords = { password: 'b', otherPasswords: ['c'] }
+    },
+  }
+  const connect = tryEachPassword(async ({ password }) => {
+    steps.push(password)
+    const error = errors[password as keyof typeof errors]
+    if (error) throw error
+  })
+  await connect({ ...ENDPOINT, passwordSource }, ENDPOINT)
+  errors.c = wrong('third')
+  await expect(connect({ ...ENDPOINT, passwordSource }, ENDPOINT)).rejects.toThrow('third')
+  expect(steps).toEqual(['a', 'b', 'refresh', 'c', 'c', 'b', 'refresh'])
+})
