@@ -22,7 +22,9 @@ const NAMESPACE_FLAGS = ['-n', '--namespace']
 export function readAdminRotation(object: Json): AdminRotation | undefined {
   if (object.kind !== 'CronJob') return undefined
   const { containers } = read(POD, at(object, 'spec', 'jobTemplate', 'spec', 'template', 'spec'))
-  const line = containers.map(({ command, args }) => [...command, ...args]).find((each) => each.includes('rotate-admin'))
+  const line = containers
+    .map(({ command, args }) => [...command, ...args])
+    .find((each) => each.includes('rotate-admin'))
   if (!line) return undefined
 
   const words = line.slice(line.indexOf('rotate-admin') + 1).flatMap((word) => word.split('='))

@@ -49,7 +49,14 @@ export type Command =
   | ConvertCommand
 
 const GROUPS = {
-  'Everyday commands:': [declareImport, declareRotate, declareRotateAdmin, declareUi, declareDemo, declareDev],
+  'Everyday commands:': [
+    declareImport,
+    declareRotate,
+    declareRotateAdmin,
+    declareUi,
+    declareDemo,
+    declareDev,
+  ],
   'Diagnostics:': [declareCheck, declareDoctor],
   'Controllers and scheduled jobs:': [declareDeliver, declareOperator, declareExpire],
   'Platform commands:': [declareSweep, declareAdoptAndSeed, declareConvert, declareDefinitionCheck],

@@ -187,7 +187,8 @@ function createFilter({ accounts, logins }: Subjects, namespaces: ReadonlySet<st
     const consumers = CONSUMER_KINDS.includes(entry.kind)
       ? [...entry.consumers].filter(([name]) => isOurs(name))
       : []
-    const matters = references.length > 0 || consumers.length > 0 || entry.alteredRoles.size > 0 || entry.adminRotation
+    const matters =
+      references.length > 0 || consumers.length > 0 || entry.alteredRoles.size > 0 || entry.adminRotation
     return matters ? { ...entry, references, consumers: new Map(consumers) } : undefined
   }
 }

@@ -22,7 +22,8 @@ export function createCluster(fetch: Fetch): Cluster {
   return {
     async listAccountSets(namespace) {
       const list = objects.listNamespacedCustomObject({ ...ACCOUNT_SETS, namespace })
-      return (await call<{ items: AccountSet[] }>(`list the AccountSets in namespace ${namespace}`, list)).items
+      return (await call<{ items: AccountSet[] }>(`list the AccountSets in namespace ${namespace}`, list))
+        .items
     },
 
     getSecret: (namespace, name) =>

@@ -20,7 +20,8 @@ export interface Follower extends Pick<Endpoint, 'replicas'> {
   readonly name: string
 }
 
-const describeUser = (endpoint: Endpoint): string => `${JSON.stringify(endpoint.username)} on ${nameOf(endpoint)}`
+const describeUser = (endpoint: Endpoint): string =>
+  `${JSON.stringify(endpoint.username)} on ${nameOf(endpoint)}`
 
 /** Undefined if the operator cannot use the Secret for this AccountSet. TLS has no bearing on which password it reads. */
 function readAs({ metadata, spec }: AccountSet, secret: Secret): Endpoint | undefined {
@@ -33,7 +34,11 @@ function readAs({ metadata, spec }: AccountSet, secret: Secret): Endpoint | unde
 }
 
 /** `readers` are the AccountSets that name the Secret. Returns those that get the new password. */
-export function checkReaders(readers: readonly AccountSet[], rotated: Endpoint, preview: Preview): readonly Follower[] {
+export function checkReaders(
+  readers: readonly AccountSet[],
+  rotated: Endpoint,
+  preview: Preview,
+): readonly Follower[] {
   const secretName = `Secret "${preview.before.metadata.name}"`
   const followers: Follower[] = []
   for (const set of readers) {

@@ -50,5 +50,7 @@ export async function waitForReplicas(
   }
 
   for (const replica of new Map(endpoint.replicas.map((each) => [nameOf(each), each])).values())
-    await services.withRoute({ ...endpoint, ...replica }, server, waitForEachAddress).catch(warnOfUnchecked(replica))
+    await services
+      .withRoute({ ...endpoint, ...replica }, server, waitForEachAddress)
+      .catch(warnOfUnchecked(replica))
 }

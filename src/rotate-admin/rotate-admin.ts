@@ -13,8 +13,8 @@ import { CallError, isConflict } from '../controller/call-error.ts'
 import { ExplainedError } from '../core/message.ts'
 import { visible } from '../core/text.ts'
 import { generatePassword } from '../credentials/password.ts'
-import { formats } from '../formats/index.ts'
 import type { Format } from '../formats/format.ts'
+import { formats } from '../formats/index.ts'
 import { nextKeyOf } from '../operator/admin-secret/rotation.ts'
 import type { HostAndPort } from '../operator/database.ts'
 import { IDLE_SECONDS } from '../operator/servers/connection.ts'
@@ -40,10 +40,15 @@ const LOCK_WAIT_MS = (IDLE_SECONDS + 30) * 1000
 const LOCK_POLL_MS = 500
 
 /** Returns the exit code. */
-export async function rotateAdmin(services: RotateAdminServices, options: RotateAdminOptions): Promise<number> {
+export async function rotateAdmin(
+  services: RotateAdminServices,
+  options: RotateAdminOptions,
+): Promise<number> {
   try {
     const target = await findTarget(services.cluster, options.namespace, options.name)
-    await services.withRoute(target.endpoint, target.set.spec.server, (host) => lockAndRotate(services, target, host, options))
+    await services.withRoute(target.endpoint, target.set.spec.server, (host) =>
+      lockAndRotate(services, target, host, options),
+    )
     return 0
   } catch (error) {
     if (!isExplained(error)) throw error
@@ -52,7 +57,8 @@ export async function rotateAdmin(services: RotateAdminServices, options: Rotate
   }
 }
 
-const isExplained = (error: unknown): error is Error => error instanceof ExplainedError || error instanceof CallError
+const isExplained = (error: unknown): error is Error =>
+  error instanceof ExplainedError || error instanceof CallError
 
 async function lockAndRotate(
   services: RotateAdminServices,
@@ -113,7 +119,9 @@ async function rotate(services: RotateAdminServices, target: Target, locked: Loc
   const followers = checkReaders(target.readers, endpoint, { before, staged, promoted, password })
 
   if (accepted.previousKey !== undefined)
-    print(`The server has the earlier password from the key ${accepted.previousKey}, as it would after a restore.`)
+    print(
+      `The server has the earlier password from the key ${accepted.previousKey}, as it would after a restore.`,
+    )
   const stored = reused === undefined ? await cluster.updateSecret(staged) : before
   print(
     reused === undefined
@@ -122,7 +130,11 @@ async function rotate(services: RotateAdminServices, target: Target, locked: Loc
   )
   try {
     await changePassword(services, target, locked, password)
-    await waitForReplicas(services, server, { ...endpoint, password, replicas: followers.flatMap(({ replicas }) => replicas) })
+    await waitForReplicas(services, server, {
+      ...endpoint,
+      password,
+      replicas: followers.flatMap(({ replicas }) => replicas),
+    })
     await cluster.updateSecret(withNextPromoted(server, stored, accepted, now()))
   } catch (error) {
     if (!isExplained(error)) throw error
@@ -131,8 +143,12 @@ async function rotate(services: RotateAdminServices, target: Target, locked: Loc
       `${cause.replace(/\.$/, '')}. The operator tries both ${key} and ${nextKeyOf(key)}, so keep both keys, and run the command again to finish the rotation`,
     )
   }
-  print(`Moved the new password to the key ${key}. It is used by AccountSet ${followers.map(({ name }) => name).join(', ')}.`)
-  services.complain(`warning: any other copy of this password is now out of date, including backups of ${secretName}`)
+  print(
+    `Moved the new password to the key ${key}. It is used by AccountSet ${followers.map(({ name }) => name).join(', ')}.`,
+  )
+  services.complain(
+    `warning: any other copy of this password is now out of date, including backups of ${secretName}`,
+  )
 }
 
 async function changePassword(
@@ -147,5 +163,7 @@ async function changePassword(
 
   const newSession = await services.openSession({ ...endpoint, password }, host)
   newSession.close()
-  services.print(`Changed the password of ${visible(JSON.stringify(username))} on ${nameOf(host)}, and logged in with it.`)
+  services.print(
+    `Changed the password of ${visible(JSON.stringify(username))} on ${nameOf(host)}, and logged in with it.`,
+  )
 }

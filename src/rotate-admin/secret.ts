@@ -5,7 +5,12 @@ import type { Secret, StoredSecret } from '../k8s/objects.ts'
 import type { ServerSpec } from '../operator/account-set.ts'
 import { readText, readVerbatim } from '../operator/admin-secret/decode.ts'
 import { OTHER_KEYS, readAdminCredentials, SUPERUSERS } from '../operator/admin-secret/keys.ts'
-import { nextKeyOf, previousKeysOf, ROTATED_AT, ROTATION_STARTED_AT } from '../operator/admin-secret/rotation.ts'
+import {
+  nextKeyOf,
+  previousKeysOf,
+  ROTATED_AT,
+  ROTATION_STARTED_AT,
+} from '../operator/admin-secret/rotation.ts'
 import { RotationError } from './error.ts'
 
 /** A password that the server may have. */
@@ -29,7 +34,9 @@ export function listCandidates(server: ServerSpec, secret: Secret): readonly Can
     ...keys.flatMap((key) => read(key, key)),
     ...keys.flatMap((key) => read(key, nextKeyOf(key))),
     ...keys.flatMap((key) =>
-      previousKeysOf(key).flatMap((previousKey) => read(key, previousKey).map((each) => ({ ...each, previousKey }))),
+      previousKeysOf(key).flatMap((previousKey) =>
+        read(key, previousKey).map((each) => ({ ...each, previousKey })),
+      ),
     ),
   ]
 }
@@ -55,7 +62,9 @@ function findEmbeddingKey(secret: Secret, password: string): string | undefined 
   return Object.keys(secret.data ?? {}).find((key) => {
     const value = readText(secret, key) ?? ''
     const isCompound = /[:=]/.test(value) && !value.includes('-----BEGIN')
-    return isCompound && !readValues(secret, key).includes(password) && forms.some((form) => value.includes(form))
+    return (
+      isCompound && !readValues(secret, key).includes(password) && forms.some((form) => value.includes(form))
+    )
   })
 }
 

@@ -8,7 +8,11 @@ import type { OpenSession } from './servers/session.ts'
 export interface RotateAdminServices extends Pick<Deps, 'now' | 'randomBytes'> {
   readonly cluster: Cluster
   /** Runs `work` with the address at which this machine reaches the endpoint, which may be that of a tunnel. */
-  readonly withRoute: (endpoint: Endpoint, server: ServerSpec, work: (host: HostAndPort) => Promise<void>) => Promise<void>
+  readonly withRoute: (
+    endpoint: Endpoint,
+    server: ServerSpec,
+    work: (host: HostAndPort) => Promise<void>,
+  ) => Promise<void>
   readonly openSession: OpenSession
   readonly print: (line: string) => void
   readonly complain: (line: string) => void

@@ -20,7 +20,12 @@ export interface Target {
   readonly readSecret: () => Promise<StoredSecret>
 }
 
-const withoutPasswords = ({ password: _first, otherPasswords: _others, passwordHint: _hint, ...rest }: Endpoint) => rest
+const withoutPasswords = ({
+  password: _first,
+  otherPasswords: _others,
+  passwordHint: _hint,
+  ...rest
+}: Endpoint) => rest
 
 export async function findTarget(cluster: Cluster, namespace: string, name: string): Promise<Target> {
   const sets = await cluster.listAccountSets(namespace)
@@ -44,7 +49,9 @@ export async function findTarget(cluster: Cluster, namespace: string, name: stri
   async function readSecret(): Promise<StoredSecret> {
     const secret = await getSecret(server.adminSecret)
     if (isDeepStrictEqual(toEndpoint(secret), endpoint)) return secret
-    throw new RotationError(`the connection details in Secret "${server.adminSecret}" have changed. Run the command again`)
+    throw new RotationError(
+      `the connection details in Secret "${server.adminSecret}" have changed. Run the command again`,
+    )
   }
   const readers = sets.filter(({ spec }) => spec.server.adminSecret === server.adminSecret)
   return { set, readers, endpoint, readSecret }

@@ -38,7 +38,8 @@ async function render(values: object): Promise<Anything[]> {
   return objectsIn(yaml).filter(({ metadata }) => metadata.name.includes('rotate-admin'))
 }
 
-const ofKind = (objects: readonly Anything[], kind: string): Anything => objects.find((each) => each.kind === kind)
+const ofKind = (objects: readonly Anything[], kind: string): Anything =>
+  objects.find((each) => each.kind === kind)
 
 function readCommand(objects: readonly Anything[]) {
   const [{ command, args }] = ofKind(objects, 'CronJob').spec.jobTemplate.spec.template.spec.containers
@@ -64,12 +65,15 @@ test("the chart's objects grant the same permissions as the overlay with a CA Se
     `${overlay.replace('..', relative(folder, ROOT))}      ${codeOf('#admin-password-ca-rule')}`,
   )
   const built = objectsIn(await succeed('kubectl', ['kustomize', folder]))
-  for (const kind of ['ServiceAccount', 'Role', 'RoleBinding']) expect(ofKind(objects, kind)).toEqual(ofKind(built, kind))
+  for (const kind of ['ServiceAccount', 'Role', 'RoleBinding'])
+    expect(ofKind(objects, kind)).toEqual(ofKind(built, kind))
 })
 
 test('a long name is shortened to one that a CronJob can have', async () => {
   const accountSet = 'a-long-name-'.repeat(4).concat('1')
-  const objects = await render({ operator: { enabled: true, rotateAdmin: [{ ...ENTRY, accountSet, allowSuperuser: true }] } })
+  const objects = await render({
+    operator: { enabled: true, rotateAdmin: [{ ...ENTRY, accountSet, allowSuperuser: true }] },
+  })
   await plane.apply(objects)
   expect(readCommand(objects)).toMatchObject({ name: accountSet, allowSuperuser: true })
 })

@@ -13,18 +13,21 @@ const SET_UP = `SET NAMES utf8mb4, SESSION sql_mode = 'STRICT_ALL_TABLES', autoc
   wait_timeout = ${IDLE_SECONDS}, lock_wait_timeout = ${LOCK_WAIT_SECONDS}`
 
 /** A cloud's master user lacks SUPER, but can grant its global privileges. The least-privilege admin user cannot. */
-const SUPERUSER_GRANT = /^GRANT [A-Z0-9_, ]+ ON \*\.\* .*WITH GRANT OPTION|^GRANT [A-Z0-9_, ]*\b(ALL PRIVILEGES|SUPER|SYSTEM_USER)\b[A-Z0-9_, ]* ON \*\.\* /
+const SUPERUSER_GRANT =
+  /^GRANT [A-Z0-9_, ]+ ON \*\.\* .*WITH GRANT OPTION|^GRANT [A-Z0-9_, ]*\b(ALL PRIVILEGES|SUPER|SYSTEM_USER)\b[A-Z0-9_, ]* ON \*\.\* /
 
 const LOOPBACK = ['localhost', '127.0.0.1', '::1']
 
 /** On MariaDB, a role has an empty host. */
-const HOSTS = 'SELECT Host AS host FROM mysql.user WHERE CAST(User AS BINARY) = CAST(? AS BINARY) AND LENGTH(Host) > 0'
+const HOSTS =
+  'SELECT Host AS host FROM mysql.user WHERE CAST(User AS BINARY) = CAST(? AS BINARY) AND LENGTH(Host) > 0'
 
 const MARIADB_PLUGINS = `
   SELECT JSON_EXTRACT(Priv, '$.plugin', '$.auth_or[*].plugin') AS plugins FROM mysql.global_priv
   WHERE CONCAT(User, '@', Host) = CAST(CURRENT_USER() AS BINARY)`
 
-const LOCK_HOLDER = 'SELECT ID AS id, USER AS username FROM information_schema.PROCESSLIST WHERE ID = IS_USED_LOCK(?)'
+const LOCK_HOLDER =
+  'SELECT ID AS id, USER AS username FROM information_schema.PROCESSLIST WHERE ID = IS_USED_LOCK(?)'
 
 /** The account that the server has chosen for this connection. */
 async function readAccount(query: Query): Promise<{ readonly name: string; readonly host: string }> {

@@ -64,26 +64,32 @@ export function testInterruptions(kit: Kit): void {
     const first = await place.stallAt(stepNumber)
     const second = place.start()
     if (stepNumber < LOCKED_AT) await second.finished
-    else await eventually('the second run waits', () => second.output().includes('Waiting for the rotation lock'))
+    else
+      await eventually('the second run waits', () =>
+        second.output().includes('Waiting for the rotation lock'),
+      )
     first.resume()
     expect([(await first.finished).code, (await second.finished).code]).toEqual([0, 0])
     expect(place.secret()['previous-2']).toBe(place.firstPassword)
     await place.expectFinished()
   })
 
-  test.each(NUMBERED_STEPS)('loses its connection at step %i, %s, and resumes after two other runs', async (stepNumber) => {
-    const place = await createPlace(kit)
-    await place.settle()
-    const stalled = await place.stallAt(stepNumber)
-    stalled.disconnect()
-    for (const _ of [1, 2]) expect((await place.rotate()).code).toBe(0)
-    stalled.resume()
-    await stalled.finished
-    await place.expectRevokeWorks()
-    expect(await place.works(place.secret().password)).toBe(true)
-    expect((await place.rotate()).code).toBe(0)
-    await place.expectFinished()
-  })
+  test.each(NUMBERED_STEPS)(
+    'loses its connection at step %i, %s, and resumes after two other runs',
+    async (stepNumber) => {
+      const place = await createPlace(kit)
+      await place.settle()
+      const stalled = await place.stallAt(stepNumber)
+      stalled.disconnect()
+      for (const _ of [1, 2]) expect((await place.rotate()).code).toBe(0)
+      stalled.resume()
+      await stalled.finished
+      await place.expectRevokeWorks()
+      expect(await place.works(place.secret().password)).toBe(true)
+      expect((await place.rotate()).code).toBe(0)
+      await place.expectFinished()
+    },
+  )
 
   test('three runs that start together all succeed', async () => {
     const place = await createPlace(kit)

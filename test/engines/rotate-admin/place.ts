@@ -15,7 +15,9 @@ export type Place = Awaited<ReturnType<typeof createPlace>>
 export async function createPlace(kit: Kit, serverSpec: object = {}) {
   const { engine, host, port, tls } = kit.server().endpoint
   const firstPassword = newPassword()
-  await kit.asAdmin(`ALTER USER mintonce ${kit.isPostgresql ? 'PASSWORD' : 'IDENTIFIED BY'} '${firstPassword}'`)
+  await kit.asAdmin(
+    `ALTER USER mintonce ${kit.isPostgresql ? 'PASSWORD' : 'IDENTIFIED BY'} '${firstPassword}'`,
+  )
 
   const username = `rotation${++places}`
   let opened = 0
@@ -80,7 +82,10 @@ export async function createPlace(kit: Kit, serverSpec: object = {}) {
           return resumed.promise
         },
       })
-      await Promise.race([stalled.promise, run.finished.then(({ output }) => Promise.reject(new Error(output)))])
+      await Promise.race([
+        stalled.promise,
+        run.finished.then(({ output }) => Promise.reject(new Error(output))),
+      ])
       return { ...run, resume: resumed.resolve }
     },
 
@@ -88,7 +93,11 @@ export async function createPlace(kit: Kit, serverSpec: object = {}) {
     async expectFinished(): Promise<void> {
       const { password, next, 'previous-1': previous } = secret()
       expect(next).toBeUndefined()
-      expect([await works(password), await works(previous), await works(firstPassword)]).toEqual([true, false, false])
+      expect([await works(password), await works(previous), await works(firstPassword)]).toEqual([
+        true,
+        false,
+        false,
+      ])
     },
   }
 }

@@ -36,7 +36,10 @@ function testCopies(kit: Kit): void {
       code: 1,
       output: expect.stringMatching(/still rejects the new password.*keep both keys/),
     })
-    expect([await worksOnReplica(place.secret().password), await place.works(place.secret().next)]).toEqual([true, true])
+    expect([await worksOnReplica(place.secret().password), await place.works(place.secret().next)]).toEqual([
+      true,
+      true,
+    ])
 
     await replica.resume()
     expect(await place.rotate()).toEqual({
@@ -57,7 +60,10 @@ function testCopies(kit: Kit): void {
     const restarted = place.world.startProcess()
     await restarted()
     expect(place.world.ready()?.reason).toBe('LoginRefused')
-    expect(await place.rotate()).toEqual({ code: 0, output: expect.stringContaining('from the key previous-2') })
+    expect(await place.rotate()).toEqual({
+      code: 0,
+      output: expect.stringContaining('from the key previous-2'),
+    })
     await place.expectFinished()
     await place.expectRevokeWorks(restarted)
   })
@@ -84,18 +90,27 @@ function testAdminUsers(kit: Kit): void {
   })
 
   test("a superuser needs --allow-superuser, and only that user's key of a chart's Secret changes", async () => {
-    const place = await createPlace(kit, { adminUser: 'it"s `root`', adminSecretKeys: { password: 'root-password' } })
+    const place = await createPlace(kit, {
+      adminUser: 'it"s `root`',
+      adminSecretKeys: { password: 'root-password' },
+    })
     const [user, password] = ['it"s `root`', newPassword()]
     const name = kit.isPostgresql ? '"it""s `root`"' : '`it"s ``root```'
     const grant = kit.isPostgresql ? `ALTER USER ${name} SUPERUSER` : `GRANT ALL ON *.* TO ${name}`
     await kit.forThisTest(`${kit.createUser(name, password)}; ${grant}`, `DROP USER ${name}`)
     place.storeSecret({ 'root-password': password, password: 'of-the-application' })
 
-    expect(await place.rotate()).toEqual({ code: 1, output: expect.stringContaining('add --allow-superuser') })
+    expect(await place.rotate()).toEqual({
+      code: 1,
+      output: expect.stringContaining('add --allow-superuser'),
+    })
     expect((await place.rotate({ allowSuperuser: true })).code).toBe(0)
     const secret = place.secret()
     expect(secret).toMatchObject({ password: 'of-the-application', 'root-password.previous-1': password })
-    expect([await place.works(secret['root-password'], user), await place.works(password, user)]).toEqual([true, false])
+    expect([await place.works(secret['root-password'], user), await place.works(password, user)]).toEqual([
+      true,
+      false,
+    ])
   })
 
   test("a cloud's master user needs --allow-superuser", async ({ skip }) => {
@@ -103,7 +118,10 @@ function testAdminUsers(kit: Kit): void {
     if (!master) return skip()
     const place = await createPlace(kit)
     place.storeSecret({ ...master })
-    expect(await place.rotate()).toEqual({ code: 1, output: expect.stringContaining('add --allow-superuser') })
+    expect(await place.rotate()).toEqual({
+      code: 1,
+      output: expect.stringContaining('add --allow-superuser'),
+    })
     expect((await place.rotate({ allowSuperuser: true })).code).toBe(0)
     expect(await place.works(place.secret().password, master.username)).toBe(true)
   })
@@ -128,14 +146,20 @@ function testMysqlAccounts(kit: Kit): void {
   test('rejects a connection that uses another account than the operator may, as a tunnel does', async () => {
     const place = await createPlace(kit)
     await withAccountAt(HOST, place.firstPassword)
-    expect(await place.rotate()).toEqual({ code: 1, output: expect.stringContaining('Run the command inside the cluster') })
+    expect(await place.rotate()).toEqual({
+      code: 1,
+      output: expect.stringContaining('Run the command inside the cluster'),
+    })
     expect(place.secret().next).toBeUndefined()
   })
 
   test('warns that the account at localhost keeps its password', async () => {
     const place = await createPlace(kit)
     await withAccountAt('localhost', newPassword())
-    expect(await place.rotate()).toEqual({ code: 0, output: expect.stringContaining('`mintonce`@`localhost` does not change') })
+    expect(await place.rotate()).toEqual({
+      code: 0,
+      output: expect.stringContaining('`mintonce`@`localhost` does not change'),
+    })
   })
 
   test('removes a second password', async () => {
@@ -163,6 +187,9 @@ function testMysqlAccounts(kit: Kit): void {
     await kit.asAdmin(
       `ALTER USER mintonce IDENTIFIED VIA mysql_native_password USING PASSWORD('${place.firstPassword}') OR unix_socket`,
     )
-    expect(await place.rotate()).toEqual({ code: 1, output: expect.stringContaining('authenticates with unix_socket') })
+    expect(await place.rotate()).toEqual({
+      code: 1,
+      output: expect.stringContaining('authenticates with unix_socket'),
+    })
   })
 }

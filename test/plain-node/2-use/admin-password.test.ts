@@ -3,9 +3,9 @@ import { readFile } from 'node:fs/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { newPassword } from '../../support/databases/server.ts'
 import { apply, get, kubectl, retry } from '../../support/node/cluster.ts'
+import { open } from '../../support/node/install.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import type { Followed } from '../../support/pages/follow.ts'
-import { open } from '../../support/node/install.ts'
 import { command } from '../../support/processes/command.ts'
 import { hostOf, query, uriOf } from '../session.ts'
 import { withOperator, withoutOperator } from '../states.ts'
@@ -20,7 +20,13 @@ const readPassword = async () => atob((await get('-n db secret orders-db-admin')
 const logIn = (password: string, username = 'mintonce') => query(uriOf(host, { username, password }))
 
 async function applyAccountSet(adminSecret: string, name: string): Promise<void> {
-  const server = { engine: 'postgresql', host: 'orders', adminSecret, database: 'app', tls: { mode: 'require' } }
+  const server = {
+    engine: 'postgresql',
+    host: 'orders',
+    adminSecret,
+    database: 'app',
+    tls: { mode: 'require' },
+  }
   await apply([
     {
       apiVersion: 'delivery.credentials.cozystack.io/v1alpha1',
@@ -64,7 +70,13 @@ afterAll(async () => {
 
 test("rejects the quick start's admin Secret, which a Login delivers", async () => {
   await applyAccountSet('orders-admin', 'quick')
-  const { code, stderr } = await command('mintonce', ['rotate-admin', 'quick', '-n', 'db', '--allow-superuser'])
+  const { code, stderr } = await command('mintonce', [
+    'rotate-admin',
+    'quick',
+    '-n',
+    'db',
+    '--allow-superuser',
+  ])
   expect([code, stderr]).toEqual([1, expect.stringContaining('is managed by the Login "orders-admin"')])
 })
 
@@ -80,7 +92,9 @@ test('the CronJob rotates the password, and can write no other Secret', async ()
   await expectRotation(() => page.run('#admin-password-job'))
 
   const can = async (...request: readonly string[]) =>
-    (await command('kubectl', ['auth', 'can-i', '-n', 'db', `--as=${SERVICE_ACCOUNT}`, ...request])).stdout.trim()
+    (
+      await command('kubectl', ['auth', 'can-i', '-n', 'db', `--as=${SERVICE_ACCOUNT}`, ...request])
+    ).stdout.trim()
   expect(await can('update', 'secret/orders-db-admin')).toBe('yes')
   for (const verb of ['get', 'update']) expect(await can(verb, 'secret/orders-admin')).toBe('no')
   for (const verb of ['list', 'create']) expect(await can(verb, 'secrets')).toBe('no')
@@ -88,7 +102,8 @@ test('the CronJob rotates the password, and can write no other Secret', async ()
 
 test('the Secret records the rotation, and the operator exports its age', async () => {
   expect(await page.run('#admin-password-time')).toMatch(/^\d{4}-\d\d-\d\dT[\d:]+Z$/)
-  const scrape = "fetch('http://127.0.0.1:9090/metrics').then((response) => response.text()).then(console.log)"
+  const scrape =
+    "fetch('http://127.0.0.1:9090/metrics').then((response) => response.text()).then(console.log)"
   await retry(async () =>
     expect(await kubectl('-n mintonce exec deployment/mintonce-operator -- node -e', scrape)).toContain(
       'mintonce_accountset_admin_password_age_seconds{namespace="db",accountset="orders",source="rotation"}',

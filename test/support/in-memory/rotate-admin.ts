@@ -22,7 +22,9 @@ export interface RunOptions {
 
 /** The values of the Secret `admin`. */
 export const readAdminSecret = (world: World): Readonly<Record<string, string | undefined>> =>
-  Object.fromEntries(Object.entries(world.secrets.get('admin').data).map(([key, value]) => [key, decode(value as string)]))
+  Object.fromEntries(
+    Object.entries(world.secrets.get('admin').data).map(([key, value]) => [key, decode(value as string)]),
+  )
 
 export function startRotation(world: World, openSession: OpenSession, options: RunOptions = {}) {
   const { allowSuperuser = false, neighbors = [], onStep, pauseMs = 0 } = options
@@ -46,7 +48,8 @@ export function startRotation(world: World, openSession: OpenSession, options: R
       getSecret: asStep('getSecret', async (_namespace, name) => world.secrets.get(name)),
       updateSecret: asStep('updateSecret', async (secret) => {
         const { name, resourceVersion } = secret.metadata
-        if (world.secrets.get(name).metadata.resourceVersion !== resourceVersion) throw new CallError('conflict', 409)
+        if (world.secrets.get(name).metadata.resourceVersion !== resourceVersion)
+          throw new CallError('conflict', 409)
         return world.store(secret)
       }),
     },
@@ -59,7 +62,11 @@ export function startRotation(world: World, openSession: OpenSession, options: R
         secrets.add(verifier.slice(-24))
         return session.setVerifier(verifier)
       }
-      return { ...session, tryLock: asStep('tryLock', session.tryLock), setVerifier: asStep('setVerifier', setVerifier) }
+      return {
+        ...session,
+        tryLock: asStep('tryLock', session.tryLock),
+        setVerifier: asStep('setVerifier', setVerifier),
+      }
     }),
     randomBytes,
     now: () => Date.now() + aheadMs,

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { readAccountSet } from '../../../src/check/account-set-manifest.ts'
 import { checkAccountSet } from '../../../src/check/account-set.ts'
+import { readAccountSet } from '../../../src/check/account-set-manifest.ts'
 import { toEntry } from '../../../src/check/entry.ts'
 import { indexInput } from '../../../src/check/input.ts'
 import type { Json } from '../../../src/core/json.ts'
@@ -25,7 +25,10 @@ function warningsFor(objects: readonly Json[], server = {}): string {
     metadata: { name: 'orders', namespace: 'db' },
     spec: { server: { engine: 'postgresql', host: 'pg', adminSecret: 'admin', ...server } },
   }
-  const input = indexInput([set, ...objects].map((each) => toEntry(each)), { isLive: false, hasWorkloads: true })
+  const input = indexInput(
+    [set, ...objects].map((each) => toEntry(each)),
+    { isLive: false, hasWorkloads: true },
+  )
   const { problems, warnings } = checkAccountSet(readAccountSet(set), input)
   return [...problems, ...warnings].join('\n')
 }
@@ -33,9 +36,19 @@ function warningsFor(objects: readonly Json[], server = {}): string {
 test.each([
   ['a token', [cronJob()], { adminAuth: 'token' }, 'because adminAuth is token'],
   ['a manifest with the password', [cronJob('-n, db, orders'), SECRET], {}, 'would restore the old password'],
-  ['another writer', [cronJob('--namespace=db, orders'), EXTERNAL_SECRET], {}, 'ExternalSecret "admin" writes'],
+  [
+    'another writer',
+    [cronJob('--namespace=db, orders'), EXTERNAL_SECRET],
+    {},
+    'ExternalSecret "admin" writes',
+  ],
   ['a failed run', [cronJob('orders', FAILED)], {}, 'the last run of CronJob "weekly"'],
-  ['an unfinished rotation', [{ ...SECRET, metadata: { ...metadata, annotations: { [ROTATION_STARTED_AT]: 'noon' } } }], {}, 'run mintonce rotate-admin orders -n db'],
+  [
+    'an unfinished rotation',
+    [{ ...SECRET, metadata: { ...metadata, annotations: { [ROTATION_STARTED_AT]: 'noon' } } }],
+    {},
+    'run mintonce rotate-admin orders -n db',
+  ],
 ])('warns of %s', (_, objects, server, words) => {
   expect(warningsFor(objects, server)).toContain(words)
 })

@@ -17,14 +17,19 @@ const SERVER = { engine: 'mariadb', host: 'maria', adminSecret: 'admin' }
 const verifierOf = (password = '') => mysqlNative.derive({ username: '', password }, { randomBytes })
 
 /** The server starts with the password `OLD`. */
-async function createPlace(values: Readonly<Record<string, string>>, spec: object = {}, metadata: object = {}) {
+async function createPlace(
+  values: Readonly<Record<string, string>>,
+  spec: object = {},
+  metadata: object = {},
+) {
   const world = createWorld([])
   const secret = secretWith('admin', values)
   world.store({ ...secret, metadata: { ...secret.metadata, ...metadata } })
   world.edit({ server: { ...SERVER, ...spec } })
   const server = { verifier: await verifierOf(OLD), rejection: undefined as Error | undefined }
   const openSession: OpenSession = async ({ password }) => {
-    if ((await verifierOf(password)) !== server.verifier) throw new WrongPassword('LoginRefused', 'Access denied.')
+    if ((await verifierOf(password)) !== server.verifier)
+      throw new WrongPassword('LoginRefused', 'Access denied.')
     return {
       inspect: async () => ({ isSuperuser: false, warnings: [] }),
       tryLock: async () => undefined,
@@ -58,20 +63,45 @@ async function createPlace(values: Readonly<Record<string, string>>, spec: objec
 
 test.each([
   ['the usual keys', PLAIN, {}, ['password']],
-  ['a named key', { ...PLAIN, password: 'other', own: OLD }, { adminSecretKeys: { password: 'own' } }, ['own']],
-  ["a chart's superuser, beside a user with the same password", { 'mariadb-root-password': OLD, password: OLD }, {}, ['mariadb-root-password']],
-  ["a superuser whose chart's key is outdated", { 'mariadb-root-password': 'outdated', password: OLD }, {}, ['password']],
-  ['two keys that must agree', { user: 'admin', MYSQL_PASSWORD: OLD, 'attribute.password': OLD }, {}, ['MYSQL_PASSWORD', 'attribute.password']],
+  [
+    'a named key',
+    { ...PLAIN, password: 'other', own: OLD },
+    { adminSecretKeys: { password: 'own' } },
+    ['own'],
+  ],
+  [
+    "a chart's superuser, beside a user with the same password",
+    { 'mariadb-root-password': OLD, password: OLD },
+    {},
+    ['mariadb-root-password'],
+  ],
+  [
+    "a superuser whose chart's key is outdated",
+    { 'mariadb-root-password': 'outdated', password: OLD },
+    {},
+    ['password'],
+  ],
+  [
+    'two keys that must agree',
+    { user: 'admin', MYSQL_PASSWORD: OLD, 'attribute.password': OLD },
+    {},
+    ['MYSQL_PASSWORD', 'attribute.password'],
+  ],
   ['a byte order mark', { ...PLAIN, password: `\ufeff${OLD}` }, {}, ['password']],
   ['a URI without the password', { password: OLD, uri: 'mysql://admin@maria/app' }, {}, ['password']],
-])('replaces only the keys that hold the admin password, and the operator can log in at every step: %s', async (_, values, spec, keys) => {
-  const place = await createPlace(values, spec)
-  const before = place.values()
-  const { code } = await place.rotate({ onStep: async () => expect(await place.canOperatorLogIn()).toBe(true) })
-  const changed = Object.keys(values).filter((key) => place.values()[key] !== before[key])
-  expect([code, changed]).toEqual([0, keys])
-  expect(place.server.verifier).toBe(await verifierOf(place.values()[keys[0] ?? '']))
-})
+])(
+  'replaces only the keys that hold the admin password, and the operator can log in at every step: %s',
+  async (_, values, spec, keys) => {
+    const place = await createPlace(values, spec)
+    const before = place.values()
+    const { code } = await place.rotate({
+      onStep: async () => expect(await place.canOperatorLogIn()).toBe(true),
+    })
+    const changed = Object.keys(values).filter((key) => place.values()[key] !== before[key])
+    expect([code, changed]).toEqual([0, keys])
+    expect(place.server.verifier).toBe(await verifierOf(place.values()[keys[0] ?? '']))
+  },
+)
 
 test('keeps the five most recent passwords, and moves a restored one to the front', async () => {
   const place = await createPlace(PLAIN)
@@ -80,7 +110,8 @@ test('keeps the five most recent passwords, and moves a restored one to the fron
     await place.rotate()
     passwords.unshift(place.values().password ?? '')
   }
-  const history = () => Object.entries(place.values()).flatMap(([key, value]) => (key.startsWith('previous-') ? value : []))
+  const history = () =>
+    Object.entries(place.values()).flatMap(([key, value]) => (key.startsWith('previous-') ? value : []))
   expect(history()).toEqual(passwords.slice(1, 6))
 
   place.server.verifier = await verifierOf(passwords[5])
@@ -92,10 +123,16 @@ test('keeps the five most recent passwords, and moves a restored one to the fron
 test('marks the Secret while a rotation is unfinished, and records the time when it finishes', async () => {
   const place = await createPlace(PLAIN)
   place.server.rejection = new Rejection('Failed', 'The server said: no.')
-  expect(await place.rotate()).toEqual({ code: 1, output: expect.stringMatching(/said: no\. .*run the command again/) })
+  expect(await place.rotate()).toEqual({
+    code: 1,
+    output: expect.stringMatching(/said: no\. .*run the command again/),
+  })
   expect(Object.keys(place.annotations())).toEqual([ROTATION_STARTED_AT])
   place.server.rejection = undefined
-  expect(await place.rotate()).toEqual({ code: 0, output: expect.stringContaining('Resuming an unfinished rotation') })
+  expect(await place.rotate()).toEqual({
+    code: 0,
+    output: expect.stringContaining('Resuming an unfinished rotation'),
+  })
   expect(Object.keys(place.annotations())).toEqual([ROTATED_AT])
 })
 
@@ -112,7 +149,12 @@ describe('changes nothing', () => {
   test.each([
     ['a token', PLAIN, { adminAuth: 'token' }, 'adminAuth: token'],
     ['a URI', { uri: `mysql://admin:${OLD}@maria/app` }, {}, 'inside a URI'],
-    ['a URI beside the password', { ...PLAIN, jdbc: `jdbc:mysql://maria/app?password=${OLD}` }, {}, '(key jdbc)'],
+    [
+      'a URI beside the password',
+      { ...PLAIN, jdbc: `jdbc:mysql://maria/app?password=${OLD}` },
+      {},
+      '(key jdbc)',
+    ],
     ['JSON', { value: JSON.stringify(PLAIN) }, {}, '(key value)'],
     ['a client certificate', { username: 'admin', 'tls.crt': 'c', 'tls.key': 'k' }, {}, 'no password'],
     ['a foreign key named next', { ...PLAIN, next: "it's mine" }, {}, 'did not generate'],
@@ -130,7 +172,14 @@ describe('changes nothing', () => {
     ['the SealedSecret "x"', { ownerReferences: [{ kind: 'SealedSecret', name: 'x', controller: true }] }],
     ['Helm', { annotations: { 'meta.helm.sh/release-name': 'orders' } }],
     ['External Secrets', { annotations: { 'reconcile.external-secrets.io/data-hash': '1' } }],
-    ['kubectl apply', { annotations: { 'kubectl.kubernetes.io/last-applied-configuration': JSON.stringify({ stringData: PLAIN }) } }],
+    [
+      'kubectl apply',
+      {
+        annotations: {
+          'kubectl.kubernetes.io/last-applied-configuration': JSON.stringify({ stringData: PLAIN }),
+        },
+      },
+    ],
     ['the field manager "kubectl"', setBy('kubectl', 'Apply')],
     ['the field manager "HashiCorp"', setBy('HashiCorp', 'Update')],
   ])('in a Secret that is managed by %s', async (writer, metadata) => {
@@ -140,18 +189,30 @@ describe('changes nothing', () => {
 
 describe('with another AccountSet on the same Secret', () => {
   const withNeighbor = (server: object): RunOptions => ({
-    neighbors: [{ metadata: { namespace: 'db', name: 'billing' }, spec: { server: { ...SERVER, ...server } } } as AccountSet],
+    neighbors: [
+      {
+        metadata: { namespace: 'db', name: 'billing' },
+        spec: { server: { ...SERVER, ...server } },
+      } as AccountSet,
+    ],
   })
 
   test('names both if they use the same server and user', async () => {
-    const { output } = await (await createPlace(PLAIN)).rotate(withNeighbor({ host: 'maria.db.svc', database: 'billing' }))
+    const { output } = await (await createPlace(PLAIN)).rotate(
+      withNeighbor({ host: 'maria.db.svc', database: 'billing' }),
+    )
     expect(output).toContain('used by AccountSet orders, billing')
   })
 
   test('leaves the key of another user alone', async () => {
     const place = await createPlace({ ...PLAIN, billing: 'theirs' })
-    const { output } = await place.rotate(withNeighbor({ adminUser: 'billing', adminSecretKeys: { password: 'billing' } }))
-    expect([output, place.values().billing]).toEqual([expect.stringContaining('used by AccountSet orders.'), 'theirs'])
+    const { output } = await place.rotate(
+      withNeighbor({ adminUser: 'billing', adminSecretKeys: { password: 'billing' } }),
+    )
+    expect([output, place.values().billing]).toEqual([
+      expect.stringContaining('used by AccountSet orders.'),
+      'theirs',
+    ])
   })
 
   test.each([

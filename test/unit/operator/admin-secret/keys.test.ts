@@ -18,7 +18,11 @@ const AS_JSON = JSON.stringify({ ...CREDENTIALS, engine: 'postgres', port: 6000,
 const uriWith = (password: string, rest = '/app') => `postgresql://admin:${password}@pg.test:6000${rest}`
 
 function read(values: Values, server = {}) {
-  const { passwordHint, ...credentials } = readAdminCredentials(
+  const {
+    passwordHint,
+    passwordKeys: _keys,
+    ...credentials
+  } = readAdminCredentials(
     { engine: 'postgresql', adminSecret: 'admin', ...server },
     secretWith('admin', values),
     false,

@@ -34,8 +34,13 @@ test.each([
   const cache = createDatabaseCache(world.services)
   expect(await cache.reach(world.set(), false)).not.toHaveProperty('problem')
 
-  const app = createMetricsApp({ sets: () => [world.set()], findAdminPasswordTime: cache.passwordTime, isReady: () => true })
+  const app = createMetricsApp({
+    sets: () => [world.set()],
+    findAdminPasswordTime: cache.passwordTime,
+    isReady: () => true,
+  })
   const text = await (await app.request('/metrics')).text()
-  const sample = /^mintonce_accountset_admin_password_age_seconds\{.*source="(\w+)"\} (.*)$/m.exec(text) ?? undefined
+  const sample =
+    /^mintonce_accountset_admin_password_age_seconds\{.*source="(\w+)"\} (.*)$/m.exec(text) ?? undefined
   expect(sample && [sample[1], Math.round(Number(sample[2]) / 3600)]).toEqual(expected)
 })

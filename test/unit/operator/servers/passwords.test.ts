@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { tryEachPassword } from '../../../../src/operator/servers/passwords.ts'
 import type { Endpoint } from '../../../../src/operator/database.ts'
 import type { Connection } from '../../../../src/operator/servers/connection.ts'
 import { ConnectionLimit, Outage, WrongPassword } from '../../../../src/operator/servers/errors.ts'
+import { tryEachPassword } from '../../../../src/operator/servers/passwords.ts'
 
 const ENDPOINT: Endpoint = {
   ...{ engine: 'postgresql', host: 'db', port: 5432, replicas: [], tls: { mode: 'require' } },
