@@ -140,6 +140,12 @@ export const METRICS = {
       meaning:
         '1 while the AccountSet has the condition [`RepeatedRepairs`](../guarantees.md#repeated-repairs), and otherwise 0.',
     },
+    mintonce_accountset_admin_password_age_seconds: {
+      type: 'gauge',
+      labels: ['namespace', 'accountset', 'source'],
+      meaning:
+        'Time since [`mintonce rotate-admin`](../admin-password.md#monitoring) changed the admin password (`source="rotation"`), or else since the admin Secret was created (`source="creation"`).',
+    },
     mintonce_accountset_operator_ready: {
       type: 'gauge',
       meaning:
