@@ -69,7 +69,7 @@ function findEmbeddingKey(secret: Secret, password: string): string | undefined 
 }
 
 /** `key`, and the keys that repeat its value under another conventional name. The operator requires some to agree. */
-export function findKeysToReplace(server: ServerSpec, secret: Secret, key: string): readonly string[] {
+function findKeysToReplace(server: ServerSpec, secret: Secret, key: string): readonly string[] {
   const groups = server.adminSecretKeys?.password ? [] : [OTHER_KEYS.password, SUPERUSERS[server.engine].keys]
   const synonyms = groups.filter((group) => group.includes(key)).flat()
   return [...new Set([key, ...synonyms.filter((other) => readText(secret, other) === readText(secret, key))])]

@@ -65,7 +65,7 @@ export function testInterruptions(kit: Kit): void {
     const second = place.start()
     if (stepNumber < LOCKED_AT) await second.finished
     else
-      await eventually('the second run waits', () =>
+      await eventually('the second run waits', async () =>
         second.output().includes('Waiting for the rotation lock'),
       )
     first.resume()

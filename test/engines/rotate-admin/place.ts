@@ -9,8 +9,6 @@ import { admits, isAlive, type Kit } from '../account-sets/kit.ts'
 
 let places = 0
 
-export type Place = Awaited<ReturnType<typeof createPlace>>
-
 /** Resets the password of the least-privilege admin user, which the tests share. */
 export async function createPlace(kit: Kit, serverSpec: object = {}) {
   const { engine, host, port, tls } = kit.server().endpoint
