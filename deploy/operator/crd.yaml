@@ -302,14 +302,16 @@ spec:
                       enum: [password, token]
                     poolerAuth:
                       description: >-
-                        On PostgreSQL, maintains a table of usernames, verifiers and expiry times in the admin database, which
+                        On PostgreSQL, maintains a table of usernames and verifiers in the admin database, which
                         PgBouncer reads with `auth_query`. Use it if PgBouncer cannot read `pg_shadow`, as on managed services.
                         See docs/pgbouncer.md.
                       type: object
                       required: [user]
                       properties:
                         user:
-                          description: PgBouncer's `auth_user`, which is granted read access to the table. The user must exist.
+                          description: >-
+                            PgBouncer's `auth_user`. Only this user can look up the AccountSet's verifiers. It must exist, and
+                            must not be the admin user.
                           type: string
                           minLength: 1
                           maxLength: 63
@@ -769,6 +771,17 @@ spec:
                         description: The time of the last repair.
                         type: string
                         format: date-time
+                poolerAuth:
+                  description: Present if `spec.server.poolerAuth` is set. See docs/pgbouncer.md.
+                  type: object
+                  required: [settings]
+                  properties:
+                    settings:
+                      description: The lines to add to `pgbouncer.ini`. They contain no password.
+                      type: string
+                    message:
+                      description: Why the operator cannot maintain the table, and what to do. Absent if the table is ready.
+                      type: string
                 conditions:
                   description: The state of the AccountSet as a whole.
                   type: array

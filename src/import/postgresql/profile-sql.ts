@@ -1,7 +1,5 @@
 /** The queries that describe what a session can do. They read only the catalog, and any user may run them. */
-import { inExtension, viewsReaching } from '../../operator/servers/postgresql/objects.ts'
-
-const IS_USER_SCHEMA = "n.nspname !~ '^pg_|^information_schema$'"
+import { IS_USER_SCHEMA, inExtension, viewsReaching } from '../../operator/servers/postgresql/objects.ts'
 
 /** Objects with a lower OID belong to the server itself. */
 const FIRST_USER_OID = 16_384

@@ -10,6 +10,7 @@ import { beginSweep, type Sweep, type SweepInput } from './context.ts'
 import { lockImmediately } from './lock.ts'
 import { findOpenUsers, findOtherUsers } from './other-users.ts'
 import { plan } from './plan.ts'
+import { syncPoolerAuth } from './pooler-auth.ts'
 import { describeRevokeProblems, toTeamResult, toUserResult } from './results.ts'
 import { type SessionSnapshot, sessionsOf, snapshotSessions } from './sessions.ts'
 import { convergeUser, type SweptUser } from './user.ts'
@@ -35,9 +36,10 @@ export async function sweepUsers(input: SweepInput, { users, teams }: DesiredSta
   const written = await writeUsers(sweep, locked)
   const snapshot = await findSessions(sweep, written)
   const finished = await terminateStraySessions(sweep, written, snapshot)
+  const { users: synced, poolerAuth } = await syncPoolerAuth(input, finished)
   const openUsers = await findOpenUsers(sweep, input)
   const otherUsers = input.countsOtherUsers ? await findOtherUsers(input, openUsers) : undefined
-  return { ...(await report(sweep, finished, teams, snapshot)), openUsers, otherUsers }
+  return { ...(await report(sweep, synced, teams, snapshot)), openUsers, otherUsers, poolerAuth }
 }
 
 async function readAndPlan(sweep: Sweep, users: readonly DesiredUser[]): Promise<readonly SweptUser[]> {

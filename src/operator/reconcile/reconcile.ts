@@ -99,6 +99,7 @@ async function apply(
     removed,
     repairs,
     otherUsers: otherUsers ?? set.status?.otherUsers,
+    poolerAuth: set.spec.server.poolerAuth && (converged ?? set.status)?.poolerAuth,
   }
 
   const rows = rowsOf(found)
@@ -176,7 +177,7 @@ function findProblem(
   if (failure) return toProblem(failure)
   // A user that is not applied now is more urgent than a revoke that would fail, or a CA that clients lack.
   if (rows.some(({ state }) => state !== 'Applied')) return undefined
-  const unprepared = answer.cannotRevoke ?? answer.lacksDatabase
+  const unprepared = answer.cannotRevoke ?? answer.lacksDatabase ?? answer.poolerAuth?.message
   if (unprepared) return { reason: 'NotPrepared', message: unprepared }
   const caProblem = server.clientCa?.problem
   return caProblem ? { reason: 'AdminSecretUnusable', message: caProblem } : undefined

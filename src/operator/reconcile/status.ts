@@ -5,6 +5,7 @@ import type {
   AccountSet,
   AccountSetStatus,
   OtherUsers,
+  PoolerAuthStatus,
   Removals,
   RepairedUser,
   StrayUser,
@@ -109,6 +110,7 @@ export interface Found {
   readonly removed?: Removals | undefined
   readonly otherUsers?: OtherUsers | undefined
   readonly repairs?: readonly RepairedUser[]
+  readonly poolerAuth?: PoolerAuthStatus | undefined
 }
 
 export function nextStatus(
@@ -120,7 +122,7 @@ export function nextStatus(
   const users = shortenRepeatedWarnings((found.users ?? []).map(tidyRow))
   const teams = shortenRepeatedWarnings((found.teams ?? []).map(tidyRow))
   const strayUsers = (found.strayUsers ?? []).map((user) => ({ ...user, message: tidy(user.message) }))
-  const { removed, otherUsers, repairs = [] } = found
+  const { removed, otherUsers, repairs = [], poolerAuth } = found
   const observedGeneration = set.metadata.generation
   const summary = problem ?? summarize({ users, teams, strayUsers })
   const status = summary.reason === 'Applied' ? 'True' : 'False'
@@ -148,9 +150,15 @@ export function nextStatus(
     ...(removed && { removed }),
     ...(otherUsers && { otherUsers }),
     ...(repairs.length > 0 && { repairs }),
+    ...(poolerAuth && { poolerAuth: tidyPoolerAuth(poolerAuth) }),
     conditions: [toCondition('Ready', status), ...stalled, ...repeated],
   }
 }
+
+const tidyPoolerAuth = ({ settings, message }: PoolerAuthStatus): PoolerAuthStatus => ({
+  settings,
+  ...(message && { message: tidy(message) }),
+})
 
 /** What a user and a team have in common. */
 export type Row = Pick<UserStatus, 'credential' | 'state' | 'message' | 'warnings' | 'missingRights'>

@@ -227,6 +227,23 @@ export type MutexAnswer =
   /** A connection of the admin user holds it, or did a moment ago. */
   | { readonly is: 'held'; readonly by?: { readonly id: number; readonly silentSeconds: number } | undefined }
 
+/** A password that PgBouncer must accept. Never log or show this: it has the verifier. */
+export interface PoolerRow {
+  readonly username: string
+  readonly passwordId: string
+  readonly verifier: string
+}
+
+export interface PoolerRequest {
+  readonly owner: string
+  /** The users of this sweep. */
+  readonly usernames: readonly string[]
+  /** For those of them that have a password. */
+  readonly rows: readonly PoolerRow[]
+  /** Also covers the AccountSet's other rows, which a mint should not wait for. */
+  readonly isThorough: boolean
+}
+
 /** One connection as the admin user. Its calls throw a `Rejection` or an `Outage`. */
 export interface Connection extends AccessCalls {
   /** Equal for two connections to the same running server. */
@@ -269,6 +286,8 @@ export interface Connection extends AccessCalls {
   ) => Promise<Survey>
   readonly findStoredCode: (username: string) => Promise<readonly StoredCode[]>
   readonly change: (username: string, change: Change) => Promise<void>
+  /** PostgreSQL: updates the table behind `poolerAuth`. Without that field, it removes the AccountSet's rows. */
+  readonly syncPoolerAuth?: (request: PoolerRequest) => Promise<void>
   readonly findSessions: (usernames: readonly string[]) => Promise<readonly Session[]>
   /** All connections to the server, of any user. */
   readonly findPeers: () => Promise<readonly Peer[]>

@@ -74,6 +74,8 @@ export async function createSet(kit: Kit, { account, endpoint, name = `aa${++set
     username,
     entry,
     mint,
+    /** Changes only the Secret. */
+    storeMint: world.mint,
     mintPerson,
     takeRepairs,
     resync,

@@ -45,23 +45,31 @@ function statementsOf(user: string, change: Change): readonly string[] {
   }
 }
 
+interface ChangeOptions {
+  /** More statements for the same transaction. */
+  readonly alsoRuns?: readonly string[]
+  /** `poolerAuth.user`, of which no user may become a member. */
+  readonly lookupUser?: string
+}
+
 export async function applyChange(
   query: Query,
   adminUser: AdminUser,
   username: string,
   change: Change,
+  { alsoRuns = [], lookupUser }: ChangeOptions = {},
 ): Promise<void> {
   // Before version 16, a REVOKE removes the membership no matter who has granted it.
   if (change.do === 'revokePrivileges' && adminUser.needsAdminOption)
     return revokeGrants(query, username, rolesIn(change.privileges))
-  if (change.do === 'grant') await requireOrdinaryRoles(query, rolesIn(change.privileges))
+  if (change.do === 'grant') await requireOrdinaryRoles(query, rolesIn(change.privileges), lookupUser)
   if (change.do === 'copySettings') await copySettings(query, username, change)
   const user = identifier(username)
   const comment =
     'marker' in change ? [`COMMENT ON ROLE ${user} IS ${literal(writeMarker(change.marker))}`] : []
   try {
     // The statements of one query are one transaction.
-    const sql = [...statementsOf(user, change), ...comment].join('; ')
+    const sql = [...statementsOf(user, change), ...comment, ...alsoRuns].join('; ')
     await query(sql, [], 'verifier' in change ? change.verifier : undefined)
   } catch (error) {
     if (error instanceof Blocked) throw (await findPreparedTransactions(query)) ?? error

@@ -1,12 +1,14 @@
 /** Pieces of SQL about the application's objects. They have no parameters, because messages print them too. */
 import { identifier, literal } from './client.ts'
+import { POOLER_SCHEMA } from './pooler/names.ts'
 
 export const roleId = (role: string): string => `${literal(identifier(role))}::regrole`
 
 export const inExtension = (catalog: string, id: string): string =>
   `EXISTS (SELECT FROM pg_depend WHERE classid = '${catalog}'::regclass AND objid = ${id} AND deptype = 'e')`
 
-const IS_USER_SCHEMA = "nspname !~ '^pg_|^information_schema$'"
+/** The admin database may be the application's, so this also leaves out the schema behind `poolerAuth`. */
+export const IS_USER_SCHEMA = `nspname !~ '^pg_|^information_schema$|^${POOLER_SCHEMA}$'`
 
 /** The application's schemas, as `n`. A query can add conditions with AND. */
 export const SCHEMAS = `pg_namespace n WHERE ${IS_USER_SCHEMA} AND NOT ${inExtension('pg_namespace', 'n.oid')}`

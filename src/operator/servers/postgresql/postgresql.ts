@@ -5,9 +5,9 @@ import type { Endpoint, HostAndPort } from '../../database.ts'
 import type { Connection, Driver } from '../connection.ts'
 import { accessCalls } from './access.ts'
 import { checkAdminUser, readAdminUser, requireWritable } from './admin-user.ts'
-import { applyChange } from './alter-user.ts'
 import { openClient } from './client.ts'
 import { MAX_NAME_BYTES, readCatalog } from './level-roles.ts'
+import { poolerAwareCalls } from './pooler/calls.ts'
 import {
   createUserReader,
   findAccounts,
@@ -64,7 +64,7 @@ async function connect(endpoint: Endpoint, host: HostAndPort): Promise<Connectio
     findRoles: (names) => findRoles(query, names),
     survey: (database, usernames) => survey(query, adminUser, database, usernames),
     findStoredCode: (username) => findStoredCode(query, username, connectTo),
-    change: (username, change) => applyChange(query, adminUser, username, change),
+    ...poolerAwareCalls(query, adminUser, endpoint),
     ...sessionCalls(query),
     ...accessCalls(query, adminUser, connectTo),
     close,

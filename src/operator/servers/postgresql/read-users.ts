@@ -19,6 +19,7 @@ import {
 } from '../ownership-marker.ts'
 import { type AdminUser, adviseAdminOption } from './admin-user.ts'
 import { identifier, literal, type Query } from './client.ts'
+import { POOLER_ROLE } from './pooler/names.ts'
 import { printSql } from './printed-sql.ts'
 import { locksOutCurrentUser, usesIam } from './rds-iam.ts'
 
@@ -181,6 +182,7 @@ function toSetting({ setting, database }: SettingRow): Setting {
 function findIneligibility(row: UserRow, marker: FoundUser['marker']): FoundUser['ineligibility'] {
   if (row.isAdminUser) return 'adminUser'
   if (row.isSuperuser) return 'superuser'
+  if (row.name === POOLER_ROLE) return 'levelRole'
   return marker === undefined && readDatabaseMarker(row.comment) ? 'levelRole' : undefined
 }
 

@@ -9,6 +9,7 @@ import { identifier, type Query } from './client.ts'
 import { type DatabaseContext, type Level, levelsOf } from './database-context.ts'
 import { findObjects, type Group } from './findings.ts'
 import { isAdministrative, isOurUser, roleId, viewsReaching } from './objects.ts'
+import { POOLER_ROLE } from './pooler/names.ts'
 import { DEFINER_CODE, HIJACKABLE_BY_WRITES, IS_PRIVILEGED, openFunctionsFor } from './privileged-code.ts'
 import type { Actor } from './set-role.ts'
 
@@ -103,15 +104,25 @@ export async function findUnsafeMemberships(context: DatabaseContext): Promise<r
   return unsafe.length > 0 && (await findWritableAdminTables(context)).length > 0 ? unsafe : []
 }
 
-const SUPERUSER_ROLES = `
-  SELECT r.rolname AS name FROM pg_roles r JOIN pg_roles superuser ON superuser.rolsuper AND pg_has_role(r.oid, superuser.oid, 'MEMBER')
-  WHERE r.rolname = ANY($1::text[]) LIMIT 1`
+const FORBIDDEN_ROLES = `
+  SELECT r.rolname AS name, reached.rolsuper AS "isSuperuser" FROM pg_roles r
+  JOIN pg_roles reached ON (reached.rolsuper OR reached.rolname = ANY($2::text[])) AND pg_has_role(r.oid, reached.oid, 'MEMBER')
+  WHERE r.rolname = ANY($1::text[]) ORDER BY 2 DESC LIMIT 1`
 
-/** Rejects before a user gets a superuser's role. Its present password would be a superuser's at once. */
-export async function requireOrdinaryRoles(query: Query, roles: readonly string[]): Promise<void> {
-  const [role] = await query<{ name: string }>(SUPERUSER_ROLES, [roles])
+/**
+ * Rejects before a user gets a superuser's role, because its present password would be a superuser's at once. It also
+ * rejects the roles behind `poolerAuth`.
+ */
+export async function requireOrdinaryRoles(
+  query: Query,
+  roles: readonly string[],
+  lookupUser: string | undefined,
+): Promise<void> {
+  const poolerRoles = [POOLER_ROLE].concat(lookupUser ?? [])
+  const [role] = await query<{ name: string; isSuperuser: boolean }>(FORBIDDEN_ROLES, [roles, poolerRoles])
   if (role === undefined) return
-  const cause = `A member of ${identifier(role.name)} can become a superuser, so the operator does not grant that role.`
+  const power = role.isSuperuser ? 'become a superuser' : "gain access to PgBouncer's table of verifiers"
+  const cause = `A member of ${identifier(role.name)} can ${power}, so the operator does not grant that role.`
   throw new Rejection('Failed', `${cause} Remove it from the entry.`)
 }
 
