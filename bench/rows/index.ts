@@ -9,6 +9,7 @@ import { memory, mint, throughput, watch } from './mint.ts'
 import { operator } from './operator.ts'
 import { page } from './page.ts'
 import { pods, standalone, wait } from './pods.ts'
+import { pooler } from './pooler.ts'
 import { release } from './release.ts'
 import { session } from './session.ts'
 import { start } from './start.ts'
@@ -31,6 +32,7 @@ export const IN_PROCESSES: Readonly<Record<string, Row>> = {
   admission,
   logins,
   operator,
+  pooler,
   teams,
   release,
   tables,

@@ -15,6 +15,9 @@ import { readNamespace } from './namespaces.ts'
 /** Only the fields that the checks read. The CRD has all of them. */
 const SERVER = {
   engine: String,
+  host: String,
+  clientHost: String,
+  poolerAuth: { user: String },
   adminSecret: String,
   database: String,
   createDatabase: Boolean,

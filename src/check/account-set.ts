@@ -14,6 +14,7 @@ import { fullName, isNamedBy, type LoginManifest } from './login-manifest.ts'
 import { warnOfManagedAdminUser } from './managed-admin-user.ts'
 import { mayBeSame } from './namespaces.ts'
 import { failed, type Outcome } from './outcome.ts'
+import { warnOfPooler } from './pooler.ts'
 
 export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome {
   if (set.problems.length > 0) return failed(set.problems)
@@ -49,6 +50,7 @@ export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome 
         warnOfDatabaseName(name, 'spec.server.additionalDatabases'),
       ),
       ...warnOfAccessScope(set),
+      ...warnOfPooler(set),
       warnOfManagedAdminUser(set, input),
       warnOfRotatedAdminSecret(set, input),
       ...set.users.map((user) => findUnlisted(user, input)),

@@ -49,6 +49,10 @@ function checkProgress({ metadata, spec, status }: AccountSet, installation: Ins
     const problem = 'its operator does not know teams, so their members cannot mint'
     return [error(object, problem, 'upgrade the operator to the version of this command')]
   }
+  if (spec.server.poolerAuth && ready.status === 'True' && !status?.poolerAuth) {
+    const problem = 'its operator does not support poolerAuth, so PgBouncer rejects every new password'
+    return [error(object, problem, 'upgrade the operator to the version of this command')]
+  }
   const remedy = 'follow the message, or see "The status" in docs/account-sets.md'
   const rows = [...(status?.users ?? []), ...(status?.teams ?? [])]
   const warnings = rows.flatMap(({ credential, warnings = [] }) =>

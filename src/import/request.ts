@@ -90,7 +90,7 @@ export async function toRequest(
   const candidates = evidence.clients.filter(({ username }) => !isManagedElsewhere(username))
   const exclusions = [...Map.groupBy(candidates, ({ username }) => username)].flatMap(
     ([username, clients]) => {
-      const reason = findExclusion(username, choiceFor(username), evidence.suspects)
+      const reason = findExclusion(username, choiceFor(username), evidence.suspects, server)
       return reason === undefined ? [] : { username, clients, reason }
     },
   )
@@ -140,11 +140,14 @@ function findExclusion(
   username: string,
   choice: StrategyChoice | undefined,
   suspects: readonly Suspect[],
+  { engine, poolerAuth }: ServerSpec,
 ): string | undefined {
   if (choice === 'skip') return `--strategy leaves ${username} alone.`
   const pooler = suspects.find((each) => each.username === username && each.kind === 'pooler')
-  if (!pooler || choice !== undefined) return undefined
-  return `The pooler in ${titleOf(pooler.workload)} has its own copy of the credentials of ${username}, so it would reject new ones. Make it look users up in the database, as PgBouncer's auth_query does, and import again.`
+  if (!pooler || choice !== undefined || poolerAuth) return undefined
+  const forManagedServices =
+    engine === 'postgresql' ? ' If PgBouncer cannot read pg_shadow, add --pooler-auth-user: see docs/pgbouncer.md.' : ''
+  return `The pooler in ${titleOf(pooler.workload)} has its own copy of the credentials of ${username}, so it would reject new ones. Make it look users up in the database, as PgBouncer's auth_query does, and import again.${forManagedServices}`
 }
 
 /** A Login takes over the Secret that has its name. */

@@ -1,6 +1,7 @@
 /** The sentences that explain a plan. The screen and the folder's README share them. */
 
 import { titleOf } from '../cluster/workloads.ts'
+import type { Suspect } from '../evidence/clients.ts'
 import { UNKNOWN_HOST } from '../evidence/copies.ts'
 import { type Application, titlesOf } from '../plan.ts'
 import type { Proposal } from '../proposal.ts'
@@ -39,15 +40,22 @@ export function describeStrategies(proposal: Proposal): readonly string[] {
   ]
 }
 
-export function describeLeftOut({ exclusions, suspects, retirements }: Proposal): readonly string[] {
+function adviseOn({ kind, reason, username }: Suspect, { poolerAuth }: Proposal['server']): string {
+  if (kind === 'pooler' && poolerAuth && username !== poolerAuth.user)
+    return ' Configure its auth_query before you switch any client: see "Unmanaged users and imports" in docs/pgbouncer.md.'
+  return reason.includes(UNKNOWN_HOST)
+    ? ' If that is a replica or a pooler, import again with --replicas or --client-host.'
+    : ''
+}
+
+export function describeLeftOut({ exclusions, suspects, retirements, server }: Proposal): readonly string[] {
   const isRetired = (username: string) => retirements.some((each) => each.username === username)
   return [
     ...exclusions.map((exclusion) => `${listOf(titlesOf(exclusion))}: ${exclusion.reason}`),
-    ...suspects.map(({ workload, username, kind, reason }) => {
+    ...suspects.map((suspect) => {
+      const { workload, username, kind, reason } = suspect
       const stops = kind !== 'wrong-password' && isRetired(username)
-      const advice = reason.includes(UNKNOWN_HOST)
-        ? ' If that is a replica or a pooler, import again with --replicas or --client-host.'
-        : ''
+      const advice = adviseOn(suspect, server)
       return `${titleOf(workload)} may use ${username}, but ${reason}.${advice}${stops ? ' "import finish" will stop for it.' : ''}`
     }),
   ]

@@ -187,6 +187,8 @@ describe('check', () => {
 
   const TEAM = { name: 'analysts', access: 'read', maxTTL: '8h' }
   const CACHE = { additionalDatabases: ['cache'] }
+  const RDS = 'orders.abc123.eu-west-1.rds.amazonaws.com'
+  const POOLED = { clientHost: 'pgbouncer', poolerAuth: { user: 'pgbouncer' } }
   const WITH_PRIVILEGES = { accounts: [{ name: 'jane', privileges: ['SELECT'] }] }
   test.each<[server: object, entries: object, ...warnings: string[]]>([
     [{ database: '*', createDatabase: true }, {}, 'database takes "*" for the name of one database'],
@@ -195,6 +197,13 @@ describe('check', () => {
     [{}, { accounts: [{ name: 'jane' }] }, 'account jane has no rights'],
     [{}, { accounts: [{ name: 'jane', adopt: true }] }],
     [{ owners: ['app'] }, { teams: [TEAM] }],
+    [{ host: RDS, clientHost: 'pgbouncer.db.svc' }, {}, 'set spec.server.poolerAuth'],
+    [{ host: RDS, ...POOLED }, {}],
+    [{ host: 'orders-rw', clientHost: 'orders-pooler-rw' }, {}],
+    [{ host: 'a.postgres.database.azure.com', clientHost: 'a.postgres.database.azure.com:6432' }, {}],
+    [{ host: RDS, clientHost: 'orders.proxy-abc123.eu-west-1.rds.amazonaws.com' }, {}, 'is an RDS Proxy'],
+    [{ poolerAuth: POOLED.poolerAuth }, {}, "set spec.server.clientHost to PgBouncer's"],
+    [POOLED, { accounts: [{ name: 'pgbouncer', adopt: true }] }, "manages PgBouncer's lookup user"],
     [{ owners: ['app'], createDatabase: true }, {}, 'spec.server.owners gives nobody a right'],
     [{ owners: ['app', 'pg_database_owner'] }, { teams: [TEAM] }, 'owners has "pg_database_owner"'],
     [CACHE, { accounts: [{ name: 'jane', access: 'read' }] }],
@@ -300,6 +309,18 @@ describe('doctor', () => {
             managed: { roles: [{ name: 'web-a', login: true, passwordSecret: { name: 'reports-web' } }] },
           },
         }),
+    ],
+    [
+      'the operator does not support poolerAuth',
+      (cluster) => set(accountSet(cluster).spec.server, { poolerAuth: { user: 'pgbouncer' }, clientHost: 'pgbouncer' }),
+      /^error account-sets .* its operator does not support poolerAuth.* => upgrade/,
+    ],
+    [
+      'the operator supports poolerAuth',
+      (cluster) => {
+        set(accountSet(cluster).spec.server, { poolerAuth: { user: 'pgbouncer' }, clientHost: 'pgbouncer' })
+        set(accountSet(cluster).status, { poolerAuth: { settings: '[pgbouncer]' } })
+      },
     ],
     [
       'the operator is missing',

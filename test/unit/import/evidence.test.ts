@@ -437,6 +437,14 @@ describe('a pooler', () => {
     const { moved, text } = await plan(pooler(VARIABLES), found)
     expect(moved).toEqual([])
     expect(text).toContain('The pooler in shop/deployment/pooler has its own copy of the credentials of app')
+    expect(text).toContain('add --pooler-auth-user')
+  })
+
+  test('with its own copy of the password lets its clients move if --pooler-auth-user is set', async () => {
+    const { moved, text, spec } = await plan(pooler(VARIABLES), found, ['--pooler-auth-user=pgbouncer'])
+    expect(moved).toEqual(['shop/deployment/web'])
+    expect(spec.server.poolerAuth).toEqual({ user: 'pgbouncer' })
+    expect(text).toContain('Configure its auth_query before you switch any client')
   })
 })
 
