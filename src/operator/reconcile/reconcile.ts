@@ -179,7 +179,7 @@ function findProblem(
   if (rows.some(({ state }) => state !== 'Applied')) return undefined
   const unprepared = answer.cannotRevoke ?? answer.lacksDatabase ?? answer.poolerAuth?.message
   if (unprepared) return { reason: 'NotPrepared', message: unprepared }
-  const caProblem = server.clientCa?.problem
+  const caProblem = server.clientCa?.problem ?? server.tunnelEnd?.ca.problem
   return caProblem ? { reason: 'AdminSecretUnusable', message: caProblem } : undefined
 }
 
