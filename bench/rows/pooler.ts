@@ -37,7 +37,8 @@ export const pooler: Row = async (bench) => {
       const username = `${set}-${name}`
       // A rejected login costs the server as much as a successful one, so this polls the catalog instead.
       const readVerifier = async () =>
-        (await server.asAdmin(`SELECT rolpassword FROM pg_authid WHERE rolname = '${username}'`))[0]?.rolpassword
+        (await server.asAdmin(`SELECT rolpassword FROM pg_authid WHERE rolname = '${username}'`))[0]
+          ?.rolpassword
       const before = await readVerifier()
       return timed(async () => {
         const minted = await place.mintonce.mint({ namespace: NAMESPACE, name: `${set}.${name}` })
@@ -56,5 +57,7 @@ export const pooler: Row = async (bench) => {
   const logins = await Promise.race([inPairs(bench, PLAN, sides), program.death])
   const rows = await server.asAdmin('SELECT FROM mintonce_pooler.verifiers')
   if (rows.length === 0) throw new Error('the operator has written no verifier for PgBouncer')
-  return [{ what: 'with poolerAuth, from a mint to the first login', against: 'without it', goal: 1.1, ...logins }]
+  return [
+    { what: 'with poolerAuth, from a mint to the first login', against: 'without it', goal: 1.1, ...logins },
+  ]
 }

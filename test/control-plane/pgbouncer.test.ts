@@ -49,10 +49,13 @@ const secrets: string[] = []
 async function start(command: 'operator' | 'deliver', file?: string): Promise<Running> {
   const account = command === 'operator' ? 'mintonce-operator' : 'mintonce-logins'
   const flags = [`--kubeconfig=${await place.kubeconfigOf('mintonce', account)}`, '--port=0']
-  const program = await startProgram([process.execPath, file ?? (await builtFile('cli.js')), command, ...flags], {
-    ready: /"event":"started"/,
-    env: { MINTONCE_LISTEN_ADDRESS: '127.0.0.1', MINTONCE_LOG_LEVEL: 'debug' },
-  })
+  const program = await startProgram(
+    [process.execPath, file ?? (await builtFile('cli.js')), command, ...flags],
+    {
+      ready: /"event":"started"/,
+      env: { MINTONCE_LISTEN_ADDRESS: '127.0.0.1', MINTONCE_LOG_LEVEL: 'debug' },
+    },
+  )
   programs.push(program)
   return program
 }
@@ -66,7 +69,14 @@ async function createAccountSet(): Promise<void> {
     kind: 'AccountSet',
     metadata: { name: 'orders' },
     spec: {
-      server: { engine: 'postgresql', adminSecret: 'admin', host, port, database, tls: { caSecret: 'admin' } },
+      server: {
+        engine: 'postgresql',
+        adminSecret: 'admin',
+        host,
+        port,
+        database,
+        tls: { caSecret: 'admin' },
+      },
       accounts: [
         { name: 'web', role: 'app', deliverTo: `${shop.namespace}/orders` },
         { name: 'jane', role: 'app' },
@@ -92,7 +102,9 @@ beforeAll(async () => {
   await createAccountSet()
   operator = await start('operator')
   page = await follow('docs/pgbouncer.md', place.plane, (block) =>
-    block.replaceAll('-n db', `-n ${shop.db}`).replace('pgbouncer.db.svc:6432', `127.0.0.1:${pgbouncer.port}`),
+    block
+      .replaceAll('-n db', `-n ${shop.db}`)
+      .replace('pgbouncer.db.svc:6432', `127.0.0.1:${pgbouncer.port}`),
   )
 })
 afterAll(async () => {
@@ -162,7 +174,9 @@ function startLoad(login: Login, tally: { queries: number; failures: string[] })
 /** Replaces the Deployment's pod whenever the Login controller restarts it. */
 function runApplication() {
   const tally = { queries: 0, failures: [] as string[], usernames: [] as string[] }
-  let pod: { readonly name: string; readonly restart: unknown; readonly stop: () => Promise<void> } | undefined
+  let pod:
+    | { readonly name: string; readonly restart: unknown; readonly stop: () => Promise<void> }
+    | undefined
   let isOver = false
 
   async function rollOut(): Promise<void> {
@@ -172,7 +186,13 @@ function runApplication() {
     if (!login || (pod && pod.restart === annotations?.[RESTART])) return
     const old = pod
     const name = `orders-${tally.usernames.push(login.username)}`
-    const owner = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'orders', uid: metadata.uid, controller: true }
+    const owner = {
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      name: 'orders',
+      uid: metadata.uid,
+      controller: true,
+    }
     await shop.startPod(name, { annotations, ownerReferences: [owner] })
     pod = { name, restart: annotations?.[RESTART], stop: startLoad(login, tally) }
     if (!old) return
@@ -199,7 +219,9 @@ async function readLoginReason(): Promise<string | undefined> {
 
 const secondsSince = (start: number): string => `${((performance.now() - start) / 1000).toFixed(1)} s`
 
-test('an application under load has no failed login during two rotations', { timeout: 420_000 }, async ({ annotate }) => {
+test('an application under load has no failed login during two rotations', { timeout: 420_000 }, async ({
+  annotate,
+}) => {
   await start('deliver')
   await expect.poll(readLoginReason, SOON).toBe('Delivered')
   const { data } = await place.admin.get(shop.paths.secret)
@@ -234,7 +256,9 @@ test('client_idle_timeout disconnects a revoked idle client', { timeout: 240_000
   await expect(idle.query('SELECT 1')).rejects.toThrow()
 })
 
-test('a revoked client cannot query, and its attempt briefly blocks the next password', async ({ annotate }) => {
+test('a revoked client cannot query, and its attempt briefly blocks the next password', async ({
+  annotate,
+}) => {
   const login = await issue('mint', 'joe')
   const connect = () => pgbouncer.connect(login.username, login.password)
   const [active, idle] = [await connect(), await connect()]

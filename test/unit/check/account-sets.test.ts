@@ -312,7 +312,8 @@ describe('doctor', () => {
     ],
     [
       'the operator does not support poolerAuth',
-      (cluster) => set(accountSet(cluster).spec.server, { poolerAuth: { user: 'pgbouncer' }, clientHost: 'pgbouncer' }),
+      (cluster) =>
+        set(accountSet(cluster).spec.server, { poolerAuth: { user: 'pgbouncer' }, clientHost: 'pgbouncer' }),
       /^error account-sets .* its operator does not support poolerAuth.* => upgrade/,
     ],
     [
