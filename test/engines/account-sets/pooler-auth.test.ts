@@ -306,7 +306,7 @@ function testSharing(): void {
 function testAccess(): void {
   test('pg_read_all_data and pg_write_all_data can neither read nor forge rows', async () => {
     const set = await createPooledSet()
-    await set.mint()
+    const { password } = await set.mint()
     const user = await createUser('IN ROLE pg_read_all_data, pg_write_all_data, pgbouncer')
     const client = await logIn(user)
     expect(await client.query(`TABLE ${TABLE}`)).toEqual([])
@@ -315,7 +315,8 @@ function testAccess(): void {
       'row-level',
     )
     await client.query('SET ROLE pgbouncer')
-    expect(await client.query(`SELECT FROM mintonce_pooler.lookup('${set.username}')`)).toEqual([])
+    const [row] = await client.query(`SELECT verifier FROM mintonce_pooler.lookup('${set.username}')`)
+    expect(accepts(String(row?.verifier), password)).toBe(false)
   })
 
   test('revokes privileges that others have granted', async () => {

@@ -12,11 +12,20 @@ import { LOOKUP_FUNCTION, LOOKUP_USERS, POOLER_ROLE, POOLER_SCHEMA, VERIFIERS } 
 export const IS_CURRENT = `r.rolname = v.username AND r.rolcanlogin
   AND strpos(shobj_description(r.oid, 'pg_authid'), '"passwordId":"' || v.password_id || '"') > 0`
 
-/** With `session_user`, a member of the lookup user gets nothing, even after SET ROLE. */
+const zeros = (bytes: number): string => btoa('\0'.repeat(bytes))
+
+/**
+ * A verifier that no password matches. If the query returns no row for a user that PgBouncer has seen before, PgBouncer
+ * 1.24 accepts an empty password, and gives that client the user's open server connections.
+ */
+const NO_PASSWORD = `SCRAM-SHA-256$4096:${zeros(16)}$${zeros(32)}:${zeros(32)}`
+
+/** With `session_user`, a member of the lookup user gets no verifier, even after SET ROLE. */
 const LOOKUP_BODY = `
-  SELECT v.username, v.verifier FROM ${VERIFIERS} v JOIN ${LOOKUP_USERS} USING (account_set), pg_roles r
-  WHERE v.username = $1 AND lookup_user = session_user AND ${IS_CURRENT}
-  AND (r.rolvaliduntil IS NULL OR r.rolvaliduntil > now())`
+  SELECT r.rolname, coalesce((
+    SELECT v.verifier FROM ${VERIFIERS} v JOIN ${LOOKUP_USERS} USING (account_set)
+    WHERE lookup_user = session_user AND ${IS_CURRENT} AND (r.rolvaliduntil IS NULL OR r.rolvaliduntil > now())
+  ), '${NO_PASSWORD}') FROM pg_roles r WHERE r.rolname = $1`
 
 export const SCHEMA_TARGET = `SCHEMA ${POOLER_SCHEMA}`
 export const FUNCTION_TARGET = `FUNCTION ${LOOKUP_FUNCTION}(name)`

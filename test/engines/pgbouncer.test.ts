@@ -1,0 +1,30 @@
+/** How a real PgBouncer treats a user without a valid row. test/control-plane/pgbouncer.test.ts follows the manual. */
+import { expect, onTestFinished, test } from 'vitest'
+import { asAdministrator, createLookupUser, startPgbouncer } from '../support/databases/pgbouncer.ts'
+import { startPostgresql } from '../support/databases/postgresql.ts'
+import { runOnce } from '../support/databases/server.ts'
+import { codeOf } from '../support/pages/code.ts'
+import { createKit } from './account-sets/kit.ts'
+import { createSet } from './account-sets/whole-reconciliation.ts'
+
+/** The driver does not send an empty password, but SCRAM pads passwords with zero bytes. */
+const EMPTY_PASSWORD = '\0'
+
+test('an expired password, or an empty one, does not reach an open server connection', async () => {
+  const server = await startPostgresql('conda-forge')
+  onTestFinished(server.stop)
+  await asAdministrator(server, codeOf('#pgbouncer-schema'))
+  const pgbouncer = await startPgbouncer(server, await createLookupUser(server))
+  onTestFinished(pgbouncer.stop)
+  const kit = createKit('postgresql', () => server)
+  const set = await createSet(kit, { endpoint: { poolerAuth: { user: 'pgbouncer' } } })
+  const { password } = await set.mint()
+  const runQuery = async (attempt: string) =>
+    runOnce(await pgbouncer.connect(set.username, attempt), 'SELECT 1')
+  await runQuery(password)
+
+  await server.asAdmin(`ALTER ROLE ${set.username} VALID UNTIL '2020-01-01'`)
+  await expect(runQuery(password), 'expired').rejects.toThrow('authentication failed')
+  await expect(runQuery(EMPTY_PASSWORD), 'empty').rejects.toThrow('authentication failed')
+  await expect(pgbouncer.connect('unknown', password)).rejects.toThrow('no such user')
+})
