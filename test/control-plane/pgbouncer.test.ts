@@ -124,7 +124,7 @@ async function issue(verb: 'mint' | 'revoke', account: string): Promise<Login> {
 
 const runQuery = async ({ username, password }: Login) =>
   runOnce(await pgbouncer.connect(username, password), 'SELECT 1')
-const REJECTED = /authentication failed|no such user/
+const REJECTED = 'authentication failed'
 
 const countRows = async (username: string) =>
   (await postgres.asAdmin(`SELECT FROM mintonce_pooler.verifiers WHERE username = '${username}'`)).length
@@ -247,7 +247,7 @@ test('client_idle_timeout disconnects a revoked idle client', { timeout: 240_000
   await idle.query('SELECT 1')
   const idleSince = performance.now()
   await issue('revoke', 'joe')
-  await expect(runQuery(login)).rejects.toThrow('no such user')
+  await expect(runQuery(login)).rejects.toThrow(REJECTED)
 
   const readLog = async () => (await pgbouncer.log()).match(/my_app\/joe@.*/g)?.join('\n')
   await expect.poll(readLog, TWO_MINUTES).toContain('closing because: client_idle_timeout')
