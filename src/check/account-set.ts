@@ -16,6 +16,7 @@ import { fullName, isNamedBy, type LoginManifest } from './login-manifest.ts'
 import { warnOfManagedAdminUser } from './managed-admin-user.ts'
 import { mayBeSame } from './namespaces.ts'
 import { failed, type Outcome } from './outcome.ts'
+import { warnOfPooler } from './pooler.ts'
 import { warnOfTunnel } from './tunnel.ts'
 
 export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome {
@@ -52,6 +53,7 @@ export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome 
         warnOfDatabaseName(name, 'spec.server.additionalDatabases'),
       ),
       ...warnOfAccessScope(set),
+      ...warnOfPooler(set),
       warnOfManagedAdminUser(set, input),
       warnOfRotatedAdminSecret(set, input),
       ...warnOfAdminRotation(set, input),
