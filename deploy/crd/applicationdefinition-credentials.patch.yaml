@@ -14,8 +14,8 @@
   path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/credentials
   value:
     description: >-
-      The accounts of this kind of application, and how their passwords are stored. mintonce serves the kind if this block
-      is present. It refuses every mint of the kind while anything in the block is unknown or wrong. See
+      Declares the accounts for this kind of application and how their passwords are stored. The mint service serves the kind if
+      this block is present. If the block contains an unknown or invalid field, all mint requests for the kind are rejected. See
       docs/platform/definitions.md.
     type: object
     x-kubernetes-preserve-unknown-fields: true
@@ -38,7 +38,7 @@
         fieldPath: .valuesPath
     properties:
       format:
-        description: The format of the verifiers, which is what mintonce stores so that the engine can check a password.
+        description: The format of the verifiers, which are the stored values that the engine checks passwords against.
         type: object
         x-kubernetes-preserve-unknown-fields: true
         required: [name]
@@ -49,29 +49,30 @@
         properties:
           kind:
             description: >-
-              With `BuiltIn`, the default, mintonce computes each verifier. With `Webhook`, it asks an HTTPS server for it.
+              With `BuiltIn` (the default), the mint service computes each verifier. With `Webhook`, it requests the verifier from
+              an HTTPS server.
             type: string
             enum: [BuiltIn, Webhook]
           name:
             description: >-
-              The format's name. A webhook receives it in each request. The built-in formats are `scram-sha-256` (PostgreSQL),
-              `mysql-native` (MariaDB), `caching_sha2_password` (MySQL), `sha256` (ClickHouse), `rabbitmq-sha256` (RabbitMQ),
-              `rabbitmq-sha512` (its topology operator), `redis-acl` (Redis, without `valuesPath`), `htpasswd-sha1` (Envoy
-              Gateway, without `valuesPath`), `bcrypt` (basic authentication and NATS), `sha512-crypt` and `apr1` (basic
-              authentication), and `plaintext`. The last is for an engine that takes nothing else, and it lets the platform read
-              the password. See docs/accounts.md.
+              The name of the format, which a webhook receives in each request. The built-in formats are `scram-sha-256`
+              (PostgreSQL), `mysql-native` (MariaDB), `caching_sha2_password` (MySQL), `sha256` (ClickHouse), `rabbitmq-sha256`
+              (RabbitMQ), `rabbitmq-sha512` (its topology operator), `redis-acl` (Redis, without `valuesPath`), `htpasswd-sha1`
+              (Envoy Gateway, without `valuesPath`), `bcrypt` (basic authentication and NATS), `sha512-crypt` and `apr1` (basic
+              authentication), and `plaintext`. Use `plaintext` only for engines that accept nothing else, because it allows the
+              platform to read the password. See docs/accounts.md.
             type: string
             minLength: 1
           webhook:
             description: >-
-              The server that computes the verifiers. It receives each password, so you must trust it. If it fails, the mint
-              fails, and nothing is written.
+              The server that computes the verifiers. It receives every password and must be trusted. If it fails, the request
+              fails and nothing is written.
             type: object
             x-kubernetes-preserve-unknown-fields: true
             required: [clientConfig]
             properties:
               clientConfig: &clientConfig
-                description: Where the webhook is, as in `admissionregistration.k8s.io/v1`. Give either `service` or `url`.
+                description: How to reach the webhook, as in `admissionregistration.k8s.io/v1`. Specify either `service` or `url`.
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
                 x-kubernetes-validations:
@@ -105,31 +106,32 @@
                         pattern: ^/[^?#\s\\]*$
                   url:
                     description: >-
-                      The webhook's HTTPS address, without a user, a query or a fragment. mintonce follows no redirects, and calls
-                      only the hosts that `MINTONCE_WEBHOOK_HOSTS` allows.
+                      The HTTPS URL of the webhook, without user information, a query or a fragment. The mint service does not
+                      follow redirects, and calls only the hosts in `MINTONCE_WEBHOOK_HOSTS`.
                     type: string
                     pattern: ^https://[^/?#@\s\\]+(/[^?#@\s\\]*)?$
                   caBundle:
                     description: >-
-                      The CAs that may have signed the webhook's certificate, as PEM in base64. The default is the system's CAs. A
-                      worker cannot check them, so it does not serve a kind that has a webhook.
+                      The base64-encoded PEM bundle of CAs that verify the webhook certificate. Defaults to the system CAs. A
+                      worker cannot verify these certificates and therefore does not serve kinds that have a webhook.
                     type: string
                     minLength: 1
                     format: byte
               timeoutSeconds: &timeoutSeconds
-                description: How long one call may take. The default is 5.
+                description: The timeout for each call. Defaults to 5.
                 type: integer
                 minimum: 1
                 maximum: 10
               storesPlaintext:
                 description: >-
-                  If true, the value that the webhook returns may contain the password. Otherwise such a value fails the mint.
+                  If true, the value that the webhook returns may contain the password. Otherwise, such a value causes the request
+                  to fail.
                 type: boolean
       secretLabels:
         description: >-
-          Labels for each account Secret, such as `cnpg.io/reload: "true"`, which makes the engine's operator notice a new
+          Labels for each account Secret, such as `cnpg.io/reload: "true"`, which makes the database operator detect a new
           password. Labels under `internal.cozystack.io`, `apps.cozystack.io`, `credentials.cozystack.io`,
-          `helm.toolkit.fluxcd.io`, `kubernetes.io` and `k8s.io` are refused. See docs/engines.md.
+          `helm.toolkit.fluxcd.io`, `kubernetes.io` and `k8s.io` are rejected. See docs/engines.md.
         type: object
         additionalProperties:
           type: string
@@ -137,20 +139,20 @@
           pattern: ^([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9])?)?$
       valuesPath:
         description: >-
-          Passes the verifiers to the chart as Helm values, under this dotted name. It must start with an underscore, because
-          tenants cannot set such a value.
+          The dot-separated path under which the verifiers are passed to the chart as Helm values. It must start with an
+          underscore, because tenants cannot set such values.
         type: string
         pattern: ^_[A-Za-z0-9_-]*(\.[A-Za-z_][A-Za-z0-9_-]*)*$
       chartNamesSecrets:
         description: >-
-          If true, the chart finds its account Secrets in its own way, and not by Helm's release name. A HelmRelease may then set
-          `releaseName`, `targetNamespace` or `kubeConfig`, or have a long name. A conversion then does not check that the
+          If true, the chart locates its account Secrets without using the Helm release name. A HelmRelease may then set
+          `releaseName`, `targetNamespace` or `kubeConfig`, or have a long name. A conversion then skips the check that the
           deployed chart uses the account Secrets.
         type: boolean
       accounts:
         description: >-
-          The sources of an application's usernames. An application has the accounts of all of them. If any source gives an
-          account to the platform, it is the platform's.
+          The sources of usernames. An application has the accounts from all sources. If any source assigns an account to the
+          platform, the platform owns it.
         type: array
         minItems: 1
         maxItems: 64
@@ -184,9 +186,9 @@
           properties:
             kind:
               description: >-
-                The kind of source. `ValuesMap` takes the keys of a map in the application's values. `ValuesList` takes the
-                entries of a list there, or one field of each. `Static` gives every application the same account. `Expression`
-                takes what a CEL expression returns. `Webhook` takes what an HTTPS server returns.
+                The type of source. `ValuesMap` uses the keys of a map in the application's values. `ValuesList` uses the entries
+                of a list in the values, or one field of each entry. `Static` gives every application the same account.
+                `Expression` uses the result of a CEL expression. `Webhook` uses the response of an HTTPS server.
               type: string
               enum: [ValuesMap, ValuesList, Static, Expression, Webhook]
             path:
@@ -207,8 +209,8 @@
               maxLength: 63
             owner:
               description: >-
-                Who owns the accounts. The default is `tenant`. An account of the platform is never minted, and keeps a tenant
-                from minting one with the same name.
+                The owner of the accounts. Defaults to `tenant`. Accounts owned by the platform cannot be minted, and prevent a
+                tenant from minting an account with the same name.
               type: string
               enum: [tenant, platform]
             when:
@@ -244,18 +246,18 @@
                     pattern: *dotted
       legacy:
         description: >-
-          Where an older chart keeps its passwords, so that a conversion can read them. While a user's password is
-          there, a mint or revoke warns, and the account is not seeded. The default is the Secret
-          `{release}-credentials`, with each username as a key. Cozystack's Redis needs
-          `{secretName: "{release}-auth", key: password}`. See docs/platform/converting.md.
+          Where an older chart stores its passwords, for use by a conversion. While a user's password is stored there, minting or
+          revoking returns a warning and the account is not seeded. Defaults to the Secret `{release}-credentials`, with each
+          username as a key. The Cozystack Redis chart requires `{secretName: "{release}-auth", key: password}`. See
+          docs/platform/converting.md.
         type: object
         x-kubernetes-preserve-unknown-fields: true
         properties:
           secretName:
             description: >-
-              That Secret's name, in which `{release}` stands for the name of the application's release. It cannot depend
-              on the user. So a chart that keeps one Secret for each user, as Cozystack's RabbitMQ and MongoDB do, cannot
-              be converted, and a mint or revoke does not warn of its passwords.
+              The name of that Secret, where `{release}` is replaced with the release name. It cannot depend on the user. Charts
+              with one Secret per user, such as the Cozystack RabbitMQ and MongoDB charts, therefore cannot be converted, and
+              their passwords do not cause a warning.
             type: string
             maxLength: 253
             pattern: ^[a-z0-9.{}-]+$
@@ -265,6 +267,6 @@
             maxLength: 253
             pattern: ^[-._a-zA-Z0-9]+$
       status:
-        description: Reserved for the engine's report that a password is in use. It is refused for now.
+        description: Reserved for the engine to report that a password is in use. Setting this field is currently rejected.
         type: object
         x-kubernetes-preserve-unknown-fields: true

@@ -33,8 +33,8 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            A Login puts a working password into a Secret for an application, and rotates it. Its name has at most 63 characters,
-            because it becomes a label. See docs/logins.md.
+            A Login delivers a working password to an application's Secret and rotates it. Its name is limited to 63 characters
+            because it is used as a label value. See docs/logins.md.
           type: object
           required: [spec]
           x-kubernetes-validations:
@@ -52,7 +52,7 @@ spec:
             kind: {type: string}
             metadata: {type: object}
             spec:
-              description: The accounts, the Secret that gets their password, and when and how it rotates.
+              description: The accounts, the target Secret and the rotation settings.
               type: object
               required: [credentials]
               x-kubernetes-validations:
@@ -63,21 +63,21 @@ spec:
               properties:
                 credentials:
                   description: >-
-                    The accounts whose passwords the Login delivers. The Secret of each must name this Login in the annotation
-                    `credentials.cozystack.io/deliver-to`.
+                    The accounts whose passwords the Login delivers. Each account Secret must reference this Login in the
+                    `credentials.cozystack.io/deliver-to` annotation.
                   type: object
                   required: [names]
                   properties:
                     namespace:
-                      description: The namespace of the Credentials. The default is the Login's.
+                      description: The namespace of the Credentials. Defaults to the namespace of the Login.
                       type: string
                       maxLength: 63
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                     names:
                       description: >-
-                        One Credential, or two that take turns. Only two can rotate without a refused login. If neither is in use
-                        yet, the first delivery takes the first one. A Credential has the name of its account's Secret, without
-                        `.account`.
+                        One Credential, or two that alternate. Zero-downtime rotation requires two. If neither is in use yet, the
+                        first one is delivered first. The name of a Credential is the name of its account Secret without the
+                        `.account` suffix.
                       type: array
                       minItems: 1
                       maxItems: 2
@@ -95,29 +95,27 @@ spec:
                             message: must name a Credential, not its Secret. Leave out .account
                 secret:
                   description: >-
-                    The Secret that the application reads. It always has the keys `username` and `password`. If the account has an
-                    address, it also gets `host`, `port`, `dbname`, `uri` and `jdbc-uri`. If the account has a CA, that becomes
-                    the key `ca.crt`.
+                    The Secret that the application reads. It always contains the keys `username` and `password`. If the account
+                    has an address, it also contains `host`, `port`, `dbname`, `uri` and `jdbc-uri`. If the account has a CA, it
+                    is stored in `ca.crt`.
                   type: object
                   properties:
                     name:
                       description: >-
-                        The Secret's name. The default is the Login's. It cannot change after the first delivery, because pods may
-                        still read that Secret.
+                        The name of the Secret. Defaults to the name of the Login. It cannot be changed after the first delivery,
+                        because pods may still use that Secret.
                       type: string
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                     type:
                       description: >-
-                        The Secret's type, which is `Opaque` (the default), `kubernetes.io/basic-auth` or
-                        `servicebinding.io/TYPE`. The last also adds the key `type`, which the Service Binding specification
-                        requires.
+                        The type of the Secret: `Opaque` (the default), `kubernetes.io/basic-auth` or `servicebinding.io/TYPE`.
+                        The last type also adds the `type` key that the Service Binding specification requires.
                       type: string
                       maxLength: 253
                       pattern: ^(Opaque|kubernetes\.io/basic-auth|servicebinding\.io/[-\w.]+)$
                     labels:
-                      description: >-
-                        Labels for the Secret. Keys under `credentials.cozystack.io` belong to mintonce, and are refused.
+                      description: Labels for the Secret. Keys under `credentials.cozystack.io` are reserved and rejected.
                       type: object
                       maxProperties: 32
                       additionalProperties: {type: string, maxLength: 4096}
@@ -125,20 +123,19 @@ spec:
                         - rule: self.all(key, !key.matches('^(\\w+\\.)?credentials\\.cozystack\\.io/'))
                           message: keys under credentials.cozystack.io belong to mintonce
                     annotations:
-                      description: >-
-                        Annotations for the Secret. Keys under `credentials.cozystack.io` belong to mintonce, and are refused.
+                      description: Annotations for the Secret. Keys under `credentials.cozystack.io` are reserved and rejected.
                       type: object
                       maxProperties: 32
                       additionalProperties: {type: string, maxLength: 4096}
                       x-kubernetes-validations: *notOurs
                     data:
                       description: >-
-                        More keys for the Secret. In their values, the helper replaces `{username}` and `{password}`, and also
-                        `{host}`, `{port}` and `{dbname}` from the account's address. It percent-encodes what it puts into a
-                        longer value, so that a user name cannot break a URI, and gives an IPv6 host brackets there. A placeholder
-                        that is the whole value is not encoded. `{rawUsername}` is the username without any encoding or escaping,
-                        for a file such as `pg_service.conf`. There is no template language: any other word in braces, such as
-                        `{user}`, is refused. Other braces are text, so JSON works.
+                        Additional keys for the Secret. In their values, the controller replaces `{username}` and `{password}`, as
+                        well as `{host}`, `{port}` and `{dbname}` from the account address. Within a longer value, replacements
+                        are percent-encoded to keep URIs valid, and an IPv6 host is enclosed in brackets. A placeholder that is
+                        the entire value is not encoded. `{rawUsername}` is the username without any encoding or escaping, for
+                        files such as `pg_service.conf`. This is not a template language: any other word in braces, such as
+                        `{user}`, is rejected. All other braces are literal text, which allows JSON values.
                       type: object
                       maxProperties: 32
                       x-kubernetes-validations:
@@ -156,15 +153,15 @@ spec:
                             message: write a placeholder without "$"
                     caFile:
                       description: >-
-                        The path at which the application's pods mount the key `ca.crt`. If the account has a TLS mode that checks
-                        the certificate, the keys `uri` and `jdbc-uri` name this file. See docs/tls.md.
+                        The path at which the application's pods mount the `ca.crt` key. If the TLS mode of the account verifies
+                        the certificate, the `uri` and `jdbc-uri` keys reference this file. See docs/tls.md.
                       type: string
                       maxLength: 256
                       x-kubernetes-validations:
                         - rule: self.matches('^/[-./\\w]+$')
                           message: must be an absolute path, in letters, digits, "/", "-", "_" and "."
                 rotation:
-                  description: When the Login rotates. Without this field, it delivers one password and keeps it.
+                  description: The rotation settings. If this field is not set, the Login delivers one password and keeps it.
                   type: object
                   x-kubernetes-validations:
                     - rule: "!has(self.timeZone) || has(self.schedule)"
@@ -172,9 +169,9 @@ spec:
                   properties:
                     schedule:
                       description: >-
-                        When to rotate, as in a CronJob. It has five fields, or is a macro such as `@monthly`. If several times
-                        are missed, the Login rotates once. A step must fit into its field: `*/90` days looks like a quarter, but
-                        a CronJob would fire every month, so the helper refuses it.
+                        The rotation schedule in CronJob format: five fields, or a macro such as `@monthly`. If several scheduled
+                        times are missed, the Login rotates once. A step must not exceed the range of its field. For example,
+                        `*/90` for days is rejected, because it looks quarterly but a CronJob would run it every month.
                       type: string
                       maxLength: 256
                       x-kubernetes-validations:
@@ -182,72 +179,74 @@ spec:
                             self.trim().matches('^(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|[-0-9*?,/]+( +[-0-9*?,/]+){2}( +[-0-9A-Za-z*?,/]+){2})$')
                           message: must have five fields, such as "0 3 1 * *", or be a macro such as @monthly. L, W, @every and CRON_TZ are not supported; a time zone belongs in timeZone
                     timeZone:
-                      description: The schedule's time zone, such as `Europe/Berlin`. The default is UTC.
+                      description: The time zone of the schedule, such as `Europe/Berlin`. Defaults to UTC.
                       type: string
                       maxLength: 64
                     suspend:
                       description: >-
-                        If true, the schedule is paused. A request still rotates. If a scheduled time passes during the pause, the
-                        Login rotates once when the pause ends.
+                        If true, the schedule is suspended. Requested rotations still run. If a scheduled time passes during the
+                        suspension, the Login rotates once when it is resumed.
                       type: boolean
                     request:
                       description: >-
-                        Change this value to rotate now, even while the schedule is paused. Removing it does not rotate.
-                        Put a number of more than 15 digits in quotes, because the helper would round it.
+                        Change this value to rotate immediately, even while the schedule is suspended. Removing it does not
+                        trigger a rotation. Quote numbers with more than 15 digits to prevent rounding.
                       x-kubernetes-int-or-string: true
                       x-kubernetes-validations:
                         - rule: type(self) == int || self.size() <= 128
                           message: must have at most 128 characters
                     skipChecks:
                       description: >-
-                        If true, the helper rotates without asking whether the rotation can finish. It then leaves out the
-                        condition `Rotatable` and its warnings. See docs/rotation-problems.md.
+                        If true, the controller rotates without checking whether the rotation can finish, and omits the
+                        `Rotatable` condition and its warnings. See docs/rotation-problems.md.
                       type: boolean
                 restart:
                   description: >-
-                    Whether the helper restarts the Deployments, StatefulSets and DaemonSets that name the Secret. To restart
-                    them, it sets the annotation `login.credentials.cozystack.io/LOGIN` in their pod templates, where `LOGIN` is
-                    the Login's name. It restarts an Argo Rollout by setting `spec.restartAt`. The default is true. See
-                    docs/logins.md#without-restarts.
+                    Whether the controller restarts the workloads that reference the Secret. Defaults to true. It restarts
+                    Deployments, StatefulSets and DaemonSets by setting the `login.credentials.cozystack.io/LOGIN` annotation on
+                    their pod templates, where `LOGIN` is the name of the Login. It restarts Argo Rollouts by setting
+                    `spec.restartAt`. See docs/logins.md#without-restarts.
                   type: boolean
                 overlapSeconds:
                   description: >-
-                    With `restart: false`, how long the old password keeps working. The default is 300, and the limit is 30 days.
+                    With `restart: false`, how long the old password remains valid. Defaults to 300. The maximum is 30 days.
                   type: integer
                   minimum: 0
                   maximum: 2592000
                 settleSeconds:
                   description: >-
-                    How many seconds the helper waits after a mint before it writes the Secret, if the engine does not report that
-                    the password works. The default is 10. See docs/engines.md.
+                    How many seconds the controller waits between minting a password and writing the Secret, if the engine does
+                    not report when the password is applied. Defaults to 10. See docs/engines.md.
                   type: integer
                   minimum: 0
                   maximum: 3600
                 readyDuringOverlap:
                   description: >-
-                    With `restart: false`, true makes the Login ready as soon as the Secret has the new password.
+                    If true, a Login with `restart: false` becomes ready as soon as the Secret contains the new password.
                   type: boolean
                 standbyLagSeconds:
                   description: >-
-                    How much longer to wait before the Secret is written, after the engine has the new password, so that a
-                    standby has it too. The default is 0. See docs/rotation-problems.md#a-standby-that-lags.
+                    An additional delay between the engine applying the new password and the controller writing the Secret, which
+                    gives a standby time to catch up. Defaults to 0. See docs/rotation-problems.md#a-standby-that-lags.
                   type: integer
                   minimum: 0
                   maximum: 3600
             status:
               description: >-
-                What the helper has delivered, and what it is waiting for. `retiring`, `claim` and `delivering` appear only during
-                a delivery or a rotation. They let the helper go on after a crash, or after the Secret is lost.
+                The delivered password and the progress of any rotation. `retiring`, `claim` and `delivering` are present only
+                during a delivery or rotation. They allow the controller to resume after a crash or the loss of the Secret.
               type: object
               # GitOps tools would take a Login without a status for ready.
               default: {observedGeneration: -1}
               properties:
                 observedGeneration:
-                  description: The `metadata.generation` that the status describes. It is -1 until the helper has seen the Login.
+                  description: >-
+                    The `metadata.generation` that this status describes, or -1 if the controller has not yet reconciled the
+                    Login.
                   type: integer
                   format: int64
                 active:
-                  description: The password that was delivered last.
+                  description: The most recently delivered password.
                   type: object
                   required: [namespace, name, id, revision]
                   properties:
@@ -258,67 +257,70 @@ spec:
                       description: The name of its Credential.
                       type: string
                     id:
-                      description: The password's id, as in the Credential's `status.password.id` at that time. It is not secret.
+                      description: >-
+                        The ID of the password, which was `status.password.id` of the Credential at the time of delivery. It is
+                        not secret.
                       type: string
                     revision:
                       description: The number of deliveries so far.
                       type: integer
                 retiring:
                   description: >-
-                    The old passwords that the helper has yet to revoke. It does not revoke a newer password in place of one of
-                    them.
+                    The old passwords that the controller still has to revoke. If one of them has been replaced, the newer
+                    password is not revoked.
                   type: array
                   items: &password
                     type: object
                     required: [namespace, name, id]
                     properties:
                       namespace:
-                        description: The namespace of the password's Credential.
+                        description: The namespace of the Credential.
                         type: string
                       name:
-                        description: The name of the password's Credential.
+                        description: The name of the Credential.
                         type: string
                       id:
-                        description: The password's id, as in the Credential's `status.password.id`.
+                        description: The ID of the password, as in `status.password.id` of the Credential.
                         type: string
                 claim:
                   description: >-
-                    Before the first Secret exists, the Credential that a helper is about to mint. The claim keeps a second helper
-                    from minting it too.
+                    The Credential that a controller is about to mint before the Secret first exists. The claim prevents a second
+                    controller from minting it too.
                   type: object
                   required: [namespace, name, helper]
                   properties:
                     namespace:
-                      description: The Credential's namespace.
+                      description: The namespace of the Credential.
                       type: string
                     name:
-                      description: The Credential's name.
+                      description: The name of the Credential.
                       type: string
                     helper:
-                      description: The helper process that has made the claim.
+                      description: The controller process that made the claim.
                       type: string
                 delivering:
                   description: >-
-                    The passwords that the helper is about to write to the Secret. If the Secret is lost, the helper still knows
-                    that it must revoke them.
+                    The passwords that the controller is about to write to the Secret. This record allows it to revoke them even
+                    if the Secret is lost.
                   type: array
                   items: *password
                 observedRequest:
-                  description: The last `spec.rotation.request` that the helper saw while the active password was not revoked.
+                  description: >-
+                    The last `spec.rotation.request` that the controller observed while the active password was not revoked.
                   type: string
                 lastRotationTime:
                   description: The time of the last delivery.
                   type: string
                   format: date-time
                 nextRotationTime:
-                  description: The next time in the schedule.
+                  description: The time of the next scheduled rotation.
                   type: string
                   format: date-time
                 waitingFor:
-                  description: The object that the helper is waiting for, such as `pod/orders-1`.
+                  description: The object that the controller is waiting for, such as `pod/orders-1`.
                   type: string
                 conditions:
-                  description: The state of the Login, and of its next rotation.
+                  description: The state of the Login and of its next rotation.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
@@ -331,21 +333,22 @@ spec:
                           `Ready`, `Stalled`, `Rotatable` or `Degraded`. See docs/reference/login.md#conditions.
                         type: string
                       status:
-                        description: Whether the condition holds.
+                        description: The status of the condition.
                         type: string
                         enum: ["True", "False", Unknown]
                       reason:
                         description: >-
-                          The cause in one word, such as `Delivered` or `WaitingForPods`. See docs/reference/login.md#conditions.
+                          A machine-readable reason, such as `Delivered` or `WaitingForPods`. See
+                          docs/reference/login.md#conditions.
                         type: string
                       message:
-                        description: The cause for people, and what to do.
+                        description: A human-readable explanation, including any action to take.
                         type: string
                       observedGeneration:
                         description: The `metadata.generation` that the condition describes.
                         type: integer
                         format: int64
                       lastTransitionTime:
-                        description: The time at which the condition's `status` last changed.
+                        description: The time at which the `status` of the condition last changed.
                         type: string
                         format: date-time

@@ -28,8 +28,8 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            An AccountSet keeps users in a PostgreSQL, MySQL or MariaDB server, and gives each one a Credential. Its name has at
-            most 63 characters. See docs/account-sets.md.
+            An AccountSet manages users in a PostgreSQL, MySQL or MariaDB server and provides a Credential for each user. Its name
+            is limited to 63 characters. See docs/account-sets.md.
           type: object
           required: [spec]
           x-kubernetes-validations:
@@ -40,7 +40,7 @@ spec:
             kind: {type: string}
             metadata: {type: object}
             spec:
-              description: The server, and the users that it should have.
+              description: The database server and its desired users.
               type: object
               required: [server]
               x-kubernetes-validations:
@@ -88,7 +88,8 @@ spec:
               properties:
                 server:
                   description: >-
-                    The database server, and how the operator logs in to it. A field that is set here wins over the admin Secret.
+                    The database server and the operator's connection settings. Fields set here take precedence over the admin
+                    Secret.
                   type: object
                   required: [engine, adminSecret]
                   x-kubernetes-validations:
@@ -110,7 +111,7 @@ spec:
                         without hashing
                   properties:
                     engine:
-                      description: The kind of server. It cannot change.
+                      description: The type of database server. This field is immutable.
                       type: string
                       maxLength: 16
                       enum: [postgresql, mysql, mariadb]
@@ -119,46 +120,46 @@ spec:
                           message: cannot change, because the stored verifiers fit only one engine. Create another AccountSet
                     adminSecret:
                       description: >-
-                        The name of the admin Secret, which holds the operator's login. It must be in the AccountSet's namespace.
-                        The operator reads it again every 30 seconds and after any failure, so a change needs no restart. See
-                        docs/reference/accountset.md#the-admin-secret for its keys.
+                        The name of the Secret that contains the admin credentials. It must be in the same namespace as the
+                        AccountSet. The operator rereads it every 30 seconds and after any failure, so changes do not require a
+                        restart. See docs/reference/accountset.md#the-admin-secret for its keys.
                       type: string
                       maxLength: 253
                       pattern: &subdomain ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                     adminSecretKeys:
-                      description: The keys in the admin Secret, if they do not have the usual names.
+                      description: Overrides the names of the keys in the admin Secret.
                       type: object
                       properties:
                         username:
-                          description: The key that holds the user name.
+                          description: The key that contains the username.
                           type: string
                           pattern: &key '^[-._a-zA-Z0-9]{1,253}$'
                         password:
-                          description: The key that holds the password.
+                          description: The key that contains the password.
                           type: string
                           pattern: *key
                         host:
-                          description: The key that holds the host.
+                          description: The key that contains the host.
                           type: string
                           pattern: *key
                         port:
-                          description: The key that holds the port.
+                          description: The key that contains the port.
                           type: string
                           pattern: *key
                         database:
-                          description: The key that holds the database's name.
+                          description: The key that contains the database name.
                           type: string
                           pattern: *key
                     adminUser:
-                      description: The user name of the operator's login. Set it if the admin Secret holds only a password.
+                      description: The name of the admin user. Set it if the admin Secret contains only a password.
                       type: string
                       minLength: 1
                       maxLength: 128
                     host:
                       description: >-
-                        The primary server. It must never be a connection pooler, such as PgBouncer. The default is the admin
-                        Secret's host. A name without a dot means a Service in the AccountSet's namespace, so in the namespace
-                        `db`, `orders-rw` becomes `orders-rw.db.svc`. The exception is `localhost`.
+                        The host of the primary server. It must not be a connection pooler such as PgBouncer. Defaults to the host
+                        in the admin Secret. A name without a dot, other than `localhost`, refers to a Service in the same
+                        namespace. For example, `orders-rw` in the namespace `db` resolves to `orders-rw.db.svc`.
                       type: string
                       maxLength: 253
                       x-kubernetes-validations:
@@ -166,27 +167,28 @@ spec:
                           message: must be a host name or an IP address. The port belongs in spec.server.port
                     port:
                       description: >-
-                        The server's port. The default is the admin Secret's port, or else 5432 for PostgreSQL and 3306 for the
-                        others.
+                        The port of the server. Defaults to the port in the admin Secret, or otherwise to 5432 for PostgreSQL and
+                        3306 for MySQL and MariaDB.
                       type: integer
                       minimum: 1
                       maximum: 65535
                     database:
                       description: >-
-                        The application's database. The default is the admin Secret's. The status warns if this database does not
-                        exist. On MySQL and MariaDB, the operator can tell that only if its login has a privilege on that name.
+                        The application's database. Defaults to the database in the admin Secret. The status shows a warning if
+                        the database does not exist. On MySQL and MariaDB, the operator can detect this only if the admin user has
+                        a privilege on that database name.
                       type: string
                       minLength: 1
                       maxLength: 64
                     createDatabase:
                       description: >-
-                        If true, the operator creates `spec.server.database` if it is missing. Once the operator has seen that
-                        database, it never creates it again. It never alters or drops it. See docs/access.md.
+                        If true, the operator creates `spec.server.database` if it is missing. It never recreates a database that
+                        it has seen before, and never alters or drops it. See docs/access.md.
                       type: boolean
                     additionalDatabases:
                       description: >-
-                        Further databases of the application. Each `access` holds in all of them, and `createDatabase` creates
-                        them too. The accounts' address names only `spec.server.database`. See docs/access.md.
+                        Other databases that the application uses. Access levels and `createDatabase` apply to all of them. The
+                        account address includes only `spec.server.database`. See docs/access.md.
                       type: array
                       maxItems: 16
                       x-kubernetes-list-type: set
@@ -199,34 +201,35 @@ spec:
                             message: must not be one of a server's own databases. Name only the application's databases
                     owners:
                       description: >-
-                        On PostgreSQL, the roles that own the objects of an existing database. `read` and `write` get their rights
-                        on the objects of each. `owner` acts as the first one that is not an administrator, unless the operator
-                        has chosen a role for it before. The operator never changes an object's owner. See docs/access.md.
+                        PostgreSQL only. The roles that own the objects in an existing database. The `read` and `write` access
+                        levels cover the objects of each role. `owner` acts as the first role that is not an administrator, unless
+                        the operator has already selected a role. The operator never changes the owner of an object. See
+                        docs/access.md.
                       type: array
                       maxItems: 16
                       x-kubernetes-list-type: set
                       items: {type: string, minLength: 1, maxLength: 63}
                     adminDatabase:
-                      description: On PostgreSQL, the database that the operator connects to. The default is `postgres`.
+                      description: PostgreSQL only. The database that the operator connects to. Defaults to `postgres`.
                       type: string
                       minLength: 1
                       maxLength: 63
                     clientHost:
                       description: >-
-                        The `HOST` or `HOST:PORT` that clients should connect to, such as a pooler's. It goes into the accounts'
-                        address, such as `postgresql://orders.db.svc:5432/app`. The default is the host and port that the operator
-                        connects to. A name without a dot means a Service in the AccountSet's namespace. See
+                        The `HOST` or `HOST:PORT` that clients connect to, such as a connection pooler. It becomes part of the
+                        account address, for example `postgresql://orders.db.svc:5432/app`. Defaults to the host and port that the
+                        operator connects to. A name without a dot refers to a Service in the same namespace. See
                         docs/accounts.md#an-address-beside-the-password.
                       type: string
                       maxLength: 260
                       pattern: &hostAndPort ^([-.\w]+|\[[0-9a-fA-F:.]+\])(:[1-9][0-9]{0,4})?$
                     replicas:
                       description: >-
-                        The server's replicas, each as `HOST` or `HOST:PORT`. A name stands for all its IP addresses, and the
-                        primary may be among them. The operator counts the sessions there too, and a revoke ends them. A name
-                        without a dot means a Service in the AccountSet's namespace. The operator warns if the primary knows of
-                        more replicas than this list leads to. MySQL and MariaDB cannot tell a replica from another reader of the
-                        binary log, such as Debezium, so you can ignore the warning for those. See
+                        The replicas of the server, each as `HOST` or `HOST:PORT`. A hostname covers all of its IP addresses,
+                        which may include the primary. The operator counts sessions on these servers and terminates them when a
+                        password is revoked. A name without a dot refers to a Service in the same namespace. The operator warns if
+                        the primary reports more replicas than this list resolves to. MySQL and MariaDB cannot distinguish a
+                        replica from other binary log consumers such as Debezium, and you can ignore the warning for those. See
                         docs/account-sets.md#replicas-and-clusters.
                       type: array
                       maxItems: 16
@@ -237,18 +240,19 @@ spec:
                         pattern: *hostAndPort
                     clusterName:
                       description: >-
-                        A name for this Kubernetes cluster. If two clusters use one server, give each a different name, so that
-                        they do not take each other's users. It cannot change.
+                        A name for this Kubernetes cluster. If several clusters share a server, give each one a unique name to
+                        prevent them from taking over each other's users. This field is immutable.
                       type: string
                       maxLength: 63
                       pattern: &label ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                     allowOpenSessions:
                       description: >-
-                        If true, the operator goes on although its login cannot end sessions. A revoke then only locks the user,
-                        and its open sessions stay. See docs/account-sets-login.md#if-the-login-cannot-end-sessions.
+                        If true, the operator continues even if the admin user cannot terminate sessions. Revoking a password then
+                        locks the user but leaves its sessions open. See
+                        docs/account-sets-login.md#if-the-login-cannot-end-sessions.
                       type: boolean
                     tls:
-                      description: How the operator uses TLS when it connects to the server.
+                      description: The TLS settings for connections from the operator to the server.
                       type: object
                       x-kubernetes-validations:
                         - rule: "!has(self.caSecret) || self.?mode.orValue('verify-full') in ['verify-full', 'verify-ca']"
@@ -256,24 +260,24 @@ spec:
                       properties:
                         mode:
                           description: >-
-                            With `verify-full`, the default, the operator checks the server's certificate and name. With
-                            `verify-ca`, it checks only that your CA has signed the certificate. That is for a certificate that
-                            does not name the host, such as the one that MySQL generates, and it needs a `ca.crt`. With `require`,
-                            it encrypts without a check. With `disable`, it does not encrypt.
+                            `verify-full` (the default) verifies the server certificate and hostname. `verify-ca` verifies only
+                            that your CA signed the certificate, and requires a `ca.crt`. Use it for certificates that do not
+                            include the hostname, such as the one that MySQL generates. `require` encrypts the connection without
+                            verification. `disable` turns encryption off.
                           type: string
                           maxLength: 16
                           enum: [verify-full, require, disable, verify-ca]
                         caSecret:
                           description: >-
-                            The name of a Secret in this namespace whose key `ca.crt` holds the certificate of the server's CA.
-                            The default is that key of the admin Secret. It needs the mode `verify-full` or `verify-ca`.
+                            The name of a Secret in the same namespace that contains the server's CA certificate in the key
+                            `ca.crt`. Defaults to that key of the admin Secret. Requires the mode `verify-full` or `verify-ca`.
                           type: string
                           maxLength: 253
                           pattern: *subdomain
                     clientTLS:
                       description: >-
-                        How the accounts' clients use TLS. Logins, `kubectl mint` and the page pass the mode and the CA on to
-                        them. Without this field, each client follows its own default. See docs/tls.md.
+                        The TLS settings for clients. Logins, `kubectl mint` and the web UI pass the mode and the CA to clients.
+                        If this field is not set, each client uses its own default. See docs/tls.md.
                       type: object
                       required: [mode]
                       x-kubernetes-validations:
@@ -281,22 +285,23 @@ spec:
                           message: caSecret needs the mode verify-full or verify-ca. The other modes do not check the certificate
                       properties:
                         mode:
-                          description: What a client checks. The modes mean the same as in `spec.server.tls.mode`.
+                          description: The TLS mode for clients. The values have the same meaning as in `spec.server.tls.mode`.
                           type: string
                           maxLength: 16
                           enum: [verify-full, verify-ca, require, disable]
                         caSecret:
                           description: >-
-                            The name of a Secret in this namespace whose key `ca.crt` holds the clients' CA, such as a pooler's.
-                            The default is the CA that the operator uses. It needs the mode `verify-full` or `verify-ca`.
+                            The name of a Secret in the same namespace that contains the CA certificate for clients in the key
+                            `ca.crt`, such as the CA of a pooler. Defaults to the CA that the operator uses. Requires the mode
+                            `verify-full` or `verify-ca`.
                           type: string
                           maxLength: 253
                           pattern: *subdomain
                     adminAuth:
                       description: >-
-                        What the password in the admin Secret is. With `password`, the default, it is an ordinary password.
-                        With `token`, it is a short-lived token from a cloud provider, which a CronJob must refresh. `token`
-                        requires the TLS mode `verify-full` or `verify-ca`. See docs/admin-tokens.md.
+                        The type of credential in the admin Secret. `password` (the default) is an ordinary password. `token` is a
+                        short-lived token from a cloud provider, which a CronJob must refresh, and requires the TLS mode
+                        `verify-full` or `verify-ca`. See docs/admin-tokens.md.
                       type: string
                       maxLength: 16
                       enum: [password, token]
@@ -334,9 +339,9 @@ spec:
                           maximum: 65535
                 accounts:
                   description: >-
-                    The users to keep. An entry for a person makes one account, and an entry for an application makes two. Each
-                    account has its own Secret and Credential. When an entry leaves this list, the operator locks its users, and
-                    deletes their Secrets.
+                    The accounts to manage. An entry for a person creates one account, and an entry for an application creates
+                    two. Each account has its own Secret and Credential. When you remove an entry, the operator locks its users
+                    and deletes their Secrets.
                   type: array
                   maxItems: 100
                   x-kubernetes-list-type: map
@@ -371,57 +376,57 @@ spec:
                     properties:
                       name:
                         description: >-
-                          The entry's name, in lower-case letters, digits and `-`. In the AccountSet `orders`, the entry `jane`
-                          has the Credential `orders.jane` and the user `jane`. With two users, these names end with `-a` and
-                          `-b`.
+                          The name of the entry, consisting of lowercase letters, digits and `-`. In the AccountSet `orders`, the
+                          entry `jane` has the Credential `orders.jane` and the user `jane`. With two users, these names have the
+                          suffixes `-a` and `-b`.
                         type: string
                         maxLength: 63
                         pattern: *label
                       username:
                         description: >-
-                          The user's name in the database, if it should differ from `name`. Use it for a name such as `app_user`,
-                          which cannot be part of a Credential's name. Two users get `-a` and `-b` after it. It cannot change.
+                          The database username, if it differs from `name`. Use it for names such as `app_user` that are not valid
+                          in a Credential name. With two users, `-a` and `-b` are appended. This field is immutable.
                         type: string
                         minLength: 1
                         maxLength: 128
                       users:
                         description: >-
-                          The number of users. The default is 2 with `deliverTo`, so that two users take turns and a rotation
-                          refuses no login. Otherwise it is 1. On PostgreSQL, set it to 1 for an application that needs a fixed
-                          user name. See docs/rotation-problems.md#or-keep-one-account.
+                          The number of users. Defaults to 2 with `deliverTo`, which allows zero-downtime rotation between
+                          alternating users, and to 1 otherwise. On PostgreSQL, set it to 1 if the application requires a fixed
+                          username. See docs/rotation-problems.md#or-keep-one-account.
                         type: integer
                         minimum: 1
                         maximum: 2
                       access:
                         description: >-
-                          What the user may do in `spec.server.database`. With `read`, it reads the tables, also those that come
-                          later. With `write`, it also changes rows. With `owner`, it also changes the schema. It does not combine
-                          with `role` or `privileges`. See docs/access.md.
+                          The access level in `spec.server.database`. `read` allows reading all current and future tables, `write`
+                          also allows modifying rows, and `owner` also allows changing the schema. Mutually exclusive with `role`
+                          and `privileges`. See docs/access.md.
                         type: string
                         maxLength: 8
                         enum: [read, write, owner]
                       role:
                         description: >-
-                          On PostgreSQL, the role that the user acts as in every session, also through a pooler. That role owns
-                          what the user creates.
+                          PostgreSQL only. The role that the user acts as in every session, including through a pooler. This role
+                          owns the objects that the user creates.
                         type: string
                         minLength: 1
                         maxLength: 63
                       memberOf:
-                        description: On PostgreSQL and MySQL, the roles whose rights the user gets.
+                        description: PostgreSQL and MySQL only. The roles whose privileges the user inherits.
                         type: array
                         maxItems: 32
                         x-kubernetes-list-type: set
                         items: {type: string, minLength: 1, maxLength: 63}
                       privileges:
                         description: >-
-                          On MySQL and MariaDB, the user's privileges on `spec.server.database`, such as `SELECT` or `ALL`.
+                          MySQL and MariaDB only. The privileges of the user on `spec.server.database`, such as `SELECT` or `ALL`.
                         type: array
                         maxItems: 32
                         x-kubernetes-list-type: set
                         items: {type: string, maxLength: 32, pattern: '^[A-Za-z]+( [A-Za-z]+)*$'}
                       deliverTo:
-                        description: The Login that may get the passwords, as `NAMESPACE/NAME`.
+                        description: The Login that is allowed to receive the passwords, as `NAMESPACE/NAME`.
                         type: string
                         maxLength: 127
                         x-kubernetes-validations:
@@ -429,8 +434,8 @@ spec:
                             message: must be the NAMESPACE/NAME of a Login
                       maxTTL:
                         description: >-
-                          The longest lifetime of a minted password, such as `30m` or `720h`, and at least `10s`. An entry cannot
-                          have both this and `deliverTo`. See docs/expiry.md.
+                          The maximum TTL of a minted password, such as `30m` or `720h`. Must be at least `10s`. Mutually
+                          exclusive with `deliverTo`. See docs/expiry.md.
                         type: string
                         maxLength: 32
                         x-kubernetes-validations:
@@ -438,24 +443,25 @@ spec:
                             message: must be a duration of at least 10s, in h, m and s, such as 30m or 720h
                       adopt:
                         description: >-
-                          If true, the operator takes over a user that exists already. The user keeps its password until the
-                          first mint or revoke. See docs/existing-database.md.
+                          If true, the operator takes over an existing user. The user keeps its password until you first mint or
+                          revoke one. See docs/existing-database.md.
                         type: boolean
                       dualPassword:
                         description: >-
-                          On MySQL and MariaDB, true makes the Credentials that end with `-a` and `-b` two passwords of one user,
-                          so a rotation keeps the user name. It cannot change, and does not combine with `users`. See
-                          docs/dual-password.md.
+                          MySQL and MariaDB only. If true, the `-a` and `-b` Credentials are two passwords of a single user, and
+                          the username stays the same during a rotation. This field is immutable, and mutually exclusive with
+                          `users`. See docs/dual-password.md.
                         type: boolean
                       requireReason:
                         description: >-
-                          If true, a mint must say why, as with `kubectl mint --reason`. A revoke and a Login never need a reason.
+                          If true, mint requests must include a reason, for example with `kubectl mint --reason`. Revocations and
+                          Logins never require a reason.
                         type: boolean
                 teams:
                   description: >-
-                    Groups of people. Everyone who mints a team's Credential gets a user of their own, with the team's rights. An
-                    AccountSet may have teams and no accounts. When a team leaves this list, the operator locks its people, and
-                    deletes their Secrets. See docs/teams.md.
+                    Groups of people. Everyone who mints the Credential of a team gets a personal user with the privileges of that
+                    team. An AccountSet can have teams without any accounts. When you remove a team, the operator locks the users
+                    of its members and deletes their Secrets. See docs/teams.md.
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: map
@@ -469,131 +475,139 @@ spec:
                     properties:
                       name:
                         description: >-
-                          The team's name, in lower-case letters, digits and `-`. In the AccountSet `orders`, the team `analysts`
-                          has the Credential `orders.analysts`. No entry of `spec.accounts` may have the same name.
+                          The name of the team, consisting of lowercase letters, digits and `-`. In the AccountSet `orders`, the
+                          team `analysts` has the Credential `orders.analysts`. It must differ from the names in `spec.accounts`.
                         type: string
                         maxLength: 63
                         pattern: *label
                       access:
                         description: >-
-                          What each person may do in `spec.server.database`, as for an account. It does not combine with `role` or
-                          `privileges`. See docs/access.md.
+                          The access level of each member in `spec.server.database`, with the same values as for an account.
+                          Mutually exclusive with `role` and `privileges`. See docs/access.md.
                         type: string
                         maxLength: 8
                         enum: [read, write, owner]
                       role:
-                        description: On PostgreSQL, the role that each person acts as. That role owns what they create.
+                        description: >-
+                          PostgreSQL only. The role that each member acts as. This role owns the objects that members create.
                         type: string
                         minLength: 1
                         maxLength: 63
                       memberOf:
-                        description: On PostgreSQL and MySQL, the roles whose rights each person gets.
+                        description: PostgreSQL and MySQL only. The roles whose privileges each member inherits.
                         type: array
                         maxItems: 32
                         x-kubernetes-list-type: set
                         items: {type: string, minLength: 1, maxLength: 63}
                       privileges:
-                        description: On MySQL and MariaDB, each person's privileges on `spec.server.database`, such as `SELECT`.
+                        description: >-
+                          MySQL and MariaDB only. The privileges of each member on `spec.server.database`, such as `SELECT`.
                         type: array
                         maxItems: 32
                         x-kubernetes-list-type: set
                         items: {type: string, maxLength: 32, pattern: '^[A-Za-z]+( [A-Za-z]+)*$'}
                       maxTTL:
                         description: >-
-                          The longest lifetime of a person's password, such as `8h`, and at least `10s`. It is required, because
-                          Kubernetes cannot tell who has left a group. See docs/expiry.md.
+                          The maximum TTL of a member's password, such as `8h`. Must be at least `10s`. It is required because
+                          Kubernetes cannot detect when someone leaves a group. See docs/expiry.md.
                         type: string
                         maxLength: 32
                         x-kubernetes-validations:
                           - rule: self.matches('^([0-9]{1,6}[hms])+$') && duration(self) >= duration('10s')
                             message: must be a duration of at least 10s, in h, m and s, such as 30m or 720h
                       requireReason:
-                        description: If true, a mint must say why, as with `kubectl mint --reason`. A revoke never needs a reason.
+                        description: >-
+                          If true, mint requests must include a reason, for example with `kubectl mint --reason`. Revocations
+                          never require a reason.
                         type: boolean
             status:
-              description: What the operator has found in the database, and what it has applied.
+              description: The observed state of the database.
               type: object
               # GitOps tools would take an AccountSet without a status for ready.
               default: {observedGeneration: -1}
               properties:
                 observedGeneration:
                   description: >-
-                    The `metadata.generation` that the status describes. It is -1 until the operator has seen the AccountSet.
+                    The `metadata.generation` that this status describes, or -1 if the operator has not yet reconciled the
+                    AccountSet.
                   type: integer
                   format: int64
                 users:
-                  description: The state of each account's user in the database.
+                  description: The state of the database user of each account.
                   type: array
                   items:
                     type: object
                     required: [credential, username, state]
                     properties:
                       credential:
-                        description: The name of the user's Credential.
+                        description: The name of the Credential for this user.
                         type: string
                       username:
-                        description: The user's name in the database.
+                        description: The database username.
                         type: string
                       secretVersion:
                         description: The `resourceVersion` of the account Secret that `state` describes.
                         type: string
                       state:
                         description: >-
-                          `Applied` means that the database matches the account Secret. `Pending` means that the operator will try
-                          again by itself, as when the server is down. `Failed` means that you must act. While the operator cannot
-                          use the server, a user that was applied stays `Applied` until its account Secret changes.
+                          `Applied` means that the database matches the account Secret. `Pending` means that the operator will
+                          retry automatically, for example when the server is down. `Failed` means that manual intervention is
+                          required. While the server is unavailable, an applied user remains `Applied` until its account Secret
+                          changes.
                         type: string
                         enum: [Applied, Pending, Failed]
                       message:
                         description: >-
-                          Why the user is not applied, and what to do. For example, it prints the `GRANT` that the operator's
-                          login lacks.
+                          Why the user is not applied, and how to fix it. For example, it includes any `GRANT` statement that the
+                          admin user requires.
                         type: string
                       warnings:
                         description: >-
-                          Problems that do not keep the user from being applied. A login, a query or a revoke may still not do
-                          what you expect.
+                          Problems that do not prevent the user from being applied, but may cause unexpected results when
+                          connecting, running queries or revoking the password.
                         type: array
                         items: {type: string}
                       missingRights:
                         description: >-
-                          What the user's `access` cannot read or write. Its Credential shows this too. The remedy is in `warnings`.
+                          The objects that the access level cannot read or write. The Credential also shows this field. See
+                          `warnings` for the fix.
                         type: string
                       hasOtherPassword:
                         description: >-
-                          True if nothing has been minted yet, but the user can log in with a password from elsewhere, as after
+                          True if no password has been minted yet but the user can log in with another password, for example after
                           `adopt`.
                         type: boolean
                       keepsSessions:
                         description: >-
-                          True if a revoke does not end the user's sessions, as `spec.server.allowOpenSessions` permits.
+                          True if revoking the password does not terminate the sessions of this user. See
+                          `spec.server.allowOpenSessions`.
                         type: boolean
                       afterRevoke:
                         description: >-
-                          It appears with `dualPassword`, if the password is revoked but the user has another one, and so is not
-                          locked. It says what became of the user's sessions. See docs/dual-password.md.
+                          Whether the sessions of the user were terminated. Present with `dualPassword` if this password is
+                          revoked and the user remains unlocked because it has another one. See docs/dual-password.md.
                         type: string
                         enum: [SessionsEnded, SessionsKept]
                       sessions:
-                        description: The user's open sessions. They appear only while both users of a Login can log in.
+                        description: The open sessions of the user. Present only while both users of a Login can log in.
                         type: object
                         required: [count, addresses, checkedAt]
                         properties:
                           count:
-                            description: The number of the user's sessions.
+                            description: The number of sessions.
                             type: integer
                           addresses:
-                            description: Up to five addresses that those sessions come from.
+                            description: Up to five client addresses of these sessions.
                             type: array
                             items: {type: string}
                           checkedAt:
-                            description: The time at which the operator counted them.
+                            description: The time at which the operator counted the sessions.
                             type: string
                             format: date-time
                 teams:
                   description: >-
-                    The state of each team. A team has one row, however many people it has. Its people have no rows in
-                    `status.users`, and do not decide whether the AccountSet is ready.
+                    The state of each team, with one entry per team regardless of its size. Members are not listed in
+                    `status.users` and do not affect whether the AccountSet is ready.
                   type: array
                   items:
                     type: object
@@ -601,66 +615,71 @@ spec:
                     properties:
                       name:
                         description: >-
-                          The team's name. A team that has left `spec.teams` stays here until its last person is locked.
+                          The name of the team. A team that was removed from `spec.teams` remains listed until its last member is
+                          locked.
                         type: string
                       credential:
-                        description: The name of the team's Credential.
+                        description: The name of the Credential for this team.
                         type: string
                       secretVersion:
                         description: The `resourceVersion` of the team's Secret that `state` describes.
                         type: string
                       state:
                         description: >-
-                          The state of the team's Secret and its rights. One person's trouble does not change it. `Pending` means
-                          that the operator will try again by itself, or is still taking a change of the AccountSet to the team's
-                          people. `Failed` means that you must act.
+                          The state of the team's Secret and privileges, which problems with individual members do not affect.
+                          `Pending` means that the operator will retry automatically, or is still applying a change to the
+                          members. `Failed` means that manual intervention is required.
                         type: string
                         enum: [Applied, Pending, Failed]
                       message:
-                        description: Why the team is not applied, and what to do.
+                        description: Why the team is not applied, and how to fix it.
                         type: string
                       warnings:
                         description: >-
-                          Problems that do not keep the team from being applied. Each appears once, however many people it
-                          concerns. One more warning names the first person who has a problem of their own, and counts the others.
+                          Problems that do not prevent the team from being applied. Each is listed once, regardless of how many
+                          members it affects. An additional warning names the first member with an individual problem and counts
+                          the others.
                         type: array
                         items: {type: string}
                       missingRights:
                         description: >-
-                          What the team's `access` cannot read or write. Its Credentials show this too. The remedy is in `warnings`.
+                          The objects that the access level cannot read or write. The Credentials of the team also show this
+                          field. See `warnings` for the fix.
                         type: string
                       keepsSessions:
                         description: >-
-                          True if a revoke does not end a person's sessions, as `spec.server.allowOpenSessions` permits.
+                          True if revoking a member's password does not terminate their sessions. See
+                          `spec.server.allowOpenSessions`.
                         type: boolean
                       people:
-                        description: The number of people who have an account. `kubectl get credentials` lists them.
+                        description: The number of members who have an account. Run `kubectl get credentials` to list them.
                         type: integer
                       appliedVersions:
                         description: >-
-                          The `resourceVersion` of each person's Secret that is applied, with spaces between them. mintonce reads
-                          it for the condition `Applied` of their Credentials.
+                          A space-separated list with the `resourceVersion` of each applied member Secret. The mint service uses
+                          it to compute the `Applied` condition of their Credentials.
                         type: string
                       unapplied:
-                        description: Up to 20 people whose mint or revoke is not applied, the failed ones first.
+                        description: Up to 20 members whose latest password or revocation is not applied, with failures first.
                         type: array
                         items:
                           type: object
                           required: [credential, state]
                           properties:
                             credential:
-                              description: The name of the person's Credential.
+                              description: The name of the member's Credential.
                               type: string
                             secretVersion:
-                              description: The `resourceVersion` of the person's Secret.
+                              description: The `resourceVersion` of the member's Secret.
                               type: string
                             state:
                               description: >-
-                                `Pending` means that the operator will try again by itself. `Failed` means that you must act.
+                                `Pending` means that the operator will retry automatically. `Failed` means that manual
+                                intervention is required.
                               type: string
                               enum: [Pending, Failed]
                             message:
-                              description: Why the person is not applied, and what to do.
+                              description: Why the change is not applied, and how to fix it.
                               type: string
                 strayUsers:
                   description: >-
@@ -672,49 +691,50 @@ spec:
                     required: [username, message]
                     properties:
                       username:
-                        description: The user's name in the database.
+                        description: The database username.
                         type: string
                       state:
                         description: >-
-                          It appears if the operator has tried to lock the user, and could not. `Pending` means that it will try
-                          again by itself. `Failed` means that you must act.
+                          Present if the operator failed to lock the user. `Pending` means that it will retry automatically.
+                          `Failed` means that manual intervention is required.
                         type: string
                         enum: [Pending, Failed]
                       message:
-                        description: How to end the user's password.
+                        description: How to revoke the password of this user.
                         type: string
                 removed:
                   description: >-
-                    What has left this AccountSet. If one of these users can log in again, as after a restore of the database, the
-                    operator locks it again.
+                    The users and teams that were removed from this AccountSet. If one of these users can log in again, for
+                    example after a database restore, the operator locks it again.
                   type: object
                   properties:
                     users:
-                      description: The users of the last 200 accounts that have left `spec.accounts`.
+                      description: The users of the last 200 accounts that were removed from `spec.accounts`.
                       type: array
                       items:
                         type: object
                         required: [username, revokeId]
                         properties:
                           username:
-                            description: The user's name in the database.
+                            description: The database username.
                             type: string
                           revokeId:
-                            description: Identifies the revoke that has locked the user.
+                            description: The ID of the revocation that locked the user.
                             type: string
                     teams:
-                      description: The names of the last 200 teams that have left `spec.teams`.
+                      description: The names of the last 200 teams that were removed from `spec.teams`.
                       type: array
                       items: {type: string}
                     teamTimes:
-                      description: When those teams were removed. The operator leaves a password alone that was set later.
+                      description: >-
+                        When those teams were removed. The operator does not revoke passwords that were set after that time.
                       type: array
                       items:
                         type: object
                         required: [name, removedAt]
                         properties:
                           name:
-                            description: The team's name.
+                            description: The name of the team.
                             type: string
                           removedAt:
                             description: The time at which its last member was locked.
@@ -722,8 +742,8 @@ spec:
                             format: date-time
                 otherUsers:
                   description: >-
-                    Who else can get in: the users that can log in to the application's databases, and that no AccountSet manages.
-                    The operator's own login is one of them. This is not a warning, because every server has some.
+                    The users that can log in to the application's databases but are not managed by any AccountSet, including the
+                    admin user. This is not a warning, because every server has such users.
                   type: object
                   required: [count]
                   properties:
@@ -731,7 +751,7 @@ spec:
                       description: The number of such users.
                       type: integer
                     names:
-                      description: The first 20 of them, in the order of their names.
+                      description: The first 20 of these users, sorted by name.
                       type: array
                       items: {type: string}
                     orphaned:
@@ -751,7 +771,7 @@ spec:
                             type: string
                 repairs:
                   description: >-
-                    Up to 20 users that something else has changed, and that the operator has repaired. A row stays until a later
+                    Up to 20 users that were modified externally and repaired by the operator. An entry remains until a later
                     repair replaces the list. See docs/guarantees.md#repairs.
                   type: array
                   items:
@@ -759,13 +779,13 @@ spec:
                     required: [username, change, count, repairedAt]
                     properties:
                       username:
-                        description: The user's name in the database.
+                        description: The database username.
                         type: string
                       change:
-                        description: What the last repair undid, such as `Unlocked` or `Password`.
+                        description: The change that the last repair reverted, such as `Unlocked` or `Password`.
                         type: string
                       count:
-                        description: The number of repairs in a row that were less than 30 minutes apart.
+                        description: The number of consecutive repairs that were less than 30 minutes apart.
                         type: integer
                       repairedAt:
                         description: The time of the last repair.
@@ -783,7 +803,7 @@ spec:
                       description: Why the operator cannot maintain the table, and what to do. Absent if the table is ready.
                       type: string
                 conditions:
-                  description: The state of the AccountSet as a whole.
+                  description: The overall state of the AccountSet.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
@@ -793,27 +813,28 @@ spec:
                     properties:
                       type:
                         description: >-
-                          `Ready`, `Stalled` or `RepeatedRepairs`. `Stalled` appears only while a user or a team is `Failed`, so
-                          that GitOps tools stop waiting. `RepeatedRepairs` appears while the operator keeps repairing the same
-                          user, and does not affect `Ready`.
+                          `Ready`, `Stalled` or `RepeatedRepairs`. `Stalled` is present only while a user or team is `Failed`, and
+                          tells GitOps tools to stop waiting. `RepeatedRepairs` is present while the operator keeps repairing the
+                          same user, and does not affect `Ready`.
                         type: string
                       status:
-                        description: Whether the condition holds. The operator writes only `True` or `False`.
+                        description: The status of the condition. The operator sets only `True` or `False`.
                         type: string
                         enum: ["True", "False", Unknown]
                       reason:
                         description: >-
-                          The cause in one word, such as `Applied` or `Unreachable`. See docs/reference/accountset.md#reasons.
+                          A machine-readable reason, such as `Applied` or `Unreachable`. See docs/reference/accountset.md#reasons.
                         type: string
                       message:
                         description: >-
-                          What is wrong and what to do. If nothing is wrong, it has the number of users and one warning.
+                          A description of the problem and how to fix it. If there is no problem, it contains the number of users
+                          and up to one warning.
                         type: string
                       observedGeneration:
                         description: The `metadata.generation` that the condition describes.
                         type: integer
                         format: int64
                       lastTransitionTime:
-                        description: The time at which the condition's `status` last changed.
+                        description: The time at which the `status` of the condition last changed.
                         type: string
                         format: date-time

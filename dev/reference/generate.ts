@@ -17,7 +17,7 @@ const CONTENTS: Omit<Page, 'subject'> = {
   sources: ['dev/reference'],
   blocks: [
     table(
-      ['page', 'has'],
+      ['page', 'contents'],
       PAGES.map(({ file, title, subject }) => [`[${title}](${file})`, subject]),
     ),
     '`kubectl explain` shows the same descriptions of fields, as in `kubectl explain accountset.spec.server.host`.',

@@ -11,7 +11,7 @@ import { DEGRADED_REASONS, LOGIN_CONDITIONS, READY_REASONS, ROTATABLE_REASONS } 
 const CRD_VERSION = 'Its `apiVersion` is `delivery.credentials.cozystack.io/v1alpha1`.'
 const API_VERSION =
   'Its `apiVersion` is `credentials.cozystack.io/v1alpha1`, unless [a setting](../settings.md#the-server) gives the API another group.'
-const REQUIRED = 'A field that is marked *required* must be present wherever the object that holds it is.'
+const REQUIRED = 'A field that is marked *required* must be present whenever its parent object is.'
 
 const describe = ({ schema }: Kind): string => fromPlainText(schema.description ?? '')
 
@@ -59,8 +59,8 @@ const login: Page = {
     `${listOf(stallingReasons, 'conjunction')} also set the condition \`Stalled\`.`,
     tableByName(['reason', 'meaning', 'what to do'], READY_REASONS),
     '### Reasons of Rotatable',
-    'An obstacle that blocks makes the condition `False`. Any other is a warning, and makes it `Unknown`. [Some that would block are only warnings](../guarantees.md#when-an-obstacle-only-warns) if the workload has come through a rotation before.',
-    tableByName(['reason', 'what the helper has seen', 'blocks', 'what to do'], ROTATABLE_REASONS),
+    'A blocking problem sets the condition to `False`. Any other problem is a warning and sets it to `Unknown`. [Some that would block are only warnings](../guarantees.md#when-an-obstacle-only-warns) if the workload has survived an earlier rotation.',
+    tableByName(['reason', 'finding', 'blocks', 'what to do'], ROTATABLE_REASONS),
     '### Reasons of Degraded',
     tableByName(['reason', 'meaning', 'what to do'], DEGRADED_REASONS),
     ...readSections(LOGIN_SECTIONS),
@@ -82,7 +82,7 @@ const credential: Page = {
     `${API_VERSION} ${REQUIRED}`,
     ...fieldSections(KINDS.Credential.schema),
     '## The condition Applied',
-    'The condition says [whether the new password works yet](../credentials.md#when-the-new-password-works).',
+    'The condition indicates [whether the new password works yet](../credentials.md#when-the-new-password-works).',
     tableByName(['reason', 'status', 'meaning'], APPLIED_REASONS),
     '## CredentialList',
     describe(KINDS.CredentialList),
@@ -93,7 +93,7 @@ const credential: Page = {
 const credentialRequest: Page = {
   file: 'credentialrequest.md',
   title: 'CredentialRequest',
-  subject: 'the fields of a mint or revoke, and of its response',
+  subject: 'the fields of a request to mint or revoke, and of its response',
   sources: [KINDS.CredentialRequest.source],
   blocks: [
     describe(KINDS.CredentialRequest),

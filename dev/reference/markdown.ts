@@ -47,7 +47,8 @@ export function table(columns: readonly string[], rows: readonly (readonly strin
   // A bar ends a cell even inside a code span.
   const line = (cells: readonly string[]) =>
     `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`
-  return [line(columns), `|${'---|'.repeat(columns.length)}`, ...rows.map(line)].join('\n')
+  const headers = columns.map((column) => column.charAt(0).toUpperCase() + column.slice(1))
+  return [line(headers), `|${'---|'.repeat(columns.length)}`, ...rows.map(line)].join('\n')
 }
 
 /** A table with a row for each key. A key's value is the rest of its row. */

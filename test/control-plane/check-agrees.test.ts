@@ -187,9 +187,9 @@ test.each([
 })
 
 test.each([
-  ['accountset.spec.server.host', 'The primary server.'],
-  ['accountset.status.teams.unapplied', "The name of the person's Credential."],
-  ['login.status.claim', 'The helper process that has made the claim.'],
+  ['accountset.spec.server.host', 'The host of the primary server.'],
+  ['accountset.status.teams.unapplied', "The name of the member's Credential."],
+  ['login.status.claim', 'The controller process that made the claim.'],
 ])('kubectl explain %s prints the descriptions', async (field, description) => {
   const explain = async () => (await plane.kubectl(['explain', field])).stdout.replace(/\s+/g, ' ')
   // The API server publishes a CRD's schema a moment after the CRD is established.

@@ -10,16 +10,13 @@ export const APPLIED_REASONS: Readonly<Record<Applied['reason'], Row>> = {
   ],
   Pending: [
     'False',
-    'The operator has not applied it yet. If this lasts, check that the operator runs, and that the Secret has [its label](../engines.md#with-an-operator), such as `cnpg.io/reload`.',
+    'The operator has not applied it yet. If this persists, check that the operator is running and that the Secret has [its label](../engines.md#with-an-operator), such as `cnpg.io/reload`.',
   ],
   Failed: [
     'False',
-    "The operator reports an error, or a setting keeps the password from working. The message says which. An AccountSet's error ends a wait at once. After another operator's error the wait goes on, because that may be about the previous password.",
+    'The operator reports an error, or a setting prevents the password from working. See the message for details. An error from an AccountSet ends a wait immediately. With other operators the wait continues, because the error may concern the previous password.',
   ],
-  Superseded: [
-    'False',
-    'Another mint or revoke came while you were waiting, so your password is no longer the current one.',
-  ],
+  Superseded: ['False', 'Another request replaced the password while you were waiting.'],
   NotReported: [
     'Unknown',
     'The operator does not report, or mintonce knows no object that reads the Secret.',
@@ -27,8 +24,8 @@ export const APPLIED_REASONS: Readonly<Record<Applied['reason'], Row>> = {
   NoPassword: ['Unknown', 'The Secret has no verifier.'],
   Busy: [
     'Unknown',
-    'Too many calls are waiting, so yours did not wait. The password is stored: read the Credential, and do not mint again.',
+    'The request did not wait, because too many others are waiting. The password is stored. Read the Credential instead of minting again.',
   ],
-  NotPermitted: ['Unknown', "mintonce has no right to read the operator's objects."],
-  Unreadable: ['Unknown', "mintonce has tried to read the operator's objects, and the call has failed."],
+  NotPermitted: ['Unknown', "mintonce does not have permission to read the operator's objects."],
+  Unreadable: ['Unknown', "mintonce failed to read the operator's objects."],
 }

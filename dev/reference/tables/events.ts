@@ -4,15 +4,18 @@ type Row = readonly [type: 'Normal' | 'Warning', meaning: string, whatToDo?: str
 
 export const EVENTS = {
   credential: {
-    CredentialIssued: ['Normal', 'Somebody has minted a password.'],
-    CredentialRevoked: ['Normal', 'Somebody has revoked a password, or it has expired.'],
+    CredentialIssued: ['Normal', 'A password was minted.'],
+    CredentialRevoked: ['Normal', 'A password was revoked or has expired.'],
   },
   login: {
-    Minted: ['Normal', 'The helper has minted a password for an account.'],
-    MintWarning: ['Warning', 'mintonce has returned a warning with that mint.'],
-    Delivered: ['Normal', 'The helper has written a new password to the Secret. The message says why.'],
-    Restarted: ['Normal', 'The helper has restarted a workload.'],
-    Retired: ['Normal', 'The helper has revoked an old password.'],
+    Minted: ['Normal', 'The Login controller has minted a password for an account.'],
+    MintWarning: ['Warning', 'The mint service returned a warning with the password.'],
+    Delivered: [
+      'Normal',
+      'The Login controller has written a new password to the Secret. The message gives the reason.',
+    ],
+    Restarted: ['Normal', 'The Login controller has restarted a workload.'],
+    Retired: ['Normal', 'The Login controller has revoked an old password.'],
     NotRetired: [
       'Warning',
       'An old account is gone, or no longer names this Login. Make sure that its password is revoked.',
@@ -20,28 +23,28 @@ export const EVENTS = {
     Finished: ['Normal', 'The rotation is complete.'],
     Abandoned: [
       'Normal',
-      'The helper has [given up the rotation](../rotation-problems.md#giving-up-a-rotation), and kept the password.',
+      'The Login controller has [aborted the rotation](../rotation-problems.md#giving-up-a-rotation) and kept the password.',
     ],
-    Rendered: ['Normal', 'The helper has updated the Secret, and kept its password.'],
+    Rendered: ['Normal', 'The Login controller has updated the Secret, and kept its password.'],
     Prepared: [
       'Normal',
-      'The helper has given the idle account [a first password](../guarantees.md#the-idle-accounts-first-password) that is never shown.',
+      'The Login controller has given the idle account [a first password](../guarantees.md#the-idle-accounts-first-password) that is never shown.',
     ],
   },
   accountSet: {
-    UserFailed: ['Warning', 'A user, a team or a person is `Failed`. The message says what to do.'],
+    UserFailed: ['Warning', 'A user, a team or a member is `Failed`. The message explains the fix.'],
     UserWarning: ['Warning', 'A user or a team has a new [warning](../account-sets.md#the-status).'],
     AccountRemoved: [
       'Normal',
-      'An account has left the list, and its Secret is deleted. The message says what became of its user.',
+      'An account was removed, and its Secret was deleted. The message reports the state of its user.',
     ],
     TeamRemoved: [
       'Normal',
-      "A team has left the list, and its people's Secrets are deleted. They are locked, unless the message says otherwise.",
+      'A team was removed, and the Secrets of its members were deleted. Their users are locked unless the message reports otherwise.',
     ],
     UserLockedAgain: [
       'Warning',
-      'A user whose account or team has left the list, or whose deadline has passed, had a password again. The operator has locked it. Unless the database was restored, find out who has changed the user.',
+      'A user that was removed, or whose password has expired, had a password again. The operator has locked it. Unless the database was restored, find out who has changed the user.',
     ],
     UserRepaired: [
       'Warning',
@@ -53,7 +56,11 @@ export const EVENTS = {
     ],
   },
   sync: {
-    AccountSecretReplaced: ['Warning', 'A mint or revoke has replaced a leftover.', 'Nothing.'],
+    AccountSecretReplaced: [
+      'Warning',
+      'A request to mint or revoke has replaced a leftover Secret.',
+      'Nothing.',
+    ],
     AccountSecretMissing: [
       'Warning',
       'A user of a deployed release has no Secret.',
@@ -77,7 +84,7 @@ export const EVENTS = {
     ],
     AccountSecretOrphaned: [
       'Warning',
-      'The release is gone, and somebody may know the password.',
+      'The release is gone, and someone may know the password.',
       'Delete the Secret, or [adopt it](../platform/restore.md).',
     ],
     ValuesNotWired: [
@@ -94,18 +101,18 @@ export const EVENTS = {
   trustAnchor: {
     CACertProjected: ['Normal', 'mintonce has published a CA that a label or a name declares.'],
     CACertNoRelease: ['Warning', 'The label that names the release is missing or wrong.'],
-    CACertPrivateKeyRefused: ['Warning', 'The source is refused, because it holds a private key.'],
+    CACertPrivateKeyRefused: ['Warning', 'The source is rejected because it holds a private key.'],
     CACertInvalid: [
       'Warning',
-      'The source is refused, because it holds something that is not a certificate.',
+      'The source is rejected because it holds something that is not a certificate.',
     ],
     CACertExpired: [
       'Warning',
-      'The certificate is published, but clients may refuse it, because it has expired.',
+      'The certificate is published, but clients may reject it because it has expired.',
     ],
     CACertNotYetValid: [
       'Warning',
-      'The certificate is published, but clients may refuse it, because it is not valid yet.',
+      'The certificate is published, but clients may reject it because it is not valid yet.',
     ],
     CACertNotAuthority: [
       'Warning',
@@ -113,7 +120,7 @@ export const EVENTS = {
     ],
     CACertSecretCollision: [
       'Warning',
-      "The Secret with the copy's name is somebody else's. The condition's reason is `ProjectionCollision`.",
+      "The Secret with the copy's name has another owner. The condition's reason is `ProjectionCollision`.",
     ],
     CACertProjectionImmutable: [
       'Warning',
@@ -131,11 +138,11 @@ export const EVENTS = {
   conversion: {
     ConversionSkipped: [
       'Warning',
-      'A conversion has left something out. The message starts with [the cause](platform-reasons.md#why-a-conversion-leaves-something-out).',
+      'A conversion has skipped something. The message starts with [the cause](platform-reasons.md#why-a-conversion-leaves-something-out).',
     ],
     NotRotated: [
       'Warning',
-      "A conversion cannot rotate the password of one of the platform's accounts. The message says what to do.",
+      "A conversion cannot rotate the password of one of the platform's accounts. The message explains the fix.",
     ],
   },
 } satisfies Record<string, Record<string, Row>>

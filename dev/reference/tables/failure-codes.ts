@@ -5,7 +5,7 @@ export const FAILURE_CODES = {
     OutcomeUnknown:
       "Kubernetes' response to the write was lost, and mintonce could not find out afterwards what had happened.",
     ValueAltered:
-      'An admission plug-in changed the stored value or its deadline, so mintonce does not show the password.',
+      'An admission plugin changed the stored value or its expiry time. The password is not returned.',
     InternalError:
       'mintonce has a bug, its log broke during the call, or it runs as a worker with wrong settings.',
   },
@@ -25,7 +25,7 @@ export const FAILURE_CODES = {
     FieldValueTooMany: 'A field has too many entries.',
     FieldValueTypeInvalid: 'A value has the wrong type.',
     Unauthenticated: 'The token is missing, or was rejected.',
-    IssuerUnavailable: "The token's OIDC issuer did not answer.",
+    IssuerUnavailable: "The token's OIDC issuer did not respond.",
     Forbidden:
       'RBAC does not allow the call, or [a browser sent it from another origin](../errors.md#a-browser-on-another-origin).',
     ImpersonationUnknown: 'The request has an `Impersonate-*` header that mintonce does not know.',
@@ -33,38 +33,38 @@ export const FAILURE_CODES = {
   },
   account: {
     CredentialNotFound: 'No account has this name.',
-    CredentialChanged: 'Another write to the account was faster.',
+    CredentialChanged: 'A concurrent write to the account came first.',
     DeliveryMismatch:
-      "The request and the account's Secret [do not name the same Login](../logins.md#consent). Trying again does not help.",
+      "The request and the account's Secret [do not name the same Login](../logins.md#consent). Retrying does not help.",
     ExpiryUnavailable:
-      'The password would have a deadline, but [nothing would end it](../expiry.md#when-a-deadline-is-refused).',
+      'The password would have an expiry time that [cannot be enforced](../expiry.md#when-a-deadline-is-refused).',
     SecretForeign: "The account's Secret belongs to something else.",
     SecretImmutable: "The account's Secret is immutable.",
     SecretTerminating: "The account's Secret is being deleted.",
     ValueNotCanonical: 'The format produced a malformed verifier.',
-    ValueWouldBeAltered: 'In a dry run, an admission plug-in changed the value.',
+    ValueWouldBeAltered: 'In a dry run, an admission plugin changed the value.',
   },
   trouble: {
     Overloaded: 'mintonce is at [its limits](../security.md#limits-under-load).',
     ServiceUnavailable:
       'mintonce cannot write its log. To the sender of an event, it means that the event must be sent again.',
-    WriteRefused: 'Kubernetes refused the write, or never received it.',
+    WriteRefused: 'Kubernetes rejected the write, or never received it.',
     KubeUnreachable: 'The Kubernetes API is unreachable.',
-    KubeTimeout: 'The Kubernetes API did not answer in time.',
+    KubeTimeout: 'The Kubernetes API did not respond in time.',
     KubeOverloaded: 'The Kubernetes API is overloaded.',
     KubeError: 'The Kubernetes API is failing.',
     KubeUnauthenticated: "Kubernetes rejects mintonce's own token.",
     KubeForbidden:
-      'mintonce lacks a right. [An API server that has just restarted](../adr/0012-expiry.md#when-the-api-server-restarts) also refuses calls for a moment.',
+      'The mint service lacks a permission. [An API server that has just restarted](../adr/0012-expiry.md#when-the-api-server-restarts) also denies requests briefly.',
     KubeNotServed: 'The cluster lacks an API group that mintonce needs.',
     KubeExpired: 'The position of a list or watch is too old.',
-    KubeInvalid: 'Kubernetes refused a call as invalid.',
-    KubeConflict: 'Kubernetes refused a call, because the object has changed.',
-    KubeExists: 'Kubernetes refused a call, because the object exists already.',
-    KubeAbsent: 'Kubernetes refused a call, because the object does not exist.',
-    KubeImmutable: 'Kubernetes refused a call, because the object is immutable.',
-    KubeQuotaExceeded: 'Kubernetes refused a call, because a quota is used up.',
-    KubeNamespaceTerminating: 'Kubernetes refused a call, because the namespace is being deleted.',
+    KubeInvalid: 'Kubernetes rejected a call as invalid.',
+    KubeConflict: 'Kubernetes rejected a call because the object has changed.',
+    KubeExists: 'Kubernetes rejected a call because the object exists already.',
+    KubeAbsent: 'Kubernetes rejected a call because the object does not exist.',
+    KubeImmutable: 'Kubernetes rejected a call because the object is immutable.',
+    KubeQuotaExceeded: 'Kubernetes rejected a call because a quota is used up.',
+    KubeNamespaceTerminating: 'Kubernetes rejected a call because the namespace is being deleted.',
   },
   platform: {
     ReleaseNotFound: 'There is no such HelmRelease.',
@@ -74,8 +74,8 @@ export const FAILURE_CODES = {
     DefinitionWrong: 'An ApplicationDefinition is invalid.',
     DefinitionsAmbiguous: 'Several ApplicationDefinitions define the same kind.',
     WebhookFailed: "A definition's webhook has failed.",
-    SyncRefused: 'Kubernetes refused a write during the sync of a HelmRelease, which may be partly done.',
+    SyncRefused: 'Kubernetes rejected a write during the sync of a HelmRelease, which may be partly done.',
     AnchorRefused:
-      'Kubernetes refused a write during the sync of a TenantProjection, which may be partly done.',
+      'Kubernetes rejected a write during the sync of a TenantProjection, which may be partly done.',
   },
 }

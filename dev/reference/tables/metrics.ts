@@ -15,7 +15,7 @@ export const METRICS = {
     },
     mintonce_failed_mints_total: {
       type: 'counter',
-      meaning: 'The mints that were answered with a `5xx`.',
+      meaning: 'Mint requests that failed with a `5xx` status.',
     },
     mintonce_request_duration_seconds: {
       type: 'histogram',
@@ -43,7 +43,7 @@ export const METRICS = {
     },
     mintonce_overdue_passwords: {
       type: 'gauge',
-      meaning: 'The passwords that were found [past their deadline](../expiry.md), and are not revoked yet.',
+      meaning: 'Passwords that have [expired](../expiry.md) but are not revoked yet.',
     },
     mintonce_expiry_last_look_timestamp_seconds: {
       type: 'gauge',
@@ -57,12 +57,12 @@ export const METRICS = {
     mintonce_certificate_end_timestamp_seconds: {
       type: 'gauge',
       labels: ['certificate'],
-      meaning: 'When a certificate ends.',
+      meaning: 'When a certificate expires.',
     },
     mintonce_certificate_lifetime_seconds: {
       type: 'gauge',
       labels: ['certificate'],
-      meaning: 'The whole lifetime of that certificate.',
+      meaning: 'The total lifetime of that certificate.',
     },
     mintonce_build_info: {
       type: 'gauge',
@@ -103,12 +103,12 @@ export const METRICS = {
     mintonce_login_degraded: {
       type: 'gauge',
       labels: ['namespace', 'login'],
-      meaning: '1 while a workload has had no ready pod since its old password ended, and otherwise 0.',
+      meaning: '1 while a workload has had no ready pod since its old password was revoked, and otherwise 0.',
     },
     mintonce_login_helper_ready: {
       type: 'gauge',
       meaning:
-        '1 while the helper can watch Logins and their Secrets, as `/readyz` reports, and otherwise 0.',
+        '1 while the Login controller can watch Logins and their Secrets, as `/readyz` reports, and otherwise 0.',
     },
   },
   operator: {
@@ -127,7 +127,7 @@ export const METRICS = {
       type: 'gauge',
       labels: ['namespace', 'accountset', 'team'],
       meaning:
-        "How many of a [team's](../teams.md) people have a mint or a revoke that is `Pending` or `Failed`, up to 20. They do not make the AccountSet unready.",
+        'The number of [team](../teams.md) members whose latest change is `Pending` or `Failed`, up to 20. They do not affect the readiness of the AccountSet.',
     },
     mintonce_accountset_stray_users: {
       type: 'gauge',

@@ -5,7 +5,7 @@ type Advice = readonly [meaning: string, whatToDo: string]
 
 export const ANCHOR_REASONS: Readonly<Record<AnchorReason, Advice>> = {
   Projected: ['The CA is published.', 'Nothing.'],
-  Superseded: ['A stronger declaration counts for this release.', 'Nothing.'],
+  Superseded: ['Another declaration takes precedence for this release.', 'Nothing.'],
   NoRelease: ['The label that names the release is missing or wrong.', 'Correct the declaration.'],
   SourceInvalid: ["The source's name or key is invalid.", 'Correct the declaration.'],
   UnsupportedProjectionType: ["An entry's type is not `CACert`.", 'Correct the declaration.'],
@@ -20,13 +20,16 @@ export const ANCHOR_REASONS: Readonly<Record<AnchorReason, Advice>> = {
     'Wait for the operator, or check the name. An ACME issuer provides no CA.',
   ],
   SourceRejected: [
-    'mintonce [refuses the value](../platform/trust-anchor.md#what-is-published).',
+    'mintonce [rejects the value](../platform/trust-anchor.md#what-is-published).',
     "Read the source's Event.",
   ],
-  ProjectionCollision: ["The Secret with the copy's name is somebody else's.", 'Delete that Secret.'],
+  ProjectionCollision: ["The Secret with the copy's name has another owner.", 'Delete that Secret.'],
   ProjectionImmutable: ["The Secret with the copy's name is immutable.", 'Delete that Secret.'],
   ProjectionTerminating: ["The Secret with the copy's name is being deleted.", 'Delete that Secret.'],
-  WriteRefused: ['Kubernetes refused to write the copy.', "Check quotas, policies and mintonce's rights."],
+  WriteRefused: [
+    'Kubernetes rejected the write of the copy.',
+    'Check quotas, policies and the permissions of the mint service.',
+  ],
   CanonicalNameOccupied: [
     "The source itself has the copy's name, and holds a private key, which tenants can read.",
     '**Rename it, and replace the CA now.**',

@@ -83,8 +83,11 @@ test('the log events are those that the code logs', () => {
   expect(unusedIn(source, namesIn(...Object.values(LOG_EVENTS))), 'nothing logs these').toEqual([])
 })
 
+/** The pooler's SQL objects have the same prefix. */
+const METRIC_NAME = /(?<=')mintonce_(?!auth|pooler)\w+(?=')/g
+
 test('the metrics are those that the code creates', () => {
-  const created = sourceOf('src/{node,controller,logins,operator}').match(/(?<=')mintonce_\w+(?=')/g)
+  const created = sourceOf('src/{node,controller,logins,operator}').match(METRIC_NAME)
   expect(new Set(namesIn(...Object.values(METRICS))), 'correct dev/reference/tables/metrics.ts').toEqual(
     new Set(created),
   )
