@@ -5,14 +5,13 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { newPassword } from '../../support/databases/server.ts'
 import { apply, get, kubectl, patch, retry } from '../../support/node/cluster.ts'
 import { IMAGES } from '../../support/node/images.ts'
 import { open } from '../../support/node/install.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import type { Followed } from '../../support/pages/follow.ts'
 import { readText } from '../../support/pages/page.ts'
-import { command } from '../../support/processes/command.ts'
+import { command, succeed } from '../../support/processes/command.ts'
 import { AUTHORITIES } from '../../support/samples/authorities.ts'
 import { startDoctor } from '../examine.ts'
 import { nodeAddress, type OutsideServer, publishHost, startOutsideServer } from '../outside-server.ts'
@@ -128,15 +127,14 @@ test('the tunnel bypasses a pooler that has another hostname and another CA', as
 })
 
 test('import, its psql.sh and import verify use the relay', async () => {
-  const password = newPassword()
-  await server.asSuperuser(`CREATE ROLE shop LOGIN PASSWORD '${password}'`)
-  await server.asSuperuser('CREATE DATABASE shop OWNER shop')
-  await server.asSuperuser('SET ROLE shop; CREATE TABLE orders (id int)', 'shop')
+  // import writes psql.sh only if an admin user owns the tables.
+  await server.asSuperuser('CREATE DATABASE shop')
+  await server.asSuperuser('CREATE TABLE orders (id int)', 'shop')
   const labels = { app: 'shop' }
   const container = { name: 'shop', image: IMAGES.pause, envFrom: [{ secretRef: { name: 'shop-db' } }] }
   const template = { metadata: { labels }, spec: { containers: [container] } }
   await apply([
-    secret('shop-db', { DATABASE_URL: `postgresql://shop:${password}@${HOST}/shop` }),
+    secret('shop-db', { DATABASE_URL: `postgresql://postgres:${server.password}@${HOST}/shop` }),
     {
       apiVersion: 'apps/v1',
       kind: 'Deployment',
@@ -144,21 +142,17 @@ test('import, its psql.sh and import verify use the relay', async () => {
       spec: { selector: { matchLabels: labels }, template },
     },
   ])
-  const inFolder = (program: string, ...args: readonly string[]) =>
-    command(program, args, { cwd: page.folder })
+  const run = (program: string, ...args: readonly string[]) => succeed(program, args, { cwd: page.folder })
 
-  expect(await page.run('#relay-import')).toContain(`${HOST}:5432, database shop`)
+  expect(await page.run('#relay-import')).toContain('sh shop/psql.sh shop shop/handover.sql')
   await writeFile(join(page.folder, 'probe.sql'), 'select inet_client_addr();')
-  expect(await inFolder('sh', 'shop/psql.sh', 'shop', 'probe.sql')).toMatchObject({
-    code: 0,
-    stdout: expect.stringContaining(await relayAddress()),
-  })
+  expect(await run('sh', 'shop/psql.sh', 'shop', 'probe.sql')).toContain(await relayAddress())
   expect(await readFile(join(page.folder, 'shop/psql.sh'), 'utf8')).toContain('PGSSLMODE=verify-full')
 
-  expect(await inFolder('sh', 'shop/psql.sh', 'shop', 'shop/handover.sql')).toMatchObject({ code: 0 })
-  expect(await inFolder('kubectl', 'apply', '-k', 'shop')).toMatchObject({ code: 0 })
+  await run('sh', 'shop/psql.sh', 'shop', 'shop/handover.sql')
+  await run('kubectl', 'apply', '-k', 'shop')
   await kubectl('-n db wait --for=condition=Ready --timeout=3m login --all')
-  const verified = await inFolder('mintonce', 'import', 'verify', 'shop')
+  const verified = await command('mintonce', ['import', 'verify', 'shop'], { cwd: page.folder })
   expect(verified.code, verified.stdout + verified.stderr).toBe(0)
   await kubectl('-n db delete accountset/shop')
 })
