@@ -85,13 +85,14 @@ const DECLARING = [
   'require-reason',
 ]
 const RECORDING = ['origin', 'history', 'at', 'by', 'person']
+/** The operator writes these for `spec.server.tunnel`. */
+const OF_TUNNEL = ['tunnel', 'tunnel-address', 'tunnel-tls-mode', 'tunnel-tls-ca']
+const KNOWN = [...DECLARING, ...RECORDING, ...OF_TUNNEL]
 
 /** A misspelt `template` would write the bare value, and a misspelt `max-ttl` would limit nothing. */
 const findUnknown = ({ metadata }: Secret): readonly string[] =>
   Object.keys(metadata.annotations ?? {})
-    .filter(
-      (key) => key.startsWith(PREFIX) && ![...DECLARING, ...RECORDING].includes(key.slice(PREFIX.length)),
-    )
+    .filter((key) => key.startsWith(PREFIX) && !KNOWN.includes(key.slice(PREFIX.length)))
     .map(
       (key) =>
         `the annotation ${JSON.stringify(key)} is ignored: the known ones end in ${DECLARING.join(', ')}`,

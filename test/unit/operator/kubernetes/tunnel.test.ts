@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import { readCredential } from '../../../../src/credentials/view/view.ts'
 import { createWorld, JANE, secretWith, type World } from '../../../support/in-memory/operator-world.ts'
+import { checkObjects } from '../../../support/processes/check.ts'
 import { AUTHORITIES } from '../../../support/samples/authorities.ts'
 
 const { first: SERVER_CA, second: POOLER_CA } = AUTHORITIES
@@ -51,6 +52,12 @@ test('a team has the same tunnel as an account', async () => {
   world.edit({ teams: [{ name: 'analysts', maxTTL: '8h' }] })
   await world.reconcile()
   expect(tunnelOf(world, 'analysts')).toEqual({ ...RELAY, address: ADDRESS, tls: VERIFIED })
+})
+
+test('check and doctor know the annotations', async () => {
+  const { stdout } = await checkObjects([(await worldWith(POOLER)).secret('jane')])
+  expect(stdout).toContain('ok: orders.jane')
+  expect(stdout).not.toContain('tunnel')
 })
 
 test('removing the field removes all its annotations', async () => {
