@@ -7,7 +7,7 @@ import { readNamespace } from '../check/namespaces.ts'
 import { isMeantAsAccount } from '../check/secret-manifest.ts'
 import type { ClusterReader } from '../cluster/reader.ts'
 import { forEachLimited } from '../core/concurrency.ts'
-import type { Json } from '../core/json.ts'
+import { type Json, textAt } from '../core/json.ts'
 import { SECRET_SUFFIX } from '../credentials/naming.ts'
 import { hasAccountLabel } from '../credentials/secret/account-secret.ts'
 import { identifyDeclarer } from '../credentials/secret/ownership.ts'
@@ -15,8 +15,10 @@ import { ACCOUNT_SELECTOR } from '../credentials/view/view.ts'
 import { WRITER_KINDS } from '../engines/secret-writers.ts'
 import { workloads } from '../engines/workloads.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
+import { ALL_ROLLOUTS } from '../logins/consumers/consumers.ts'
 import { LOGIN_API_VERSION, type Login, secretName } from '../logins/login.ts'
 import { ACCOUNT_SET_API_VERSION, ACCOUNT_SETS, type AccountSet } from '../operator/account-set.ts'
+import { ROTATION_STARTED_AT } from '../operator/admin-secret/rotation.ts'
 
 export interface Live {
   readonly accounts: readonly StoredSecret[]
@@ -37,12 +39,14 @@ const FEW_NAMESPACES = 3
 
 const asSecret = (item: StoredSecret): StoredSecret => ({ ...item, apiVersion: 'v1', kind: 'Secret' })
 
-/** Reads the data of account Secrets only. Of the others, the checks need just the names. */
+/** Reads the data of account Secrets only. Of the others, the checks need just the names and one annotation. */
 export async function readSecrets(reader: ClusterReader, namespace: string | undefined) {
   const others = await reader.collect('v1/secrets', namespace, { isMetadataOnly: true }, (secret) => {
     if (hasAccountLabel(secret)) return undefined
     const { name, namespace, uid } = secret.metadata
-    return { metadata: { name, namespace, uid }, isUnlabelled: isUnlabelledAccount(secret) }
+    const startedAt = textAt(secret.metadata.annotations, ROTATION_STARTED_AT)
+    const annotations = startedAt === undefined ? undefined : { [ROTATION_STARTED_AT]: startedAt }
+    return { metadata: { name, namespace, uid, annotations }, isUnlabelled: isUnlabelledAccount(secret) }
   })
   const accounts = [...(await reader.list('v1/secrets', namespace, { labelSelector: ACCOUNT_SELECTOR }))]
   const names: Json[] = []
@@ -163,7 +167,7 @@ async function findKinds(reader: ClusterReader, attempt: Attempt) {
 }
 
 /** The kinds in which the Login controller finds the consumers of a Secret. The other kinds show through their pods and Deployments. */
-const CONSUMER_KINDS = ['Pod', 'Deployment', 'StatefulSet', 'DaemonSet', 'CronJob']
+const CONSUMER_KINDS = ['Pod', 'Deployment', 'StatefulSet', 'DaemonSet', 'CronJob', 'Rollout']
 
 /** Reduces an object as soon as it arrives, and drops a workload that reads no account Secret or login Secret. */
 function createFilter({ accounts, logins }: Subjects, namespaces: ReadonlySet<string>) {
@@ -182,9 +186,10 @@ function createFilter({ accounts, logins }: Subjects, namespaces: ReadonlySet<st
     // Nobody writes the manifest of a pod that a controller made.
     const references = isControlled(object) ? [] : entry.references.filter(({ name }) => isOurs(name))
     const consumers = CONSUMER_KINDS.includes(entry.kind)
-      ? [...entry.consumers].filter(([name]) => isOurs(name))
+      ? [...entry.consumers].filter(([name]) => isOurs(name) || name === ALL_ROLLOUTS)
       : []
-    const matters = references.length > 0 || consumers.length > 0 || entry.alteredRoles.size > 0
+    const matters =
+      references.length > 0 || consumers.length > 0 || entry.alteredRoles.size > 0 || entry.adminRotation
     return matters ? { ...entry, references, consumers: new Map(consumers) } : undefined
   }
 }

@@ -76,6 +76,12 @@ export const METRICS = {
       labels: ['namespace', 'login'],
       meaning: "The time since the Login's password was delivered.",
     },
+    mintonce_login_rotation_overdue_seconds: {
+      type: 'gauge',
+      labels: ['namespace', 'login'],
+      meaning:
+        'The time since the schedule should have replaced the current password, or 0 if that is not due yet. A suspended schedule counts too. The series is absent for a Login without a schedule.',
+    },
     mintonce_login_stuck: {
       type: 'gauge',
       labels: ['namespace', 'login', 'reason'],
@@ -139,6 +145,12 @@ export const METRICS = {
       labels: ['namespace', 'accountset'],
       meaning:
         '1 while the AccountSet has the condition [`RepeatedRepairs`](../guarantees.md#repeated-repairs), and otherwise 0.',
+    },
+    mintonce_accountset_admin_password_age_seconds: {
+      type: 'gauge',
+      labels: ['namespace', 'accountset', 'source'],
+      meaning:
+        'Time since [`mintonce rotate-admin`](../admin-password.md#monitoring) changed the admin password (`source="rotation"`), or else since the admin Secret was created (`source="creation"`).',
     },
     mintonce_accountset_operator_ready: {
       type: 'gauge',

@@ -14,6 +14,7 @@ import {
 } from '../consumers/consumers.ts'
 import { describeRestartBlocker, findRestartCommand } from '../consumers/remedies.ts'
 import { ALL_KEYS, allKeys, keysAtStart } from '../consumers/uses.ts'
+import { hasUsername } from '../secret/placeholders.ts'
 import { adviseOnUsername, findUsernameVariable } from './fixed-username.ts'
 import type { RotationSetup } from './setup.ts'
 
@@ -98,7 +99,8 @@ function findKeysWith(
   { spec, accounts }: RotationSetup,
 ): ReadonlySet<string> {
   const templates = Object.entries({ ...addressTemplates(accounts[0]?.address), ...spec.secret?.data })
-  const rendered = templates.filter(([, text]) => text.includes(`{${field}}`)).map(([key]) => key)
+  const hasField = (text: string) => (field === 'username' ? hasUsername(text) : text.includes('{password}'))
+  const rendered = templates.filter(([, text]) => hasField(text)).map(([key]) => key)
   return new Set([ALL_KEYS, field, ...rendered])
 }
 
@@ -219,7 +221,7 @@ const findBlockedRestart: Rule = (consumer, { spec, accounts, passwordKeys, name
 /** What a person can do before the rotation, so that it is not blocked. */
 function adviseOnRestartBlocker({ restartBlocker }: Consumer, replace: string): string {
   if (restartBlocker === undefined) return 'let the helper restart it'
-  if (restartBlocker === 'paused') return `${replace} now`
+  if (restartBlocker === 'paused' || restartBlocker === 'oneReplica') return `${replace} now`
   const isStrategy = restartBlocker === 'OnDelete' || restartBlocker === 'partition'
   return isStrategy ? 'let a rolling update replace all its pods' : `${replace} after each rotation`
 }
@@ -239,10 +241,11 @@ const findFailedRollout: Rule = (consumer, { spec, accounts, passwordKeys, ready
 
 const findOrderedRollout: Rule = (consumer, { spec, accounts }) => {
   if (spec.restart === false || accounts.length > 1 || !consumer.waitsForReadyPods) return undefined
+  const alternative = consumer.kind === 'statefulset' ? ', or use podManagementPolicy: Parallel' : ''
   return {
     reason: 'OrderedRollout',
     blocks: false,
-    message: `${kubectlName(consumer)} replaces no pod while one is unready, so if its readiness probe needs the database, a rotation of the only account stops it until you delete its pods: ${ADD_ACCOUNT}, or use podManagementPolicy: Parallel`,
+    message: `${kubectlName(consumer)} replaces no pod while one is unready, so if its readiness probe needs the database, a rotation of the only account stops it until you delete its pods: ${ADD_ACCOUNT}${alternative}`,
   }
 }
 
