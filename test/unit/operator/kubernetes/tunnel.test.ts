@@ -56,7 +56,7 @@ test('a team has the same tunnel as an account', async () => {
 
 test('check and doctor know the annotations', async () => {
   const { stdout } = await checkObjects([(await worldWith(POOLER)).secret('jane')])
-  expect(stdout).toContain('ok: orders.jane')
+  expect(stdout).toContain('ok: credential orders.jane')
   expect(stdout).not.toContain('tunnel')
 })
 
