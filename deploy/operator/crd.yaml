@@ -316,7 +316,7 @@ spec:
                         user:
                           description: >-
                             PgBouncer's `auth_user`. Only this user can look up the AccountSet's verifiers. It must exist, and
-                            must not be the admin user.
+                            must not be the admin user or an account.
                           type: string
                           minLength: 1
                           maxLength: 63

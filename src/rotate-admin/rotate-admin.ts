@@ -149,6 +149,10 @@ async function rotate(services: RotateAdminServices, target: Target, locked: Loc
   services.complain(
     `warning: any other copy of this password is now out of date, including backups of ${secretName}`,
   )
+  for (const name of target.neighbors)
+    services.complain(
+      `warning: AccountSet ${name} uses the same server with another Secret. If it has the same admin user, it is now locked out: set its spec.server.adminSecret to ${server.adminSecret}`,
+    )
 }
 
 async function changePassword(

@@ -1,8 +1,9 @@
 /** Reads the AccountSet and its Secrets, and logs in with whichever password the server has. */
 import { isDeepStrictEqual } from 'node:util'
 import type { StoredSecret } from '../k8s/objects.ts'
-import type { AccountSet } from '../operator/account-set.ts'
+import type { AccountSet, ServerSpec } from '../operator/account-set.ts'
 import { readEndpoint } from '../operator/admin-secret/endpoint.ts'
+import { readAdminCredentials } from '../operator/admin-secret/keys.ts'
 import type { AdminPasswords, Endpoint, HostAndPort } from '../operator/database.ts'
 import { tryEachPassword } from '../operator/servers/passwords.ts'
 import type { Cluster } from './cluster.ts'
@@ -14,6 +15,8 @@ export interface Target {
   readonly set: AccountSet
   /** The AccountSets that name the same admin Secret, including `set`. */
   readonly readers: readonly AccountSet[]
+  /** The names of the AccountSets with the same host and another Secret, which this command may be unable to read. */
+  readonly neighbors: readonly string[]
   /** Without passwords. */
   readonly endpoint: Endpoint
   /** Returns the current admin Secret. Rejects if it now describes another server or user. */
@@ -26,6 +29,12 @@ const withoutPasswords = ({
   passwordHint: _hint,
   ...rest
 }: Endpoint) => rest
+
+const mayShareUser = (other: ServerSpec, own: ServerSpec, { host, port, username }: Endpoint): boolean =>
+  other.host !== undefined &&
+  [own.host, host].includes(other.host) &&
+  (other.port ?? port) === port &&
+  (other.adminUser ?? username) === username
 
 export async function findTarget(cluster: Cluster, namespace: string, name: string): Promise<Target> {
   const sets = await cluster.listAccountSets(namespace)
@@ -54,7 +63,10 @@ export async function findTarget(cluster: Cluster, namespace: string, name: stri
     )
   }
   const readers = sets.filter(({ spec }) => spec.server.adminSecret === server.adminSecret)
-  return { set, readers, endpoint, readSecret }
+  const neighbors = sets
+    .filter((other) => !readers.includes(other) && mayShareUser(other.spec.server, server, endpoint))
+    .map(({ metadata }) => metadata.name)
+  return { set, readers, neighbors, endpoint, readSecret }
 }
 
 /** Also returns the password that the server has accepted, which shows which key belongs to the admin user. */
@@ -63,15 +75,17 @@ export async function logIn(
   { set, endpoint, readSecret }: Target,
   host: HostAndPort,
 ): Promise<{ readonly session: Session; readonly accepted: Candidate }> {
-  let candidates = listCandidates(set.spec.server, await readSecret())
+  const secret = await readSecret()
+  let candidates = listCandidates(set.spec.server, secret)
+  const { passwordHint } = readAdminCredentials(set.spec.server, secret, endpoint.tls.cert !== undefined)
   function current(): AdminPasswords {
     const [password, ...otherPasswords] = candidates.map((candidate) => candidate.password)
-    return { password, otherPasswords }
+    return { password, otherPasswords, passwordHint }
   }
   /** Another run may have finished in the meantime. */
   async function refresh(): Promise<void> {
     candidates = await readSecret()
-      .then((secret) => listCandidates(set.spec.server, secret))
+      .then((reread) => listCandidates(set.spec.server, reread))
       .catch(() => candidates)
   }
   const connect = tryEachPassword(async (attempt) => ({

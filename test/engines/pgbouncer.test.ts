@@ -26,5 +26,10 @@ test('an expired password, or an empty one, does not reach an open server connec
   await server.asAdmin(`ALTER ROLE ${set.username} VALID UNTIL '2020-01-01'`)
   await expect(runQuery(password), 'expired').rejects.toThrow('authentication failed')
   await expect(runQuery(EMPTY_PASSWORD), 'empty').rejects.toThrow('authentication failed')
-  await expect(pgbouncer.connect('unknown', password)).rejects.toThrow('no such user')
+
+  await server.asAdmin(`ALTER ROLE ${set.username} RENAME TO renamed`)
+  await expect(runQuery(EMPTY_PASSWORD), 'renamed').rejects.toThrow('authentication failed')
+  await server.asAdmin('DROP OWNED BY renamed; DROP ROLE renamed')
+  await expect(runQuery(EMPTY_PASSWORD), 'dropped').rejects.toThrow('authentication failed')
+  await expect(pgbouncer.connect('unknown', password)).rejects.toThrow('authentication failed')
 })

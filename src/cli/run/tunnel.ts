@@ -23,7 +23,7 @@ export function tunnelsThrough({ path, context }: ClusterOptions): OpenTunnel {
     const report = (error: KubectlError) => complain(describe(error))
     return openTunnel(forward, { kubectl, namespace, flags }, report).catch((error: unknown) => {
       if (!(error instanceof KubectlError)) throw error
-      const advice = message`Check ${fieldAt('server.host')} and ${fieldAt('server.port')}, that the server's pod runs, and that you may create pods/portforward`
+      const advice = message`Check ${fieldAt('server.host')} and ${fieldAt('server.port')}, that the pod of the server or its relay is running, and that you may create pods/portforward`
       throw new ImportError(message`${describe(error)}. ${advice}`)
     })
   }

@@ -12,6 +12,9 @@ import { EXIT, type ExitCode, KubectlError } from '../exit-codes.ts'
 export const HOST = '127.0.0.1'
 export const SOCKET = { allowHalfOpen: true, noDelay: true }
 
+/** kubectl watches pods only if it has found none. Its error would suggest that a permission is missing. */
+const WAITED_FOR_POD = /cannot watch resource "pods"|timed out waiting for the condition/
+
 export async function connectThroughKubectl(
   forward: Forward,
   flags: readonly string[],
@@ -38,7 +41,8 @@ export function startPortForward(
       const [, found] = /^Forwarding from \S+:(\d+) /.exec(line) ?? []
       if (found) resolve(Number(found))
     })
-    const fail = (why: string) => {
+    const fail = (output: string) => {
+      const why = WAITED_FOR_POD.test(output) ? 'it has no running pod' : output
       const code = /forbidden|unauthorized/i.test(why) ? EXIT.forbidden : EXIT.failed
       const reason = visible(why.trim().replace(/^error: /, ''))
       reject(new TunnelError(code, text, reason))

@@ -247,6 +247,8 @@ function testFailures(): void {
     const { password } = await set.mint()
     await set.setLookupUser('mintonce')
     expect(set.problem()).toContain('is the admin user')
+    await set.setLookupUser(set.username)
+    expect(set.problem()).toContain('is managed by the AccountSet')
     await set.setLookupUser('missing')
     expect(set.problem()).toContain('"missing" in poolerAuth.user does not exist')
     expect(await isAccepted(set.username, password)).toBe(true)

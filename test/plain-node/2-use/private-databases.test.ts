@@ -167,6 +167,9 @@ test('doctor reports a wrong port, a relay without a ready pod, and a missing Se
   await retry(async () =>
     expect(await findTunnelProblems()).toEqual([expect.stringContaining('has no ready pod')]),
   )
+  await kubectl('-n db wait --for=delete pod/orders-relay-0 --timeout=2m')
+  const { code, stderr } = await mint(...DESCRIBE_SESSION)
+  expect([code, stderr]).toEqual([1, expect.stringContaining('it has no running pod')])
   await kubectl('-n db delete service/orders-relay')
   expect(await findTunnelProblems()).toEqual([expect.stringContaining('does not exist')])
   expect(page.left()).toEqual([])

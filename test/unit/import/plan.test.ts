@@ -39,7 +39,7 @@ describe('the host', () => {
   ])('%s is outside the cluster', async (host) => expect(await find(host, [COZY])).toBeUndefined())
 
   test('in an unknown domain stops the import only if a Service has that name', async () => {
-    const advice = 'For the Service, give --host pg.db.svc.'
+    const advice = 'For the Service, give server.host pg.db.svc.'
     await expect(find('pg.db.svc.cozy.local')).rejects.toThrow(advice)
     await expect(find('pg.db.svc.cozy.local', [COZY], /coredns/)).rejects.toThrow(advice)
     expect(await find('other.db.svc.example.invalid')).toBeUndefined()

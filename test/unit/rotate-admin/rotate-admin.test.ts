@@ -187,7 +187,7 @@ describe('changes nothing', () => {
   })
 })
 
-describe('with another AccountSet on the same Secret', () => {
+describe('with another AccountSet', () => {
   const withNeighbor = (server: object): RunOptions => ({
     neighbors: [
       {
@@ -202,6 +202,17 @@ describe('with another AccountSet on the same Secret', () => {
       withNeighbor({ host: 'maria.db.svc', database: 'billing' }),
     )
     expect(output).toContain('used by AccountSet orders, billing')
+  })
+
+  test.each([
+    ['warns', {}, true],
+    ['does not warn for another server', { host: 'other' }, false],
+    ['does not warn for another admin user', { adminUser: 'billing' }, false],
+  ])('that may have a copy in its own Secret: %s', async (_, server, warns) => {
+    const { output } = await (await createPlace(PLAIN)).rotate(
+      withNeighbor({ adminSecret: 'copy', ...server }),
+    )
+    expect(output.includes('AccountSet billing uses the same server with another Secret')).toBe(warns)
   })
 
   test('leaves the key of another user alone', async () => {

@@ -1,5 +1,6 @@
 /** Records each AccountSet's lookup user, and keeps the privileges in the schema limited to those users. */
 import { Rejection } from '../../errors.ts'
+import { readMarker } from '../../ownership-marker.ts'
 import type { AdminUser } from '../admin-user.ts'
 import { identifier, literal, type Query } from '../client.ts'
 import { printSql } from '../printed-sql.ts'
@@ -19,6 +20,11 @@ export function requireLookupUser(name: string, adminUser: AdminUser, state: Sch
   const run = (sql: string) => `Run as an administrator: ${printSql([sql])}`
   if (name === adminUser.name) throw reject('is the admin user. Create a separate user for PgBouncer.')
   if (state.lookupUser === null) throw reject('does not exist. Create it, as in docs/pgbouncer.md.')
+  const owner = readMarker(state.lookupUser.comment)?.owner
+  if (owner !== undefined)
+    throw reject(
+      `is managed by the AccountSet ${owner}. Anyone who can mint its password could read every verifier. Create a separate user for PgBouncer.`,
+    )
   if (!state.lookupUser.canLogIn)
     throw reject(`cannot log in. ${run(`ALTER ROLE ${identifier(name)} LOGIN`)}`)
   if (!state.lookupUser.mayConnect) {

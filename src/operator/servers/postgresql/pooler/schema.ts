@@ -15,17 +15,17 @@ export const IS_CURRENT = `r.rolname = v.username AND r.rolcanlogin
 const zeros = (bytes: number): string => btoa('\0'.repeat(bytes))
 
 /**
- * A verifier that no password matches. If the query returns no row for a user that PgBouncer has seen before, PgBouncer
- * 1.24 accepts an empty password, and gives that client the user's open server connections.
+ * A verifier that no password matches. Every other name gets it, even that of a dropped or renamed role, because
+ * PgBouncer 1.24 does not reliably reject a user that it has seen before if the query returns no row.
  */
 const NO_PASSWORD = `SCRAM-SHA-256$4096:${zeros(16)}$${zeros(32)}:${zeros(32)}`
 
 /** With `session_user`, a member of the lookup user gets no verifier, even after SET ROLE. */
 const LOOKUP_BODY = `
-  SELECT r.rolname, coalesce((
-    SELECT v.verifier FROM ${VERIFIERS} v JOIN ${LOOKUP_USERS} USING (account_set)
-    WHERE lookup_user = session_user AND ${IS_CURRENT} AND (r.rolvaliduntil IS NULL OR r.rolvaliduntil > now())
-  ), '${NO_PASSWORD}') FROM pg_roles r WHERE r.rolname = $1`
+  SELECT $1, coalesce((
+    SELECT v.verifier FROM ${VERIFIERS} v JOIN ${LOOKUP_USERS} USING (account_set) JOIN pg_roles r ON ${IS_CURRENT}
+    WHERE v.username = $1 AND lookup_user = session_user AND (r.rolvaliduntil IS NULL OR r.rolvaliduntil > now())
+  ), '${NO_PASSWORD}')`
 
 export const SCHEMA_TARGET = `SCHEMA ${POOLER_SCHEMA}`
 export const FUNCTION_TARGET = `FUNCTION ${LOOKUP_FUNCTION}(name)`
@@ -79,7 +79,11 @@ export interface SchemaState {
   /** Even a superuser needs an explicit membership, because it has to trust the other members. */
   readonly isMember: boolean
   /** Null if the lookup user does not exist. */
-  readonly lookupUser: { readonly canLogIn: boolean; readonly mayConnect: boolean } | null
+  readonly lookupUser: {
+    readonly canLogIn: boolean
+    readonly mayConnect: boolean
+    readonly comment: string | null
+  } | null
   readonly objects: readonly SchemaObject[]
 }
 
@@ -98,7 +102,8 @@ const STATE = `
     EXISTS (TABLE own_role) AS "hasRole",
     EXISTS (SELECT FROM pg_auth_members JOIN own_role ON own_role.oid = roleid
       WHERE pg_get_userbyid(member) = session_user AND pg_has_role(roleid, 'USAGE')) AS "isMember",
-    (SELECT json_build_object('canLogIn', rolcanlogin, 'mayConnect', has_database_privilege(oid, current_database(), 'CONNECT'))
+    (SELECT json_build_object('canLogIn', rolcanlogin, 'mayConnect', has_database_privilege(oid, current_database(), 'CONNECT'),
+        'comment', shobj_description(oid, 'pg_authid'))
       FROM pg_roles WHERE rolname = $1::text) AS "lookupUser",
     ARRAY(SELECT json_build_object('target', target, 'owner', pg_get_userbyid(owner), 'isIntact', is_intact, 'grants', ARRAY(
       SELECT json_build_object('grantee', pg_get_userbyid(nullif(grantee, 0::oid)), 'privilege', privilege_type)
