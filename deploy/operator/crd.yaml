@@ -399,7 +399,7 @@ spec:
                         maximum: 2
                       access:
                         description: >-
-                          The access level in `spec.server.database`. `read` allows reading all current and future tables, `write`
+                          The access level in `spec.server.database`. `read` allows reading current and future tables, `write`
                           also allows modifying rows, and `owner` also allows changing the schema. Mutually exclusive with `role`
                           and `privileges`. See docs/access.md.
                         type: string
@@ -552,7 +552,7 @@ spec:
                         description: >-
                           `Applied` means that the database matches the account Secret. `Pending` means that the operator will
                           retry automatically, for example when the server is down. `Failed` means that manual intervention is
-                          required. While the server is unavailable, an applied user remains `Applied` until its account Secret
+                          required. While the operator cannot use the server, an applied user remains `Applied` until its account Secret
                           changes.
                         type: string
                         enum: [Applied, Pending, Failed]

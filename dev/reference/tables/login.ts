@@ -53,7 +53,7 @@ export const READY_REASONS: Readonly<Record<State['reason'], Advice>> = {
   ],
   Invalid: ['The schedule or the time zone is wrong. Deliveries and requests still work.', 'Correct it.'],
   SecretUnusable: [
-    'The Secret has another owner, is immutable, or was rejected as invalid by the API server.',
+    'The Secret does not belong to this Login, cannot be changed, or was rejected as invalid by the API server.',
     'Follow the message. You can [hand over an existing Secret](../existing-database.md#take-over-an-existing-secret).',
   ],
   Revoked: [
