@@ -6,6 +6,7 @@ import { readText } from '../../support/pages/page.ts'
 
 test.each([
   ['README.md', 'docs/leak.md#open-sessions', '/docs/leak.md#open-sessions'],
+  ['docs/leak.md', 'kubectl.md#the-tunnel', '/docs/kubectl.md#port-forwarding'],
   ['docs/leak.md', '../README.md', '/index.md'],
   ['docs/leak.md', 'reference', '/docs/reference/index.md'],
   ['docs/leak.md', '#limits', '#limits'],
