@@ -93,10 +93,11 @@ test('the steps of the page store an RDS token, which appears in no log', async 
   await page.run('#token-deploy')
 
   expect(await storedToken()).toBe(token)
-  expect(await page.run('#token-log')).toBe(
-    'aws rds generate-db-auth-token --hostname orders.abcdefghijkl.eu-west-1.rds.amazonaws.com --port 5432 --username mintonce --region eu-west-1\n' +
-      'secret/orders-admin patched\n',
-  )
+  // The container runtime reads standard output and standard error separately, so their order varies.
+  expect((await page.run('#token-log')).trim().split('\n').toSorted()).toEqual([
+    'aws rds generate-db-auth-token --hostname orders.abcdefghijkl.eu-west-1.rds.amazonaws.com --port 5432 --username mintonce --region eu-west-1',
+    'secret/orders-admin patched',
+  ])
   expect(page.left()).toEqual([])
 })
 
