@@ -49,7 +49,7 @@ export type Command =
   | ConvertCommand
 
 const GROUPS = {
-  'Everyday commands:': [
+  'Basic commands:': [
     declareImport,
     declareRotate,
     declareRotateAdmin,
@@ -57,19 +57,19 @@ const GROUPS = {
     declareDemo,
     declareDev,
   ],
-  'Diagnostics:': [declareCheck, declareDoctor],
+  'Troubleshooting commands:': [declareCheck, declareDoctor],
   'Controllers and scheduled jobs:': [declareDeliver, declareOperator, declareExpire],
   'Platform commands:': [declareSweep, declareAdoptAndSeed, declareConvert, declareDefinitionCheck],
 }
 
 export function declareCommands(program: Parser, onParsed: OnParsed<Command>): void {
   program
-    .description('Database passwords on Kubernetes, for people and applications. Each is shown once.')
+    .description('Short-lived database passwords for people and zero-downtime rotation for applications, on Kubernetes.')
     .version(`mintonce ${VERSION}`, '--version', 'show the version')
     .helpOption('-h, --help', 'show this help')
     .helpCommand(false)
     .configureHelp({ subcommandTerm: (each) => each.name() })
-    .addHelpText('after', "\n'mintonce COMMAND --help' shows the flags, an example and the exit codes.")
+    .addHelpText('after', '\nUse "mintonce COMMAND --help" for more information about a command.')
 
   for (const [heading, declarations] of Object.entries(GROUPS)) {
     program.commandsGroup(heading)

@@ -22,25 +22,31 @@ export const EXIT = {
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT]
 
 export const EXIT_MEANINGS: readonly (readonly [ExitCode, string])[] = [
-  [EXIT.done, 'the change is stored'],
-  [EXIT.failed, 'refused for another reason, or something is broken; nothing was changed'],
+  [EXIT.done, 'The change was stored.'],
+  [EXIT.failed, 'The request was rejected for another reason, or an error occurred. Nothing was changed.'],
   [
     EXIT.usage,
-    'the command line or the kubeconfig is wrong, or nobody would see the password; nothing was changed',
+    'The command line or kubeconfig is invalid, or the password would not be visible. Nothing was changed.',
   ],
-  [EXIT.forbidden, 'not logged in or not allowed (401, 403, or a credential plug-in failed)'],
-  [EXIT.notFound, 'no such account, or the cluster has no such API (404)'],
+  [EXIT.forbidden, 'You are not authenticated or not authorized (401, 403, or a credential plugin failed).'],
+  [EXIT.notFound, 'The account does not exist, or the API is not installed in the cluster (404).'],
   [
     EXIT.conflict,
-    'the credential changed in the meantime, or another object is in the way (409); nothing was changed',
+    'The Credential changed in the meantime, or conflicts with another object (409). Nothing was changed.',
   ],
-  [EXIT.unknown, 'the change may have been stored, but the response was lost: run the command again'],
+  [EXIT.unknown, 'The change might have been stored, but the response was lost. Run the command again.'],
   [
     EXIT.unavailable,
-    'not reached, or overloaded (408, 429, 503, 504 from mintonce); nothing was changed: try later',
+    'The mint service is unreachable or reports overload (408, 429, 503, 504). Nothing was changed. Retry later.',
   ],
-  [EXIT.notApplied, 'with --wait: stored and printed, but not applied in time, or replaced since'],
-  [EXIT.notReported, 'with --wait: stored and printed, but mintonce cannot tell when the engine applies it'],
+  [
+    EXIT.notApplied,
+    'With --wait: the change was stored and printed, but was not applied in time or has since been replaced.',
+  ],
+  [
+    EXIT.notReported,
+    'With --wait: the change was stored and printed, but mintonce cannot tell when the engine applies it.',
+  ],
 ]
 
 /** For a call that is safe to repeat. Ctrl-C also ends a running kubectl, which counts as one of the last two. */

@@ -21,23 +21,24 @@ export interface Flag {
 
 function outputFlags(verb: PluginVerb): readonly Flag[] {
   const formats = Object.entries(FORMATS).filter(([, each]) => verb === 'mint' || each.worksWithoutPassword)
-  const help = formats.map(([name, { about }]) => (about ? `${name} (${about})` : name)).join(', ')
+  const list = formats.map(([name, { about }]) => (about ? `${name} (${about})` : name)).join(', ')
+  const help = `output format: ${list}`
   return [
     { name: 'output', short: 'o', value: 'FORMAT', values: formats.map(([name]) => name), help },
-    ...formats.flatMap(([name, { flag }]) => (flag ? { ...flag, help: `for -o ${name}: ${flag.help}` } : [])),
+    ...formats.flatMap(([name, { flag }]) => (flag ? { ...flag, help: `with -o ${name}, ${flag.help}` } : [])),
   ]
 }
 
 /** Passed on to kubectl unchanged. */
 export const KUBECTL_FLAGS: readonly Flag[] = [
-  { name: 'context', value: 'NAME', help: 'the kubeconfig context to use' },
-  { name: 'kubeconfig', value: 'PATH', isFile: true, help: 'default: $KUBECONFIG, then ~/.kube/config' },
-  { name: 'cluster', value: 'NAME', help: 'the kubeconfig cluster to use' },
-  { name: 'user', value: 'NAME', help: 'the kubeconfig user to use' },
-  { name: 'as', value: 'USER', help: 'the user to impersonate' },
-  { name: 'as-group', value: 'GROUP', help: 'with --as; may be repeated' },
-  { name: 'as-uid', value: 'UID', help: 'with --as' },
-  { name: 'as-user-extra', value: 'KEY=VALUE', help: 'with --as; may be repeated; needs kubectl 1.35' },
+  { name: 'context', value: 'NAME', help: 'name of the kubeconfig context to use' },
+  { name: 'kubeconfig', value: 'PATH', isFile: true, help: 'path to the kubeconfig file (default: $KUBECONFIG, then ~/.kube/config)' },
+  { name: 'cluster', value: 'NAME', help: 'name of the kubeconfig cluster to use' },
+  { name: 'user', value: 'NAME', help: 'name of the kubeconfig user to use' },
+  { name: 'as', value: 'USER', help: 'username to impersonate' },
+  { name: 'as-group', value: 'GROUP', help: 'with --as, group to impersonate (can be repeated)' },
+  { name: 'as-uid', value: 'UID', help: 'with --as, UID to impersonate' },
+  { name: 'as-user-extra', value: 'KEY=VALUE', help: 'with --as, extra to impersonate (can be repeated; requires kubectl 1.35)' },
 ]
 
 /** Reads a flag back from the `--name=value` list that is passed on to kubectl. */
@@ -49,28 +50,28 @@ const sharedFlags: readonly Flag[] = [
     name: 'namespace',
     short: 'n',
     value: 'NAME',
-    help: "the credential's namespace (default: the context's)",
+    help: 'namespace of the Credential (default: from the current context)',
   },
   ...KUBECTL_FLAGS,
-  { name: 'reason', value: 'TEXT', help: "why, for the credential's history: one line, such as a ticket" },
-  { name: 'resource-version', value: 'VERSION', help: 'fail unless the credential still has this value' },
-  { name: 'uid', value: 'UID', help: 'fail unless the credential still has this value' },
+  { name: 'reason', value: 'TEXT', help: 'one-line reason to record in the history, such as a ticket number' },
+  { name: 'resource-version', value: 'VERSION', help: 'fail unless the Credential still has this resource version' },
+  { name: 'uid', value: 'UID', help: 'fail unless the Credential still has this UID' },
   {
     name: 'wait',
     value: 'TIME',
     implied: '30s',
-    help: 'print, then wait until the engine has applied the change (30s)',
+    help: 'after printing, wait for the change to be applied (default timeout: 30s)',
   },
   {
     name: 'dry-run',
     value: 'HOW',
     values: ['none', 'server'],
-    help: 'server: check everything, change nothing',
+    help: 'if "server", validate the request without changing anything',
   },
   {
     name: 'request-timeout',
     value: 'TIME',
-    help: 'limit for the request, after login: 30, 30s, 1m (default 0: no limit)',
+    help: 'timeout after authentication, such as 30, 30s or 1m (default: 0, none)',
   },
   {
     name: 'group',
@@ -82,34 +83,34 @@ const sharedFlags: readonly Flag[] = [
 ]
 
 const mintFlags: readonly Flag[] = [
-  { name: 'ttl', value: 'TIME', help: 'mintonce revokes the password after this time: 10s or more, 1h' },
+  { name: 'ttl', value: 'TIME', help: 'revoke the password after this duration, such as 1h (minimum: 10s)' },
   {
     name: 'to-file',
     value: 'PATH',
     isFile: true,
-    help: 'replace this private file with the output (default -o password)',
+    help: 'replace this file with the output, in mode 0600 (default: -o password)',
   },
   {
     name: 'to-secret',
     value: 'NAME',
-    help: 'set the keys username and password of this Secret, or create it',
+    help: 'set the username and password keys of this Secret, creating it if needed',
   },
   {
     name: 'forward',
     value: 'TYPE/NAME:[LOCAL:]PORT',
-    help: 'with a command or --hold: open a tunnel to this service or pod',
+    help: 'with a command or --hold, open a tunnel to this Service or pod',
   },
-  { name: 'keep', help: 'with a command or --hold: do not revoke afterwards' },
-  { name: 'force', help: "mint even if a Login gets this account's password" },
-  { name: 'hold', help: 'show the login, keep the tunnel open, and revoke at Ctrl-C' },
-  { name: 'local-port', value: 'PORT', help: "the tunnel's port on 127.0.0.1 (default: any free one)" },
-  { name: 'all-namespaces', short: 'A', help: 'instead of NAME: list what you can mint in all namespaces' },
+  { name: 'keep', help: 'with a command or --hold, do not revoke the password on exit' },
+  { name: 'force', help: 'mint even if the password of this account is delivered to a Login' },
+  { name: 'hold', help: 'print the credentials, keep the tunnel open and revoke on Ctrl-C' },
+  { name: 'local-port', value: 'PORT', help: 'port on 127.0.0.1 for the tunnel (default: a random free port)' },
+  { name: 'all-namespaces', short: 'A', help: 'without NAME, list the accounts that you can mint in all namespaces' },
 ]
 
 const revokeFlags: readonly Flag[] = [
-  { name: 'person', value: 'USER', help: 'instead of NAME: end every password that this user has' },
-  { name: 'all-namespaces', short: 'A', help: 'with --person: search all namespaces' },
-  { name: 'everyone', help: 'NAME is a team: end the passwords of all its people, not only yours' },
+  { name: 'person', value: 'USER', help: 'revoke all passwords of this Kubernetes user (replaces NAME)' },
+  { name: 'all-namespaces', short: 'A', help: 'with --person, search all namespaces' },
+  { name: 'everyone', help: 'revoke the passwords of all members of the team NAME, not only your own' },
 ]
 
 /** In the order of the help. */

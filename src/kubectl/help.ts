@@ -19,109 +19,133 @@ function lineOf({ name, short, value, implied, help }: Flag): string {
 }
 
 const MINT = `
-Mint a password for an account. It is shown this once: the cluster keeps what
-the database needs to check it, and nobody can read it again.
+Mint a new password for an account.
+
+The password is displayed only once and cannot be retrieved later. The cluster stores only what the database
+needs to verify it.
 
 Usage:
-  kubectl mint NAME [options]        flags go after "mint": kubectl takes none before a plug-in
+  kubectl mint NAME [options]
   kubectl mint NAME [options] -- COMMAND [ARGUMENTS]
-  kubectl mint [-n NAMESPACE | -A]   lists what you can mint, on standard error, and exits with 2
+  kubectl mint [-n NAMESPACE | -A]
+
+  Without NAME, the plugin lists the accounts that you can mint on standard error and exits with code 2.
+  Flags must follow "mint", because kubectl does not accept flags before a plugin name.
 
 Examples:
-  # User name, password and time, on the terminal
-  kubectl mint postgres-orders.web -n tenant-acme
+  # Mint a password and print it with the username and the time of issue
+  kubectl mint -n db orders.web
 
-  # Straight into psql, through a tunnel. The password ends when you leave, or after an hour
-  kubectl mint postgres-orders.web --ttl 1h --forward svc/postgres-orders-rw:5432 -- psql app
+  # Connect as your own user in a team, and record a reason in the history
+  kubectl mint -n db orders.analysts --reason INC-2041 -- psql
 
-  # As a member of a team: you get your own user, and the history keeps your reason
-  kubectl mint orders.analysts --reason INC-2041 -- psql
+  # Print connection details for a graphical client, and forward 127.0.0.1:15432 until you press Ctrl-C
+  kubectl mint -n db orders.analysts --hold --local-port 15432
 
-  # For a graphical client: shows the login and 127.0.0.1:15432, and revokes at Ctrl-C
-  kubectl mint orders.analysts --hold --local-port 15432
+  # Run psql through a tunnel to a Service, with a password that is revoked on exit or after one hour
+  kubectl mint -n db orders.web --ttl 1h --forward svc/orders:5432 -- psql app
 
-  # With the local port 15432, instead of any free one
-  kubectl mint postgres-orders.web --ttl 1h --forward svc/postgres-orders-rw:15432:5432 -- psql app
+  # Listen on local port 15432 instead of a random port
+  kubectl mint -n db orders.web --ttl 1h --forward svc/orders:15432:5432 -- psql app
 
-  # Into a Secret of your own
-  kubectl mint postgres-orders.web --to-secret orders-login
+  # Store the credentials in a Secret
+  kubectl mint -n db orders.web --to-secret orders-login
 
-  # Into a file that nobody else may read: DB_USERNAME='…' and DB_PASSWORD='…', for a shell to source
-  kubectl mint postgres-orders.web -o env --to-file orders.env
+  # Write DB_USERNAME and DB_PASSWORD to a private file that a shell can source
+  kubectl mint -n db orders.web -o env --to-file orders.env
 
-  # As a URI, percent-encoded
-  kubectl mint postgres-orders.web -o uri --template 'postgresql://{username}:{password}@postgres-orders-rw/app'
+  # Print a connection URI with percent-encoded credentials
+  kubectl mint -n db orders.web -o uri --template 'postgresql://{username}:{password}@orders.db.svc/app'
 
-  # Would it work? Nothing changes
-  kubectl mint postgres-orders.web --dry-run=server
+  # Check that the request would succeed, without changing anything
+  kubectl mint -n db orders.web --dry-run=server
 
-  # Only if the credential has not changed
-  version=$(kubectl get credentials.credentials.cozystack.io postgres-orders.web \\
+  # Mint a password only if the Credential has not changed since you read it
+  version=$(kubectl get credentials.credentials.cozystack.io -n db orders.web \\
     -o jsonpath='{.metadata.resourceVersion}')
-  kubectl mint postgres-orders.web --resource-version "$version"
+  kubectl mint -n db orders.web --resource-version "$version"
 
-What it means:
-  When it is done (the API answers 201), the password is stored. It works as soon as the operator of the
-  database has applied it, usually within seconds. Until then any old one does, and open sessions stay
-  open.
-  When the answer was lost (exit code 6, or an interruption), the password may have been replaced, and
-  nobody has seen the new one. Mint again: the newest password is the one that counts.
-  A mint is never retried. A script should check the exit code first: each mint replaces the password.
+When the password takes effect:
+  A successful request (HTTP 201) means that the password is stored. It takes effect when the database
+  operator applies it, usually within seconds. Until then, the previous password remains valid. Open sessions
+  are not affected.
 
-With a command:
-  The plug-in mints, waits until the password works (--wait=TIME sets the limit), runs the command, and
-  revokes the password. Once the command has started, the exit code is the command's.
-  The clients of MariaDB and MySQL, clickhouse-client, redis-cli and valkey-cli get the login in their own
-  ways. PostgreSQL's clients and all other programs get PGUSER, PGPASSWORD, DB_USERNAME and DB_PASSWORD;
-  with --forward also PGHOST, PGPORT, DB_HOST and DB_PORT.
-  If the account has an address, the command gets its host and database, through a tunnel if it is a Service.
-  An account has one password. A second command for the same account replaces the first one's, and warns.
-  In an AccountSet, if the passwords have a deadline, only the last command on this machine to end revokes.
+  If the response is lost (exit code 6) or the command is interrupted, the password might have been replaced
+  without being displayed. Run the command again. Only the most recent password is valid.
 
-With --hold:
-  The plug-in takes the same steps, but prints the login and the address instead of running a command.
-  It revokes at Ctrl-C, at SIGTERM and when the terminal closes. The exit code is 128 plus the signal's number.
+  Because every request replaces the password, the plugin never retries automatically. Scripts should check
+  the exit code before retrying.
+
+Running a command:
+  The plugin mints a password, waits for it to be applied, runs the command and then revokes the password. Use
+  --wait=TIME to change the timeout. Once the command has started, the plugin exits with its exit code.
+
+  MariaDB and MySQL clients, clickhouse-client, redis-cli and valkey-cli each receive the credentials through
+  their own mechanism. All other programs, including PostgreSQL clients, receive PGUSER, PGPASSWORD,
+  DB_USERNAME and DB_PASSWORD. With --forward, they also receive PGHOST, PGPORT, DB_HOST and DB_PORT. If the
+  account has an address, the plugin passes its host and database to the command, and opens a tunnel if the
+  host is a Service.
+
+  An account has only one password. Starting a second command for the same account replaces the password of
+  the first and prints a warning. If the account belongs to an AccountSet and the passwords have a TTL, the
+  password is revoked only when the last command on this machine exits.
+
+Using --hold:
+  With --hold, the plugin prints the credentials and the address instead of running a command. It revokes the
+  password when you press Ctrl-C, send SIGTERM or close the terminal. The exit code is 128 plus the signal
+  number.
 `
 
 const REVOKE = `
-Revoke the password of an account: it is replaced by a random one that is never shown,
-so that the old password stops working. A mint gives access again.
+Revoke the password of an account.
+
+The password is replaced with a random one that is never displayed. To restore access, mint a new password.
 
 Usage:
-  kubectl revoke NAME [options]      flags go after "revoke": kubectl takes none before a plug-in
+  kubectl revoke NAME [options]
   kubectl revoke --person USER [options]
   kubectl revoke --everyone TEAM [options]
 
-Examples:
-  kubectl revoke postgres-orders.web -n tenant-acme
+  Flags must follow "revoke", because kubectl does not accept flags before a plugin name.
 
-  # Somebody has left: end their own accounts' passwords, and any other that they minted
+Examples:
+  # Revoke the password of an account
+  kubectl revoke -n db orders.web
+
+  # Offboard a person by revoking the passwords of their own accounts and any others that they minted
   kubectl revoke -A --person jane@example.org --reason "left the company" --wait
 
-  # After a leak: end the passwords of all the people of a team
-  kubectl revoke --everyone orders.analysts --wait
+  # Revoke the passwords of all members of a team, for example after a leak
+  kubectl revoke -n db --everyone orders.analysts --wait
 
-  # Would it work? Nothing changes
-  kubectl revoke postgres-orders.web --dry-run=server
+  # Check that the request would succeed, without changing anything
+  kubectl revoke -n db orders.web --dry-run=server
 
-  # Only if the credential has not been re-created
-  uid=$(kubectl get credentials.credentials.cozystack.io postgres-orders.web -o jsonpath='{.metadata.uid}')
-  kubectl revoke postgres-orders.web --uid "$uid"
+  # Revoke the password only if the Credential has not been deleted and recreated
+  uid=$(kubectl get credentials.credentials.cozystack.io -n db orders.web -o jsonpath='{.metadata.uid}')
+  kubectl revoke -n db orders.web --uid "$uid"
 
-What it means:
-  When it is done (the API answers 201), it is stored. The old password works until the operator of the
-  database has applied that.
-  If the account belongs to an AccountSet, a revoke also locks the user and ends its sessions.
-  Otherwise it does not end open sessions. On PostgreSQL, such a session can even set a new password for
-  its own account. After a leak, follow "Open sessions" in docs/leak.md.
-  With the format plaintext, the account's Secret holds the new password, and its readers can log in.
-  When the answer was lost (exit code 6, or an interruption), revoke again: it does no harm.
+When the revocation takes effect:
+  A successful request (HTTP 201) means that the revocation is stored. The old password remains valid until
+  the database operator applies the change.
 
-With --person or --everyone:
-  You need the right to list credentials. The plug-in goes on after a failure, names each password that may
-  still work, and exits with the lowest code of the failures; the other passwords are revoked all the same.
-  A name that no credential knows is exit code 4. A person who still has the right to mint can get a new
-  password. If somebody has replaced a password of the person, --person warns that a session may be left.
+  If the account belongs to an AccountSet, the operator also locks the user and terminates its sessions. For
+  other accounts, revoking a password does not terminate open sessions. On PostgreSQL, an open session can
+  even set a new password for its own account. After a leak, follow "Open sessions" in docs/leak.md.
+
+  If the account uses the plaintext format, the new password is stored in the account Secret, and anyone who
+  can read that Secret can log in.
+
+  If the response is lost (exit code 6) or the command is interrupted, it is safe to run the command again.
+
+Using --person or --everyone:
+  These flags require permission to list Credentials. If a revocation fails, the plugin continues with the
+  remaining passwords, reports each one that might still be valid, and exits with the lowest exit code among
+  the failures. If no Credential refers to the person or team, it exits with code 4.
+
+  A person who still has permission to mint can obtain a new password. If someone else has replaced a password
+  that the person minted, --person warns that the person might still have an open session.
+
   With --wait, accounts that are already revoked are revoked again, in case a user was unlocked manually.
 `
 

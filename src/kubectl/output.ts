@@ -19,13 +19,13 @@ interface Format {
 
 export const FORMATS: Readonly<Record<string, Format>> = {
   json: {
-    about: 'the API response',
+    about: 'API response',
     worksWithoutPassword: true,
     render: (issued) => JSON.stringify(issued, undefined, 4),
   },
   env: {
-    about: 'for a shell',
-    flag: { name: 'prefix', value: 'NAME', help: 'the prefix of the variables (default DB_)' },
+    about: 'shell variables',
+    flag: { name: 'prefix', value: 'NAME', help: 'prefix of the variable names (default: DB_)' },
     check: (prefix) =>
       prefix === undefined || /^[A-Za-z_]\w*$/.test(prefix)
         ? undefined
@@ -38,7 +38,7 @@ export const FORMATS: Readonly<Record<string, Format>> = {
     flag: {
       name: 'template',
       value: 'TEXT',
-      help: 'text with {username} and {password} (default: the address)',
+      help: 'URI with {username} and {password} (default: the address)',
     },
     check: checkTemplate,
     render: ({ status }, template = '') => fillTemplate(template, status),

@@ -10,20 +10,20 @@ export interface CheckCommand {
 
 export function declareCheck(parent: Parser, onParsed: OnParsed<CheckCommand>): void {
   addCommand(parent, 'check', {
-    summary: 'Check AccountSets, Logins, account Secrets and definitions in files',
-    details: 'It needs no cluster. It exits with 2 if it can read nothing to check.',
-    example: 'postgres.yaml',
-    exitCodes: '0 no problems, 1 problems',
+    summary: 'Validate manifests without a cluster',
+    details: 'Checks the AccountSets, Logins, account Secrets and ApplicationDefinitions in the given files.',
+    example: 'orders.yaml',
+    exitCodes: { 0: 'No problems found', 1: 'Problems found', 2: 'Invalid command line, or no readable input to check' },
   })
-    .argument('<FILE...>', 'YAML or JSON; - reads standard input')
+    .argument('<FILE...>', 'YAML or JSON files to check, or - for standard input')
     .option('--release <FILE>', 'also show the accounts of the HelmReleases in this file')
     .action((files, { release }) => onParsed({ is: 'definition-check', files, release }))
 }
 
 export function declareDefinitionCheck(program: Parser, onParsed: OnParsed<CheckCommand>): void {
   const definition = addCommand(program, 'definition', {
-    summary: 'With "check": the long name of "mintonce check"',
-    example: 'check a.yaml',
+    summary: 'Validate definitions (same as "mintonce check")',
+    example: 'check postgres.yaml',
   })
   declareCheck(definition, onParsed)
 }

@@ -47,12 +47,12 @@ export interface ExpireCommand {
 }
 
 const namespacesOption = (): Option =>
-  repeatable(new Option('-n, --namespace <NAME>', 'may be repeated (default: all namespaces)')).argParser(
+  repeatable(new Option('-n, --namespace <NAME>', 'namespace to watch; can be repeated (default: all namespaces)')).argParser(
     (name, before: string[] = []) => [...before, label(name)],
   )
 
 const probesPortOption = (): Option =>
-  new Option('--port <PORT>', 'serve /livez, /readyz and /metrics').argParser(integer(0, 65_535))
+  new Option('--port <PORT>', 'port on which to serve /livez, /readyz and /metrics').argParser(integer(0, 65_535))
 
 const toControllerOptions = (flags: OptionValues, defaultResyncMs: number): ControllerOptions => ({
   cluster: clusterOf(flags),
@@ -63,39 +63,39 @@ const toControllerOptions = (flags: OptionValues, defaultResyncMs: number): Cont
 
 export function declareOperator(program: Parser, onParsed: OnParsed<OperatorCommand>): void {
   addClusterCommand(program, 'operator', {
-    summary: 'Keep the database users of AccountSets',
-    details: 'See docs/account-sets.md.',
+    summary: 'Run the AccountSet operator',
+    details: 'The operator manages the database users that AccountSets declare. See docs/account-sets.md.',
     example: '-n db',
-    exitCodes: '0 after a signal, 1 it cannot start',
+    exitCodes: { 0: 'Stopped by a signal', 1: 'Failed to start' },
   })
     .addOption(namespacesOption())
-    .option('--resync <TIME>', 'how often to check every database and admin Secret (default: 30s)', duration)
+    .option('--resync <TIME>', 'interval at which every database and admin Secret is checked (default: 30s)', duration)
     .addOption(probesPortOption())
     .action((flags) => onParsed({ is: 'operator', ...toControllerOptions(flags, 30_000) }))
 }
 
 export function declareDeliver(program: Parser, onParsed: OnParsed<DeliverCommand>): void {
   const parser = addClusterCommand(program, 'deliver', {
-    summary: 'Deliver and rotate the passwords of Logins',
-    details: 'See docs/logins.md.',
+    summary: 'Run the Login controller',
+    details: 'The controller delivers and rotates the passwords of Logins. See docs/logins.md.',
     example: '-n shop --once',
-    exitCodes: '0 success, 1 failure (with --once: not all delivered)',
+    exitCodes: { 0: 'Success', 1: 'Failure, or with --once, not all passwords were delivered' },
   })
     .addOption(namespacesOption())
     .addOption(
-      new Option('--once', 'exit when each Login is ready or needs help').conflicts(['port', 'resync']),
+      new Option('--once', 'exit when every Login is ready or requires manual intervention').conflicts(['port', 'resync']),
     )
-    .option('--timeout <TIME>', 'for --once (default: 10m)', duration)
-    .option('--server <URL>', 'call mintonce at this address, not through the APIService')
-    .option('--token-file <PATH>', 'the token for --server')
-    .option('--ca-file <PATH>', 'the CA of --server')
-    .option('--group <NAME>', 'default: credentials.cozystack.io, or core.cozystack.io with --server')
+    .option('--timeout <TIME>', 'how long to wait with --once (default: 10m)', duration)
+    .option('--server <URL>', 'URL of the mint service, to call it directly instead of through the APIService')
+    .option('--token-file <PATH>', 'path to the bearer token for --server')
+    .option('--ca-file <PATH>', 'path to the CA certificate for --server')
+    .option('--group <NAME>', 'API group of Credentials (default: credentials.cozystack.io, or core.cozystack.io with --server)')
     .addOption(
-      new Option('--consent <HOW>', 'with rbac, accounts need no annotation deliver-to')
+      new Option('--consent <HOW>', 'how accounts consent to delivery; with rbac, the deliver-to annotation is not required')
         .choices(['annotation', 'rbac'])
         .default('annotation'),
     )
-    .option('--resync <TIME>', 'how often to check every Login (default: 10m)', duration)
+    .option('--resync <TIME>', 'interval at which every Login is reconciled (default: 10m)', duration)
     .addOption(probesPortOption())
 
   parser.action((flags) => {
@@ -133,8 +133,8 @@ function findDeliverMistake(command: DeliverCommand, { once, timeout }: OptionVa
 
 export function declareExpire(program: Parser, onParsed: OnParsed<ExpireCommand>): void {
   addClusterCommand(program, 'expire', {
-    summary: 'Revoke every overdue password, once',
-    details: `See docs/expiry.md. ${RUNS_IN_POD} ${READS_SETTINGS}`,
+    summary: 'Revoke all expired passwords and exit',
+    details: `See docs/expiry.md for how passwords expire.\n\n${RUNS_IN_POD} ${READS_SETTINGS}`,
     example: '--kubeconfig',
   }).action((flags) => onParsed({ is: 'expire', cluster: clusterIfNamed(flags) }))
 }

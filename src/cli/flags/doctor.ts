@@ -13,12 +13,12 @@ export interface DoctorCommand {
 
 export function declareDoctor(program: Parser, onParsed: OnParsed<DoctorCommand>): void {
   addClusterCommand(program, 'doctor', {
-    summary: 'Check a cluster before and after an installation',
-    details: 'It only reads. See docs/doctor.md.',
+    summary: 'Diagnose problems in a cluster',
+    details: 'Run this command before and after installing mintonce. It does not modify the cluster. See docs/doctor.md.',
     example: '-n shop',
-    exitCodes: '0 no errors, 1 errors or no cluster',
+    exitCodes: { 0: 'No errors found', 1: 'Errors found, or the cluster is unreachable' },
   })
-    .option('-n, --namespace <NAME>', 'check the accounts and Logins of this namespace only', label)
+    .option('-n, --namespace <NAME>', 'check accounts and Logins only in this namespace', label)
     .addOption(outputOption())
     .action((flags) =>
       onParsed({ is: 'doctor', cluster: clusterOf(flags), namespace: flags.namespace, output: flags.output }),

@@ -21,18 +21,18 @@ const REQUIRED_FLAGS = ['engine', 'admin-secret']
 
 export function declareImport(program: Parser, onParsed: OnParsed<ImportCommand>): void {
   const parser = addClusterCommand(program, 'import', {
-    summary: 'Plan, verify and finish the migration of an existing database',
-    details: 'Without a command, it writes the plan and changes nothing else. See docs/existing-database.md.',
+    summary: 'Migrate an existing database to mintonce',
+    details: 'Without a subcommand, writes a migration plan to a directory and makes no other changes. Use the subcommands to verify and finish the migration. See docs/existing-database.md.',
     example:
-      '-n db --engine postgresql --admin-secret shop-postgresql --host shop-postgresql --database shop',
+      '-n db --engine postgresql --admin-secret orders-admin --host orders --database app --name orders',
   })
-    .option('-n, --namespace <NAME>', "that of the admin Secret (default: the context's)", label)
-    .option('--name <NAME>', "of the AccountSet (default: the database's)", label)
-    .option('-o, --output <FOLDER>', "where to write (default: the AccountSet's name)")
+    .option('-n, --namespace <NAME>', 'namespace of the admin Secret (default: from the current context)', label)
+    .option('--name <NAME>', 'name of the AccountSet (default: the database name)', label)
+    .option('-o, --output <FOLDER>', 'output directory (default: the AccountSet name)')
     .addOption(
       listOption(
         '--strategy <[USER=]CHOICE>',
-        'new (users), keep (the user) or skip (default: the safest)',
+        'migration strategy: new to create new users, keep to keep the user, or skip (default: the safest choice)',
       ).argParser(addStrategy),
     )
     .addOption(acceptOption())
@@ -72,23 +72,23 @@ const DEFAULT_TIMEOUT_MS = 900_000
 
 function declareFolderCommands(parent: Parser, onParsed: OnParsed<ImportCommand>): void {
   const add = (name: string, help: Omit<Parameters<typeof addClusterCommand>[2], 'example'>) =>
-    addClusterCommand(parent, name, { ...help, example: 'shop' })
+    addClusterCommand(parent, name, { ...help, example: 'orders' })
       .allowExcessArguments(false)
-      .argument('<FOLDER>', 'the folder that import has written')
+      .argument('<FOLDER>', 'directory created by "mintonce import"')
 
   add('prepare', {
-    summary: "Copy a kept user's current password into its Login's Secret",
-    details: 'Run it only if the steps include it. It is safe to repeat.',
+    summary: 'Copy the current password of a kept user to the Secret of its Login',
+    details: 'Run this command only if the migration steps include it. It is safe to run more than once.',
   }).action((folder, flags) =>
     onParsed({ is: 'import', action: 'prepare', cluster: clusterOf(flags), folder }),
   )
 
   add('verify', {
-    summary: 'Compare the old and new credentials, and list what has the old password',
-    details: 'It changes nothing, and you can run it at any time.',
-    exitCodes: '0 the new credentials are equivalent, 1 they are not, or a failure',
+    summary: 'Compare the old and new credentials and list what still has the old password',
+    details: 'This command does not change anything. You can run it at any time.',
+    exitCodes: { 0: 'The new credentials are equivalent', 1: 'The credentials differ, or an error occurred' },
   })
-    .option('--ready', 'also exit with 1 unless finish would proceed')
+    .option('--ready', 'also exit with code 1 if "mintonce import finish" would not proceed')
     .addOption(acceptOption())
     .action((folder, { ready = false, accept = [], ...flags }) =>
       onParsed({
@@ -102,14 +102,14 @@ function declareFolderCommands(parent: Parser, onParsed: OnParsed<ImportCommand>
     )
 
   add('finish', {
-    summary: 'Verify again, and revoke the old password if nothing needs it',
-    details: 'It changes nothing while a check fails. It is safe to interrupt and repeat.',
-    exitCodes: '0 success, 1 a check has failed, or a failure',
+    summary: 'Verify the migration and revoke the old password if it is no longer needed',
+    details: 'Nothing is changed unless all checks pass. It is safe to interrupt this command and run it again.',
+    exitCodes: { 0: 'Success', 1: 'A check failed, or an error occurred' },
   })
     .addOption(acceptOption())
     .option(
       '--timeout <TIME>',
-      "for old pods and a pooler's idle sessions, and then for the revocation (default: 15m)",
+      'how long to wait for old pods and idle pooler sessions, and then for the revocation (default: 15m)',
       duration,
     )
     .action((folder, { accept = [], timeout = DEFAULT_TIMEOUT_MS, ...flags }) =>
@@ -124,7 +124,7 @@ function declareFolderCommands(parent: Parser, onParsed: OnParsed<ImportCommand>
     )
 }
 
-const acceptOption = (): Option => listOption('--accept <ID>', 'waive the finding with this id')
+const acceptOption = (): Option => listOption('--accept <ID>', 'accept the finding with this ID')
 
 const STRATEGY_CHOICES: readonly StrategyChoice[] = ['new', 'keep', 'skip']
 
@@ -139,7 +139,7 @@ function addStrategy(text: string, before: ImportOptions['strategies'] = []): Im
 }
 
 const listOption = (flags: string, about: string): Option =>
-  repeatable(new Option(flags, `${about}; may be repeated`))
+  repeatable(new Option(flags, `${about}; can be repeated`))
 
 const TLS_MODES = ['verify-full', 'verify-ca', 'require', 'disable']
 const SECRET_FIELDS = ['username', 'password', 'host', 'port', 'database']
@@ -152,31 +152,31 @@ function addSecretKey(text: string, before: object = {}): object {
 }
 
 const serverOptions = (): readonly Option[] => [
-  new Option('--engine <KIND>', 'the kind of server (required)').choices(['postgresql', 'mysql', 'mariadb']),
-  new Option('--admin-secret <NAME>', 'the Secret with the admin credentials (required)'),
-  listOption('--admin-secret-keys <FIELD=KEY>', 'a key with an unusual name').argParser(addSecretKey),
-  new Option('--admin-user <NAME>', 'the user, if the Secret has only a password'),
-  new Option('--admin-auth <KIND>', 'what the Secret holds (default: password)').choices([
+  new Option('--engine <KIND>', 'database engine (required)').choices(['postgresql', 'mysql', 'mariadb']),
+  new Option('--admin-secret <NAME>', 'name of the Secret that contains the admin credentials (required)'),
+  listOption('--admin-secret-keys <FIELD=KEY>', 'key in the admin Secret that holds FIELD, if it has a nonstandard name').argParser(addSecretKey),
+  new Option('--admin-user <NAME>', 'admin username, if the Secret contains only a password'),
+  new Option('--admin-auth <KIND>', 'type of credential in the admin Secret (default: password)').choices([
     'password',
     'token',
   ]),
-  new Option('--host <HOST>', "a Service or a host name (default: the Secret's)"),
-  new Option('--port <PORT>', "default: the Secret's, or the engine's").argParser(integer(1, 65_535)),
-  new Option('--tunnel-service <NAME>', 'the Service of a relay to a private server').argParser(label),
-  new Option('--tunnel-port <PORT>', 'the port of that Service').argParser(integer(1, 65_535)),
-  new Option('--database <NAME>', "the application's database (default: the Secret's)"),
-  listOption('--additional-databases <NAME>', 'a further database of the application'),
-  listOption('--owners <ROLE>', 'PostgreSQL: a role that keeps its objects (default: as found)'),
-  new Option('--admin-database <NAME>', 'PostgreSQL: where to log in first (default: postgres)'),
-  new Option('--client-host <HOST>', 'where clients connect, such as a pooler'),
-  new Option('--pooler-auth-user <NAME>', "PostgreSQL: PgBouncer's auth_user, to give it a lookup table"),
-  listOption('--replicas <HOST>', 'a replica, where a revoke must end sessions too'),
-  new Option('--cluster-name <NAME>', 'if two clusters use this server'),
-  new Option('--allow-open-sessions', 'accept a login that cannot end sessions'),
-  new Option('--tls-mode <MODE>', 'default: verify-full').choices(TLS_MODES),
-  new Option('--tls-ca-secret <NAME>', "the Secret with the server's ca.crt"),
-  new Option('--client-tls-mode <MODE>', "for the accounts' clients").choices(TLS_MODES),
-  new Option('--client-tls-ca-secret <NAME>', "the Secret with the clients' ca.crt"),
+  new Option('--host <HOST>', 'Service name or hostname of the server (default: from the admin Secret)'),
+  new Option('--port <PORT>', 'server port (default: from the admin Secret, or the standard port of the engine)').argParser(integer(1, 65_535)),
+  new Option('--tunnel-service <NAME>', 'Service that relays connections to a private server').argParser(label),
+  new Option('--tunnel-port <PORT>', 'port of the relay Service').argParser(integer(1, 65_535)),
+  new Option('--database <NAME>', 'database that the application uses (default: from the admin Secret)'),
+  listOption('--additional-databases <NAME>', 'additional database that the application uses'),
+  listOption('--owners <ROLE>', 'role that keeps ownership of its objects (PostgreSQL only; default: detected)'),
+  new Option('--admin-database <NAME>', 'database for the initial connection (PostgreSQL only; default: postgres)'),
+  new Option('--client-host <HOST>', 'host that clients connect to, such as a connection pooler'),
+  new Option('--pooler-auth-user <NAME>', 'PgBouncer auth_user for which to create a lookup table (PostgreSQL only)'),
+  listOption('--replicas <HOST>', 'replica on which revoked sessions must also be terminated'),
+  new Option('--cluster-name <NAME>', 'name of this Kubernetes cluster, if several clusters share the server'),
+  new Option('--allow-open-sessions', 'allow an admin user that cannot terminate sessions'),
+  new Option('--tls-mode <MODE>', 'TLS mode for the admin connection (default: verify-full)').choices(TLS_MODES),
+  new Option('--tls-ca-secret <NAME>', 'Secret that contains the ca.crt for the admin connection'),
+  new Option('--client-tls-mode <MODE>', 'TLS mode for clients of the accounts').choices(TLS_MODES),
+  new Option('--client-tls-ca-secret <NAME>', 'Secret that contains the ca.crt for clients'),
 ]
 
 const withoutGaps = (fields: object): object =>

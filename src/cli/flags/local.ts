@@ -36,21 +36,21 @@ export interface DevCommand {
   readonly cluster: ClusterOptions | undefined
 }
 
-const SERVER_EXIT_CODES = '130 or 143 after a signal, 1 it cannot start'
+const SERVER_EXIT_CODES = { 1: 'Failed to start', 130: 'Stopped by SIGINT', 143: 'Stopped by SIGTERM' }
 
 const apiGroup = textThat(isDnsSubdomain, 'Give an API group.')
 
 export function declareUi(program: Parser, onParsed: OnParsed<UiCommand>): void {
   addClusterCommand(program, 'ui', {
-    summary: "Open the page in your browser, as your kubeconfig's user",
-    details: 'It listens only on 127.0.0.1. See docs/page.md.',
+    summary: 'Open the web UI in your browser',
+    details: 'The web UI listens only on 127.0.0.1 and authenticates as the user in your kubeconfig. See docs/page.md.',
     example: '-n db',
     exitCodes: SERVER_EXIT_CODES,
   })
-    .option('-n, --namespace <NAME>', 'the namespace to open first (default: all)', label)
-    .option('--port <PORT>', 'the port to listen on (default: any free one)', integer(0, 65_535))
-    .option('--group <NAME>', 'the API group of Credentials', apiGroup, AGGREGATED_GROUP)
-    .option('--no-browser', 'only print the address')
+    .option('-n, --namespace <NAME>', 'namespace to show initially (default: all namespaces)', label)
+    .option('--port <PORT>', 'port to listen on (default: a random free port)', integer(0, 65_535))
+    .option('--group <NAME>', 'API group of Credentials', apiGroup, AGGREGATED_GROUP)
+    .option('--no-browser', 'print the URL without opening a browser')
     .action((flags) => {
       const { namespace, group, port = 0, browser } = flags
       onParsed({ is: 'ui', cluster: clusterOf(flags), namespace, group, port, opensBrowser: browser })
@@ -59,21 +59,21 @@ export function declareUi(program: Parser, onParsed: OnParsed<UiCommand>): void 
 
 export function declareDemo(program: Parser, onParsed: OnParsed<DemoCommand>): void {
   addCommand(program, 'demo', {
-    summary: 'Walk through a mint and a revoke in a sandbox',
+    summary: 'Demonstrate minting and revoking in a sandbox',
     example: '',
-    exitCodes: '0 all steps passed, 1 a step failed',
+    exitCodes: { 0: 'All steps passed', 1: 'A step failed' },
   })
-    .option('--platform', "show the API with curl, and an application's accounts on a platform")
+    .option('--platform', 'demonstrate the HTTP API with curl, and the accounts of an application on a platform')
     .action(({ platform = false }) => onParsed({ is: 'demo', platform }))
 }
 
 export function declareDev(program: Parser, onParsed: OnParsed<DevCommand>): void {
   addClusterCommand(program, 'dev', {
-    summary: 'Serve on 127.0.0.1:8080: the sandbox, or a cluster with your permissions',
-    details: `${READS_SETTINGS} PORT=0 takes any free port.`,
+    summary: 'Run the mint service locally',
+    details: `The service listens on 127.0.0.1:8080, or on a random free port if you set PORT=0. It uses an in-memory sandbox by default. With --kubeconfig or --context, it accesses that cluster with your permissions.\n\n${READS_SETTINGS}`,
     example: '--context kind-kind',
     exitCodes: SERVER_EXIT_CODES,
   })
-    .addOption(new Option('--sandbox', 'use the sandbox (the default)').conflicts(['kubeconfig', 'context']))
+    .addOption(new Option('--sandbox', 'use the in-memory sandbox (default)').conflicts(['kubeconfig', 'context']))
     .action((flags) => onParsed({ is: 'dev', cluster: clusterIfNamed(flags) }))
 }

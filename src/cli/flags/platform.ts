@@ -50,24 +50,24 @@ export interface ConvertCommand {
   readonly deadlineSeconds: number
 }
 
-const dryRunOption = (): Option => new Option('--dry-run', 'check everything, store nothing')
+const dryRunOption = (): Option => new Option('--dry-run', 'run all checks without changing anything')
 
 export function declareSweep(program: Parser, onParsed: OnParsed<SweepCommand>): void {
   addClusterCommand(program, 'sweep', {
-    summary: 'Sync the account Secrets of all releases, once',
-    details: `See docs/platform/keeping-in-step.md. ${RUNS_IN_POD} ${READS_SETTINGS}`,
+    summary: 'Sync the account Secrets of all releases and exit',
+    details: `See docs/platform/keeping-in-step.md for how Secrets are kept in sync.\n\n${RUNS_IN_POD} ${READS_SETTINGS}`,
     example: '--kubeconfig',
   }).action((flags) => onParsed({ is: 'sweep', cluster: clusterIfNamed(flags) }))
 }
 
 const ADOPT_OR_SEED = {
   adopt: {
-    summary: 'Before a backup: mark account Secrets for adoption',
-    details: 'The next release of the same name takes them over.',
+    summary: 'Mark account Secrets for adoption before a backup',
+    details: 'The next release with the same name adopts the marked Secrets.',
   },
   seed: {
-    summary: 'After an outage: create missing account Secrets',
-    details: 'Their passwords are never shown. Restore a lost Secret first: a seed replaces its password.',
+    summary: 'Create missing account Secrets after an outage',
+    details: 'The generated passwords are never displayed. Restore any lost Secrets first, because seeding replaces their passwords.',
   },
 }
 
@@ -81,9 +81,9 @@ export function declareAdoptAndSeed(program: Parser, onParsed: OnParsed<AdoptOrS
     })
       .addOption(dryRunOption())
       .addOption(outputOption())
-      .option('-n, --namespace <NAME>', "the namespace (default: the context's)", label)
-      .addOption(new Option('-A, --all-namespaces', 'every namespace').conflicts('namespace'))
-      .option('--release <NAME>', 'only the Secrets of this HelmRelease', label)
+      .option('-n, --namespace <NAME>', 'namespace to process (default: from the current context)', label)
+      .addOption(new Option('-A, --all-namespaces', 'process all namespaces').conflicts('namespace'))
+      .option('--release <NAME>', 'process only the Secrets of this HelmRelease', label)
       .action((flags) => {
         const { namespace, allNamespaces = false, release, dryRun = false, output } = flags
         onParsed({ is, cluster: clusterOf(flags), namespace, allNamespaces, release, dryRun, output })
@@ -98,20 +98,20 @@ const DEFAULT_DEADLINE_SECONDS = 900
 
 const CONVERT_PARTS = {
   hook: {
-    summary: 'Before the charts change: write the account Secrets',
-    details: 'They get the passwords that the applications have.',
+    summary: 'Create account Secrets before the charts are upgraded',
+    details: 'The Secrets are created from the passwords that the applications currently use.',
     definitions: 'required',
   },
   job: {
-    summary: 'After the charts have changed: remove the plaintext',
-    details: 'It rotates what tenants could read, and fails while a release is left out.',
-    definitions: 'for kinds whose definition in the cluster has no block',
+    summary: 'Remove plaintext passwords after the charts are upgraded',
+    details: 'The job rotates the passwords that tenants could read. It fails as long as any release is skipped.',
+    definitions: 'for kinds whose definition in the cluster has no credentials block',
   },
 }
 
 export function declareConvert(program: Parser, onParsed: OnParsed<ConvertCommand>): void {
   const convert = addCommand(program, 'convert', {
-    summary: 'Convert existing passwords',
+    summary: 'Convert the existing passwords of a platform',
     details: 'See docs/platform/converting.md.',
     example: `hook ${CONVERT_EXAMPLE}`,
   })
@@ -123,19 +123,19 @@ function declareConvertPart(convert: Parser, part: 'hook' | 'job', onParsed: OnP
   const help = CONVERT_PARTS[part]
   const parser = addClusterCommand(convert, part, {
     summary: help.summary,
-    details: `${help.details} ${RUNS_IN_POD} ${READS_SETTINGS}`,
+    details: `${help.details}\n\n${RUNS_IN_POD} ${READS_SETTINGS}`,
     example: CONVERT_EXAMPLE,
   })
     .addOption(dryRunOption())
     .addOption(outputOption())
     .argument('[FILE...]')
     .usage('[options]')
-    .option('--platform-namespace <NAME>', 'where the record is kept (required)', label)
-    .option('--definitions <FILE...>', `ApplicationDefinitions, ${help.definitions}`)
-    .option('-n, --namespace <NAME>', 'only this namespace', label)
-    .option('--concurrency <N>', 'how many releases to convert at once', integer(1, 64), 8)
+    .option('--platform-namespace <NAME>', 'namespace in which to store the conversion record (required)', label)
+    .option('--definitions <FILE...>', `files that contain ApplicationDefinitions (${help.definitions})`)
+    .option('-n, --namespace <NAME>', 'convert only the releases in this namespace', label)
+    .option('--concurrency <N>', 'number of releases to convert in parallel', integer(1, 64), 8)
   if (part === 'job')
-    parser.option('--deadline <SECONDS>', 'for each release', integer(1, 86_400), DEFAULT_DEADLINE_SECONDS)
+    parser.option('--deadline <SECONDS>', 'how long to wait for each release', integer(1, 86_400), DEFAULT_DEADLINE_SECONDS)
 
   parser.action((files: string[], flags) => {
     const { definitions = [], platformNamespace, namespace, dryRun = false, output, concurrency } = flags

@@ -19,17 +19,17 @@ const loginName = textThat(isDnsSubdomain, 'Give only the name of a Login, and i
 
 export function declareRotate(program: Parser, onParsed: OnParsed<RotateCommand>): void {
   const parser = addClusterCommand(program, 'rotate', {
-    summary: "Rotate an application's password now",
-    details: 'See docs/logins.md, and after a leak docs/leak.md.',
+    summary: 'Rotate the password of an application',
+    details: 'Requests an immediate rotation of a Login. See docs/logins.md. If the password has leaked, see docs/leak.md.',
     example: 'orders -n shop --wait',
-    exitCodes: '0 success, 1 failure or timeout, 3 rotated, but no engine confirms a revoke',
+    exitCodes: { 0: 'Success', 1: 'Failure or timeout', 3: 'Rotated, but the engine does not confirm revocations' },
   })
-    .argument('<LOGIN>', 'the name of the Login', loginName)
-    .option('-n, --namespace <NAME>', "the Login's namespace (default: the context's)", label)
-    .option('--wait', 'print each step, and exit when the rotation has finished')
-    .option('--leaked', 'first revoke all its accounts, which locks the application out; then wait')
-    .option('--timeout <TIME>', 'for --wait and --leaked (default: 10m)', duration)
-    .option('--force', "rotate even if the Login's Secret is the admin Secret of an AccountSet")
+    .argument('<LOGIN>', 'name of the Login', loginName)
+    .option('-n, --namespace <NAME>', 'namespace of the Login (default: from the current context)', label)
+    .option('--wait', 'wait for the rotation to finish, printing each step')
+    .option('--leaked', 'revoke all accounts of the Login first, which locks the application out, then rotate and wait')
+    .option('--timeout <TIME>', 'how long to wait with --wait or --leaked (default: 10m)', duration)
+    .option('--force', 'rotate even if the Login writes to the admin Secret of an AccountSet')
 
   parser.action((name, flags) => {
     const { namespace, wait = false, leaked = false, force = false, timeout } = flags

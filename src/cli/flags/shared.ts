@@ -7,8 +7,8 @@ import { isDnsLabel } from '../../k8s/names.ts'
 /** Receives the parsed command. */
 export type OnParsed<Command> = (command: Command) => void
 
-export const RUNS_IN_POD = "Without --kubeconfig or --context, it runs as the pod's ServiceAccount."
-export const READS_SETTINGS = "It reads the server's environment variables: docs/settings.md."
+export const RUNS_IN_POD = 'Without --kubeconfig or --context, the command authenticates as the ServiceAccount of its pod.'
+export const READS_SETTINGS = 'This command reads the same environment variables as the mint service. See docs/settings.md.'
 
 interface Help {
   /** One line without a period, for the list of commands. */
@@ -16,24 +16,28 @@ interface Help {
   readonly details?: string
   /** The arguments that follow the command's name. */
   readonly example: string
-  readonly exitCodes?: string
+  /** The meaning of each exit code. Code 2 is added unless it is listed. */
+  readonly exitCodes?: Readonly<Record<number, string>>
 }
 
 export function addCommand(parent: Parser, name: string, help: Help): Parser {
-  const { summary, details, exitCodes = '0 success, 1 failure' } = help
+  const { summary, details, exitCodes = { 0: 'Success', 1: 'Failure' } } = help
+  const exitCodeLines = Object.entries({ 2: 'Invalid command line', ...exitCodes }).map(
+    ([code, meaning]) => `  ${code.padEnd(3)}  ${meaning}`,
+  )
   const example = ['mintonce', parent.parent && parent.name(), name, help.example].filter(Boolean).join(' ')
   return parent
     .command(name)
     .summary(summary)
-    .description(details ? `${summary}.\n${details}` : summary)
-    .addHelpText('after', `\nExample:\n  ${example}\n\nExit codes:\n  ${exitCodes}, 2 invalid command line`)
+    .description(details ? `${summary}.\n\n${details}` : summary)
+    .addHelpText('after', `\nExample:\n  ${example}\n\nExit codes:\n${exitCodeLines.join('\n')}`)
 }
 
 /** Adds a command that takes `--kubeconfig` and `--context`. */
 export const addClusterCommand = (parent: Parser, name: string, help: Help): Parser =>
   addCommand(parent, name, help)
-    .option('--kubeconfig [PATH]', "the cluster; without PATH, kubectl's file")
-    .option('--context <NAME>', 'a context other than the current one')
+    .option('--kubeconfig [PATH]', 'path to the kubeconfig file; omit PATH to use the same file as kubectl')
+    .option('--context <NAME>', 'kubeconfig context to use instead of the current context')
 
 interface ClusterFlags {
   readonly kubeconfig?: string | true
@@ -50,7 +54,7 @@ export const clusterIfNamed = (flags: ClusterFlags): ClusterOptions | undefined 
   (flags.kubeconfig ?? flags.context) === undefined ? undefined : clusterOf(flags)
 
 export const outputOption = (): Option =>
-  new Option('-o, --output <FORMAT>', 'of the report').choices(['table', 'json']).default('table')
+  new Option('-o, --output <FORMAT>', 'output format').choices(['table', 'json']).default('table')
 
 export function repeatable(option: Option): Option {
   option.variadic = true
