@@ -65,12 +65,12 @@ function stepsOn(stage: Stage): readonly Step[] {
         const read = await as('tenant-admin').get(WEB)
         seen.resourceVersion = read.ok ? read.value.metadata.resourceVersion : ''
         const leaks = seen.passwords.some((password) => JSON.stringify(read).includes(password))
-        return leaks ? 'the answer quotes the password' : check(read, hasOrigin('Minted'))
+        return leaks ? 'the response contains the password' : check(read, hasOrigin('Minted'))
       },
     },
     {
       title: `What the cluster holds (data.password of Secret ${SECRET}), checked as PostgreSQL would.`,
-      proves: 'it accepts the password, refuses another, and is not the password',
+      proves: 'it accepts the password, rejects another, and is not the password',
       run: async () => checkVerifier(await showStored(), seen.passwords[0] ?? ''),
     },
     {
@@ -95,12 +95,12 @@ function stepsOn(stage: Stage): readonly Step[] {
     },
     {
       title: 'Jane revokes: the password becomes one that nobody has seen.',
-      proves: 'no password in the answer',
+      proves: 'the response contains no password',
       run: async () => check(await as('tenant-admin').revoke(WEB), ({ status }) => !('password' in status)),
     },
     {
       title: `What the cluster holds now (data.password of Secret ${SECRET}).`,
-      proves: 'it refuses every password that was handed out',
+      proves: 'it rejects every password that was issued',
       run: async () => checkRevoked(await showStored(), seen.passwords),
     },
     {
@@ -113,7 +113,7 @@ function stepsOn(stage: Stage): readonly Step[] {
         const url = `${KUBE}/apis/helm.toolkit.fluxcd.io/v2/namespaces/${LEDGER.namespace}/helmreleases`
         const headers = { 'Content-Type': 'application/json' }
         const response = await admin(new Request(url, { method: 'POST', headers, body }))
-        return response.ok ? undefined : 'the cluster refused it'
+        return response.ok ? undefined : 'the cluster rejected it'
       },
     },
     {

@@ -151,7 +151,7 @@ function stepsOn(stage: Stage): readonly Step[] {
       },
     },
     {
-      title: 'Jane is in the group. She mints a password, and has to say why.',
+      title: 'Jane is in the group. She mints a password, and must give a reason.',
       proves: 'she has her own database user for eight hours, and sees its password this once',
       run: async () => checkRejection(await mint('jane'), 422, 'spec.reason') ?? mintOwn('jane', 'INC-2041'),
     },
@@ -162,7 +162,7 @@ function stepsOn(stage: Stage): readonly Step[] {
     },
     {
       title: 'The cluster stores only a verifier. The demo checks passwords with it, as PostgreSQL would.',
-      proves: "it accepts Jane's password, refuses another, and is not the password",
+      proves: "it accepts Jane's password, rejects another, and is not the password",
       run: async () => checkVerifier(await showStored('jane'), passwords.jane),
     },
     {
@@ -177,7 +177,7 @@ function stepsOn(stage: Stage): readonly Step[] {
     },
     {
       title: 'Jane is done, and revokes her password.',
-      proves: "the new verifier refuses her password, and Li's still works",
+      proves: "the new verifier rejects her password, and Li's still works",
       run: async () => {
         const revoked = await as('jane').revoke(TEAM)
         show('jane', 'revoke', '', revoked)

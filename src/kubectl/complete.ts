@@ -61,7 +61,7 @@ export async function completionsOf(
 }
 
 const TIMEOUT_HINT =
-  'The cluster or your login did not respond in time, so names may be missing. Run kubectl mint without a name to list them.'
+  'The cluster or your authentication provider did not respond in time, so names may be missing. Run kubectl mint without a name to list them.'
 
 function offer(start: string, lines: readonly string[], hint?: string): string {
   const matching = lines.filter((line) => line.startsWith(start))

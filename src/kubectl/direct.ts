@@ -68,6 +68,6 @@ async function checkPluginPolicy(): Promise<void> {
     return
   throw new KubectlError(
     EXIT.forbidden,
-    `error: ${path} restricts credential plug-ins: they need kubectl on the PATH, and an https:// server`,
+    `error: ${path} restricts credential plugins, which requires kubectl on the PATH and an https:// server`,
   )
 }

@@ -153,7 +153,7 @@ function hintFor(failure: ClientFailure, attempt: Attempt): string | undefined {
   if (failure.kind === 'silence') return undefined
   if (failure.kind === 'foreign') {
     if (failure.undelivered || failure.code === 404) {
-      return `kubectl get apiservice v1alpha1.${group} says more; --group names another API group.`
+      return `For details, run "kubectl get apiservice v1alpha1.${group}". To use another API group, set --group.`
     }
     // A Go server answers plain HTTP on a TLS port with 400.
     return failure.code === 400 ? 'Check that the server in the kubeconfig starts with https://.' : undefined
@@ -169,7 +169,7 @@ function hintFor(failure: ClientFailure, attempt: Attempt): string | undefined {
     failure.message.includes('spec.reason') &&
     !failure.message.includes('--reason')
   )
-    return 'This account needs a reason for each mint: add --reason, such as --reason "INC-2041".'
+    return 'This account requires a reason to mint a password: add --reason, such as --reason "INC-2041".'
   // These are kube-apiserver's words, which come without a code. They match every impersonation verb of KEP-5284.
   if (failure.code === 403 && failure.message.includes(' cannot impersonate')) {
     return 'RBAC has to let you impersonate them: the verb "impersonate" on users, and on any groups, uids and extras that you name.'
@@ -180,7 +180,7 @@ function hintFor(failure: ClientFailure, attempt: Attempt): string | undefined {
 
 /** The server's message names the permission. A role that has it would also allow far more than most callers need. */
 const ASK_FOR_PERMISSION =
-  'If you need this right, or had it before, send an administrator this error and the output of "kubectl auth whoami".'
+  'If you need this permission or had it before, send an administrator this error and the output of "kubectl auth whoami".'
 
 /** A wrong name or namespace looks like a missing permission to a member of a team, and like a missing account to others. */
 function adviseOnName({ namespace, target }: Attempt): readonly string[] {

@@ -33,7 +33,7 @@ export function adviseOnOpenSessions(accounts: readonly EngineClues[]): string[]
   const risk =
     engines.length > 0 ? ` On ${engines.join(', ')}, they can even set a new password for their account.` : ''
   return [
-    `A revoke does not end open sessions.${risk}`,
+    `Revoking a password does not terminate open sessions.${risk}`,
     'After a leak, follow "Open sessions" in mintonce\'s docs/leak.md.',
   ]
 }

@@ -64,7 +64,7 @@ function rebuildResponse({ code, stdout, stderr }: FinishedProcess): Response {
     throw new KubectlError(EXIT.usage, 'Nothing was sent.')
   }
   const unsent = status === 0 ? NEVER_SENT.find(([pattern]) => pattern.test(message)) : undefined
-  throw new KubectlError(unsent?.[1] ?? EXIT.unknown, message || 'error: kubectl ended without a response')
+  throw new KubectlError(unsent?.[1] ?? EXIT.unknown, message || 'error: kubectl exited without a response')
 }
 
 function rebuildRejection(status: number, logged: unknown, message: string): Response {

@@ -92,7 +92,7 @@ function isOurs({ minted, isLeftOver }: OwnedPasswords, { status }: Credential):
 
 function describeFailure(name: string, expiresAt: string | undefined): string {
   const until = expiresAt ? ` until ${expiresAt}` : ''
-  return `error: THE REVOKE FAILED: the password of ${name} may still work${until}.`
+  return `error: REVOCATION FAILED: the password of ${name} may still work${until}.`
 }
 
 const explainFailure = ({ status }: Issued, command: Context['command']): string[] => [
@@ -102,7 +102,7 @@ const explainFailure = ({ status }: Issued, command: Context['command']): string
 
 /** A member's permissions cover only the team's name, which no longer leads to this password. */
 const explainLostName = ({ status }: Issued, command: Context['command']): string[] => [
-  `${describeFailure(command.name, status.expiresAt)} To end it now, ask an administrator to run:`,
+  `${describeFailure(command.name, status.expiresAt)} To revoke it now, ask an administrator to run:`,
   `  ${revokeCommand([`--person=${status.person}`], command)}`,
 ]
 

@@ -159,7 +159,7 @@ async function announce({ status }: Issued, keep: boolean, { command, kubectl, s
     const problem = `cannot use ${folder} (${codeOf(error) ?? error.message})`
     say(
       visible(
-        `warning: ${problem}, so two commands for ${command.name} can end each other's sessions. Set TMPDIR to another folder`,
+        `warning: ${problem}, so two commands for ${command.name} can terminate each other's sessions. Set TMPDIR to another directory`,
       ),
     )
     return undefined
@@ -167,15 +167,15 @@ async function announce({ status }: Issued, keep: boolean, { command, kubectl, s
 }
 
 const notAppliedError = (hold: boolean, but: string): string =>
-  `error: ${hold ? 'the login was not shown' : 'the command was not run'}: the password is stored, but ${visible(but)}`
+  `error: ${hold ? 'the credentials were not displayed' : 'the command was not run'}: the password is stored, but ${visible(but)}`
 
 const WAIT_INTERRUPTED = 'the wait for the engine was interrupted'
 
 const unconfirmedRevokeWarning = (but: string): string =>
-  `warning: the password may still work. The revoke is stored, but ${visible(but)}`
+  `warning: the password may still work. The revocation is stored, but ${visible(but)}`
 
 const putOffNotice = (name: string): string =>
-  `Another command still uses ${name}. The password ends with the last command, or at its deadline.`
+  `Another command still uses ${name}. The password remains valid until the last command exits or the password expires.`
 
 /** `--forward` overrides the account's own route. Undefined if the command connects directly. */
 async function chooseRoute(
@@ -228,7 +228,7 @@ function replacedPasswordWarning(name: string, { spec, status: { password } }: C
   // A member of a team has only one account.
   const advice = spec.person ? '' : ': use one account for each'
   const sessions = spec.accountSet
-    ? '. Its open sessions end when the new password is revoked or expires'
+    ? '. Its open sessions are terminated when the new password is revoked or expires'
     : ''
   return visible(
     `warning: this replaced the password of ${name}${source}. A terminal or program that still uses it cannot connect again${advice}${sessions}`,

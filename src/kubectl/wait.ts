@@ -142,7 +142,7 @@ export const isUnapplied = (credential: Credential): boolean => appliedStatus(cr
 export function judgeApplied({ status }: Credential, accountSet: string | undefined): Waited | string {
   const { conditions, keepsSessions, missingRights } = status
   const applied = conditions?.find(({ type }) => type === 'Applied')
-  if (applied === undefined) return cannotTell('the server is older than this plug-in')
+  if (applied === undefined) return cannotTell('the server is older than this plugin')
   if (applied.status === 'True')
     return {
       code: EXIT.done,

@@ -8,7 +8,7 @@ import { EXIT, type RotateServices } from './services.ts'
 const PAUSE_MS = 500
 /** A running Login controller has usually written the status by then. */
 const SILENCE_MS = 15_000
-const NO_CONTROLLER = 'no helper has reported on the request yet. If this lasts, run: mintonce doctor'
+const NO_CONTROLLER = 'the Login controller has not reported on the request yet. If this persists, run: mintonce doctor'
 
 type Verdicts = Map<Revoke, Verdict>
 
@@ -71,13 +71,13 @@ function conclude({ complain }: RotateServices, progress: Progress, verdicts: Ve
   if (progress.is === 'stopped') complain(progress.why)
   else if (progress.is === 'unseen') complain(`timed out: ${NO_CONTROLLER}`)
   else if (progress.is === 'running')
-    complain('timed out. The rotation goes on: see "kubectl get logins -o wide"')
+    complain('timed out. The rotation continues in the background: see "kubectl get logins -o wide"')
 
   const open = [...verdicts].filter(([, { is }]) => is !== 'applied')
   for (const [{ account }, { text }] of open)
     complain(`the old password of ${fullName(account)} may still work: ${text}`)
   const hasFailedRevoke = open.some(([, { is }]) => is !== 'unconfirmed')
-  if (hasFailedRevoke) complain('to lock a user by hand, follow "During an outage" in docs/leak.md')
+  if (hasFailedRevoke) complain('to lock a user manually, follow "During an outage" in docs/leak.md')
 
   if (progress.is !== 'finished' || hasFailedRevoke) return EXIT.failed
   return open.length > 0 ? EXIT.unconfirmed : EXIT.done

@@ -107,17 +107,17 @@ export async function judgeRevoke({ mintonce }: RotateServices, revoke: Revoke):
 
   // The Login controller may have minted the account since. An AccountSet sets a password only after the revoke before it.
   const result = judgeApplied(read.value, spec.accountSet)
-  if (typeof result === 'string') return { is: 'pending', text: `the revoke is not applied yet: ${result}` }
+  if (typeof result === 'string') return { is: 'pending', text: `the revocation has not been applied yet: ${result}` }
   if (result.code === PLUGIN_EXIT.notReported)
-    return { is: 'unconfirmed', text: `the revoke is stored, but ${result.but}. ${OPEN_SESSIONS}` }
+    return { is: 'unconfirmed', text: `the revocation is stored, but ${result.but}. ${OPEN_SESSIONS}` }
   if (result.code !== PLUGIN_EXIT.done)
-    return { is: 'failed', text: `the revoke is stored, but ${result.but}` }
+    return { is: 'failed', text: `the revocation is stored, but ${result.but}` }
 
   if (spec.accountSet === undefined || result.keepsSessions)
-    return { is: 'applied', text: `the old password has ended. ${OPEN_SESSIONS}` }
+    return { is: 'applied', text: `the old password is revoked. ${OPEN_SESSIONS}` }
   if (status.clientHost) {
-    const ended = 'the old password and its sessions on the server have ended'
+    const ended = 'the old password is revoked and its sessions on the server are terminated'
     return { is: 'applied', text: `${ended}. ${adviseOnPooler(status.clientHost)}` }
   }
-  return { is: 'applied', text: 'the old password and its sessions have ended' }
+  return { is: 'applied', text: 'the old password is revoked and its sessions are terminated' }
 }

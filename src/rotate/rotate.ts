@@ -47,7 +47,7 @@ async function readLogin({ logins, complain }: RotateServices, name: Name, { isL
   } catch (error) {
     if (!(error instanceof CallError)) throw error
     complain(`${error.message}. ${advise(error, 'get')}`)
-    if (isLeaked) complain('nothing was revoked. docs/leak.md has other ways to end a password')
+    if (isLeaked) complain('nothing was revoked. See docs/leak.md for other ways to revoke a password')
     return undefined
   }
 }
@@ -79,7 +79,7 @@ async function requestRotation(
 function advise({ status }: CallError, verb: string): string {
   if (status === 404) return 'Check the name and -n: "kubectl get logins -A" lists all Logins'
   if (status === 403)
-    return `You need the right to ${verb} logins in that namespace, as the role "edit" has it`
+    return `You need permission to ${verb} logins in that namespace, which the "edit" role grants`
   return 'Check that kubectl works with this cluster, and try again'
 }
 

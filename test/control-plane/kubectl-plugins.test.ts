@@ -427,7 +427,7 @@ describe('when mintonce fails', () => {
       stdout: '',
       stderr: [
         'error: kube-apiserver did not reach mintonce; nothing was changed, so try again\n',
-        `kubectl get apiservice v1alpha1.${GROUP} says more; --group names another API group.\n`,
+        `For details, run "kubectl get apiservice v1alpha1.${GROUP}". To use another API group, set --group.\n`,
       ].join(''),
     }
     expect(await as('jane')('mint', WEB, ...IN)).toEqual(expected)

@@ -222,7 +222,7 @@ describe.each(SERVERS)('on $engine', (kind) => {
       }
       expect(await rotate('--wait')).toMatchObject({
         code: 1,
-        stderr: expect.stringContaining('You need the right to get logins'),
+        stderr: expect.stringContaining('You need permission to get logins'),
       })
 
       // The helper reads this number rounded.

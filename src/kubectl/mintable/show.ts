@@ -130,14 +130,14 @@ function listCaveats(all: readonly Found[]): string[] {
   const lines = all.flatMap(({ namespace, missing }) =>
     missing.map(
       (name) =>
-        `You have the right to mint ${name}, but the namespace ${namespace} has no such account or team. Ask an administrator whether it was removed.`,
+        `You have permission to mint ${name}, but the namespace ${namespace} has no such account or team. Ask an administrator whether it was removed.`,
     ),
   )
   if (all.some(({ accounts }) => accounts.some(isDelivered)))
     lines.push('Accounts whose passwords go to a Login are left out.')
   if (all.some(({ permissions }) => permissions.to === 'names' && !permissions.isComplete))
-    lines.push('This cluster lists only some of your rights, so a name that is missing here may still work.')
+    lines.push('This cluster lists only some of your permissions. A name that is missing here may still work.')
   if (all.some(({ permissions }) => permissions.to === 'unknown'))
-    lines.push('This cluster does not list your rights. To check a name, mint it with --dry-run=server.')
+    lines.push('This cluster does not list your permissions. To check a name, mint it with --dry-run=server.')
   return lines
 }

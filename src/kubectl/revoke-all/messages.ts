@@ -67,7 +67,7 @@ export function warnOfDoubts(search: Search, listed: readonly Credential[]): str
 }
 
 export const explainDelivered = ({ spec }: Credential): string =>
-  `Login ${spec.deliverTo} holds this password, and a revoke would lock its application out. Rotate the Login, or revoke the account by name`
+  `Login ${spec.deliverTo} holds this password, and revoking it would lock the application out. Rotate the Login, or revoke the account by name`
 
 export const warnOfLogin = (credential: Credential): string =>
   `warning: Login ${credential.spec.deliverTo} uses ${fullName(credential)}. If the Login now reports Revoked, change its spec.rotation.request`
@@ -97,7 +97,7 @@ export function summarize(search: Search, counts: Counts): string {
   const summary = summarizePasswords(search, counts)
   return repeated === 0
     ? summary
-    : `Repeated ${repeated} earlier ${repeated === 1 ? 'revoke' : 'revokes'}. ${summary}`
+    : `Repeated ${repeated} earlier ${repeated === 1 ? 'revocation' : 'revocations'}. ${summary}`
 }
 
 function summarizePasswords(
@@ -113,6 +113,6 @@ function summarizePasswords(
   const count = failed === 0 ? `${revoked}` : `only ${revoked} of ${revoked + failed}`
   const noun = revoked + failed === 1 ? 'password' : 'passwords'
   const done = `${verb} ${count} ${noun} of ${subject}${search.allNamespaces ? '' : ` ${place}`}`
-  if (doubtful > 0) return `${done}, but ${doubtful} may still work: the engine has not confirmed the revoke.`
+  if (doubtful > 0) return `${done}, but ${doubtful} may still work: the engine has not confirmed the revocation.`
   return hasWarned ? `${done}, but a way in may be left: see above.` : `${done}.`
 }

@@ -225,7 +225,7 @@ async function settleFailures(
   }
 }
 
-const GONE = 'its Credential was deleted before the revoke. Check that the database has locked the user'
+const GONE = 'its Credential was deleted before the password could be revoked. Check that the database has locked the user'
 
 function isUnfinished(credential: Credential): boolean {
   const outcome = judgeApplied(credential, credential.spec.accountSet)
@@ -276,9 +276,9 @@ async function awaitEngines(
 ): Promise<Verdict> {
   const results = await waitForAll([...revoked, ...earlier], () => list(LIST_TIMEOUT_MS), waitMs)
   for (const [name, { but, keepsSessions, report }] of results) {
-    if (but) say(`error: the revoke of ${name} is stored, but ${but}`)
+    if (but) say(`error: the revocation of ${name} is stored, but ${but}`)
     else if (keepsSessions) say(`warning: ${name}: ${SESSIONS_STAY}`)
-    else say(`${name}: ${report ?? 'the engine has applied the revoke'}.`)
+    else say(`${name}: ${report ?? 'the engine has applied the revocation'}.`)
   }
   const outcomes = [...results.values()]
   return {

@@ -62,7 +62,7 @@ function howToTerminate(search: Search, credential: Credential): string[] {
   const command = `  ${revokeCommand([metadata.name], { ...search, namespace: metadata.namespace })}`
   if (spec.accountSet && !status.keepsSessions)
     return [
-      `To end all sessions of ${fullName(credential)}, and the password of ${loser}, run:`,
+      `To terminate all sessions of ${fullName(credential)} and revoke the password of ${loser}, run:`,
       command,
       ...adviseOnPoolers([status]),
     ]
@@ -74,7 +74,7 @@ function howToTerminate(search: Search, credential: Credential): string[] {
 }
 
 const TERMINATE_MANUALLY =
-  'With allowOpenSessions, a revoke ends no session: end them on the database server.'
+  'With allowOpenSessions, revoking a password does not terminate sessions. Terminate them on the database server.'
 
 const warnOfCutHistories = (search: Search, credentials: readonly Credential[]): string =>
-  `warning: mintonce cannot tell whether ${describeSubject(search)} has a session of ${credentials.map(fullName).join(', ')}: the history keeps only ${FULL_HISTORY} entries, and none is a revoke. If the audit log shows a mint of theirs, revoke that account by name`
+  `warning: mintonce cannot tell whether ${describeSubject(search)} has a session of ${credentials.map(fullName).join(', ')}: the history keeps only ${FULL_HISTORY} entries, and none is a revocation. If the audit log shows that they minted a password, revoke that account by name`

@@ -47,7 +47,7 @@ export function startPortForward(
       const reason = visible(why.trim().replace(/^error: /, ''))
       reject(new TunnelError(code, text, reason))
     }
-    child.on('error', ({ message }) => fail(message)).on('close', () => fail(stderr || 'kubectl has ended'))
+    child.on('error', ({ message }) => fail(message)).on('close', () => fail(stderr || 'kubectl has exited'))
   })
 }
 

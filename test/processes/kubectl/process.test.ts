@@ -147,7 +147,7 @@ test('without kubectl, the plug-ins mint, wait, complete and revoke against `min
     code: 0,
     stdout: 'default\n',
     stderr: expect.stringMatching(
-      /expires at .*may still work\. The revoke is stored, but mintonce cannot tell/s,
+      /expires at .*may still work\. The revocation is stored, but mintonce cannot tell/s,
     ),
   })
   const completed = await run('complete-mint', 'ord', `--import '${NO_ABORT_TIMEOUT}'`)
@@ -163,7 +163,7 @@ test('without kubectl, the plug-ins mint, wait, complete and revoke against `min
   })
   expect(await run('revoke', 'orders.web >/dev/full')).toMatchObject({
     code: 6,
-    stderr: expect.stringContaining('(ENOSPC): the revoke is stored'),
+    stderr: expect.stringContaining('(ENOSPC): the revocation is stored'),
   })
   expect(await run('mint', 'orders.web --group other.example')).toMatchObject({
     code: 4,

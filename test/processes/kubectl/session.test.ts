@@ -141,7 +141,7 @@ test.each([
   ['a missing program', ['--', 'nothing'], '-', 2, 'not an executable program'],
   ['an empty command', ['--ttl=1h', '--'], '-', 2, 'no command follows'],
   ['a file that is not executable', ['--', './config'], '-', 2, 'not an executable program'],
-  ['another option file', ['--', 'mariadb', '--no-defaults'], '-', 2, 'would hide the login'],
+  ['another option file', ['--', 'mariadb', '--no-defaults'], '-', 2, 'would hide the credentials'],
   ['a refused tunnel', ['--forward=svc/closed:1', '--', 'true'], '-', 3, 'is forbidden'],
   ['no right to read', ['--', 'true'], 'get', 3, 'Add --ttl or --keep'],
   ['no right to revoke', ['--', 'true'], 'revoke', 3, 'Add --ttl or --keep'],
@@ -188,7 +188,7 @@ describe('the revoke', () => {
   test('says what to run if it fails', async () => {
     const api = account((call) => (call === 'revoke' ? 401 : undefined))
     expect((await session(['--as=a b', '--', 'true'], api)).stderr).toMatch(
-      /REVOKE FAILED.*\n {2}kubectl revoke web -n default '--as=a b'\n$/,
+      /REVOCATION FAILED.*\n {2}kubectl revoke web -n default '--as=a b'\n$/,
     )
   })
 

@@ -141,7 +141,7 @@ describe('usage errors', () => {
     ['two local ports', [NAME, '--hold', '--local-port=1', '--forward=svc/a:2:3'], /leave out one of them/],
     ['--hold with a command', [NAME, '--hold', '--', 'psql'], /choose --hold or a command/],
     ['--hold with a file', [NAME, '--hold', '--to-file=a'], /choose --to-file or --hold/],
-    ['--hold with a format', [NAME, '--hold', '-o', 'json'], /one format: leave out -o/],
+    ['--hold with a format', [NAME, '--hold', '-o', 'json'], /fixed format: leave out -o/],
     ['a tunnel without a port', [NAME, '--forward=svc/a', '--', 'psql'], /must be TYPE\/NAME:PORT/],
     ['a named local port', [NAME, '--forward=svc/a:sql:2', '--', 'psql'], /A local port, up to 65535/],
     ['a local port that is too high', [NAME, '--forward=svc/a:65536:2', '--', 'psql'], /up to 65535/],

@@ -112,14 +112,14 @@ describe('the list', () => {
     const caller = { rules: { db: [mintOf(TEAM)] }, incomplete: true, mayList: true }
     expect(namesIn(await list({ ...caller, allowed: true }))).toEqual([TEAM, 'orders.report'])
     const lines = await list({ ...caller, allowed: false })
-    expect([namesIn(lines), lines.at(-2)]).toEqual([[TEAM], says('only some of your rights')])
+    expect([namesIn(lines), lines.at(-2)]).toEqual([[TEAM], says('only some of your permissions')])
   })
 
   test('shows what exists if the cluster reviews nothing, and says so', async () => {
     const lines = await list({ mayList: true })
     expect([namesIn(lines), lines.at(-2)]).toEqual([
       [TEAM, 'orders.report'],
-      says('does not list your rights'),
+      says('does not list your permissions'),
     ])
   })
 })

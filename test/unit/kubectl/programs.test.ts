@@ -64,6 +64,6 @@ test.each([
 test.each(['mariadb', 'mariadb-dump', 'mysql', 'mysqldump'])(
   '%s refuses another option file',
   async (name) => {
-    await expect(prepared(`${name} --defaults-file=mine.cnf`)).rejects.toThrow('would hide the login')
+    await expect(prepared(`${name} --defaults-file=mine.cnf`)).rejects.toThrow('would hide the credentials')
   },
 )

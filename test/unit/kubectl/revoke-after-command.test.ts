@@ -54,7 +54,7 @@ test.each([
     const [why, failure, advice = '', ...more] = (await endCommand()).split('\n')
     expect(why).toContain(`has changed from ${FIRST} to ${SECOND}`)
     expect(failure).toContain(
-      `REVOKE FAILED: the password of ${name} may still work until ${minted.status.expiresAt}.`,
+      `REVOCATION FAILED: the password of ${name} may still work until ${minted.status.expiresAt}.`,
     )
     expect([advice, more]).toEqual([`  kubectl revoke --person=${FIRST} -n ${TENANT} --group=${group}`, []])
     expect((await findAccount()).status.password.origin).toBe('Minted')
@@ -93,7 +93,7 @@ test('a deleted Secret is a failed revoke, and not a newer password', async () =
   const { cluster, endCommand, findAccount } = await start()
   const { metadata } = await findAccount()
   await cluster.admin.remove(`/api/v1/namespaces/${TENANT}/secrets/${metadata.name}.account`)
-  expect(await endCommand()).toMatch(/has lost the password.*\n.*REVOKE FAILED: .* may still work\. Mint/)
+  expect(await endCommand()).toMatch(/has lost the password.*\n.*REVOCATION FAILED: .* may still work\. Mint/)
 })
 
 test('every way to revoke says that the AccountSet is gone, and exits with 0', async () => {

@@ -25,7 +25,7 @@ describe('--person', () => {
       stdout: 'db/janes revoked for jane\ndb/shared revoked\ndb/as-bob revoked\n',
       stderr: [
         'warning: jane has minted db/taken-over, and somebody has replaced that password since. They may still have a session, which can set a new password.',
-        'To end all sessions of db/taken-over, and the password of bob, run:',
+        'To terminate all sessions of db/taken-over and revoke the password of bob, run:',
         '  kubectl revoke taken-over -n db',
         'Logins stop once the engine has applied the change.',
         'Revoked 3 passwords of jane in the namespace db, but a way in may be left: see above.\n',
@@ -91,7 +91,7 @@ describe('--person', () => {
 
   test('says which sessions stay open', async () => {
     const { stderr } = await revokeAmong([...two(), mintedBy('jane', 'c', { accountSet: undefined })], JANE)
-    expect(stderr).toContain('No AccountSet keeps db/c.\nA revoke does not end open sessions.')
+    expect(stderr).toContain('No AccountSet keeps db/c.\nRevoking a password does not terminate open sessions.')
   })
 
   test("ends a forced password of a Login's account, but not one that the Login holds", async () => {
@@ -144,9 +144,9 @@ describe('an account that somebody else has minted after the person', () => {
   })
 
   test.each([
-    [{ accountSet: undefined }, {}, /stop new logins.*\n.*\nA revoke does not end open sessions/],
+    [{ accountSet: undefined }, {}, /stop new logins.*\n.*\nRevoking a password does not terminate open sessions/],
     [{}, { keepsSessions: true }, /stop new logins.*\n.*\nWith allowOpenSessions/],
-    [{ deliverTo: 'shop/orders' }, {}, /and the password of Login shop\/orders, run/],
+    [{ deliverTo: 'shop/orders' }, {}, /and revoke the password of Login shop\/orders, run/],
   ])('gets the right advice with %j and %j', async (spec, status, advice) => {
     const item = afterJane(spec)
     Object.assign(item.status, status)
@@ -230,7 +230,7 @@ describe.each([[JANE], [['--everyone', TEAM]]])('the advice after %j', (args) =>
 
 test('the advice on open sessions fits the engine', async () => {
   const item = mintedBy('jane', 'a', { accountSet: undefined, format: 'redis-acl' })
-  expect((await revokeAmong([item], JANE)).stderr).toContain('\nA revoke does not end open sessions.\n')
+  expect((await revokeAmong([item], JANE)).stderr).toContain('\nRevoking a password does not terminate open sessions.\n')
 })
 
 describe('--wait with an account that is already revoked', () => {
@@ -242,7 +242,7 @@ describe('--wait with an account that is already revoked', () => {
     expect(await revokeAmong([item], [...args, '--wait'])).toMatchObject({
       code: 0,
       stdout: '',
-      stderr: expect.stringContaining(`db/a: ${ENDED}.\nRepeated 1 earlier revoke. Nothing new to revoke`),
+      stderr: expect.stringContaining(`db/a: ${ENDED}.\nRepeated 1 earlier revocation. Nothing new to revoke`),
     })
     expect(operations(item)).toEqual(['Revoke', 'Revoke', 'Mint'])
   })
@@ -448,7 +448,7 @@ describe('--wait', () => {
   ])('fails if Applied stays %s, and so does a second run', async (status, code, but) => {
     const items = two()
     setApplied(items[1], status)
-    const failure = { code, stderr: expect.stringContaining(`the revoke of db/b is stored, but ${but}`) }
+    const failure = { code, stderr: expect.stringContaining(`the revocation of db/b is stored, but ${but}`) }
     expect(await revokeAmong(items, [...JANE, '--wait=1ms'])).toMatchObject(failure)
     expect(await revokeAmong(items, [...JANE, '--wait=1ms'])).toMatchObject({ ...failure, stdout: '' })
   })

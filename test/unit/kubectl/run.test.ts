@@ -250,7 +250,7 @@ test.each(['mint', 'revoke'] as const)('the help of kubectl %s uses the full res
   expect(stdout.match(/(?<=kubectl get )credential\S*/g)).toEqual(['credentials.credentials.cozystack.io'])
 })
 
-const NOT_ENDED = /does not end open sessions.*PostgreSQL.*set a new password.*"Open sessions" in .*leak\.md/s
+const NOT_ENDED = /does not terminate open sessions.*PostgreSQL.*set a new password.*"Open sessions" in .*leak\.md/s
 
 test('the help says what a revoke does not end', async () => {
   expect((await runWith(answer, { verb: 'revoke', args: ['--help'] })).stdout).toMatch(NOT_ENDED)
@@ -297,7 +297,7 @@ describe('standard error', () => {
     [{}, ''],
   ])('gives advice that fits the engine after a revoke with %j', async (fields, risk) => {
     const { stderr } = await runWith(answerWith(fields), { verb: 'revoke' })
-    expect(stderr).toContain(`\nA revoke does not end open sessions.${risk}\n`)
+    expect(stderr).toContain(`\nRevoking a password does not terminate open sessions.${risk}\n`)
   })
 
   test('mentions the pooler after a revoke', async () => {

@@ -143,7 +143,7 @@ describe('--wait', () => {
     const { world, run } = await start()
     world.putSecret({ ...world.secret, immutable: true })
     expect(await run(WAIT)).toMatchObject({
-      ...fails(/needs your help/),
+      ...fails(/requires manual intervention/),
       stdout: expect.stringContaining('SecretUnusable: Secret orders is immutable'),
     })
   })
@@ -153,7 +153,7 @@ describe('--wait', () => {
     hooks.duringPause = async () => undefined
     expect(await run(WAIT)).toMatchObject({
       ...fails(/timed out.*mintonce doctor/),
-      stdout: expect.stringMatching(/rotation\nno helper has reported[^\n]*$/),
+      stdout: expect.stringMatching(/rotation\nthe Login controller has not reported[^\n]*$/),
     })
   })
 
@@ -233,7 +233,7 @@ describe('--leaked', () => {
     const { world, run, old } = await start()
     world.startPod()
     expect(await run(LEAKED)).toMatchObject({
-      ...fails(/timed out. The rotation goes on/),
+      ...fails(/timed out. The rotation continues/),
       stdout: expect.stringMatching(/WaitingForPods: .*kubectl -n shop delete pod/),
     })
     expect(world.database.works(old)).toBe(false)
@@ -242,11 +242,11 @@ describe('--leaked', () => {
   const inSet = ({ spec }: Anything) => Object.assign(spec, { accountSet: 'orders' })
   test.each<[string, (credential: Anything) => unknown, RegExp]>([
     ['outside an AccountSet', () => undefined, /db\/a: .*open sessions stay/],
-    ['in an AccountSet', inSet, /db\/a: the old password and its sessions have ended/],
+    ['in an AccountSet', inSet, /db\/a: the old password is revoked and its sessions are terminated/],
     [
       'behind a pooler',
       (credential) => inSet(credential) && Object.assign(credential.status, { clientHost: 'pooler:6432' }),
-      /db\/a: .*sessions on the server have ended\. If pooler:6432 is a connection pooler, restart it/,
+      /db\/a: .*sessions on the server are terminated\. If pooler:6432 is a connection pooler, restart it/,
     ],
     [
       'with allowOpenSessions',
@@ -274,7 +274,7 @@ describe('--leaked', () => {
       }
       const result = await run(LEAKED)
       expect(result).toMatchObject({ code, stderr: expect.stringMatching(/db\/a may still work: .*why/) })
-      expect(result.stdout).not.toMatch(/db\/a: .*ended/)
+      expect(result.stdout).not.toMatch(/db\/a: the old password is revoked/)
       checkReady(world)
     },
   )
@@ -362,7 +362,7 @@ describe('--leaked', () => {
   test('without the right to patch, it says that the application is locked out', async () => {
     const { services, run } = await start()
     services.logins.setRequest = refuse(403)
-    expect(await run(LEAKED)).toMatchObject(fails(/right to patch.*runs: mintonce rotate orders -n shop$/s))
+    expect(await run(LEAKED)).toMatchObject(fails(/permission to patch.*runs: mintonce rotate orders -n shop$/s))
   })
 
   test('without a Login, it says that nothing was revoked', async () => {
