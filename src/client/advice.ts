@@ -25,7 +25,7 @@ export function decideOutcome(
 /** Browsers report a redirect as 0 (Fetch standard, "opaque-redirect filtered response"). */
 export const isRedirect = (code: number): boolean => code === 0 || (code >= 300 && code < 400)
 
-/** Whether a failed mint or revoke may still have been stored. */
+/** Whether a failed mint or revoke request may still have been stored. */
 export function mayBeStored(failure: ClientFailure): boolean {
   if (failure.kind === 'silence') return failure.neverSent !== true
   const { code } = failure
@@ -40,7 +40,7 @@ export function mayBeStored(failure: ClientFailure): boolean {
 }
 
 /**
- * For a Status without a failure code: recognises the messages with which older servers say that nothing was stored. Any
+ * For a Status without a failure code: recognizes the messages that older servers return when nothing was stored. Any
  * other 5xx is ambiguous: for example, kube-apiserver sends its own 504 while mintonce is still working.
  */
 function saysUnchanged({ code, message }: Refusal): boolean {

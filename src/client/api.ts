@@ -19,28 +19,28 @@ export interface Credential {
     readonly format?: string
     /** Only with `deliverTo`: the value is part of a file, such as an htpasswd file or a template. */
     readonly inFile?: true
-    /** The maximum TTL of a new password, from the annotation `max-ttl`. A mint that names none gets this one. */
+    /** The maximum TTL of a new password, from the annotation `max-ttl`. It is also the default TTL. */
     readonly maxExpirationSeconds?: number
-    /** Where the account logs in, such as `postgresql://orders.db.svc:5432/app`, if its Secret says. */
+    /** The server address, such as `postgresql://orders.db.svc:5432/app`, if the account Secret specifies one. */
     readonly address?: string
     /** The AccountSet that applies its passwords. */
     readonly accountSet?: string
-    /** How clients use TLS, if its Secret says. */
+    /** The TLS settings for clients, if the account Secret specifies them. */
     readonly tls?: ClientTls
     /** The Service through which people reach the server, if its AccountSet names one. */
     readonly tunnel?: Tunnel
-    /** The name of a team's Credential, on the team itself and on its people's accounts. */
+    /** The name of the team Credential. Set on the team itself and on the accounts of its members. */
     readonly team?: string
-    /** The Kubernetes user whose account this is. A team has it only if you ask for the team by name: then it is you. */
+    /** The Kubernetes user who owns this account. When you get a team by name, this is your own username. */
     readonly person?: string
-    /** A mint must give a reason. */
+    /** Whether a reason is required to mint a password. */
     readonly requireReason?: true
   }
   readonly status: {
     readonly password: {
       /** `NotIssued`, `Migrated`, `Minted` or `Revoked`. For any other value, assume that somebody knows the password. */
       readonly origin: string
-      /** Equals `status.id` of a mint or revoke for as long as the Secret holds its value. */
+      /** Matches `status.id` in the response to a mint or revoke request, as long as the Secret holds that value. */
       readonly id?: string
       /** When the password was set. */
       readonly at?: string
@@ -52,29 +52,29 @@ export interface Credential {
       readonly overdue?: true
       /** The origin is `NotIssued`, but an AccountSet has found that the user can log in. */
       readonly setElsewhere?: true
-      /** Somebody has replaced, removed or copied the stored value since mintonce wrote it. `message` says which. */
+      /** The stored value was replaced, removed or copied after mintonce wrote it. See `message` for details. */
       readonly changedOutside?: true
       /** Set if the Secret or its declaration was changed in a way that needs attention. */
       readonly message?: string
     }
-    /** The newest ten operations, the newest first. */
+    /** The ten most recent operations, newest first. */
     readonly history: readonly {
       readonly operation: string
       readonly at: string
       readonly by: string
       /** The real caller, if the request used impersonation. */
       readonly impersonator?: string
-      /** The expiry time that this mint gave the password. */
+      /** The expiry time of the password that this operation minted. */
       readonly expiresAt?: string
-      /** Why the caller asked for it, in their own words. */
+      /** The reason that the caller provided. */
       readonly reason?: string
     }[]
     readonly conditions?: readonly Condition[]
-    /** The account has an AccountSet, but its operator cannot end sessions at a revoke. */
+    /** The account belongs to an AccountSet, but the operator cannot terminate sessions when a password is revoked. */
     readonly keepsSessions?: true
-    /** Its AccountSet's `spec.server.clientHost`. If that is a connection pooler, a revoke does not disconnect its idle clients. */
+    /** `spec.server.clientHost` of the AccountSet. If this is a connection pooler, its idle clients stay connected after revocation. */
     readonly clientHost?: string
-    /** What the account's `access` in its AccountSet cannot read or write. */
+    /** The objects that the access level of the account cannot read or write. */
     readonly missingRights?: string
     /** The user's open sessions. An AccountSet reports them while a Login moves between its accounts. */
     readonly sessions?: {
@@ -86,7 +86,7 @@ export interface Credential {
 }
 
 /**
- * A Kubernetes condition. The type `Applied` says whether the engine has applied the stored password.
+ * A Kubernetes condition. The type `Applied` indicates whether the engine has applied the stored password.
  *
  * @example
  * ```ts
@@ -128,7 +128,7 @@ export interface CredentialList {
   readonly items: readonly Credential[]
 }
 
-/** The result of a revoke or a dry run, which has no password. `issuedAt` is UTC, to the second. */
+/** The response to a revoke request or a dry run. It contains no password. `issuedAt` is UTC, to the second. */
 export interface Issued {
   readonly metadata: { readonly name: string; readonly namespace: string }
   readonly status: {
@@ -140,31 +140,31 @@ export interface Issued {
     readonly expiresAt?: string
     /** Identifies this password, and is not secret. Absent in a dry run. */
     readonly id?: string
-    /** Where the account logs in, if its Secret says. */
+    /** The server address, if the account Secret specifies one. */
     readonly address?: string
-    /** The AccountSet that applies the change. Only then does a revoke end the user's sessions. */
+    /** The AccountSet that applies the change. Revoking a password terminates sessions only if this is set. */
     readonly accountSet?: string
-    /** Only with `waitSeconds`: whether the engine has confirmed the change. If not, `conditions` says why. */
+    /** Only with `waitSeconds`: whether the engine has confirmed the change. If not, see `conditions` for the reason. */
     readonly applied?: boolean
     readonly conditions?: readonly Condition[]
-    /** How clients use TLS, if the account's Secret says. */
+    /** The TLS settings for clients, if the account Secret specifies them. */
     readonly tls?: ClientTls
     /** The Service through which people reach the server, if the account's AccountSet names one. */
     readonly tunnel?: Tunnel
-    /** Only if the account is a person's in a team: the Kubernetes user whose it is. */
+    /** The Kubernetes user who owns the account. Set only for team members. */
     readonly person?: string
-    /** Only for a revoke: the format of the account's verifier. */
+    /** The verifier format of the account. Set only when revoking. */
     readonly format?: string
-    /** Only for a revoke that is stored without a wait: the Credential's `status.clientHost`. */
+    /** `status.clientHost` of the Credential. Set only when a revocation is stored without waiting. */
     readonly clientHost?: string
-    /** Only for a revoke, including a dry run: the caller has no account in this team, so there is nothing to revoke. */
+    /** There is nothing to revoke, because the caller has no account in this team. Set only when revoking, including dry runs. */
     readonly unchanged?: true
   }
 }
 
-/** The result of a mint. The old password works until the engine has applied the new one. */
+/** The response to a mint request. The old password works until the engine has applied the new one. */
 export interface Minted extends Issued {
-  /** The password is shown this once. */
+  /** The new password. It cannot be retrieved again. */
   readonly status: Issued['status'] & { readonly password: string }
 }
 

@@ -61,7 +61,7 @@ export interface ReleaseAddress {
 
 /** The options of every call. */
 export interface CallOptions {
-  /** Stops waiting. A mint that was already sent may still be stored, and its password is lost. */
+  /** Stops waiting. If a mint request was already sent, its password might still be stored, and is then lost. */
   readonly signal?: AbortSignal | undefined
 }
 
@@ -69,14 +69,14 @@ export interface CallOptions {
 export interface ListOptions extends CallOptions {
   /** A Kubernetes label selector, such as `team=shop`. */
   readonly labelSelector?: string | undefined
-  /** The largest size of a page. */
+  /** The maximum number of items per page. */
   readonly limit?: number | undefined
   /** `metadata.continue` of the previous page. */
   readonly continue?: string | undefined
 }
 
 /**
- * Makes a mint or revoke fail if the Credential has changed since you read it. A field that is present but undefined
+ * Makes the request fail if the Credential has changed since you read it. A field that is present but undefined
  * throws, because it would guard nothing.
  *
  * @example
@@ -104,19 +104,19 @@ export interface IssueOptions extends CallOptions {
   readonly waitSeconds?: number | undefined
   /**
    * `NAMESPACE/NAME` of the Login that gets the password, or `""` for none. The call fails with `DeliveryMismatch` if the
-   * Credential's `spec.deliverTo` does not agree. A server that is too old to compare them refuses the call.
+   * Credential's `spec.deliverTo` does not agree. A server that is too old to compare them rejects the call.
    */
   readonly deliverTo?: string | undefined
   /** Mints even if a Login gets the account's password. It cannot be combined with a non-empty `deliverTo`. */
   readonly force?: boolean | undefined
   /**
-   * For a mint, 10 or more: mintonce revokes the password after this time. See `status.expiresAt`. A server that would not
-   * end the password refuses the call.
+   * The TTL of a minted password, at least 10 seconds. See `status.expiresAt`. A server that would not
+   * revoke the password when it expires rejects the call.
    */
   readonly expirationSeconds?: number | undefined
   /**
-   * Why you ask: one line of at most 200 characters, for the history, the Event and the log. A mint needs it if the
-   * Credential has `spec.requireReason`. A server that is too old to record it refuses the call.
+   * A single line of up to 200 characters, recorded in the history, the Event and the log. Required for minting if the
+   * Credential has `spec.requireReason`. A server that is too old to record it rejects the call.
    */
   readonly reason?: string | undefined
 }
@@ -128,7 +128,7 @@ export interface IssueOptions extends CallOptions {
  */
 export interface Client {
   /**
-   * Lists the Credentials of a namespace. Needs the role `mintonce:view`.
+   * Lists the Credentials of a namespace. Requires the `mintonce:view` role.
    *
    * @example
    * ```ts
@@ -143,7 +143,7 @@ export interface Client {
    */
   readonly list: (namespace: string, options?: ListOptions) => Promise<Answer<CredentialList>>
   /**
-   * Reads who has the password of an account, and since when. Needs the role `mintonce:view`.
+   * Reads who has the password of an account, and since when. Requires the `mintonce:view` role.
    *
    * @example
    * ```ts
@@ -153,7 +153,8 @@ export interface Client {
    */
   readonly get: (address: Address, options?: CallOptions) => Promise<Answer<Credential>>
   /**
-   * Replaces the password of an account, and returns the new one, once. Needs the role `mintonce:mint`.
+   * Replaces the password of an account and returns the new one, which cannot be retrieved again. Requires the
+   * `mintonce:mint` role.
    *
    * @example
    * ```ts
@@ -172,7 +173,8 @@ export interface Client {
     (address: Address, options?: IssueOptions): Promise<Answer<Issued>>
   }
   /**
-   * Replaces the password with one that is never shown. Open sessions stay open. Needs the role `mintonce:mint`.
+   * Replaces the password with one that is never shown. Open sessions are terminated only if an AccountSet manages
+   * the account. Requires the `mintonce:mint` role.
    *
    * @example
    * ```ts
@@ -182,8 +184,8 @@ export interface Client {
    */
   readonly revoke: (address: Address, options?: IssueOptions) => Promise<Answer<Issued>>
   /**
-   * On a platform, brings the account Secrets of an application in step with it. Needs the role `mintonce:sync`, and
-   * `update` on the application.
+   * On a platform, syncs the account Secrets of an application. Requires the `mintonce:sync` role and
+   * `update` permission on the application.
    *
    * @example
    * ```ts
@@ -236,7 +238,7 @@ export function createClient(options: ClientOptions = {}): Client {
     ): Promise<Answer<T>> => {
       checkPreconditions(preconditions)
       const required = ['username', 'issuedAt', ...(verb === 'mint' && !dryRun ? ['password'] : [])]
-      // An older server would refuse `force: false` and an empty reason as unknown fields.
+      // An older server would reject `force: false` and an empty reason as unknown fields.
       const spec = {
         preconditions,
         waitSeconds,

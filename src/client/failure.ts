@@ -30,7 +30,7 @@ export interface Outcome {
   readonly retry: Retry
 }
 
-/** After a failure with one of these codes, a mint or revoke has stored nothing. */
+/** Failure codes that guarantee that nothing was stored. */
 export const NOTHING_STORED = [
   'AccountsCollide',
   'AnchorRefused',
@@ -109,7 +109,7 @@ export interface Refusal {
    * ```
    */
   readonly failureCode?: FailureCode
-  /** Says what to do. Never holds a password. */
+  /** Explains what to do. Never contains a password. */
   readonly message: string
 }
 
@@ -120,11 +120,11 @@ export interface ForeignAnswer {
   readonly code: number
   readonly reason: 'NotReached' | 'NotUnderstood'
   readonly message: string
-  /** kube-apiserver's aggregation layer says that it never reached the mint service. */
+  /** kube-apiserver's aggregation layer reports that the request never reached the mint service. */
   readonly undelivered?: true
 }
 
-/** No response arrived. Unless `neverSent` is set, a mint or revoke may have been stored. */
+/** No response arrived. Unless `neverSent` is set, the change might have been stored. */
 export interface Silence {
   readonly kind: 'silence'
   readonly reason: 'NoAnswer'

@@ -19,7 +19,7 @@ export interface Stage {
 export interface Story {
   /** The API group that the server serves, if it is not the default one. */
   readonly apiGroup?: string
-  /** What the sandbox needs beside the example tenant. */
+  /** What the sandbox needs in addition to the example tenant. */
   readonly objects: readonly object[]
   readonly users: readonly {
     readonly token: string

@@ -5,7 +5,7 @@ import type { Calls } from './calls.ts'
 import type { Forward, Issue } from './command-line.ts'
 import { KubectlError } from './exit-codes.ts'
 
-/** Where an account logs in. A Credential's spec and the result of a mint both have these fields. */
+/** How to reach the server of an account. Both a Credential spec and a mint response have these fields. */
 export type Location = Pick<Issued['status'], 'address' | 'tls' | 'tunnel'>
 
 /** The target of a tunnel. */
@@ -14,7 +14,7 @@ export interface Route {
   readonly namespace: string
 }
 
-/** A dry run shows the location to everyone who may mint. Throws a KubectlError if the mint would fail. */
+/** A dry run shows the location to everyone who may mint. Throws a KubectlError if minting would fail. */
 export async function askForLocation(
   { force, expirationSeconds, timeoutMs }: Issue,
   calls: Calls,
@@ -51,7 +51,7 @@ function isNamedAfter({ resource }: Forward, service: string): boolean {
 }
 
 /**
- * Gives the result of a mint the address and the TLS settings that apply at the end of `route`. The account's tunnel
+ * Updates a mint response with the address and TLS settings that apply at the end of `route`. The account's tunnel
  * bypasses a pooler, whereas `--forward` may lead to that pooler.
  */
 export function atEndOfRoute(minted: Issued, route: Route | undefined): Issued {

@@ -1,6 +1,6 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 
-/** When standard input closes, this removes the folder in `$1`, if there is one, and ends kubectl's process group. */
+/** When standard input closes, this removes the folder in `$1`, if there is one, and terminates the kubectl process group. */
 const SUPERVISOR_SCRIPT =
   'exec 3<&0; (read _ <&3; [ -z "$1" ] || rm -rf "$1"; kill -TERM -$$) >&- 2>&- & shift; exec kubectl "$@" </dev/null'
 

@@ -28,7 +28,7 @@ export type Calls = ReturnType<typeof createCalls>
 
 const PAGE = 500
 
-/** The server warns that a revoke of a team's name affects only the caller's password. */
+/** The server warns that revoking a team name affects only the caller's password. */
 export const isTeamNotice = (warning: string): boolean => warning.includes('kubectl revoke --everyone')
 
 /** The calls for one credential. A failure comes with its exit code and message. */
@@ -65,7 +65,7 @@ export function createCalls(attempt: Attempt, kubectl: Kubectl, say: (line: stri
     async get(limitMs: number | undefined): Promise<Called<Credential>> {
       // Like a dry run, a read stores nothing.
       const read = await call({ dryRun: true }, limitMs, (client) => client.get(address))
-      // The usual advice is about a mint or a revoke.
+      // The default hint applies only to minting and revoking.
       return read.ok || read.code !== EXIT.forbidden ? read : { ...read, lines: read.lines.slice(0, 1) }
     },
     /** All pages of the credential's namespace, or of the cluster. */

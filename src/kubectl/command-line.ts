@@ -106,7 +106,7 @@ export function parsePluginArguments(verb: PluginVerb, args: readonly string[]):
   const { values, argv } = given
   if (values.has('help')) return { is: 'help' }
   if (values.has('version')) return { is: 'version' }
-  // An empty shell variable must not turn a command into a printed password. Without --ttl, this form is released.
+  // An empty shell variable must not turn a command into a printed password. Without --ttl, this form stays valid for compatibility.
   if (values.has('ttl') && args.at(-1) === '--' && argv.length === 0)
     return { is: 'mistake', message: 'no command follows "--"' }
   const message = usageError(verb, given)

@@ -18,7 +18,7 @@ const ACTIVE_HELP = '_activeHelp_ '
 export interface Completing {
   readonly env: Readonly<Record<string, string | undefined>>
   readonly open: (flags: readonly string[]) => Promise<Kubectl>
-  /** Ends the search for names. */
+  /** Cancels the search for names. */
   readonly signal: AbortSignal
 }
 

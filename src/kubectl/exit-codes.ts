@@ -49,7 +49,7 @@ export const EXIT_MEANINGS: readonly (readonly [ExitCode, string])[] = [
   ],
 ]
 
-/** For a call that is safe to repeat. Ctrl-C also ends a running kubectl, which counts as one of the last two. */
+/** For calls that are safe to repeat. Ctrl-C also stops a running kubectl, which results in one of the last two codes. */
 export const WORTH_RETRYING: readonly ExitCode[] = [EXIT.conflict, EXIT.unknown, EXIT.unavailable]
 
 export const SIGNALS = ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGTERM'] as const
@@ -57,7 +57,7 @@ export const SIGNALS = ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGTERM'] as const
 /** As a shell reports a signal. */
 export const signalExitCode = (signal: NodeJS.Signals): number => 128 + constants.signals[signal]
 
-/** kubectl received no response, or a check before the mint failed. The message is ready to print. */
+/** kubectl received no response, or a check failed before minting. The message is ready to print. */
 export class KubectlError extends Error {
   readonly exitCode: ExitCode
 

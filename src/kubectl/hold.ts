@@ -26,7 +26,7 @@ interface Holding extends Pick<Io, 'print' | 'say'> {
 const CLOCK_CHECK_MS = 5000
 const FOR_A_NEW_ONE = 'For a new one, press Ctrl-C and run this command again.'
 
-/** Shows the login, and returns the exit code when a signal has come. */
+/** Prints the connection details and returns the exit code once a signal is received. */
 export async function holdCredentials({ status }: Issued, holding: Holding): Promise<number> {
   const { tunnel, print, say, signal } = holding
   const stopWatching = watchExpiry(status, say)
@@ -46,7 +46,7 @@ export async function holdCredentials({ status }: Issued, holding: Holding): Pro
   }
 }
 
-/** In the order in which a client's dialog asks. */
+/** In the order of the fields in a typical connection dialog. */
 function renderCredentials(
   status: Issued['status'],
   tunnel: Holding['tunnel'],
@@ -81,7 +81,7 @@ function explain({ address }: Issued['status'], { tunnel, revokes }: Holding): s
 }
 
 /**
- * Says when the password has expired. It reads the clock, because a timer stands still while a laptop sleeps. Its timer
+ * Reports when the password expires. It polls the clock, because timers are suspended while a laptop sleeps. Its timer
  * also keeps the process alive if there is no tunnel.
  */
 function watchExpiry({ issuedAt, expiresAt }: Issued['status'], say: Io['say']): () => void {
@@ -96,7 +96,7 @@ function watchExpiry({ issuedAt, expiresAt }: Issued['status'], say: Io['say']):
 }
 
 /**
- * Says once that the password has been revoked or replaced. It asks only when a client connects: a call from a timer
+ * Reports once that the password has been revoked or replaced. It checks only when a client connects: a call from a timer
  * could make kubectl open a sign-in while the person is away.
  */
 function checkAtConnections(status: Issued['status'], { tunnel, read, say, signal }: Holding): void {
@@ -114,7 +114,7 @@ function checkAtConnections(status: Issued['status'], { tunnel, read, say, signa
   })
 }
 
-/** Undefined while the account has this password, or if the Credential does not tell. */
+/** Undefined while the account has this password, or if the Credential does not record that. */
 function describeEnding(minted: Issued['status'], now: Credential): string | undefined {
   const { id, origin, by = 'somebody' } = now.status.password
   const hasOtherPassword = id !== undefined && minted.id !== undefined && id !== minted.id

@@ -3,7 +3,7 @@ import type { Kubectl } from './kubectl.ts'
 /** What a command needs from its process. */
 export interface Io {
   readonly env: Readonly<Record<string, string | undefined>>
-  /** `needsProxy` says that many requests will follow, so `kubectl proxy` starts at once. */
+  /** Set `needsProxy` if many requests will follow, to start `kubectl proxy` immediately. */
   readonly open: (flags: readonly string[], needsProxy?: boolean) => Promise<Kubectl>
   /** Writes to standard output. Rejects if the write fails. */
   readonly print: (text: string) => Promise<void>
@@ -12,6 +12,6 @@ export interface Io {
   readonly isTerminal: boolean
   /** Writes a line to standard error. */
   readonly say: (line: string) => void
-  /** Prints this line if a signal ends the process. Returns a function that cancels this. */
+  /** Prints this line if a signal terminates the process. Returns a function that cancels this. */
   readonly whenInterrupted: (line: string) => () => void
 }

@@ -30,7 +30,7 @@ export async function mainOfCompletion(verb: PluginVerb): Promise<void> {
     signal: AbortSignal.timeout(COMPLETION_TIMEOUT_MS),
   })
   await print(output).catch(() => undefined)
-  // Do not wait for a hanging login or server.
+  // Do not wait for a credential plugin or server that hangs.
   process.exit(0)
 }
 

@@ -2,7 +2,7 @@
 import { adviseOnPooler } from '../core/pooler.ts'
 import { parseServerAddress } from '../core/server-address.ts'
 
-/** Both a Credential's spec and the response to a revoke have these fields. */
+/** Both a Credential spec and a revoke response have these fields. */
 interface EngineClues {
   readonly format?: string | undefined
   readonly address?: string | undefined

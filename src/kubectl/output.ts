@@ -8,11 +8,11 @@ import { shellQuote, visible } from '../core/text.ts'
 
 interface Format {
   readonly about?: string
-  /** Whether it also suits a revoke or a dry run. */
+  /** Whether the format can also be used when revoking or in a dry run. */
   readonly worksWithoutPassword?: true
   /** A flag that only this format takes. Its value is the `option` of `check` and `render`. */
   readonly flag?: { readonly name: string; readonly value: string; readonly help: string }
-  /** Returns a usage error. It runs before the mint, because a failure in `render` would lose the password. */
+  /** Returns a usage error. It runs before minting, because a failure in `render` would lose the password. */
   readonly check?: (option: string | undefined) => string | undefined
   readonly render: (issued: Issued, option: string | undefined) => string
 }
@@ -46,7 +46,7 @@ export const FORMATS: Readonly<Record<string, Format>> = {
 }
 
 /**
- * A member who has never minted has no account, so their revoke stores nothing. An older server shows that only by
+ * A member who has never minted has no account, and revoking stores nothing. An older server indicates this only by
  * omitting the id, which every dry run omits too.
  */
 export const hadNoAccount = ({ status }: Issued, dryRun: boolean): boolean =>

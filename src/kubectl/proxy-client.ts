@@ -26,7 +26,7 @@ export function clientOf(socketPath: string): KubectlProxy {
         Accept: 'application/json, */*',
         ...(body && { 'Content-Type': 'application/json' }),
       }
-      // Each request has a new connection, so a proxy that has died refuses it before anything is sent.
+      // Each request has a new connection, so if the proxy has died, the connection fails before anything is sent.
       httpRequest({ socketPath, agent: false, method, path, headers, signal }, resolve)
         .on('error', reject)
         .end(body)

@@ -20,7 +20,7 @@ const START_TIMEOUT_MS = 30_000
 /** The lines that kubectl logs itself. The rest of its standard error comes from a credential plugin. */
 const LOG_LINES = /^([IWE]\d{4} [\d:.]+ +\d+ \S+\.go:\d+\]|[\d/]+ [\d:]+ httputil:) .*\n?/gm
 
-/** Undefined if the proxy cannot start. It ends with this process. */
+/** Undefined if the proxy cannot start. It exits together with this process. */
 export async function startProxy(flags: readonly string[]): Promise<StartedProxy | undefined> {
   // The proxy needs `sh` and a Unix socket.
   const folder = process.platform === 'win32' ? undefined : privateFolder()
@@ -31,7 +31,7 @@ export async function startProxy(flags: readonly string[]): Promise<StartedProxy
     folder,
   )
   const stop = () => void child.stdin.destroy()
-  // If the kubeconfig is wrong, an ordinary kubectl says so.
+  // If the kubeconfig is invalid, an ordinary kubectl reports the error.
   child.stderr.setEncoding('utf8').resume()
 
   const listening = new Promise<boolean>((resolve) => {

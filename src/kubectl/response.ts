@@ -3,7 +3,7 @@ import { toWarningHeader } from '../core/warning-header.ts'
 import { EXIT, KubectlError } from './exit-codes.ts'
 
 export interface FinishedProcess {
-  /** Null if a signal ended the process. */
+  /** Null if a signal terminated the process. */
   readonly code: number | null
   readonly stdout: string
   readonly stderr: string
@@ -16,7 +16,7 @@ export interface FinishedProcess {
  */
 export const VERBOSITY = '--v=6'
 
-/** Also logs name look-ups and connections. The log then has headers, with credentials masked, but still no bodies. */
+/** Also logs DNS lookups and connections. The log then has headers, with credentials masked, but still no bodies. */
 export const TRACE = '--vmodule=round_trippers=9'
 /** kubectl uses the network only after its credential plugin has finished. */
 export const LOGGED_IN = /round_trippers\.go:\d+\] "?HTTP Trace: /

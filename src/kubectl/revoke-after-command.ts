@@ -108,7 +108,7 @@ const explainLostName = ({ status }: Issued, command: Context['command']): strin
 
 function explainOtherPassword(now: Credential, { name }: Context['command']): string[] {
   const { origin, by = 'somebody' } = now.status.password
-  // The expiry time has gone with the record, and a revoke of a team's name would find no account.
+  // The expiry time was removed with the record, and revoking the team name would not find an account.
   if (origin === 'NotIssued')
     return [
       "error: the account's Secret has lost the password and its record, but the database may have kept it",

@@ -19,7 +19,7 @@ import { hadNoAccount, renderText, WHAT_NEXT } from './output.ts'
 import type { Session } from './session.ts'
 import type { Waited } from './wait.ts'
 
-/** Runs `kubectl mint` or `kubectl revoke` and returns the exit code. Never repeats a mint. */
+/** Runs `kubectl mint` or `kubectl revoke` and returns the exit code. Never retries a mint request. */
 export async function run(verb: PluginVerb, args: readonly string[], io: Io): Promise<number> {
   const command = parsePluginArguments(verb, args)
   if (command.is === 'mistake') return reportMisuse(verb, command.message, io)
@@ -84,7 +84,7 @@ const isPrinted = ({ toFile, toSecret, run }: Issue): boolean => !(toFile || toS
 const showsPassword = (command: Issue): boolean =>
   command.verb === 'mint' && !command.dryRun && (isPrinted(command) || command.run?.hold === true)
 
-/** It asks before the mint, because without an address the password could not be printed. */
+/** Fetches the address before minting, because the password could not be printed without it. */
 async function withAddress(command: Issue & Attempt, calls: Calls): Promise<Issue & Attempt> {
   const address = parseServerAddress((await askForLocation(command, calls)).address)
   if (address) {
@@ -120,7 +120,7 @@ async function issue(given: Issue & Attempt, kubectl: Kubectl, io: Io): Promise<
   )
   if (answer.ok && session && !dryRun) {
     const ended = session.run(answer.value, before)
-    // Only now: without a listener, a signal would end the process before the revoke.
+    // Not earlier: without a listener, a signal would terminate the process before the password is revoked.
     cancelWarning?.()
     return ended
   }
@@ -181,7 +181,7 @@ function adviceAfter(
   { hasFormat, hasWarned }: { readonly hasFormat: boolean; readonly hasWarned: boolean },
 ): readonly string[] {
   if (dryRun || hadNoAccount(issued, dryRun)) return []
-  // The server's warning may say that logins will not stop.
+  // A warning from the server might mean that the user can still log in.
   const isInDoubt = verb === 'revoke' && hasWarned
   const next = hasFormat || waitMs || isInDoubt ? [] : [WHAT_NEXT[verb]]
   if (verb === 'mint') return next

@@ -23,7 +23,7 @@ import { adviseOnDeniedTunnel } from './tunnel/permissions.ts'
 import { openTunnel, type Tunnel } from './tunnel/tunnel.ts'
 
 export interface Session {
-  /** The Credential before the mint, if the checks have read it. */
+  /** The Credential before minting, if the checks have read it. */
   readonly read: Called<Credential> | undefined
   /** Takes over the signals at once. Returns the exit code. */
   readonly run: (minted: Issued, before: Credential | undefined) => Promise<number>
@@ -40,11 +40,11 @@ interface Context {
 
 /** For an engine that does not report when it has applied a password. */
 const BLIND_PAUSE_MS = 2000
-/** A read during `--hold` must not keep the process from ending. */
+/** A read during `--hold` must not keep the process from exiting. */
 const CHECK_TIMEOUT_MS = 10_000
 const CANNOT_RUN = 126
 
-/** Checks all that can fail before the mint. Throws a KubectlError. */
+/** Runs every check that can fail before minting. Throws a KubectlError. */
 export async function prepareSession(run: Run, context: Context): Promise<Session> {
   const { argv, prefix, forward, keep, hold } = run
   const { command, calls, say } = context
@@ -135,7 +135,7 @@ export async function prepareSession(run: Run, context: Context): Promise<Sessio
       const leave = await announce(minted, keep, context)
       const code = (await awaitPassword(minted, before)) ?? (await runCommand(atEndOfRoute(minted, route)))
       tunnel?.close()
-      // A signal cannot stop the revoke, but a new one ends the wait that follows it.
+      // A signal cannot stop the revocation, but a new one cancels the wait that follows it.
       interruption = new AbortController()
       const leaving = (await leave?.()) ?? ALONE
       if (revokes) await revokePassword(minted, leaving)
@@ -146,7 +146,7 @@ export async function prepareSession(run: Run, context: Context): Promise<Sessio
 }
 
 /**
- * Tells the account's other commands on this machine about this one. Only an AccountSet's revoke would end their
+ * Tells the account's other commands on this machine about this one. Only an AccountSet would terminate their
  * sessions, and only a password that expires may be left to a command that could be killed.
  */
 async function announce({ status }: Issued, keep: boolean, { command, kubectl, say }: Context) {
@@ -219,7 +219,7 @@ const lostTlsWarning = (program: string): string =>
 const unusedTunnelWarning = (program: string, { host, port }: Tunnel): string =>
   `warning: nothing connected to the tunnel at ${host}:${port}. If ${visible(program)} reached a database, it took another address from its arguments or settings`
 
-/** A command ends with a revoke. So a password that still works belongs to another terminal, person or program. */
+/** Commands revoke their password on exit. One that is still valid belongs to another terminal, person or program. */
 const isInUse = ({ status: { password } }: Credential): boolean =>
   !['NotIssued', 'Revoked'].includes(password.origin) && !password.overdue
 
@@ -238,7 +238,7 @@ function replacedPasswordWarning(name: string, { spec, status: { password } }: C
 /** Without permission to read and to revoke, only a password that expires is minted. */
 async function mayRevoke(read: Called<Credential>, { command, calls, say }: Context): Promise<boolean> {
   const { timeoutMs, force, expirationSeconds } = command
-  // An application's account may have no Credential before its first mint.
+  // An application's account may have no Credential until a password is minted.
   const mayRead = read.ok || read.code === EXIT.notFound
   const trial = mayRead ? await calls.issue('revoke', { dryRun: true }, timeoutMs) : read
   if (trial.ok) return true

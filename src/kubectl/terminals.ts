@@ -15,7 +15,7 @@ import { join } from 'node:path'
 import { codeOf } from '../core/error-code.ts'
 
 export interface Terminal {
-  /** All that tells this account from others, in any cluster. */
+  /** The values that uniquely identify this account across clusters. */
   readonly account: readonly string[]
   readonly passwordId: string
   /** `--keep`: no other command may revoke this password. */
@@ -24,7 +24,7 @@ export interface Terminal {
 
 export interface Leaving {
   readonly othersRun: boolean
-  /** Whether this password belongs to a command that has ended, and that wanted it revoked. */
+  /** Whether this password belongs to a command that has exited and left its revocation to another. */
   readonly isLeftOver: (passwordId: string) => boolean
 }
 
@@ -36,7 +36,7 @@ const NOTE = /\.(revoke|keep)$/
 
 export const terminalsFolder = (): string => join(tmpdir(), `mintonce-${process.geteuid?.()}`)
 
-/** Announces a running command, and returns the function to call when it ends. Rejects if the folder cannot be used. */
+/** Announces a running command, and returns the function to call when it exits. Rejects if the folder cannot be used. */
 export async function joinTerminals(
   { account, passwordId, keep }: Terminal,
   folder: string,
@@ -58,7 +58,7 @@ export async function joinTerminals(
   }
 
   async function leave(): Promise<Leaving> {
-    // Close before looking. Of two commands that end at once, at least one then finds that it is the last.
+    // Close before checking. If two commands exit at the same time, at least one then finds that it is the last.
     server.close()
     const paths = readdirSync(folder).map((name) => join(folder, name))
     const notes = paths.filter((path) => path.startsWith(prefix) && NOTE.test(path))
@@ -75,7 +75,7 @@ const digest = (text: string): string => createHash('sha256').update(text).diges
 
 const socketOf = (note: string): string => note.replace(NOTE, '.sock')
 
-/** Anybody who could write here could put off a revoke, or cause one. */
+/** Anyone with write access to this directory could delay or trigger a revocation. */
 function makePrivateFolder(folder: string): void {
   mkdirSync(folder, { recursive: true, mode: 0o700 })
   const found = lstatSync(folder)

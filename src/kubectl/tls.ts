@@ -7,7 +7,7 @@ import { CA_KEY, type ClientTls, checksCertificate } from '../core/client-tls.ts
 import type { TlsWithFile } from '../core/tls-options.ts'
 
 /**
- * Removes the file when `use` has ended. A CA is no secret, so its file has a name, and the command's children can read
+ * Removes the file when `use` finishes. A CA is not secret, so its file has a name, and the command's children can read
  * it too.
  */
 export async function withCaFile<T>(

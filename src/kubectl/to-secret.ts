@@ -33,7 +33,7 @@ function describeOwner({ labels = {}, ownerReferences = [] }: ObjectMeta): strin
 const ATTEMPTS = 5
 const PAUSE_MS = 200
 
-/** The server's message may quote the password, so after the mint only `code` is shown. */
+/** The server's message may quote the password, so after minting, only `code` is shown. */
 class WriteRejected extends KubectlError {
   readonly code: string
 
@@ -88,7 +88,7 @@ export async function prepareSecret(
     try {
       await write(pair, isDryRun)
     } catch (error) {
-      // Before the mint nothing is at stake, so only a conflict is worth waiting for.
+      // Nothing can be lost before minting, so only a conflict is worth waiting for.
       if (!mayBeTransient(error) || attempt === ATTEMPTS || (isDryRun && codeOf(error) !== 'HTTP_409'))
         throw error
       await pause(PAUSE_MS * 2 ** attempt)

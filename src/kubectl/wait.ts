@@ -20,7 +20,7 @@ export interface Waited {
   readonly keepsSessions?: true
   /** The change is applied, but the user lacks some privileges of its access level. */
   readonly missingRights?: string
-  /** What an AccountSet has done. After a revoke, it says what became of the sessions. */
+  /** The action that an AccountSet took. After a revocation, this includes what happened to the sessions. */
   readonly report?: string
 }
 
@@ -53,7 +53,7 @@ export async function waitUntilApplied(
     isWatched = false
     alarm.ring()
   }
-  // A watch may use shared, older reads, so any end but success needs a read to confirm it.
+  // A watch may use shared, older reads, so any result other than success must be confirmed by a read.
   const onLine = (line: string) => {
     const credential = parseEvent(line)
     const outcome = credential && outcomeOf(credential, before, status)
@@ -104,7 +104,7 @@ function parseEvent(line: string): Credential | undefined {
   return /^(ADDED|MODIFIED)$/.test(`${own(event, 'type')}`) ? (own(event, 'object') as Credential) : undefined
 }
 
-/** How the wait ends, or why it goes on. */
+/** The result of waiting, or the reason to keep waiting. */
 function outcomeOf(
   now: Credential,
   before: Credential | undefined,
@@ -138,7 +138,7 @@ export const isApplied = (credential: Credential): boolean => appliedStatus(cred
 /** Not the opposite of `isApplied`: many engines report nothing. */
 export const isUnapplied = (credential: Credential): boolean => appliedStatus(credential) === 'False'
 
-/** How the wait for the stored value ends, or why it goes on. */
+/** The result of waiting for the stored value, or the reason to keep waiting. */
 export function judgeApplied({ status }: Credential, accountSet: string | undefined): Waited | string {
   const { conditions, keepsSessions, missingRights } = status
   const applied = conditions?.find(({ type }) => type === 'Applied')

@@ -33,7 +33,7 @@ function readAs({ metadata, spec }: AccountSet, secret: Secret): Endpoint | unde
   }
 }
 
-/** `readers` are the AccountSets that reference the Secret. Returns those that get the new password. */
+/** Of the AccountSets that reference the Secret (`readers`), returns those that get the new password. */
 export function checkReaders(
   readers: readonly AccountSet[],
   rotated: Endpoint,

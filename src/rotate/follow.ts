@@ -43,20 +43,20 @@ export async function follow(
 
 const hasEnded = ({ is }: Progress): boolean => is === 'finished' || is === 'stopped'
 
-/** Asks again about each revoke that is not applied, and prints what has changed. */
+/** Checks each revocation that has not been applied yet and prints any changes. */
 async function updateVerdicts(services: RotateServices, revokes: readonly Revoke[], verdicts: Verdicts) {
   for (const revoke of revokes) {
     const before = verdicts.get(revoke)
     if (before?.is === 'applied') continue
     const verdict = await judgeRevoke(services, revoke)
     verdicts.set(revoke, verdict)
-    // At the first poll, most revokes are still pending.
+    // At the first poll, most revocations are still pending.
     const isNews = before ? verdict.text !== before.text : verdict.is !== 'pending'
     if (isNews) services.print(`${fullName(revoke.account)}: ${verdict.text}`)
   }
 }
 
-/** The rotation goes on during an outage of the API server, and so does the wait. */
+/** Keeps waiting during an API server outage, because the rotation continues. */
 async function readProgress({ logins }: RotateServices, requested: Login): Promise<Progress> {
   try {
     return judgeProgress(requested, await logins.get(requested.metadata))

@@ -9,7 +9,7 @@ import type { RotateServices } from './services.ts'
 
 export interface Revoke {
   readonly account: Name
-  /** The id of the value that the revoke has replaced. */
+  /** The ID of the value that was revoked. */
   readonly oldId: string | undefined
 }
 
@@ -20,8 +20,8 @@ export interface Revokes {
 }
 
 /**
- * Revokes even an account that shows no password. The engine may know one, and a Login controller may be minting one. The revoke
- * changes the account's version, so that mint fails. A controller that already holds a password finds it revoked.
+ * Revokes even an account that shows no password. The engine may know one, and a Login controller may be minting one. Revoking
+ * changes the resource version, which makes that mint request fail. A controller that already holds a password finds it revoked.
  */
 export async function revokeAccounts(services: RotateServices, login: Login): Promise<Revokes> {
   const stored: Revoke[] = []
@@ -91,7 +91,7 @@ async function revokeAccount(
 }
 
 export interface Verdict {
-  /** `unconfirmed`: the engine does not report. `failed` needs a person. */
+  /** `unconfirmed`: the engine does not report. `failed` requires manual intervention. */
   readonly is: 'applied' | 'pending' | 'unconfirmed' | 'failed'
   readonly text: string
 }
@@ -105,7 +105,7 @@ export async function judgeRevoke({ mintonce }: RotateServices, revoke: Revoke):
   if (revoke.oldId !== undefined && status.password.id === revoke.oldId)
     return { is: 'failed', text: 'something has restored the old password' }
 
-  // The Login controller may have minted the account since. An AccountSet sets a password only after the revoke before it.
+  // The Login controller may have minted the account since. An AccountSet sets a password only after the preceding revocation.
   const result = judgeApplied(read.value, spec.accountSet)
   if (typeof result === 'string') return { is: 'pending', text: `the revocation has not been applied yet: ${result}` }
   if (result.code === PLUGIN_EXIT.notReported)

@@ -25,7 +25,7 @@ export async function rotate(services: RotateServices, name: Name, options: Rota
   if (!login) return EXIT.failed
   if (!force && !(await checkAdminSecret(services, login))) return EXIT.failed
 
-  // The revokes come first: the Login controller delivers nothing after a revoke until the request changes.
+  // Revoke first: after a revocation, the Login controller does not deliver a password until the request changes.
   const { stored, failed } = isLeaked ? await revokeAccounts(services, login) : NO_REVOKES
   // It does not wait for the engine, so that an interrupted command still gets the application a new password.
   const needsRotation = !isLeaked || stored.length > 0

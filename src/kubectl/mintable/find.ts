@@ -69,7 +69,7 @@ async function readAccount(cluster: Cluster, namespace: string, name: string): P
   const calls = callsFor(cluster, namespace, name)
   const read = await calls.get(cluster.limitMs)
   if (read.ok) return { name, credential: read.value }
-  // The caller may not be permitted to read it, and an application's account has no Credential before its first mint.
+  // The caller may not be permitted to read it, and an application's account has no Credential until a password is minted.
   const trial = await calls.issue('mint', { dryRun: true }, cluster.limitMs)
   return !trial.ok && trial.code === EXIT.notFound ? undefined : { name, credential: undefined }
 }

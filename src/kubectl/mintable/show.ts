@@ -20,7 +20,7 @@ import {
   type Search,
 } from './find.ts'
 
-/** A script must not hang where it used to fail at once. */
+/** Keeps a script that passes an empty name from hanging. */
 const REQUEST_TIMEOUT_MS = 10_000
 
 export async function showMintable(command: Unnamed, io: Io): Promise<number> {
@@ -84,7 +84,7 @@ function noteGaps({ isCut, failed }: Search): string[] {
   return lines
 }
 
-/** A mint of such an account would lock an application out. */
+/** Minting a password for such an account would lock an application out. */
 const isDelivered = ({ credential }: Account): boolean => credential?.spec.deliverTo !== undefined
 
 function isMintable(account: Account): boolean {

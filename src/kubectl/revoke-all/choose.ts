@@ -7,7 +7,7 @@ import type { Subject } from '../command-line.ts'
 
 /**
  * - `live`: their password may still work.
- * - `revoked`: their password was the last one, and a revoke is stored.
+ * - `revoked`: their password was the last one, and its revocation is stored.
  * - `overwritten`: they minted last, but somebody has since written into the Secret manually.
  * - `delivered`: a Login holds the password, and the name is that of the Login controller.
  * - `unrelated`: none of these.
@@ -24,7 +24,7 @@ export function passwordStateOf(credential: Credential, subject: Subject): Passw
   if (!('person' in subject) || !mintedLast(credential, subject.person)) return 'unrelated'
   if (isRevoked) return 'revoked'
   if (status.password.origin === 'Migrated') return 'overwritten'
-  // A person who forced a mint of a Login's account has the password like any other.
+  // A person who minted the account of a Login with --force knows its password, as with any other account.
   if (spec.deliverTo && subject.person.startsWith('system:serviceaccount:')) return 'delivered'
   // Also NotIssued: if somebody has only removed the value from the Secret, a database still has it.
   return 'live'
@@ -61,7 +61,7 @@ export function isMintBy(
   return isCaller || entry.impersonator === recorded
 }
 
-/** Everybody who has an account, or stands in a history. */
+/** Everybody who has an account, or appears in a history. */
 export function namesIn(credentials: readonly Credential[]): string[] {
   const names = credentials.flatMap(({ spec, status }) => [
     spec.person,

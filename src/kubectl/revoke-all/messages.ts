@@ -85,9 +85,9 @@ export interface Counts {
   /** Accounts that were already revoked, and that this run has revoked again. */
   readonly repeated: number
   readonly failed: number
-  /** The revokes of this run that the engine has not confirmed after a wait, or that follow a change that it has not applied. */
+  /** Revocations in this run that the engine has not confirmed after waiting, or that follow an unapplied change. */
   readonly doubtful: number
-  /** Whether a warning has named another way in that may be left. */
+  /** Whether a warning has reported that some other access might remain. */
   readonly hasWarned: boolean
 }
 

@@ -36,7 +36,7 @@ interface Context {
   readonly search: Search
   readonly list: (limitMs?: number) => Promise<Called<readonly Credential[]>>
   readonly revoke: (credential: Credential) => Promise<Called<unknown>>
-  /** Whether the server has warned about any revoke so far. */
+  /** Whether the server has warned about any revocation so far. */
   readonly hasServerWarned: () => boolean
   /** Prints a line for a password that has been revoked. */
   readonly report: (credential: Credential) => Promise<void>
@@ -250,12 +250,12 @@ function adviceAfter(progress: Progress, { search, hasServerWarned }: Context): 
   ]
 }
 
-/** What the engines have made of this run's revokes, and of earlier ones. */
+/** The results that the engines report for revocations in this run and for earlier ones. */
 interface Verdict extends Pick<Counts, 'doubtful' | 'hasWarned'> {
   readonly exits: readonly ExitCode[]
 }
 
-/** `revoked` is from before the revokes. An engine that was behind then has not applied them either. */
+/** `revoked` holds the state before revocation. An engine that was behind then has not applied the revocation either. */
 function judgeWithoutWait(
   revoked: readonly Credential[],
   earlier: readonly Credential[],
@@ -267,7 +267,7 @@ function judgeWithoutWait(
   return { exits: [], doubtful, hasWarned: earlier.length > 0 }
 }
 
-/** Says what became of each user and its sessions. */
+/** Reports what happened to each user and its sessions. */
 async function awaitEngines(
   revoked: readonly Credential[],
   earlier: readonly Credential[],

@@ -41,7 +41,7 @@ function sinceLastRevoke(credential: Credential): History {
 
 const isRevoke = ({ operation }: History[number]): boolean => operation === 'Revoke'
 
-/** Whether mints since the last revoke may have dropped out of the history. Only its person mints a team's account. */
+/** Whether entries since the last revocation might have dropped out of the history. Only its owner mints a team account. */
 function hasLostMints({ spec, status: { history } }: Credential): boolean {
   const hasOnlyMints = history.every(({ operation }) => operation === 'Mint')
   return spec.person === undefined && history.length >= FULL_HISTORY && hasOnlyMints
@@ -56,7 +56,7 @@ function warnOfSession(search: Search, credential: Credential): string {
 
 function howToTerminate(search: Search, credential: Credential): string[] {
   const { metadata, spec, status } = credential
-  // Its revoke is stored, and waits for the engine.
+  // The revocation is stored but has not been applied yet.
   if (status.password.origin === 'Revoked') return []
   const loser = spec.deliverTo ? `Login ${spec.deliverTo}` : (status.password.by ?? 'its holder')
   const command = `  ${revokeCommand([metadata.name], { ...search, namespace: metadata.namespace })}`

@@ -47,7 +47,7 @@ export async function waitForAll(
   }
 }
 
-/** Any revoke will do, also a later one of somebody else. */
+/** Any revocation counts, including a later one by someone else. */
 function judge({ spec }: Credential, now: Credential | undefined): Waited | string {
   if (!now) return cannotTell(spec.accountSet ? hasLeft(spec.accountSet) : 'the Credential is gone')
   return now.status.password.origin === 'Revoked' ? judgeApplied(now, spec.accountSet) : replacedBy(now)

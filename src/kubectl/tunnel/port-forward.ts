@@ -23,7 +23,7 @@ export async function connectThroughKubectl(
   return connect({ host: HOST, port: await startPortForward(forward, flags, signal), ...SOCKET })
 }
 
-/** Resolves to kubectl's local port, or rejects with a KubectlError. The signal ends kubectl. */
+/** Resolves to kubectl's local port, or rejects with a KubectlError. The signal terminates kubectl. */
 export function startPortForward(
   { text, resource, port }: Forward,
   flags: readonly string[],
