@@ -18,7 +18,7 @@ const ACTIVE_HELP = '_activeHelp_ '
 export interface Completing {
   readonly env: Readonly<Record<string, string | undefined>>
   readonly open: (flags: readonly string[]) => Promise<Kubectl>
-  /** Ends the search for names. */
+  /** Cancels the search for names. */
   readonly signal: AbortSignal
 }
 
@@ -61,7 +61,7 @@ export async function completionsOf(
 }
 
 const TIMEOUT_HINT =
-  'The cluster or your login did not respond in time, so names may be missing. Run kubectl mint without a name to list them.'
+  'The cluster or your authentication provider did not respond in time, so names may be missing. Run kubectl mint without a name to list them.'
 
 function offer(start: string, lines: readonly string[], hint?: string): string {
   const matching = lines.filter((line) => line.startsWith(start))

@@ -22,28 +22,34 @@ export const EXIT = {
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT]
 
 export const EXIT_MEANINGS: readonly (readonly [ExitCode, string])[] = [
-  [EXIT.done, 'the change is stored'],
-  [EXIT.failed, 'refused for another reason, or something is broken; nothing was changed'],
+  [EXIT.done, 'The change was stored.'],
+  [EXIT.failed, 'The request was rejected for another reason, or an error occurred. Nothing was changed.'],
   [
     EXIT.usage,
-    'the command line or the kubeconfig is wrong, or nobody would see the password; nothing was changed',
+    'The command line or kubeconfig is invalid, or the password would not be visible. Nothing was changed.',
   ],
-  [EXIT.forbidden, 'not logged in or not allowed (401, 403, or a credential plug-in failed)'],
-  [EXIT.notFound, 'no such account, or the cluster has no such API (404)'],
+  [EXIT.forbidden, 'You are not authenticated or not authorized (401, 403, or a credential plugin failed).'],
+  [EXIT.notFound, 'The account does not exist, or the API is not installed in the cluster (404).'],
   [
     EXIT.conflict,
-    'the credential changed in the meantime, or another object is in the way (409); nothing was changed',
+    'The Credential changed in the meantime, or conflicts with another object (409). Nothing was changed.',
   ],
-  [EXIT.unknown, 'the change may have been stored, but the response was lost: run the command again'],
+  [EXIT.unknown, 'The change might have been stored, but the response was lost. Run the command again.'],
   [
     EXIT.unavailable,
-    'not reached, or overloaded (408, 429, 503, 504 from mintonce); nothing was changed: try later',
+    'The mint service is unreachable or reports overload (408, 429, 503, 504). Nothing was changed. Retry later.',
   ],
-  [EXIT.notApplied, 'with --wait: stored and printed, but not applied in time, or replaced since'],
-  [EXIT.notReported, 'with --wait: stored and printed, but mintonce cannot tell when the engine applies it'],
+  [
+    EXIT.notApplied,
+    'With --wait: the change was stored and printed, but was not applied in time or has since been replaced.',
+  ],
+  [
+    EXIT.notReported,
+    'With --wait: the change was stored and printed, but mintonce cannot tell when the engine applies it.',
+  ],
 ]
 
-/** For a call that is safe to repeat. Ctrl-C also ends a running kubectl, which counts as one of the last two. */
+/** For calls that are safe to repeat. Ctrl-C also stops a running kubectl, which results in one of the last two codes. */
 export const WORTH_RETRYING: readonly ExitCode[] = [EXIT.conflict, EXIT.unknown, EXIT.unavailable]
 
 export const SIGNALS = ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGTERM'] as const
@@ -51,7 +57,7 @@ export const SIGNALS = ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGTERM'] as const
 /** As a shell reports a signal. */
 export const signalExitCode = (signal: NodeJS.Signals): number => 128 + constants.signals[signal]
 
-/** kubectl received no response, or a check before the mint failed. The message is ready to print. */
+/** kubectl received no response, or a check failed before minting. The message is ready to print. */
 export class KubectlError extends Error {
   readonly exitCode: ExitCode
 
@@ -147,7 +153,7 @@ function hintFor(failure: ClientFailure, attempt: Attempt): string | undefined {
   if (failure.kind === 'silence') return undefined
   if (failure.kind === 'foreign') {
     if (failure.undelivered || failure.code === 404) {
-      return `kubectl get apiservice v1alpha1.${group} says more; --group names another API group.`
+      return `For details, run "kubectl get apiservice v1alpha1.${group}". To use another API group, set --group.`
     }
     // A Go server answers plain HTTP on a TLS port with 400.
     return failure.code === 400 ? 'Check that the server in the kubeconfig starts with https://.' : undefined
@@ -163,7 +169,7 @@ function hintFor(failure: ClientFailure, attempt: Attempt): string | undefined {
     failure.message.includes('spec.reason') &&
     !failure.message.includes('--reason')
   )
-    return 'This account needs a reason for each mint: add --reason, such as --reason "INC-2041".'
+    return 'This account requires a reason to mint a password: add --reason, such as --reason "INC-2041".'
   // These are kube-apiserver's words, which come without a code. They match every impersonation verb of KEP-5284.
   if (failure.code === 403 && failure.message.includes(' cannot impersonate')) {
     return 'RBAC has to let you impersonate them: the verb "impersonate" on users, and on any groups, uids and extras that you name.'
@@ -174,7 +180,7 @@ function hintFor(failure: ClientFailure, attempt: Attempt): string | undefined {
 
 /** The server's message names the permission. A role that has it would also allow far more than most callers need. */
 const ASK_FOR_PERMISSION =
-  'If you need this right, or had it before, send an administrator this error and the output of "kubectl auth whoami".'
+  'If you need this permission or had it before, send an administrator this error and the output of "kubectl auth whoami".'
 
 /** A wrong name or namespace looks like a missing permission to a member of a team, and like a missing account to others. */
 function adviseOnName({ namespace, target }: Attempt): readonly string[] {

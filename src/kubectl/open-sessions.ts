@@ -2,7 +2,7 @@
 import { adviseOnPooler } from '../core/pooler.ts'
 import { parseServerAddress } from '../core/server-address.ts'
 
-/** Both a Credential's spec and the response to a revoke have these fields. */
+/** Both a Credential spec and a revoke response have these fields. */
 interface EngineClues {
   readonly format?: string | undefined
   readonly address?: string | undefined
@@ -33,7 +33,7 @@ export function adviseOnOpenSessions(accounts: readonly EngineClues[]): string[]
   const risk =
     engines.length > 0 ? ` On ${engines.join(', ')}, they can even set a new password for their account.` : ''
   return [
-    `A revoke does not end open sessions.${risk}`,
+    `Revoking a password does not terminate open sessions.${risk}`,
     'After a leak, follow "Open sessions" in mintonce\'s docs/leak.md.',
   ]
 }

@@ -36,7 +36,7 @@ interface Context {
   readonly search: Search
   readonly list: (limitMs?: number) => Promise<Called<readonly Credential[]>>
   readonly revoke: (credential: Credential) => Promise<Called<unknown>>
-  /** Whether the server has warned about any revoke so far. */
+  /** Whether the server has warned about any revocation so far. */
   readonly hasServerWarned: () => boolean
   /** Prints a line for a password that has been revoked. */
   readonly report: (credential: Credential) => Promise<void>
@@ -225,7 +225,7 @@ async function settleFailures(
   }
 }
 
-const GONE = 'its Credential was deleted before the revoke. Check that the database has locked the user'
+const GONE = 'its Credential was deleted before the password could be revoked. Check that the database has locked the user'
 
 function isUnfinished(credential: Credential): boolean {
   const outcome = judgeApplied(credential, credential.spec.accountSet)
@@ -250,12 +250,12 @@ function adviceAfter(progress: Progress, { search, hasServerWarned }: Context): 
   ]
 }
 
-/** What the engines have made of this run's revokes, and of earlier ones. */
+/** The results that the engines report for revocations in this run and for earlier ones. */
 interface Verdict extends Pick<Counts, 'doubtful' | 'hasWarned'> {
   readonly exits: readonly ExitCode[]
 }
 
-/** `revoked` is from before the revokes. An engine that was behind then has not applied them either. */
+/** `revoked` holds the state before revocation. An engine that was behind then has not applied the revocation either. */
 function judgeWithoutWait(
   revoked: readonly Credential[],
   earlier: readonly Credential[],
@@ -267,7 +267,7 @@ function judgeWithoutWait(
   return { exits: [], doubtful, hasWarned: earlier.length > 0 }
 }
 
-/** Says what became of each user and its sessions. */
+/** Reports what happened to each user and its sessions. */
 async function awaitEngines(
   revoked: readonly Credential[],
   earlier: readonly Credential[],
@@ -276,9 +276,9 @@ async function awaitEngines(
 ): Promise<Verdict> {
   const results = await waitForAll([...revoked, ...earlier], () => list(LIST_TIMEOUT_MS), waitMs)
   for (const [name, { but, keepsSessions, report }] of results) {
-    if (but) say(`error: the revoke of ${name} is stored, but ${but}`)
+    if (but) say(`error: the revocation of ${name} is stored, but ${but}`)
     else if (keepsSessions) say(`warning: ${name}: ${SESSIONS_STAY}`)
-    else say(`${name}: ${report ?? 'the engine has applied the revoke'}.`)
+    else say(`${name}: ${report ?? 'the engine has applied the revocation'}.`)
   }
   const outcomes = [...results.values()]
   return {

@@ -41,7 +41,7 @@ function sinceLastRevoke(credential: Credential): History {
 
 const isRevoke = ({ operation }: History[number]): boolean => operation === 'Revoke'
 
-/** Whether mints since the last revoke may have dropped out of the history. Only its person mints a team's account. */
+/** Whether entries since the last revocation might have dropped out of the history. Only its owner mints a team account. */
 function hasLostMints({ spec, status: { history } }: Credential): boolean {
   const hasOnlyMints = history.every(({ operation }) => operation === 'Mint')
   return spec.person === undefined && history.length >= FULL_HISTORY && hasOnlyMints
@@ -56,13 +56,13 @@ function warnOfSession(search: Search, credential: Credential): string {
 
 function howToTerminate(search: Search, credential: Credential): string[] {
   const { metadata, spec, status } = credential
-  // Its revoke is stored, and waits for the engine.
+  // The revocation is stored but has not been applied yet.
   if (status.password.origin === 'Revoked') return []
   const loser = spec.deliverTo ? `Login ${spec.deliverTo}` : (status.password.by ?? 'its holder')
   const command = `  ${revokeCommand([metadata.name], { ...search, namespace: metadata.namespace })}`
   if (spec.accountSet && !status.keepsSessions)
     return [
-      `To end all sessions of ${fullName(credential)}, and the password of ${loser}, run:`,
+      `To terminate all sessions of ${fullName(credential)} and revoke the password of ${loser}, run:`,
       command,
       ...adviseOnPoolers([status]),
     ]
@@ -74,7 +74,7 @@ function howToTerminate(search: Search, credential: Credential): string[] {
 }
 
 const TERMINATE_MANUALLY =
-  'With allowOpenSessions, a revoke ends no session: end them on the database server.'
+  'With allowOpenSessions, revoking a password does not terminate sessions. Terminate them on the database server.'
 
 const warnOfCutHistories = (search: Search, credentials: readonly Credential[]): string =>
-  `warning: mintonce cannot tell whether ${describeSubject(search)} has a session of ${credentials.map(fullName).join(', ')}: the history keeps only ${FULL_HISTORY} entries, and none is a revoke. If the audit log shows a mint of theirs, revoke that account by name`
+  `warning: mintonce cannot tell whether ${describeSubject(search)} has a session of ${credentials.map(fullName).join(', ')}: the history keeps only ${FULL_HISTORY} entries, and none is a revocation. If the audit log shows that they minted a password, revoke that account by name`

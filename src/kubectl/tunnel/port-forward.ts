@@ -23,7 +23,7 @@ export async function connectThroughKubectl(
   return connect({ host: HOST, port: await startPortForward(forward, flags, signal), ...SOCKET })
 }
 
-/** Resolves to kubectl's local port, or rejects with a KubectlError. The signal ends kubectl. */
+/** Resolves to kubectl's local port, or rejects with a KubectlError. The signal terminates kubectl. */
 export function startPortForward(
   { text, resource, port }: Forward,
   flags: readonly string[],
@@ -47,7 +47,7 @@ export function startPortForward(
       const reason = visible(why.trim().replace(/^error: /, ''))
       reject(new TunnelError(code, text, reason))
     }
-    child.on('error', ({ message }) => fail(message)).on('close', () => fail(stderr || 'kubectl has ended'))
+    child.on('error', ({ message }) => fail(message)).on('close', () => fail(stderr || 'kubectl has exited'))
   })
 }
 
