@@ -21,7 +21,7 @@ interface ApiOptions {
 const PAGE_SIZE = 500
 /** Longer than any request timeout of the mint service. */
 const TIME_LIMIT_MS = 60_000
-/** The header Date has whole seconds, and arrives late. */
+/** The Date header has one-second resolution and is delayed by the network. */
 const SKEW_TOLERANCE_MS = 5000
 
 export function createApi({ baseUrl, group, token, ...browser }: ApiOptions) {
@@ -57,7 +57,7 @@ export function createApi({ baseUrl, group, token, ...browser }: ApiOptions) {
     }
   }
 
-  /** Each write holds only if the account is still as it was shown. */
+  /** A write succeeds only if the account has not changed since it was displayed. */
   const guarded = ({ metadata: { uid, resourceVersion } }: Credential) => ({
     preconditions: { uid, resourceVersion },
     ...limited(),

@@ -15,7 +15,7 @@ export function App({ settings }: { readonly settings: WebUiSettings }) {
   const { caller, group } = settings
   const [route, navigate] = useRoute(settings.namespace)
   const [token, setToken] = useState(caller.from === 'sandbox' ? caller.users[0]?.token : undefined)
-  // It lives here, so that it is still there after a visit to an account.
+  // Kept here so that the selection survives navigating to an account and back.
   const [selection, setSelection] = useState(NO_SELECTION)
   const webUi = useMemo(() => {
     const baseUrl = new URL('..', location.href).href.replace(/\/$/, '')
@@ -27,8 +27,8 @@ export function App({ settings }: { readonly settings: WebUiSettings }) {
     const { section, namespace, name } = route
     if (!isValidRoute(route)) {
       return (
-        <Empty title="This address is not valid" level={1}>
-          Namespaces and names have only lower-case letters, digits, “-” and “.”.
+        <Empty title="Invalid URL" level={1}>
+          Namespaces and names can contain only lowercase letters, digits, “-” and “.”.
         </Empty>
       )
     }
@@ -37,8 +37,8 @@ export function App({ settings }: { readonly settings: WebUiSettings }) {
       return <AccountList namespace={namespace} selection={selection} onSelect={setSelection} />
     if (!webUi.showsDelivery) {
       return (
-        <Empty title="Logins and AccountSets are not shown here" level={1}>
-          To see them, run <code>mintonce ui</code> with your kubeconfig.
+        <Empty title="Logins and AccountSets are not available here" level={1}>
+          To view them, run <code>mintonce ui</code> with your kubeconfig.
         </Empty>
       )
     }
@@ -51,7 +51,7 @@ export function App({ settings }: { readonly settings: WebUiSettings }) {
     )
   }
 
-  // A new key drops the old view with all that it holds, including a dialog's password.
+  // Changing the key discards the old view and its state, including any password in a dialog.
   return (
     <WebUiContext.Provider value={webUi}>
       <Header route={route} onToken={setToken} />

@@ -7,7 +7,7 @@ import type { Route } from './route.ts'
 export interface WebUi {
   readonly api: Api
   readonly settings: WebUiSettings
-  /** Whether the server passes on calls for Logins and AccountSets. */
+  /** Whether the server forwards requests for Logins and AccountSets. */
   readonly showsDelivery: boolean
   readonly navigate: (route: Route) => void
 }

@@ -8,7 +8,7 @@ export interface Explanation {
   readonly advice: string
   /** The server's own message. */
   readonly detail?: string | undefined
-  /** Loading the page again leads to the proxy's sign-in. */
+  /** Reloading redirects to the sign-in page of the proxy. */
   readonly needsSignIn?: boolean
 }
 
@@ -37,39 +37,39 @@ const detailOf = (failure: Failure) => (failure.kind === 'status' ? failure.mess
 function explainSignedOut(failure: Failure, caller: Caller): Explanation {
   const detail = detailOf(failure)
   if (caller === 'kubeconfig') {
-    const advice = 'Check that kubectl works with this context, and start mintonce ui again.'
-    return { title: 'The cluster does not accept your login', advice, detail }
+    const advice = 'Check that kubectl works with this context, then restart mintonce ui.'
+    return { title: 'The cluster rejected your credentials', advice, detail }
   }
   const advice =
-    'Nothing was changed. Sign in again to continue. If you come straight back here, ask an administrator to check the login proxy.'
-  return { title: 'Your sign-in has expired', advice, detail, needsSignIn: true }
+    'Nothing was changed. Sign in again to continue. If the problem persists, ask an administrator to check the authenticating proxy.'
+  return { title: 'Your session has expired', advice, detail, needsSignIn: true }
 }
 
 function explainOutage(failure: Failure, caller: Caller): Explanation {
-  const title = failure.kind === 'status' ? 'mintonce cannot answer' : 'mintonce cannot be reached'
+  const title = failure.kind === 'status' ? 'mintonce is unavailable' : 'Cannot connect to mintonce'
   const advice = {
-    proxy: 'Check your connection. If this lasts, ask an administrator to run mintonce doctor.',
-    kubeconfig: 'Check that mintonce ui is still running, and that mintonce doctor finds no error.',
+    proxy: 'Check your connection. If the problem persists, ask an administrator to run mintonce doctor.',
+    kubeconfig: 'Check that mintonce ui is still running and that mintonce doctor reports no errors.',
     sandbox: 'Check that npm run dev is still running.',
   }[caller]
-  return { title, advice: `${advice} The page keeps trying.`, detail: detailOf(failure) }
+  return { title, advice: `${advice} Retrying automatically.`, detail: detailOf(failure) }
 }
 
-/** `what` is such as "accounts in all namespaces" or "the account orders.jane". */
+/** `what` is, for example, "accounts in all namespaces" or "the account orders.jane". */
 export function explainRead(failure: Failure, what: string, caller: Caller): Explanation {
   if (isSignedOut(failure)) return explainSignedOut(failure, caller)
   const detail = detailOf(failure)
   if (failure.code === 403) {
     const advice =
-      'Choose a namespace that you can use, open an account by its name, or ask an administrator for access.'
-    return { title: `You may not see ${what}`, advice, detail }
+      'Select a different namespace, open an account by name, or ask an administrator for access.'
+    return { title: `You don’t have permission to view ${what}`, advice, detail }
   }
   if (failure.kind === 'status' && failure.code === 404)
     return { title: `Cannot find ${what}`, advice: 'Check the name and the namespace.', detail }
   if (failure.code === 404)
     return {
       title: `Cannot find ${what}`,
-      advice: 'This cluster does not serve them. mintonce doctor shows what is installed.',
+      advice: 'This resource type is not available in the cluster. Run mintonce doctor to see what is installed.',
     }
   return explainOutage(failure, caller)
 }
@@ -79,23 +79,23 @@ export function explainWrite(failure: Failure, verb: 'mint' | 'revoke', caller: 
   if (failure.outcome === 'unknown') {
     const advice =
       verb === 'mint'
-        ? 'The old password may be gone, and nobody has the new one. Close this dialog and mint again: the newest password is the one that counts.'
-        : 'The old password may be gone, or it may still work. Close this dialog and revoke again, which does no harm.'
-    return { title: 'The answer was lost', advice, detail }
+        ? 'The old password might no longer be valid, and the new one was not received. Close this dialog and mint again. Only the latest password is valid.'
+        : 'The old password might still be valid. Close this dialog and revoke again. It is safe to repeat the request.'
+    return { title: 'The result is unknown', advice, detail }
   }
   if (isSignedOut(failure)) return explainSignedOut(failure, caller)
   if (hasAccountChanged(failure)) {
     // A browser repeats a request whose connection broke. The repeat fails here, although the first may have been stored.
-    const advice = `Somebody changed it after you opened this dialog, so this ${verb} was refused (409 Conflict). Close the dialog and read the history. If it shows a ${verb} of yours, it was stored, and only its answer was lost.`
+    const advice = `The request was rejected because the account was modified after you opened this dialog (409 Conflict). Close the dialog and check the history. If your ${verb} request is listed, it succeeded but the response was lost.`
     return { title: 'The account has changed', advice }
   }
   if (failure.code === 403) {
-    const advice = `Nothing was changed. If you need this, ask an administrator for the right to create credentials/${verb} for this account.`
-    return { title: `You may not ${verb} this password`, advice, detail }
+    const advice = `Nothing was changed. Ask an administrator for permission to create credentials/${verb} for this account.`
+    return { title: `You don’t have permission to ${verb} this password`, advice, detail }
   }
   const next = failure.retry.advice === 'after' ? ' Try again in a moment.' : ''
   return {
-    title: `The ${verb} failed`,
+    title: `Failed to ${verb} the password`,
     advice: `Nothing was changed.${next}`,
     detail: detail ?? failure.message,
   }

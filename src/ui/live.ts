@@ -7,14 +7,14 @@ import type { Answer, Failure } from '../client/client.ts'
 import { useWebUi } from './context.ts'
 
 export interface Live<T> {
-  /** The last good answer. It stays through an outage, but not after a 403 or 404. */
+  /** The last successful response. It is kept during an outage and cleared after a 403 or 404. */
   readonly value?: T | undefined
   /** Why the last read failed. */
   readonly failure?: Failure
   readonly warnings: readonly string[]
 }
 
-/** A slow read is repeated less often, so that an open page keeps the server busy for a twentieth of the time at most. */
+/** Slow reads are repeated less often, so that an open tab keeps the server busy at most 5% of the time. */
 const PAUSES_PER_READ = 20
 const LONGEST_PAUSE_MS = 60_000
 

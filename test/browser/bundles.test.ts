@@ -30,7 +30,7 @@ test('workerd serves the page, and a person mints there', async () => {
   await visit.button('Mint…').click()
   await visit.button('Mint').click()
   expect(await visit.copy('password')).toMatch(/^\w{32}$/)
-  await visit.sees('nothing reports when it takes effect')
+  await visit.sees('the engine does not report its status')
 })
 
 test("the server's bundle has the page in a chunk of its own, and serves it only if it is on", async () => {

@@ -151,7 +151,7 @@ describe('mintonce ui', () => {
     await expect.poll(() => listedNames(page), SOON).toEqual(['orders.jane'])
     await page.getByRole('link', { name: 'orders.jane' }).click()
     await button('Mint…').click()
-    await page.getByLabel('Lifetime').selectOption('1 hour')
+    await page.getByLabel('TTL').selectOption('1 hour')
     await button('Mint').click()
 
     const uri = await visit.copy('URI')
@@ -168,7 +168,7 @@ describe('mintonce ui', () => {
     await button('Revoke…').click()
     await page.getByLabel('Reason (optional)').fill('Done for today')
     await button('Revoke').click()
-    await sees('The old password is refused')
+    await sees('The old password is rejected')
     await sees('Reason: Done for today')
     await expect(logIn(uri)).rejects.toThrow(/"jane"/)
     await expectNoTrace(new URL(uri).password, visit)
@@ -187,7 +187,7 @@ describe('mintonce ui', () => {
     await page.getByRole('link', { name: 'orders.omar' }).waitFor()
     await page.getByRole('link', { name: 'orders.analysts' }).waitFor()
     await page.getByRole('link', { name: 'Logins' }).click()
-    await sees('This cluster does not serve them')
+    await sees('This resource type is not available in the cluster')
   })
 
   test('another origin cannot use it, even if it knows the secret', async () => {
@@ -249,11 +249,11 @@ describe('behind oauth2-proxy', () => {
     await expectNoTrace(new URL(uri).password, visit)
 
     await page.goto(`${issuer.proxyOrigin}/?namespace=db`)
-    await sees('You may not see accounts in the namespace db')
+    await sees('permission to view accounts in namespace db')
     expect(await page.content()).not.toContain('omar')
     await page.getByLabel('Account', { exact: true }).fill('orders.omar')
     await button('Open').click()
-    await sees('You may not see the account orders.omar')
+    await sees('permission to view the account orders.omar')
     expect(await button('Mint…').count()).toBe(0)
   })
 
@@ -293,11 +293,11 @@ describe('behind oauth2-proxy', () => {
     test('a member without the right to list signs in, gives a reason, mints, and logs in as their own user', async () => {
       const visit = await openLink(LI, link(TEAM))
       const { page, button, sees, writes } = visit
-      await sees('You see only your own account')
+      await sees('You can view only your own account')
       expect(await page.getByRole('button').allTextContents()).toEqual(['Copy link', 'Mint my password…'])
       await button('Mint my password…').click()
       const refused = {
-        ' ': 'This account needs a reason for each mint.',
+        ' ': 'A reason is required to mint this password.',
         'INC\t2041': 'The reason must be one line of text',
         ['x'.repeat(201)]: 'The reason must have at most 200 characters, not 201.',
       }
@@ -348,7 +348,7 @@ describe('behind oauth2-proxy', () => {
       expect(await page.getByRole('button', { name: /Mint/ }).count()).toBe(0)
       await button('Revoke…').click()
       await button('Revoke').click()
-      await sees('The old password is refused')
+      await sees('The old password is rejected')
       await button('Done').click()
       await expect(logIn(uris.odd)).rejects.toThrow(new URL(uris.odd).username)
       expect(await logIn(uris.li)).toBe(new URL(uris.li).username)
@@ -387,7 +387,7 @@ describe('behind oauth2-proxy', () => {
       issuer.lifetime.seconds = 3600
       await mintAfter(visit, async () => {
         await visit.page.context().clearCookies({ name: /^_session/ })
-        await visit.sees('Your sign-in has expired')
+        await visit.sees('Your session has expired')
       })
     },
   )

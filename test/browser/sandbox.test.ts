@@ -57,7 +57,7 @@ describe('the table', () => {
       'Changed outside',
       'Plaintext',
       'Works',
-      'Not yet',
+      'Pending',
       'Team',
     ])
       expect(await page.getByRole('table').textContent()).toContain(state)
@@ -81,7 +81,7 @@ describe('the table', () => {
     await button('Age ↑').click()
     await expect.poll(names, SOON).toEqual(['orders.web-a', 'orders.web-b'])
     await page.getByLabel('Search accounts').fill('nothing')
-    await sees('No account matches')
+    await sees('No matching accounts')
   })
 
   test('stays current, and keeps what the user is typing', async () => {
@@ -110,7 +110,7 @@ describe('the table', () => {
     const { promise: released, resolve: release } = Promise.withResolvers<void>()
     await page.route(API, (route) => released.then(() => route.abort()))
     await page.goto(`${sandbox.origin}/ui/`)
-    await sees('Loading accounts in the namespace shop')
+    await sees('Loading accounts in namespace shop')
     release()
     await sees('Check that npm run dev is still running')
     await page.unroute(API)
@@ -118,13 +118,13 @@ describe('the table', () => {
     await sees('13 accounts')
 
     await page.route(API, (route) => route.abort())
-    await sees('What you see below may be out of date')
+    await sees('The data below may be out of date')
     expect(await listedNames(page)).toHaveLength(13)
     await page.unroute(API)
 
     await page.getByLabel('Namespace').fill('default')
-    await button('Show').click()
-    await sees('You may not see accounts in the namespace default')
+    await button('Apply').click()
+    await sees('permission to view accounts in namespace default')
     await expectAccessible(page)
 
     const empty = {
@@ -135,9 +135,9 @@ describe('the table', () => {
     }
     await page.route(API, (route) => route.fulfill({ json: empty }))
     await page.reload()
-    await sees('There are no accounts in the namespace default')
+    await sees('No accounts found in namespace default')
     await page.goto(`${sandbox.origin}/ui/?namespace=shop&account=../secrets`)
-    await sees('This address is not valid')
+    await sees('Invalid URL')
   })
 })
 
@@ -153,7 +153,7 @@ describe('a mint', () => {
     await button('Mint…').press('Enter')
     await sees('This replaces the password that ana@example.org minted 2 hours ago')
     await expectAccessible(page)
-    await page.getByLabel('Lifetime').press('ArrowDown')
+    await page.getByLabel('TTL').press('ArrowDown')
     await press('Tab', 'Tab', 'Tab', 'Enter')
     await sees(/^(0:5\d:\d\d|1:00:00) left$/)
     await press('Tab', 'Tab', 'Tab', 'Enter')
@@ -183,7 +183,7 @@ describe('a mint', () => {
     })
     await button('Mint…').click()
     await button('Mint').click()
-    const [download] = await Promise.all([page.waitForEvent('download'), button('Save the CA').click()])
+    const [download] = await Promise.all([page.waitForEvent('download'), button('Download CA').click()])
     const saved = [download.suggestedFilename(), await readFile(await download.path(), 'utf8')]
     expect(saved).toEqual(['ca.crt', AUTHORITIES.first])
     expect(await copy('URI')).toMatch(/\/app\?sslmode=verify-full$/)
@@ -261,15 +261,15 @@ describe('a mint', () => {
     await button('Mint').click()
     await button('Done').waitFor()
     await asJane().mint({ namespace: 'shop', name: 'orders.reports' })
-    await sees('Replaced since')
+    await sees('Replaced afterward')
   })
 
   test.each([
-    ['a new connection', false, /The old password may be gone, and nobody has the new one/],
+    ['a new connection', false, /might no longer be valid, and the new one was not received/],
     [
       'a reused connection, where the browser sends the request again',
       true,
-      /its answer was lost|The old password may be gone/,
+      /the response was lost|might no longer be valid/,
     ],
   ])('an answer that is lost on %s says so, and mints once', async (_, keepsAlive, words) => {
     let losses = 0
@@ -302,7 +302,7 @@ describe('a mint', () => {
     await page.getByLabel('Sandbox user').selectOption('tenant-viewer')
     await button('Mint…').click()
     await button('Mint').click()
-    await sees('You may not mint this password')
+    await sees('You don’t have permission to mint this password')
     await sees('User "victor@example.org" cannot create resource "credentials/mint"')
   })
 })
@@ -314,7 +314,7 @@ test("a member's first mint adds them to the people who have access", async () =
   await expectAccessible(page)
 
   await page.getByLabel('Sandbox user').selectOption('member')
-  await sees('You see only your own account')
+  await sees('You can view only your own account')
   await button('Mint my password…').click()
   await page.getByLabel('Reason (required)').fill('A first look')
   await button('Mint').click()
@@ -332,7 +332,7 @@ test("a Login's account cannot be minted, and leads to the steps of its rotation
   expect(await button('Mint…').count()).toBe(0)
   await page.getByRole('link', { name: 'shop/orders' }).click()
   expect(await page.locator('[aria-current=step]').textContent()).toMatch(
-    /application has moved.*deployment\/orders/s,
+    /application to switch.*deployment\/orders/s,
   )
   await expectAccessible(page)
   await page.getByRole('link', { name: 'AccountSets' }).click()
@@ -385,7 +385,7 @@ test('an AccountSet shows its databases and who else can get in, and saves those
   expect(await page.locator('[data-label="Other users"]').last().textContent()).toBe('3')
   await page.getByRole('link', { name: 'orders', exact: true }).click()
   await sees('app_queue')
-  await sees('3 users that no AccountSet manages')
+  await sees('3 users not managed by an AccountSet')
   expect(await page.locator('.users code').allTextContents()).toEqual(['backup', 'metabase', 'postgres'])
   await expectAccessible(page)
   const [download] = await Promise.all([page.waitForEvent('download'), button('Save as CSV').click()])
@@ -408,7 +408,7 @@ test("an AccountSet's stray users and other users are shown as text", async () =
   await sees(`${html}\ufffd`)
   await sees('<b>run GRANT')
   await sees('<b>\ufffdroot')
-  await sees('does not name 21 more users')
+  await sees('21 more users not listed')
   expect(await page.locator('main img, main b').count()).toBe(0)
   await page.unrouteAll({ behavior: 'ignoreErrors' })
 })

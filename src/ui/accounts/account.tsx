@@ -1,4 +1,4 @@
-/** One account or team. It needs only `get` on that Credential, so its link works for a Role that names nothing else. */
+/** The detail view of an account or team. It requires only `get`, so it works with a Role limited to that Credential. */
 import { useState } from 'hono/jsx/dom'
 import type { Address, Credential } from '../../client/client.ts'
 import { capitalize, visible } from '../../core/text.ts'
@@ -30,7 +30,7 @@ export function Account({ namespace, name }: Address) {
   return (
     <div class="view">
       <ObjectTitle list="Accounts" section="accounts" namespace={namespace} name={name}>
-        {/* The address of `mintonce ui` holds its secret, and is of no use to anybody else. */}
+        {/* The URL of `mintonce ui` contains a secret and works only on this machine. */}
         {credential && settings.caller.from !== 'kubeconfig' && (
           <CopyButton what="link" text={() => location.href} />
         )}
@@ -76,9 +76,9 @@ function Details({ credential }: { readonly credential: Credential }) {
       {message && <p class="notice waiting">{capitalize(visible(message))}.</p>}
       {deliverTo && (
         <p class="notice">
-          The Login <DeliveryLink to={routeToLogin(deliverTo)}>{visible(deliverTo)}</DeliveryLink> gets this
-          password, so a mint here would lock its application out. To rotate it, change the Login’s{' '}
-          <code>spec.rotation.request</code>.
+          This password is managed by the Login{' '}
+          <DeliveryLink to={routeToLogin(deliverTo)}>{visible(deliverTo)}</DeliveryLink>. Minting it here would
+          lock the application out. To rotate it, change <code>spec.rotation.request</code> on the Login.
         </p>
       )}
       {isTeam && <p class="muted">This is a team. Each member gets their own database user and password.</p>}
@@ -99,8 +99,8 @@ function Details({ credential }: { readonly credential: Credential }) {
 function PersonNotice({ credential: { metadata, spec } }: { readonly credential: Credential }) {
   return (
     <p class="notice">
-      This is one person’s account in a team. Nobody can mint it here, because the database would log the
-      wrong person. To get your own password, open the team{' '}
+      This account belongs to a team member. You cannot mint it here, because the database would attribute
+      your activity to that person. To get your own password, open the team{' '}
       <Link to={{ section: 'accounts', namespace: metadata.namespace, name: spec.team }}>{spec.team}</Link>.
     </p>
   )
@@ -120,8 +120,8 @@ function Facts({ credential }: { readonly credential: Credential }) {
         <p class="muted">{visible(findApplied(credential)?.message ?? '')}</p>
       </Fact>
       {hasPassword(credential) && (
-        <Fact name="Ends">
-          {password.expiresAt ? <When at={password.expiresAt} /> : 'at the next mint or revoke'}
+        <Fact name="Expires">
+          {password.expiresAt ? <When at={password.expiresAt} /> : 'Never'}
         </Fact>
       )}
       {person && <Fact name="Person">{visible(person)}</Fact>}
@@ -134,12 +134,12 @@ function Facts({ credential }: { readonly credential: Credential }) {
         </Fact>
       )}
       {format && (
-        <Fact name="Stored as">
+        <Fact name="Format">
           <code>{format}</code>
-          {isPlaintext(credential) && <p class="muted">Anyone who reads the Secret has the password.</p>}
+          {isPlaintext(credential) && <p class="muted">Anyone who can read the Secret can see the password.</p>}
         </Fact>
       )}
-      {maxExpirationSeconds && <Fact name="Longest lifetime">{exactly(maxExpirationSeconds)}</Fact>}
+      {maxExpirationSeconds && <Fact name="Maximum TTL">{exactly(maxExpirationSeconds)}</Fact>}
       {accountSet && (
         <Fact name="AccountSet">
           <DeliveryLink to={{ section: 'account-sets', namespace, name: accountSet }}>

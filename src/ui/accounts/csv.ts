@@ -2,13 +2,24 @@ import type { Credential } from '../../client/client.ts'
 import { formatCsv } from '../csv.ts'
 import { describeState, describeWorks, findBirth, findMinter, findReason } from './summary.ts'
 
-/** Add new columns at the end, because people's spreadsheets and scripts may count them. */
+/** Spreadsheets and scripts may match these values, so they stay the same when a label in the UI changes. */
+const PASSWORD_VALUES = new Map([
+  ['Rejected', 'Refused'],
+  ['Pending', 'Not yet'],
+])
+
+function exportPasswordState(credential: Credential): string {
+  const { label } = describeWorks(credential)
+  return PASSWORD_VALUES.get(label) ?? label
+}
+
+/** Add new columns at the end, because spreadsheets and scripts may depend on their position. */
 const FIELDS: Readonly<Record<string, (credential: Credential) => string | undefined>> = {
   Namespace: ({ metadata }) => metadata.namespace,
   Account: ({ metadata }) => metadata.name,
   User: ({ spec }) => spec.user,
   State: (credential) => describeState(credential).label,
-  Password: (credential) => describeWorks(credential).label,
+  Password: exportPasswordState,
   Since: findBirth,
   'Minted by': findMinter,
   Ends: ({ status }) => status.password.expiresAt,

@@ -40,7 +40,7 @@ export function Filters({ credentials, selection, onSelect }: FiltersProps) {
         value={search}
         onInput={(event) => onSelect({ ...selection, search: typed(event) })}
       />
-      <fieldset aria-label="Show only">
+      <fieldset aria-label="Filters">
         {NAMES.map((name, index) => (
           <button
             key={name}
@@ -57,7 +57,7 @@ export function Filters({ credentials, selection, onSelect }: FiltersProps) {
           <input
             type="number"
             min="0"
-            aria-label="Older than this many days"
+            aria-label="Minimum age in days"
             value={oldAfterDays}
             onInput={(event) => setDays(typed(event))}
           />

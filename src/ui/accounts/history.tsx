@@ -12,7 +12,7 @@ const WORDS = new Map([
 
 /** The Secret keeps the last ten operations. */
 export function History({ entries }: { readonly entries: Credential['status']['history'] }) {
-  if (entries.length === 0) return <p class="muted">Nobody has minted or revoked this password yet.</p>
+  if (entries.length === 0) return <p class="muted">This password has not been minted or revoked yet.</p>
   return (
     <ol class="timeline">
       {entries.map(({ operation, at, by, impersonator, expiresAt, reason }, index) => (
@@ -24,7 +24,7 @@ export function History({ entries }: { readonly entries: Credential['status']['h
           {reason && <p>Reason: {visible(reason)}</p>}
           <p class="muted">
             <When at={at} /> · {absolute(at)}
-            {expiresAt && `, until ${absolute(expiresAt)}`}
+            {expiresAt && `, valid until ${absolute(expiresAt)}`}
           </p>
         </li>
       ))}

@@ -31,15 +31,15 @@ export function AccountList({
     <div class="view">
       <ListTitle
         title="Accounts"
-        about="Who has which password, and since when."
+        about="The state, age and expiry time of each password."
         section="accounts"
         namespace={namespace}
       />
       <ReadState live={live} what={`accounts ${describeScope(namespace)}`} />
       {isForbidden(failure) && <OpenByName namespace={namespace} />}
       {credentials?.length === 0 && (
-        <Empty title={`There are no accounts ${describeScope(namespace)}`}>
-          Try another namespace. To add an account, list it in an AccountSet, or give its Secret the label{' '}
+        <Empty title={`No accounts found ${describeScope(namespace)}`}>
+          Try another namespace. To add an account, declare it in an AccountSet or label its Secret with{' '}
           <code>credentials.cozystack.io/account</code>.
         </Empty>
       )}
@@ -79,7 +79,7 @@ function Selected({ credentials, showsNamespace, selection, onSelect }: Selected
           onSelect={onSelect}
         />
       ) : (
-        <Empty title="No account matches">Change the search, or turn a filter off.</Empty>
+        <Empty title="No matching accounts">Try a different search or clear a filter.</Empty>
       )}
       <div class="footer">
         <p class="muted" role="status">
@@ -99,7 +99,7 @@ function Selected({ credentials, showsNamespace, selection, onSelect }: Selected
   )
 }
 
-/** For a person whose Role names single accounts or teams, and who therefore cannot list. */
+/** For users whose Role is limited to specific accounts or teams and does not allow `list`. */
 function OpenByName({ namespace }: { readonly namespace: string }) {
   const { navigate } = useWebUi()
   const open = (event: Event) =>
@@ -109,9 +109,9 @@ function OpenByName({ namespace }: { readonly namespace: string }) {
       name: readField(event, 'name'),
     })
   return (
-    <form class="card inline centered" aria-label="Open an account by its name" onSubmit={open}>
+    <form class="card inline centered" aria-label="Open an account by name" onSubmit={open}>
       <label>
-        In the namespace
+        Account namespace
         <input name="namespace" value={namespace} required autocapitalize="off" spellcheck={false} />
       </label>
       <label>

@@ -14,7 +14,7 @@ import {
 
 export interface Selection {
   readonly search: string
-  /** An account is shown if it passes any of these. Empty shows all. */
+  /** An account is shown if it matches any of these. An empty list shows all accounts. */
   readonly filters: readonly FilterName[]
   readonly oldAfterDays: number
   readonly sortBy: ColumnName
@@ -58,7 +58,7 @@ export const COLUMNS = {
   works: { label: 'Password', key: (credential) => describeWorks(credential).label },
   age: { label: 'Age', key: findBirth },
   by: { label: 'Minted by', key: findMinter },
-  ends: { label: 'Ends', key: ({ status }) => status.password.expiresAt },
+  ends: { label: 'Expires', key: ({ status }) => status.password.expiresAt },
   login: { label: 'Login', key: ({ spec }) => spec.deliverTo },
 } satisfies Record<string, { label: string; key: (credential: Credential) => string | undefined }>
 
@@ -66,7 +66,7 @@ export type ColumnName = keyof typeof COLUMNS
 
 export interface Row {
   readonly credential: Credential
-  /** All that the search looks at, in lower case. */
+  /** The searchable text, in lowercase. */
   readonly text: string
 }
 
@@ -87,7 +87,7 @@ function toRow(credential: Credential): Row {
 
 const { compare } = new Intl.Collator('en', { numeric: true })
 
-/** Accounts without a value come last in both directions. This is the slow part, so typing does not repeat it. */
+/** Accounts without a value come last in both directions. Sorting is slow, so it is kept apart from searching. */
 export function sortRows(
   credentials: readonly Credential[],
   { sortBy, isDescending }: Pick<Selection, 'sortBy' | 'isDescending'>,

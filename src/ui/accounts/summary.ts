@@ -11,7 +11,7 @@ export function hasPassword({ status: { password } }: Credential): boolean {
   return password.origin === 'NotIssued' ? password.setElsewhere === true : password.origin !== 'Revoked'
 }
 
-/** A revoked password still counts until the engine has confirmed the revoke. */
+/** A revoked password still counts until the engine has confirmed the revocation. */
 export function mayHaveAccess(credential: Credential): boolean {
   const isRevoked = credential.status.password.origin === 'Revoked'
   return isRevoked ? findApplied(credential)?.status !== 'True' : hasPassword(credential)
@@ -38,10 +38,10 @@ export function describeWorks(credential: Credential): Labelled {
   if (applied?.status === 'True' && isRevoked && isPlaintext(credential))
     return { tone: 'waiting', label: 'In the Secret' }
   if (applied?.status === 'True')
-    return isRevoked ? { tone: 'neutral', label: 'Refused' } : { tone: 'good', label: 'Works' }
+    return isRevoked ? { tone: 'neutral', label: 'Rejected' } : { tone: 'good', label: 'Works' }
   if (applied?.status === 'False') {
     if (applied.reason !== 'Pending') return { tone: 'bad', label: 'Not applied' }
-    return { tone: 'waiting', label: isRevoked ? 'May still work' : 'Not yet' }
+    return { tone: 'waiting', label: isRevoked ? 'May still work' : 'Pending' }
   }
   if (isWholeTeam(credential)) return { tone: 'neutral', label: 'Per person' }
   return { tone: 'neutral', label: hasPassword(credential) || isRevoked ? 'Not reported' : 'No password' }
@@ -49,7 +49,7 @@ export function describeWorks(credential: Credential): Labelled {
 
 export const isPlaintext = ({ spec }: Credential): boolean => spec.format === 'plaintext'
 
-/** Since when the current password exists. Undefined if there is none, or if nobody recorded it. */
+/** When the current password was set. Undefined if there is no password or the time was not recorded. */
 export const findBirth = (credential: Credential): string | undefined =>
   hasPassword(credential) ? credential.status.password.at : undefined
 
@@ -57,7 +57,7 @@ export const findBirth = (credential: Credential): string | undefined =>
 export const findMinter = ({ status: { password } }: Credential): string | undefined =>
   password.origin === 'Minted' ? password.by : undefined
 
-/** The reason for the last mint or revoke. Undefined if the password has been changed outside since. */
+/** The reason given for the last operation. Undefined if the password was changed externally afterward. */
 export const findReason = ({ status: { password, history } }: Credential): string | undefined =>
   password.at === undefined ? undefined : history[0]?.reason
 

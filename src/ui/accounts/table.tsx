@@ -74,7 +74,7 @@ function AccountRow({ credential, showsNamespace }: RowProps) {
         <Age credential={credential} />
       </td>
       <td data-label="Minted by">{minter ? <span title={minter}>{shortenUser(minter)}</span> : <None />}</td>
-      <td data-label="Ends" class="nowrap">
+      <td data-label="Expires" class="nowrap">
         <When at={credential.status.password.expiresAt} />
       </td>
       <td data-label="Login">
@@ -88,7 +88,7 @@ function AccountRow({ credential, showsNamespace }: RowProps) {
   )
 }
 
-/** A person's account goes by the person and the team, which say more than its generated name. */
+/** A member's account is labeled with the person and the team, which are more useful than its generated name. */
 function Name({ credential, showsNamespace }: RowProps) {
   const { namespace, name } = credential.metadata
   const { person, team } = credential.spec
@@ -114,5 +114,5 @@ function Age({ credential }: { readonly credential: Credential }) {
   const { api } = useWebUi()
   const birth = findBirth(credential)
   if (birth) return <time dateTime={birth}>{roughly(-secondsUntil(birth, api.now()))}</time>
-  return hasPassword(credential) ? <span class="muted">unknown</span> : <None />
+  return hasPassword(credential) ? <span class="muted">Unknown</span> : <None />
 }

@@ -23,12 +23,12 @@ const PAUSE_MS = 2000
 const TONES: Readonly<Record<string, Tone>> = { Applied: 'good', Failed: 'bad' }
 
 const readMessage = (set: AccountSet): string =>
-  findCondition(set, 'Ready')?.message ?? 'The operator has not seen this AccountSet yet. Is it installed?'
+  findCondition(set, 'Ready')?.message ?? 'Not reconciled yet. Check that the AccountSet operator is installed.'
 
 export const AccountSetList = ({ namespace }: { readonly namespace: string }) => (
   <ResourceList<AccountSet>
     title="AccountSets"
-    about="An AccountSet keeps the users of one database server."
+    about="An AccountSet manages the users of one database server."
     section="account-sets"
     namespace={namespace}
     list={useWebUi().api.accountSets.list}
@@ -54,13 +54,13 @@ export function AccountSetDetails({ namespace, name }: Address) {
         <div class="columns">
           <Server set={set} />
           <Card title="Users">
-            <p class="muted">Applied means that the server has the user's last mint or revoke.</p>
-            {users.length === 0 && <p class="muted">The operator has reported no users.</p>}
+            <p class="muted">Applied means that the latest password change is in effect.</p>
+            {users.length === 0 && <p class="muted">No users reported.</p>}
             <Reports namespace={namespace} reports={users} />
           </Card>
           {teams.length > 0 && (
             <Card title="Teams">
-              <p class="muted">Open a team to see its people.</p>
+              <p class="muted">Open a team to view its members.</p>
               <Reports namespace={namespace} reports={teams} />
             </Card>
           )}
@@ -82,8 +82,8 @@ function Server({ set }: { readonly set: AccountSet }) {
           <p class="muted">{readMessage(set)}</p>
         </Fact>
         <Fact name="Engine">{engine}</Fact>
-        <Fact name="Host">{host ?? 'named in the admin Secret'}</Fact>
-        <Fact name="Database">{visible(database ?? "the admin Secret's, if it names one")}</Fact>
+        <Fact name="Host">{host ?? 'From the admin Secret'}</Fact>
+        <Fact name="Database">{visible(database ?? 'From the admin Secret, if set')}</Fact>
         {additionalDatabases.length > 0 && <Names name="Additional databases" names={additionalDatabases} />}
         {owners.length > 0 && <Names name="Owners" names={owners} />}
         <Fact name="Admin Secret">{adminSecret}</Fact>
@@ -123,7 +123,7 @@ function Reports({
 
 const StrayUsers = ({ users }: { readonly users: readonly StrayUser[] }) => (
   <Card title="Stray users">
-    <p class="muted">These users belong to this AccountSet and can still log in, but they have no entry.</p>
+    <p class="muted">These users belong to this AccountSet and can still log in, but are not in its spec.</p>
     <ul class="users">
       {users.map(({ username, state, message }) => (
         <li key={username}>
@@ -140,10 +140,10 @@ function OtherUsers({ set }: { readonly set: AccountSet }) {
   const { count = 0 } = set.status?.otherUsers ?? {}
   const save = () => saveFile(`${set.metadata.name}-other-users.csv`, 'text/csv', toOtherUsersCsv(set))
   return (
-    <Card title="Who else can get in">
+    <Card title="Other users">
       <p class="muted">
-        {plural(count, 'user')} that no AccountSet manages can log in to the application's databases. Every
-        server has some, such as the operator's login.
+        {plural(count, 'user')} not managed by an AccountSet can log in to the application’s databases. Every
+        server has some, such as the admin user.
       </p>
       <ul class="users">
         {listOtherUsers(set).map(({ name, remark }) => (

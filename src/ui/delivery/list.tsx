@@ -30,8 +30,8 @@ export function ResourceList<T extends Login | AccountSet>({ list, columns, ...h
       <ListTitle {...heading} />
       <ReadState live={live} what={what} />
       {live.value?.length === 0 && (
-        <Empty title={`There are no ${what}`}>
-          Try another namespace, or leave the field empty to see all of them.
+        <Empty title={`No ${title} found ${describeScope(namespace)}`}>
+          Try another namespace, or clear the field to view all namespaces.
         </Empty>
       )}
       {live.value && live.value.length > 0 && (

@@ -18,7 +18,7 @@ const AccountLink = ({ namespace, name }: Address) => (
 export const LoginList = ({ namespace }: { readonly namespace: string }) => (
   <ResourceList<Login>
     title="Logins"
-    about="A Login gives an application its password, and rotates it."
+    about="A Login delivers a password to an application and rotates it."
     section="logins"
     namespace={namespace}
     list={useWebUi().api.logins.list}
@@ -26,7 +26,7 @@ export const LoginList = ({ namespace }: { readonly namespace: string }) => (
       Account: ({ status }) => (status?.active ? <AccountLink {...status.active} /> : <None />),
       'Last rotation': ({ status }) => <When at={status?.lastRotationTime} />,
       'Next rotation': ({ status }) => <When at={status?.nextRotationTime} />,
-      'Waits for': ({ status }) => status?.waitingFor ?? <None />,
+      'Waiting for': ({ status }) => status?.waitingFor ?? <None />,
     }}
   />
 )
@@ -84,7 +84,7 @@ function Facts({ login }: { readonly login: Login }) {
         ))}
       </Fact>
       <Fact name="Schedule">
-        {schedule ? <code>{suspend ? `${schedule} (suspended)` : schedule}</code> : 'only on request'}
+        {schedule ? <code>{suspend ? `${schedule} (suspended)` : schedule}</code> : 'On request only'}
       </Fact>
       <Fact name="Last rotation">
         <When at={status?.lastRotationTime} />
@@ -98,7 +98,7 @@ function Facts({ login }: { readonly login: Login }) {
 
 function Steps({ login }: { readonly login: Login }) {
   const message =
-    findCondition(login, 'Ready')?.message ?? 'The helper has not seen this Login yet. Is it installed?'
+    findCondition(login, 'Ready')?.message ?? 'Not reconciled yet. Check that the Login controller is installed.'
   const waitingFor = login.status?.waitingFor
   const tones = { done: 'good', current: describeReadiness(login).tone, ahead: 'neutral' }
   return (
@@ -115,7 +115,7 @@ function Steps({ login }: { readonly login: Login }) {
           {state === 'current' && <p class="muted">{message}</p>}
           {state === 'current' && waitingFor && (
             <p class="muted">
-              It waits for <code>{waitingFor}</code>
+              Waiting for <code>{waitingFor}</code>
             </p>
           )}
         </li>

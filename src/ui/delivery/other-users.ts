@@ -14,7 +14,7 @@ export function listOtherUsers({
     if (owner === undefined) return { name }
     return {
       name,
-      remark: `Its ownership marker names the AccountSet ${owner}, which does not manage this server from this cluster.`,
+      remark: `Its ownership marker refers to the AccountSet ${owner}, which does not manage this server from this cluster.`,
     }
   })
 }
@@ -22,13 +22,13 @@ export function listOtherUsers({
 /** Undefined if the status names all the other users. */
 export function describeUnnamed(set: AccountSet): string | undefined {
   const unnamed = (set.status?.otherUsers?.count ?? 0) - listOtherUsers(set).length
-  return unnamed > 0 ? `The status does not name ${plural(unnamed, 'more user')}.` : undefined
+  return unnamed > 0 ? `${plural(unnamed, 'more user')} not listed.` : undefined
 }
 
-/** Add new columns at the end, because people's spreadsheets and scripts may count them. */
+/** Add new columns at the end, because spreadsheets and scripts may depend on their position. */
 const HEADINGS = ['Namespace', 'AccountSet', 'User', 'Kind', 'Message']
 
-/** If names are missing, the last row says so. A reviewer must not take the file for complete. */
+/** The last row counts any omitted users, so that a reviewer does not assume that the file is complete. */
 export function toOtherUsersCsv(set: AccountSet): string {
   const { namespace, name } = set.metadata
   const { strayUsers = [] } = set.status ?? {}

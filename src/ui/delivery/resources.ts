@@ -57,7 +57,7 @@ export interface StrayUser {
   readonly state?: string
 }
 
-/** What the operator says about a user or a team. */
+/** The status that the operator reports for a user or a team. */
 export interface Reported {
   readonly credential: string
   readonly state: string
@@ -72,7 +72,7 @@ export const findCondition = ({ status }: Resource, wanted: string) =>
 export function describeReadiness(resource: Resource): Labelled {
   const ready = findCondition(resource, 'Ready')
   const isCurrent = resource.status?.observedGeneration === resource.metadata.generation
-  if (!ready || !isCurrent) return { tone: 'waiting', label: 'Not seen yet' }
+  if (!ready || !isCurrent) return { tone: 'waiting', label: 'Not reconciled' }
   const label = ready.reason.replace(/(?<=[a-z])[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)
   if (ready.status === 'True') return { tone: 'good', label }
   return { tone: findCondition(resource, 'Stalled')?.status === 'True' ? 'bad' : 'waiting', label }

@@ -6,10 +6,10 @@ import { findCondition, type Login } from './resources.ts'
 
 const TITLES = {
   mint: 'Mint a new password',
-  apply: 'Wait until the database accepts it',
-  deliver: 'Write it into the application’s Secret',
-  move: 'Wait until the application has moved to it',
-  sessions: 'Wait until the old account has no sessions',
+  apply: 'Wait for the database to accept it',
+  deliver: 'Update the application’s Secret',
+  move: 'Wait for the application to switch',
+  sessions: 'Wait for old sessions to close',
   revoke: 'Revoke the old password',
 }
 
@@ -20,7 +20,7 @@ export interface Step {
   readonly state: 'done' | 'current' | 'ahead'
 }
 
-/** Undefined if no rotation is under way. */
+/** Undefined if no rotation is in progress. */
 function findCurrentStep(login: Login): StepName | undefined {
   const reason = findCondition(login, 'Ready')?.reason
   const isRetiring = Boolean(login.status?.retiring?.length) && !login.status?.delivering?.length

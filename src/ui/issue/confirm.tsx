@@ -44,7 +44,7 @@ export function Confirm({ request: { verb, shown }, isSent, onConfirm, onCancel 
       <p class={hasPassword(shown) ? 'notice waiting' : 'notice'}>{describeLoss(verb, shown, api.now())}</p>
       {isMint && (
         <label>
-          Lifetime
+          TTL
           <select
             disabled={isSent}
             onChange={({ target }) => setChosen((target as HTMLSelectElement).selectedIndex)}
@@ -57,10 +57,10 @@ export function Confirm({ request: { verb, shown }, isSent, onConfirm, onCancel 
       )}
       <label>
         Reason ({isReasonRequired ? 'required' : 'optional'})
-        {/* It has no maxlength, with which a browser would cut a pasted text without a word. */}
+        {/* No maxlength, because the browser would silently truncate pasted text. */}
         <input
           ref={reasonField}
-          placeholder="A ticket or a few words, for the history and the log"
+          placeholder="Ticket or short note, saved in the history and log"
           autocomplete="off"
           disabled={isSent}
           aria-required={`${isReasonRequired}`}
@@ -74,20 +74,20 @@ export function Confirm({ request: { verb, shown }, isSent, onConfirm, onCancel 
         </p>
       )}
       {isMint && isPlaintext(shown) && (
-        <p>This account’s engine takes no verifier, so its Secret will hold the password.</p>
+        <p>This account uses the plaintext format. The password will be stored in its Secret.</p>
       )}
       {!isMint && isPlaintext(shown) && (
         <p class="notice bad">
-          This account’s engine takes no verifier, so its Secret will hold a new password. Anyone who reads
-          the Secret can still log in.
+          This account uses the plaintext format, so a new password will be stored in its Secret. Anyone who
+          can read the Secret can still log in.
         </p>
       )}
-      {!isMint && <p>{endsSessions ? 'The user’s open sessions end too.' : 'Open sessions stay open.'}</p>}
+      {!isMint && <p>{endsSessions ? 'Open sessions will be terminated.' : 'Open sessions will not be terminated.'}</p>}
       {!isMint && shown.status.clientHost && <p>{adviseOnPooler(shown.status.clientHost)}.</p>}
       {!isMint && deliverTo && hasPassword(shown) && (
         <p class="notice bad">
-          The Login {visible(deliverTo)} gets this password. If its application uses it, the application is
-          locked out until you request a rotation.
+          This password is managed by the Login {visible(deliverTo)}. If the application is using it, it will
+          be locked out until you request a rotation.
         </p>
       )}
       <div class="buttons">

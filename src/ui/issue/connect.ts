@@ -40,7 +40,7 @@ const redis: Command = ({ scheme, rest }, username) => [
   '--askpass',
 ]
 
-/** By the scheme of the address. Each client asks for the password, which so stays out of the shell's history. */
+/** Keyed by the scheme of the address. Each client prompts for the password, which keeps it out of the shell history. */
 const COMMANDS = new Map([
   ['postgresql', psql],
   ['postgres', psql],

@@ -46,7 +46,7 @@ export function IssueDialog({ request, live, onAnswer, onClose }: DialogProps) {
   }
 
   const close = () => dialog.current?.close()
-  /** Escape during a request would lose its answer. */
+  /** Pressing Escape during a request would lose the response. */
   const closed = () => (stage.current === 'sending' ? dialog.current?.showModal() : onClose())
 
   return (
@@ -82,7 +82,7 @@ interface RejectedProps {
   readonly onClose: () => void
 }
 
-/** It offers no retry. Another try starts from the account as it is now. */
+/** There is no retry button, because another attempt must start from the current version of the account. */
 function Rejected({ verb, failure, onClose }: RejectedProps) {
   const { title, advice, detail, needsSignIn } = explainWrite(failure, verb, useWebUi().settings.caller.from)
   return (

@@ -10,18 +10,18 @@ type Verb = 'mint' | 'revoke'
 export function titleBefore(verb: Verb, shown: Credential): string {
   const { name } = shown.metadata
   if (hasTeamsName(shown)) return `${verb === 'mint' ? 'Mint' : 'Revoke'} your password for ${name}`
-  return verb === 'mint' ? `Mint a password for ${name}` : `Revoke the password of ${name}`
+  return verb === 'mint' ? `Mint a password for ${name}` : `Revoke the password for ${name}`
 }
 
 export function titleAfter(verb: Verb, shown: Credential): string {
   const { name } = shown.metadata
   if (verb === 'mint') return `Your password for ${name}`
-  return hasTeamsName(shown) ? `You have revoked your password for ${name}` : `You have revoked ${name}`
+  return hasTeamsName(shown) ? `Revoked your password for ${name}` : `Revoked the password for ${name}`
 }
 
 export function describeLoss(verb: Verb, shown: Credential, now: number): string {
   const loss = describeOldPassword(verb, shown, now)
-  return hasTeamsName(shown) ? `${loss} The other people in the team keep their passwords.` : loss
+  return hasTeamsName(shown) ? `${loss} Other team members are not affected.` : loss
 }
 
 function describeOldPassword(verb: Verb, shown: Credential, now: number): string {
@@ -30,13 +30,13 @@ function describeOldPassword(verb: Verb, shown: Credential, now: number): string
   const [minter, { at }] = [findMinter(shown), shown.status.password]
   const origin =
     minter && at ? `that ${visible(minter)} minted ${relative(at, now)}` : 'that was set elsewhere'
-  return `This ${verb === 'mint' ? 'replaces' : 'ends'} the password ${origin}. It stops working for the user ${user} once the database has applied the change.`
+  return `This ${verb === 'mint' ? 'replaces' : 'revokes'} the password ${origin}. It will stop working for user ${user} once the database applies the change.`
 }
 
 function describeNoPassword(shown: Credential, user: string): string {
   if (mayHaveAccess(shown))
-    return `The database has not confirmed the last revoke, so the old password of the user ${user} may still work.`
+    return `The database has not confirmed the last revocation. The old password for user ${user} may still work.`
   if (isPlaintext(shown) && shown.status.password.origin === 'Revoked')
-    return `The password of the user ${user} is revoked, but the one in the account’s Secret logs in.`
-  return `mintonce knows of no password that works for the user ${user}.`
+    return `The password for user ${user} was revoked, but the one in the account Secret is still valid.`
+  return `User ${user} has no known valid password.`
 }

@@ -25,19 +25,19 @@ export function describeProgress({ verb, shown, issued }: Change, current: Crede
   const { id, at, by, origin, overdue } = current.status.password
   const isOurs = at === issued.issuedAt && id === issued.id
   if (!isOurs) {
-    const label = origin === 'Revoked' ? 'Revoked since' : 'Replaced since'
+    const label = origin === 'Revoked' ? 'Revoked afterward' : 'Replaced afterward'
     return { tone: 'bad', label, detail: by && `by ${by}` }
   }
-  if (overdue) return { tone: 'bad', label: 'The password’s time is over' }
+  if (overdue) return { tone: 'bad', label: 'The password has expired' }
 
   const { status, reason, message: detail } = findApplied(current) ?? {}
   if (status === 'True')
     return {
       tone: 'good',
-      label: verb === 'mint' ? 'The password works' : 'The old password is refused',
+      label: verb === 'mint' ? 'The password works' : 'The old password is rejected',
       detail,
     }
   if (status !== 'False')
-    return { tone: 'neutral', label: 'Stored, but nothing reports when it takes effect', detail }
+    return { tone: 'neutral', label: 'Stored, but the engine does not report its status', detail }
   return reason === 'Pending' ? { ...WAITING, detail } : { tone: 'bad', label: 'Not applied', detail }
 }

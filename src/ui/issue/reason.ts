@@ -7,7 +7,7 @@ export const needsReason = (verb: 'mint' | 'revoke', { spec }: Credential): bool
 
 /** Explains why the dialog does not send this reason. The server would reject it too. */
 export function checkReason(reason: string, isRequired: boolean): string | undefined {
-  if (reason === '') return isRequired ? 'This account needs a reason for each mint.' : undefined
+  if (reason === '') return isRequired ? 'A reason is required to mint this password.' : undefined
   const problem = findReasonProblem(reason)
   return problem && `The reason ${problem}.`
 }

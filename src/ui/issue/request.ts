@@ -1,8 +1,8 @@
 import type { Credential } from '../../client/client.ts'
 
-/** The mint or revoke that the dialog asks the user to confirm. */
+/** The operation that the dialog asks the user to confirm. */
 export interface IssueRequest {
   readonly verb: 'mint' | 'revoke'
-  /** The account as it was when the dialog opened. The request holds only for this version. */
+  /** The account as it was when the dialog opened. The request applies only to this version. */
   readonly shown: Credential
 }

@@ -29,14 +29,14 @@ export function Result({ title, issued: { status }, warnings, progress, isStale,
       <h2 id="dialog-title" tabIndex={-1}>
         {title}
       </h2>
-      {password && <p>Copy it now. Once you close this dialog, it is not shown again.</p>}
+      {password && <p>Copy the password now. It will not be shown again after you close this dialog.</p>}
       <Warnings texts={warnings} />
       {password && <Secrets credentials={{ ...status, password }} />}
       <div class="progress">
         <div role="status">
           <Mark {...progress} />
           <p class="muted">
-            {isStale ? 'The page cannot check this at the moment.' : visible(progress.detail ?? '')}
+            {isStale ? 'Unable to refresh the status.' : visible(progress.detail ?? '')}
           </p>
         </div>
         {expiresAt && <TimeLeft expiresAt={expiresAt} />}
@@ -89,7 +89,7 @@ function Secrets({
           </dd>
           {isInCluster && (
             <dd class="muted">
-              This host is inside the cluster. From outside, ask for an address that you can reach, or use{' '}
+              This host is inside the cluster. To connect from outside, ask for an external address or use{' '}
               <code>kubectl mint</code>, which opens a tunnel.
             </dd>
           )}
@@ -97,7 +97,7 @@ function Secrets({
       )}
       {command && (
         <div>
-          <dt>Command, which asks for the password</dt>
+          <dt>Command (prompts for the password)</dt>
           <dd>
             <code translate="no">{command}</code>
             <CopyButton what="command" text={() => command} />
@@ -106,7 +106,7 @@ function Secrets({
       )}
       {ca && (
         <div>
-          <dt>The server's CA, which your client needs</dt>
+          <dt>CA certificate (required by your client)</dt>
           <dd>
             <code translate="no">{CA_KEY}</code>
             <button
@@ -114,10 +114,10 @@ function Secrets({
               class="copy"
               onClick={() => saveFile(CA_KEY, 'application/octet-stream', ca)}
             >
-              Save the CA
+              Download CA
             </button>
           </dd>
-          {command && <dd class="muted">Run the command in the folder that has this file.</dd>}
+          {command && <dd class="muted">Run the command in the directory that contains this file.</dd>}
         </div>
       )}
     </dl>
@@ -128,7 +128,7 @@ function TimeLeft({ expiresAt }: { readonly expiresAt: string }) {
   const seconds = secondsUntil(expiresAt, useClock())
   return (
     <p class="time-left" role="timer" title={absolute(expiresAt)}>
-      {seconds > 0 ? `${countdown(seconds)} left` : 'Time is over'}
+      {seconds > 0 ? `${countdown(seconds)} left` : 'Expired'}
     </p>
   )
 }

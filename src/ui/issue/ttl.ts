@@ -8,9 +8,9 @@ export interface TtlOption {
 
 const USUAL = [30 * DAY, 7 * DAY, DAY, 8 * HOUR, HOUR, 15 * MINUTE]
 
-/** The first option is the default for a mint without a TTL: the limit of the account, or no expiry. */
+/** The first option is the default for a request without a TTL: the limit of the account, or no expiry. */
 export function offerTtls(limit: number | undefined): readonly TtlOption[] {
-  const longest = { seconds: limit, label: limit ? `${exactly(limit)} (the longest allowed)` : 'No deadline' }
+  const longest = { seconds: limit, label: limit ? `${exactly(limit)} (maximum)` : 'No expiry' }
   const shorter = USUAL.filter((seconds) => limit === undefined || seconds < limit)
   return [longest, ...shorter.map((seconds) => ({ seconds, label: exactly(seconds) }))]
 }

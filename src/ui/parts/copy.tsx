@@ -6,7 +6,7 @@ interface CopyButtonProps {
   /** A function, so that a secret is in no attribute or property of the document. */
   readonly text: () => string
   readonly isPrimary?: boolean
-  /** Browsers give no clipboard to a page on plain HTTP, and users can deny it. */
+  /** The clipboard is unavailable over plain HTTP, and users can deny access to it. */
   readonly onFailure?: () => void
 }
 
@@ -19,7 +19,7 @@ export function CopyButton({ what, text, isPrimary, onFailure }: CopyButtonProps
       await navigator.clipboard.writeText(text())
       setFeedback('Copied')
     } catch {
-      setFeedback('Copy by hand')
+      setFeedback('Copy manually')
       onFailure?.()
     }
     setTimeout(() => setFeedback(''), FEEDBACK_MS)

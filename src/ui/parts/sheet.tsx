@@ -1,6 +1,6 @@
 import { type Child, useState } from 'hono/jsx/dom'
 
-/** Thousands of rows would make every key in the search slow. The search, the order and the CSV cover all accounts. */
+/** Thousands of rows would slow down every keystroke. Searching, sorting and the CSV export still cover all rows. */
 const ROWS_AT_ONCE = 50
 
 interface SheetProps<T> {

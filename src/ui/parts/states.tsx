@@ -27,7 +27,7 @@ export const Warnings = ({ texts }: { readonly texts: readonly string[] }) => (
   </div>
 )
 
-/** A reload never repeats a mint: the web UI sends one only from its dialog. */
+/** Reloading never repeats a mint request, because only the dialog sends one. */
 export const SignInButton = () => (
   <button type="button" class="primary" onClick={() => location.reload()}>
     Sign in again
@@ -39,7 +39,7 @@ function Trouble({ explanation, isStale }: { readonly explanation: Explanation; 
     <div class={isStale ? 'notice bad' : 'empty'} role="alert">
       <h2>{explanation.title}</h2>
       <p>
-        {explanation.advice} {isStale && 'What you see below may be out of date.'}
+        {explanation.advice} {isStale && 'The data below may be out of date.'}
       </p>
       {explanation.detail && <p class="detail">{explanation.detail}</p>}
       {explanation.needsSignIn && <SignInButton />}
@@ -47,7 +47,7 @@ function Trouble({ explanation, isStale }: { readonly explanation: Explanation; 
   )
 }
 
-/** Says why there is no value, or why it is old. `what` is such as "the account orders.jane". */
+/** Explains why the value is missing or stale. `what` is, for example, "the account orders.jane". */
 export function ReadState({ live, what }: { readonly live: Live<unknown>; readonly what: string }) {
   const { caller } = useWebUi().settings
   const { value, failure, warnings } = live

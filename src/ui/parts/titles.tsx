@@ -5,7 +5,7 @@ import type { Section } from '../route.ts'
 import { Link } from './link.tsx'
 
 export const describeScope = (namespace: string): string =>
-  namespace ? `in the namespace ${namespace}` : 'in all namespaces'
+  namespace ? `in namespace ${namespace}` : 'in all namespaces'
 
 /** The trimmed text of a submitted form's field. The form itself is never sent. */
 export function readField(event: Event, name: string): string {
@@ -20,7 +20,7 @@ interface ListTitleProps {
   readonly namespace: string
 }
 
-/** The namespace is typed and not chosen, because few users may list namespaces. */
+/** The namespace is a text field because few users have permission to list namespaces. */
 export function ListTitle({ title, about, section, namespace }: ListTitleProps) {
   const { navigate } = useWebUi()
   return (
@@ -38,12 +38,12 @@ export function ListTitle({ title, about, section, namespace }: ListTitleProps) 
           <input
             name="namespace"
             value={namespace}
-            placeholder="all"
+            placeholder="All"
             autocapitalize="off"
             spellcheck={false}
           />
         </label>
-        <button type="submit">Show</button>
+        <button type="submit">Apply</button>
       </form>
     </div>
   )

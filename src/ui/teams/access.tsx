@@ -15,7 +15,7 @@ import { saveFile } from '../save-file.ts'
 import { findPeople } from './people.ts'
 
 const PAUSE_MS = 5000
-const HEADINGS = ['Person', 'User', 'State', 'Password', 'Changed', 'Ends', 'Reason']
+const HEADINGS = ['Person', 'User', 'State', 'Password', 'Changed', 'Expires', 'Reason']
 
 /** Stops polling after a denial, because the mint service logs each one. */
 export function TeamAccess({ team }: { readonly team: Credential }) {
@@ -23,13 +23,13 @@ export function TeamAccess({ team }: { readonly team: Credential }) {
   const { namespace, resourceVersion } = team.metadata
   return (
     <section class="view" aria-labelledby="access-title">
-      <h2 id="access-title">Who has access now</h2>
+      <h2 id="access-title">Current access</h2>
       {mayList ? (
         // With the key, the list is read again as soon as the caller's own account changes.
         <People key={resourceVersion} team={team} onForbidden={() => setMayList(false)} />
       ) : (
         <p class="muted">
-          You see only your own account. To see the others, you need the right to list credentials in the
+          You can view only your own account. To view other members, you need permission to list Credentials in
           namespace {namespace}.
         </p>
       )}
@@ -47,7 +47,7 @@ function People({ team, onForbidden }: { readonly team: Credential; readonly onF
   }, [isDenied])
   return (
     <div class="view">
-      {!isDenied && <ReadState live={live} what={`the people of ${name}`} />}
+      {!isDenied && <ReadState live={live} what={`the members of ${name}`} />}
       {live.value && <PeopleTable team={name} people={findPeople(live.value, name)} />}
     </div>
   )
@@ -95,7 +95,7 @@ function PeopleTable({ team, people }: { readonly team: string; readonly people:
 }
 
 function describeCount(withAccess: number, total: number): string {
-  if (total === 0) return 'Nobody has an account in this team. A member gets one with their first mint.'
+  if (total === 0) return 'No accounts yet. Members appear here after they mint their first password.'
   const people = total === 1 ? '1 person' : `${total.toLocaleString('en')} people`
   return `${withAccess.toLocaleString('en')} of ${people} ${withAccess === 1 ? 'has' : 'have'} access.`
 }
@@ -122,7 +122,7 @@ function PersonRow({ account }: { readonly account: Credential }) {
       <td data-label="Changed" class="nowrap">
         <When at={at} />
       </td>
-      <td data-label="Ends" class="nowrap">
+      <td data-label="Expires" class="nowrap">
         <When at={expiresAt} />
       </td>
       <td data-label="Reason" class="prose">

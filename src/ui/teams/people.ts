@@ -8,13 +8,13 @@ export const hasTeamsName = ({ metadata, spec }: Credential): boolean => spec.te
 export const isWholeTeam = (credential: Credential): boolean =>
   hasTeamsName(credential) && credential.spec.person === undefined
 
-/** Such as `orders.analysts.jane-5d1c09e7`. Nobody can mint it by that name. */
+/** Such as `orders.analysts.jane-5d1c09e7`. It cannot be minted by that name. */
 export const hasPersonsName = (credential: Credential): boolean =>
   credential.spec.team !== undefined && !hasTeamsName(credential)
 
 const { compare } = new Intl.Collator('en', { numeric: true })
 
-/** The accounts of a team's people, in the order of the people's names. `listed` are those of the team's namespace. */
+/** The accounts of a team's members, sorted by person. `listed` holds the Credentials in the namespace of the team. */
 export const findPeople = (listed: readonly Credential[], team: string): readonly Credential[] =>
   listed
     .filter((credential) => credential.spec.team === team && hasPersonsName(credential))

@@ -42,7 +42,7 @@ test("after somebody else's mint, the account has changed", async () => {
 test("a conflict that is not a change shows the server's message", async () => {
   const { explainMint } = await showAccount('admin', { immutable: true })
   expect(await explainMint()).toEqual({
-    title: 'The mint failed',
+    title: 'Failed to mint the password',
     advice: 'Nothing was changed.',
     detail: expect.stringContaining('is immutable'),
   })
@@ -51,7 +51,7 @@ test("a conflict that is not a change shows the server's message", async () => {
 test('a viewer learns which right is missing', async () => {
   const { explainMint } = await showAccount('viewer')
   expect(await explainMint()).toMatchObject({
-    title: 'You may not mint this password',
+    title: 'You don’t have permission to mint this password',
     advice: expect.stringContaining('credentials/mint'),
   })
 })
@@ -75,15 +75,15 @@ const ANSWERS = {
 }
 
 test.each([
-  ['no answer', 'The answer was lost', 'The old password may be gone'],
-  ["a proxy's 502", 'The answer was lost', 'revoke again'],
-  ['OutcomeUnknown', 'The answer was lost', 'revoke again'],
-  ["a proxy's redirect", 'Your sign-in has expired', 'Nothing was changed'],
-  ["a proxy's 403", 'Your sign-in has expired', 'Nothing was changed'],
-  ['Unauthenticated', 'Your sign-in has expired', 'Nothing was changed'],
-  ['Forbidden', 'You may not revoke this password', 'credentials/revoke'],
-  ['CredentialChanged', 'The account has changed', 'read the history'],
-  ['Overloaded', 'The revoke failed', 'Nothing was changed. Try again'],
+  ['no answer', 'The result is unknown', 'The old password might still be valid'],
+  ["a proxy's 502", 'The result is unknown', 'revoke again'],
+  ['OutcomeUnknown', 'The result is unknown', 'revoke again'],
+  ["a proxy's redirect", 'Your session has expired', 'Nothing was changed'],
+  ["a proxy's 403", 'Your session has expired', 'Nothing was changed'],
+  ['Unauthenticated', 'Your session has expired', 'Nothing was changed'],
+  ['Forbidden', 'You don’t have permission to revoke this password', 'credentials/revoke'],
+  ['CredentialChanged', 'The account has changed', 'check the history'],
+  ['Overloaded', 'Failed to revoke the password', 'Nothing was changed. Try again'],
 ] as const)('for a revoke, %s means "%s"', async (answer, title, advice) => {
   const words = explainWrite(
     await failureOf(apiOver(ANSWERS[answer]).revoke(credential())),
@@ -91,19 +91,19 @@ test.each([
     'proxy',
   )
   expect(words).toMatchObject({ title, advice: expect.stringContaining(advice) })
-  expect(words.needsSignIn ?? false).toBe(title === 'Your sign-in has expired')
+  expect(words.needsSignIn ?? false).toBe(title === 'Your session has expired')
 })
 
 test.each([
-  ['no answer', 'proxy', 'mintonce cannot be reached', 'Check your connection'],
-  ['no answer', 'kubeconfig', 'mintonce cannot be reached', 'mintonce ui is still running'],
-  ['no answer', 'sandbox', 'mintonce cannot be reached', 'npm run dev is still running'],
-  ['Overloaded', 'proxy', 'mintonce cannot answer', 'keeps trying'],
-  ["a proxy's redirect", 'proxy', 'Your sign-in has expired', 'Sign in again'],
-  ['Unauthenticated', 'kubeconfig', 'The cluster does not accept your login', 'kubectl works'],
-  ['Forbidden', 'proxy', 'You may not see accounts', 'by its name'],
+  ['no answer', 'proxy', 'Cannot connect to mintonce', 'Check your connection'],
+  ['no answer', 'kubeconfig', 'Cannot connect to mintonce', 'mintonce ui is still running'],
+  ['no answer', 'sandbox', 'Cannot connect to mintonce', 'npm run dev is still running'],
+  ['Overloaded', 'proxy', 'mintonce is unavailable', 'Retrying automatically'],
+  ["a proxy's redirect", 'proxy', 'Your session has expired', 'Sign in again'],
+  ['Unauthenticated', 'kubeconfig', 'The cluster rejected your credentials', 'kubectl works'],
+  ['Forbidden', 'proxy', 'You don’t have permission to view accounts', 'by name'],
   ['CredentialNotFound', 'proxy', 'Cannot find accounts', 'Check the name'],
-  ["a proxy's 404", 'kubeconfig', 'Cannot find accounts', 'does not serve them'],
+  ["a proxy's 404", 'kubeconfig', 'Cannot find accounts', 'not available in the cluster'],
 ] as const)(
   'for a read, %s with the caller from the %s means "%s"',
   async (answer, caller, title, advice) => {

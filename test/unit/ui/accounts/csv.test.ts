@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { toCsv } from '../../../../src/ui/accounts/csv.ts'
-import { credential, MINTED, PERSON } from '../credential.ts'
+import { credential, MINTED, PERSON, REVOKED } from '../credential.ts'
 
 test('the file has a byte order mark, a header, and a line for each account', () => {
   const minted = credential({
@@ -33,6 +33,15 @@ test.each([
 ])('the user %j is saved as %s', (user, cell) => {
   const [, line] = toCsv([credential({ spec: { user } })]).split('\r\n')
   expect(line).toBe(`"db","orders.web",${cell},"Not minted","No password","","","","","","","","","",""`)
+})
+
+test('the Password column keeps its released values where the UI uses another label', () => {
+  const csv = toCsv([
+    credential({ password: REVOKED, applied: ['True', 'Applied'] }),
+    credential({ password: MINTED, applied: ['False', 'Pending'] }),
+  ])
+  expect(csv).toContain('"Revoked","Refused"')
+  expect(csv).toContain('"Minted","Not yet"')
 })
 
 test('a line ends with the team, the person and the reason, as text', () => {

@@ -29,10 +29,10 @@ test.each<[string, string, Parts]>([
   ['Per person', 'neutral', TEAM],
   ['Not applied', 'bad', { ...TEAM, applied: ['False', 'Failed'] }],
   ['Works', 'good', { password: MINTED, applied: ['True', 'Applied'] }],
-  ['Not yet', 'waiting', { password: MINTED, applied: ['False', 'Pending'] }],
+  ['Pending', 'waiting', { password: MINTED, applied: ['False', 'Pending'] }],
   ['Not applied', 'bad', { password: MINTED, applied: ['False', 'Failed'] }],
   ['Not reported', 'neutral', { password: MINTED, applied: ['Unknown', 'NotReported'] }],
-  ['Refused', 'neutral', { password: REVOKED, applied: ['True', 'Applied'] }],
+  ['Rejected', 'neutral', { password: REVOKED, applied: ['True', 'Applied'] }],
   [
     'In the Secret',
     'waiting',

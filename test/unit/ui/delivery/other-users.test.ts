@@ -23,7 +23,7 @@ test('the file has the stray users and the other users, as text', () => {
 test('the last row counts the users that the status does not name', () => {
   expect(linesOf({ otherUsers: { count: 4, names: ['app'] } }).slice(1)).toEqual([
     '"db","orders","app","Other",""',
-    '"db","orders","","Other","The status does not name 3 more users."',
+    '"db","orders","","Other","3 more users not listed."',
     '',
   ])
 })

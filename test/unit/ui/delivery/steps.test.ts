@@ -28,13 +28,13 @@ const statesOf = (each: Login) =>
 
 test.each<[Reason, Login['status'], string]>([
   ['WaitingForAccount', {}, 'Mint a new password'],
-  ['WaitingForEngine', { delivering: NEW }, 'Wait until the database accepts it'],
-  ['EngineRefuses', { delivering: NEW, retiring: OLD }, 'Wait until the database accepts it'],
-  ['SecretUnusable', {}, 'Write it into the application’s Secret'],
-  ['WaitingForPods', { retiring: OLD }, 'Wait until the application has moved to it'],
-  ['Overlapping', { retiring: OLD }, 'Wait until the application has moved to it'],
-  ['CallFailed', { retiring: OLD }, 'Wait until the application has moved to it'],
-  ['WaitingForSessions', { retiring: OLD }, 'Wait until the old account has no sessions'],
+  ['WaitingForEngine', { delivering: NEW }, 'Wait for the database to accept it'],
+  ['EngineRefuses', { delivering: NEW, retiring: OLD }, 'Wait for the database to accept it'],
+  ['SecretUnusable', {}, 'Update the application’s Secret'],
+  ['WaitingForPods', { retiring: OLD }, 'Wait for the application to switch'],
+  ['Overlapping', { retiring: OLD }, 'Wait for the application to switch'],
+  ['CallFailed', { retiring: OLD }, 'Wait for the application to switch'],
+  ['WaitingForSessions', { retiring: OLD }, 'Wait for old sessions to close'],
   ['WaitingForEngine', { retiring: OLD }, 'Revoke the old password'],
 ])('with the reason %s and %j, the current step is "%s"', (reason, status, title) => {
   const current = listSteps(login(reason, status)).filter(({ state }) => state === 'current')
@@ -57,7 +57,7 @@ test.each([
   ['Delivered', 'good', login('Delivered')],
   ['Waiting for pods', 'waiting', login('WaitingForPods')],
   ['Rotation blocked', 'bad', login('RotationBlocked', { conditions: STALLED })],
-  ['Not seen yet', 'waiting', login('Delivered', { observedGeneration: 1 })],
+  ['Not reconciled', 'waiting', login('Delivered', { observedGeneration: 1 })],
 ])('a Login is shown as "%s" (%s)', (label, tone, each) => {
   expect(describeReadiness(each)).toEqual({ label, tone })
 })

@@ -7,29 +7,29 @@ function wordsOfRevoke(shown: ReturnType<typeof credential>): readonly string[] 
 }
 
 const LOSS =
-  'This ends the password that jane minted 1 day ago. It stops working for the user jane_analysts once the database has applied the change.'
+  'This revokes the password that jane minted 1 day ago. It will stop working for user jane_analysts once the database applies the change.'
 
 test("a revoke of a team's name says that only the caller's password ends", () => {
   expect(wordsOfRevoke(credential({ ...OWN, password: MINTED }))).toEqual([
     'Revoke your password for orders.analysts',
-    `${LOSS} The other people in the team keep their passwords.`,
-    'You have revoked your password for orders.analysts',
+    `${LOSS} Other team members are not affected.`,
+    'Revoked your password for orders.analysts',
   ])
 })
 
 test("a revoke of a person's account does not call it the caller's", () => {
   expect(wordsOfRevoke(credential({ ...PERSON, password: MINTED }))).toEqual([
-    'Revoke the password of orders.analysts.jane-5d1c09e7',
+    'Revoke the password for orders.analysts.jane-5d1c09e7',
     LOSS,
-    'You have revoked orders.analysts.jane-5d1c09e7',
+    'Revoked the password for orders.analysts.jane-5d1c09e7',
   ])
 })
 
 test.each([
-  ['bcrypt', 'True', 'knows of no password'],
+  ['bcrypt', 'True', 'no known valid password'],
   ['bcrypt', 'False', 'may still work'],
   ['bcrypt', 'Unknown', 'may still work'],
-  ['plaintext', 'True', 'Secret logs in'],
+  ['plaintext', 'True', 'Secret is still valid'],
 ] as const)('a revoked %s account whose condition is %s: %s', (format, status, says) => {
   const shown = credential({ spec: { format }, password: REVOKED, applied: [status, 'Any'] })
   expect(describeLoss('revoke', shown, NOW)).toContain(says)

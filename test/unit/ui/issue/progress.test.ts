@@ -16,17 +16,17 @@ test.each<[string, string, Parts]>([
   ['good', 'The password works', { applied: WORKS }],
   ['waiting', 'Waiting for the database', { applied: ['False', 'Pending'] }],
   ['bad', 'Not applied', { applied: ['False', 'Failed'] }],
-  ['neutral', 'Stored, but nothing reports when it takes effect', { applied: ['Unknown', 'NotReported'] }],
-  ['neutral', 'Stored, but nothing reports when it takes effect', {}],
-  ['bad', 'The password’s time is over', { applied: WORKS, password: { ...OURS, overdue: true } }],
+  ['neutral', 'Stored, but the engine does not report its status', { applied: ['Unknown', 'NotReported'] }],
+  ['neutral', 'Stored, but the engine does not report its status', {}],
+  ['bad', 'The password has expired', { applied: WORKS, password: { ...OURS, overdue: true } }],
 ])('after a mint, the mark is %s and says "%s"', (tone, label, parts) => {
   expect(describeProgress(mint, later(parts))).toMatchObject({ tone, label })
 })
 
 test.each([
-  ['a mint in the same second', { ...OURS, id: 'third', by: 'omar' }, 'Replaced since', 'by omar'],
-  ['a revoke', { ...OURS, origin: 'Revoked', id: 'third', by: 'omar' }, 'Revoked since', 'by omar'],
-  ['a change from outside', { origin: 'Migrated' }, 'Replaced since', undefined],
+  ['a mint in the same second', { ...OURS, id: 'third', by: 'omar' }, 'Replaced afterward', 'by omar'],
+  ['a revoke', { ...OURS, origin: 'Revoked', id: 'third', by: 'omar' }, 'Revoked afterward', 'by omar'],
+  ['a change from outside', { origin: 'Migrated' }, 'Replaced afterward', undefined],
 ])('after %s, the mark does not turn green', (_, password, label, detail) => {
   expect(describeProgress(mint, later({ password, applied: WORKS }))).toEqual({ tone: 'bad', label, detail })
 })
@@ -35,7 +35,7 @@ test('an applied revoke says that the old password is refused', () => {
   const revoked = later({ password: { ...OURS, origin: 'Revoked' }, applied: WORKS })
   expect(describeProgress({ ...mint, verb: 'revoke' }, revoked)).toEqual({
     tone: 'good',
-    label: 'The old password is refused',
+    label: 'The old password is rejected',
     detail: 'why',
   })
 })

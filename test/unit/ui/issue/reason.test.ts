@@ -10,7 +10,7 @@ test('only a mint needs a reason, and only if the Credential says so', () => {
 })
 
 test('an empty reason is refused only if one is required', () => {
-  expect(checkReason('', true)).toBe('This account needs a reason for each mint.')
+  expect(checkReason('', true)).toBe('A reason is required to mint this password.')
   expect(checkReason('', false)).toBeUndefined()
 })
 

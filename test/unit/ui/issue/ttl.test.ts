@@ -3,16 +3,16 @@ import { offerTtls } from '../../../../src/ui/issue/ttl.ts'
 
 test('without a limit, the first choice has no deadline', () => {
   expect(offerTtls(undefined).slice(0, 2)).toEqual([
-    { seconds: undefined, label: 'No deadline' },
+    { seconds: undefined, label: 'No expiry' },
     { seconds: 30 * 86_400, label: '30 days' },
   ])
 })
 
 test('a limit comes first, and only shorter lifetimes follow it', () => {
   expect(offerTtls(8 * 3600)).toEqual([
-    { seconds: 8 * 3600, label: '8 hours (the longest allowed)' },
+    { seconds: 8 * 3600, label: '8 hours (maximum)' },
     { seconds: 3600, label: '1 hour' },
     { seconds: 900, label: '15 minutes' },
   ])
-  expect(offerTtls(90)).toEqual([{ seconds: 90, label: '90 seconds (the longest allowed)' }])
+  expect(offerTtls(90)).toEqual([{ seconds: 90, label: '90 seconds (maximum)' }])
 })
