@@ -134,7 +134,7 @@ export function readWebhookHosts(read: VariableReader): WebhookHosts {
   const name = 'MINTONCE_WEBHOOK_HOSTS'
   const hosts = read.list(name, CLUSTER_SERVICES).map((host) => host.toLowerCase())
   if (hosts.length === 0 || !hosts.every((host) => HOST.test(host)))
-    read.reject(name, 'must be host names, or suffixes of them such as .svc, separated by commas')
+    read.reject(name, 'must be a comma-separated list of hostnames or domain suffixes such as .svc')
   return hosts
 }
 

@@ -3,4 +3,4 @@
  * server connection again once the user is unlocked. `clientHost` is the AccountSet's `spec.server.clientHost`.
  */
 export const adviseOnPooler = (clientHost: string): string =>
-  `If ${clientHost} is a connection pooler, restart it: its idle clients stay connected and can regain access after the next mint`
+  `If ${clientHost} is a connection pooler, restart it: its idle clients stay connected and can regain access when a new password is minted`

@@ -139,7 +139,7 @@ function readExpiration(spec: unknown, { name, isRevoke }: PathObject): Result<n
   const seconds = readSeconds(spec, 'expirationSeconds', name, MIN_SECONDS, MAX_SECONDS)
   if (!seconds.ok || seconds.value === undefined) return seconds
   const reject = (message: string) => invalid(name, 'spec.expirationSeconds', message)
-  if (isRevoke) return reject('is only for a mint: a revoke ends the password now')
+  if (isRevoke) return reject('applies only to minting: revoking invalidates the password immediately')
   return own(spec, 'deliverTo') ? reject('cannot be combined with spec.deliverTo') : seconds
 }
 

@@ -14,8 +14,8 @@ export function warnOfTeamMint({ person }: Member): readonly string[] {
 
 /** After a leak, an administrator may believe that revoking the team name revokes every member's password. */
 export function warnOfTeamRevoke(member: Member, { name, namespace }: Target): readonly string[] {
-  const endAll = `an administrator can end the passwords of the whole team with "kubectl revoke --everyone ${name} -n ${namespace}"`
-  if (member.secret) return [`this ends only your own password: ${endAll}`]
+  const endAll = `an administrator can revoke the passwords of the whole team with "kubectl revoke --everyone ${name} -n ${namespace}"`
+  if (member.secret) return [`this revokes only your own password: ${endAll}`]
   // The caller may have minted under an earlier name.
   return [`you have no password in this team, so nothing was revoked: ${endAll}`, ...warnOfTeamMint(member)]
 }
@@ -57,7 +57,7 @@ export async function checkRevoke(
     .finally(end)
   const obstacle = checked ? checked.obstacle : unread
   return {
-    warnings: obstacle ? [`the revoke is stored, but the password may still work: ${obstacle}`] : [],
+    warnings: obstacle ? [`the revocation is stored, but the password may still work: ${obstacle}`] : [],
     clientHost: checked?.report?.clientHost,
   }
 }

@@ -256,6 +256,6 @@ export const noRetries: MiddlewareHandler<Env> = async (c, next) => {
   if (sent === undefined) return next()
   return reject(c, {
     reason: 'request_malformed',
-    message: `${sent} is not supported: every mint is a new password; send spec.preconditions in the body instead`,
+    message: `${sent} is not supported: every mint request generates a new password; send spec.preconditions in the body instead`,
   })
 }

@@ -108,7 +108,7 @@ const ERRORS: { readonly [R in Failure['reason']]: Row<R> } = {
   expiry_unavailable: ({ name, why }, group) => ({
     code: 422,
     reason: 'Invalid',
-    message: `nothing was minted, because the password would not end at its deadline: ${why}`,
+    message: `nothing was minted, because the password would not be revoked at its expiry time: ${why}`,
     details: about(name, group),
   }),
   secret_foreign: ({ name, secret, why, advice = 'delete it to mint' }, group) =>
@@ -120,7 +120,7 @@ const ERRORS: { readonly [R in Failure['reason']]: Row<R> } = {
     conflict(`Secret "${secret}" is being deleted: try again when it is gone`, about(name, group)),
   secret_immutable: ({ name, secret }, group) =>
     conflict(
-      `Secret "${secret}" is immutable: delete it, and a mint creates a new one; if it declares its own account, create it again without "immutable"`,
+      `Secret "${secret}" is immutable: delete it, and minting will create a new one; if it declares its own account, recreate it without "immutable"`,
       about(name, group),
     ),
   definition_wrong: ({ definition, field, problem }) =>
@@ -149,13 +149,13 @@ const ERRORS: { readonly [R in Failure['reason']]: Row<R> } = {
     const changed = dryRun ? 'would change' : 'changed'
     const outcome = dryRun ? 'nothing was stored' : `nobody has the password of credential ${name} now`
     return internal(
-      `an admission plug-in ${changed} the value or deadline of Secret "${secret}" on its way into the cluster: ${outcome}; exempt account Secrets from that plug-in, then mint again`,
+      `an admission plugin ${changed} the value or expiry time of Secret "${secret}": ${outcome}; exempt account Secrets from that plugin, then mint again`,
       about(name, group),
     )
   },
   outcome_unknown: ({ name, leftoverDeleted }, group) =>
     internal(
-      `the answer to the write was lost: the password of credential ${name} may have been replaced${leftoverDeleted ? ', and the Secret of an earlier release may have been deleted' : ''}; mint again: the newest password is the one that counts`,
+      `the response to the write was lost: the password of credential ${name} may have been replaced${leftoverDeleted ? ', and the Secret of an earlier release may have been deleted' : ''}; mint again: only the latest password is valid`,
       about(name, group),
     ),
 
@@ -192,8 +192,8 @@ const ERRORS: { readonly [R in Failure['reason']]: Row<R> } = {
   kube_forbidden: (failure) => {
     const { call, mayBeRestart } = failure
     const advice = adviseOnPermissions(failure)
-    const doubt = mayBeRestart ? 'the API server may be restarting, so try again. If this lasts: ' : ''
-    return internal(`the Kubernetes API does not let this function ${call}: ${doubt}${advice}`)
+    const doubt = mayBeRestart ? 'the API server may be restarting, so try again. If the problem persists: ' : ''
+    return internal(`the Kubernetes API does not allow the mint service to ${call}: ${doubt}${advice}`)
   },
   kube_quota_exceeded: ({ quota }) => internal(`resource quota ${quota} is exceeded`),
   kube_namespace_terminating: ({ namespace }) => internal(`namespace ${namespace} is being terminated`),
@@ -201,15 +201,15 @@ const ERRORS: { readonly [R in Failure['reason']]: Row<R> } = {
   kube_invalid: ({ call }) =>
     call.startsWith('list ')
       ? badRequest(
-          `the Kubernetes API refused to ${call}: check the selectors and the limit, or list again without continue`,
+          `the Kubernetes API rejected the request to ${call}: check the selectors and the limit, or list again without continue`,
         )
-      : internal(`the Kubernetes API refused to ${call}: what this function sent was not valid`),
+      : internal(`the Kubernetes API rejected the request to ${call}: the mint service sent an invalid request`),
   kube_expired: () =>
     expired('the resourceVersion or the continue parameter is too old: start the list again without it'),
   kube_overloaded: ({ retryAfterSeconds = 1 }) =>
     retryAfter(retryAfterSeconds, 'the Kubernetes API is overloaded: try again later'),
   kube_unauthenticated: () =>
-    internal('the Kubernetes API refused the credentials of this function: check its ServiceAccount token'),
+    internal('the Kubernetes API rejected the credentials of the mint service: check its ServiceAccount token'),
   kube_not_served: ({ groupVersion }) =>
     internal(`the Kubernetes API does not serve ${groupVersion}: it is not installed in this cluster`),
   kube_error: ({ call, code }) =>
@@ -228,7 +228,7 @@ function adviseOnPermissions({
   isForPerson,
 }: Extract<KubeFailure, { reason: 'kube_forbidden' }>): string {
   if (isForPerson)
-    return 'a first mint in a team needs the ClusterRole mintonce:people of deploy/operator, bound in this namespace: an administrator can run "mintonce doctor" for the command'
+    return 'creating the account of a team member requires the ClusterRole mintonce:people from deploy/operator to be bound in this namespace: an administrator can run "mintonce doctor" to get the command'
   return closedNamespace
     ? `mintonce is not installed for namespace "${closedNamespace}"; an administrator can bind the ClusterRole mintonce:accounts to its ServiceAccount there`
     : 'check its ClusterRole and admission policies'
@@ -253,10 +253,10 @@ function rejectedWrite(cause: KubeFailure, name: string, group: string): StatusA
       return tooManyRequests('the Kubernetes API is overloaded: nothing was stored, mint again later')
     case 'kube_invalid':
       return internal(
-        `the Kubernetes API or a policy of the cluster refused to ${cause.call}; nothing was stored`,
+        `the Kubernetes API or a cluster policy rejected the request to ${cause.call}; nothing was stored`,
       )
     case 'kube_expired':
-      return internal('the Kubernetes API refused the write (code 410); nothing was stored')
+      return internal('the Kubernetes API rejected the write (code 410); nothing was stored')
     default:
       return toStatus(cause, group)
   }

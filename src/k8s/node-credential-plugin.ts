@@ -40,7 +40,7 @@ export async function runCredentialPlugin(
   { cluster, mayPrompt, signal }: RunOptions,
 ): Promise<PluginCredential> {
   const { command, apiVersion = 'client.authentication.k8s.io/v1', installHint } = plugin
-  const failure = (what: string) => new Error(`the credential plug-in ${command} ${what}`)
+  const failure = (what: string) => new Error(`the credential plugin ${command} ${what}`)
   const interactive = mayPrompt && isatty(0) && plugin.interactiveMode !== 'Never'
   const spec = { interactive, ...(plugin.provideClusterInfo && { cluster }) }
   const child = spawn(command, plugin.args ?? [], {

@@ -95,7 +95,7 @@ function requestMetrics(registry: Registry): Pick<Metrics, 'request' | 'applied'
   // A series of `requests` first appears with the value 1, so an alert would miss its first increase.
   const failedMints = new Counter({
     name: 'mintonce_failed_mints_total',
-    help: 'Mints answered with a status of 500 or more.',
+    help: 'Mint requests that failed with a status of 500 or higher.',
     registers,
   })
   const durations = new Histogram({
@@ -156,22 +156,22 @@ function stateMetrics(
     return sources
   }
   const open = {
-    waits: polled('mintonce_open_waits', 'Mints and revokes that wait for an engine.'),
+    waits: polled('mintonce_open_waits', 'Mint and revoke requests that are waiting for an engine.'),
     watches: polled('mintonce_open_watches', 'Watches of Credentials.'),
   }
   const overduePasswords = gauge(
     'mintonce_overdue_passwords',
-    'Passwords past their deadline that a look has found and not revoked yet.',
+    'Expired passwords that a scan has found but not yet revoked.',
   )
   const lastScan = gauge(
     'mintonce_expiry_last_look_timestamp_seconds',
-    'When a look for overdue passwords last covered every namespace.',
+    'When a scan for overdue passwords last covered every namespace.',
   )
   gauge('mintonce_expiry_info', 'Always 1: MINTONCE_EXPIRY is a label.', 'mode').set({ mode: expiry }, 1)
-  const ends = polled('mintonce_certificate_end_timestamp_seconds', 'When a certificate ends.', 'certificate')
+  const ends = polled('mintonce_certificate_end_timestamp_seconds', 'When a certificate expires.', 'certificate')
   const lifetimes = polled(
     'mintonce_certificate_lifetime_seconds',
-    'How long a certificate lasts in all.',
+    'The total validity period of a certificate.',
     'certificate',
   )
   gauge('mintonce_build_info', 'Always 1: the version is a label.', 'version').set({ version }, 1)

@@ -330,7 +330,7 @@ describe('without kubectl', () => {
     ['a missing token file', { user: { tokenFile: '/nowhere' } }, 2, '/nowhere'],
     ['a token with a line break', { user: { token: `${PASSWORD}\nx` } }, 2, 'INVALID_CHAR'],
     ['a token for another http:// host', { cluster: { server: 'http://kube.localhost:1' } }, 2, 'https://'],
-    ['a failed login', { user: login('exit 4', '/bin/sh') }, 3, 'plug-in /bin/sh failed'],
+    ['a failed login', { user: login('exit 4', '/bin/sh') }, 3, 'plugin /bin/sh failed'],
     ['an untrusted server', { cluster: { 'certificate-authority': '' } }, 1, 'certificate'],
     ['a closed port', { cluster: { server: 'https://127.0.0.1:1' } }, 7, 'ECONNREFUSED'],
   ])('nothing is sent with %s', async (_what, setup, code, said) => {

@@ -114,7 +114,7 @@ test('a revoke before her first mint does not say "revoked"', async () => {
   expect(await asMaria('kubectl revoke -n db orders.analysts')).toEqual({
     code: 0,
     stdout: 'credential/orders.analysts unchanged: maria@example.org has no password in this team\n',
-    stderr: expect.stringMatching(/^Warning: you have no password .* an administrator can end .*\n$/),
+    stderr: expect.stringMatching(/^Warning: you have no password .* an administrator can revoke .*\n$/),
   })
 })
 

@@ -35,7 +35,7 @@ function chooseTtl(
   const seconds = requested ?? limit.seconds
   if (seconds && account.declaration.kind === 'CredentialTemplate') {
     const why =
-      "the platform keeps the record of a CredentialTemplate's account, and has no field for a deadline"
+      "the platform manages the record of a CredentialTemplate account, which has no field for an expiry time"
     return fail({ reason: 'expiry_unavailable', name, why })
   }
   return ok(seconds)

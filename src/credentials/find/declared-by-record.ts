@@ -36,7 +36,7 @@ export function declaredByRecord(secret: StoredSecret, isClaimed: boolean): Acco
     { ...last, format, isHtpasswd: last.isHtpasswd ?? false },
     identifyDeclarer(secret) === 'template' ? writeTemplateRecord : writeRecord,
   )
-  const warning = `the account's declaration is invalid or has changed, so this replaces what was last written, a ${format.name} value in the key ${last.key}: check that the old password is refused`
+  const warning = `the account's declaration is invalid or has changed, so this replaces what was last written, a ${format.name} value in the key ${last.key}: check that the old password is rejected`
   return { ...account, warnings: [warning, ...account.warnings] }
 }
 

@@ -135,7 +135,7 @@ function keyProblems(secret: Secret, username = 'user') {
     template !== undefined && findTemplateProblem(template, username),
     template !== undefined &&
       secret.type === BASIC_AUTH &&
-      `a template needs the type Opaque: a reader of a ${BASIC_AUTH} Secret would take the whole text for the password`,
+      `a template needs the type Opaque: consumers of a ${BASIC_AUTH} Secret would use the whole text as the password`,
   ]
 }
 

@@ -123,7 +123,7 @@ function hasLostTemplate({ key, isTemplated, isHtpasswd }: Account, secret: Stor
 
 /** A server would reject a file with only the value, and keep its old password. */
 function rejectBareValue({ metadata }: StoredSecret): Result<never> {
-  const message = `the key was last written with the annotation ${TEMPLATE}: add it again, or mint to write the value alone`
+  const message = `the key was last written with the annotation ${TEMPLATE}: add it again, or mint to write only the value`
   const name = credentialNamedBy(metadata.name) ?? metadata.name
   return fail({ reason: 'account_invalid', name, causes: [{ reason: 'FieldValueRequired', message }] })
 }

@@ -39,7 +39,7 @@ export function checkConsent(
   const isPlainRevoke = operation === 'Revoke' && deliverTo === undefined
   if (named === deliverTo || isPlainRevoke) return ok([])
   if (operation === 'Mint' && force) {
-    const warning = `Login "${named}" gets the password of this account, and will replace this password`
+    const warning = `Login "${named}" manages the password of this account and will replace it`
     return ok(named && isLoginName(named) ? [warning] : [])
   }
   const message = describeMismatch(`Secret "${name}${SECRET_SUFFIX}"`, existing, named, deliverTo)
@@ -65,6 +65,6 @@ function describeMismatch(
     : `remove the annotation ${DELIVER_TO}`
   const takeOver = set ? `set deliverTo of its entry in AccountSet "${set}"` : `set ${annotation}`
   return deliverTo === undefined
-    ? `Login "${named}" gets the password of this account, and a mint would lock its application out: to rotate, change spec.rotation.request of the Login; to mint anyway, use kubectl mint --force or spec.force; if the Login is gone, ${withdraw}`
+    ? `Login "${named}" manages the password of this account, and minting would lock its application out: to rotate, change spec.rotation.request of the Login; to mint anyway, use kubectl mint --force or spec.force; if the Login is gone, ${withdraw}`
     : `${secret} names Login "${named}", not "${deliverTo}": use another account, or ${takeOver} to take this one over`
 }

@@ -93,7 +93,7 @@ function describeStrays(
   if (values.length > MAX_VALUES)
     return `the Secret has over ${MAX_VALUES} hashes, too many to search for old passwords: split it`
   const stray = strayValues(values, location, record, last).find(({ wasMinted }) => wasMinted)
-  return stray && `${describeLocation(stray)} holds a minted password: revoke to end it`
+  return stray && `${describeLocation(stray)} holds a minted password: revoke the account to invalidate it`
 }
 
 /** Unless the record says what was written, a value under another name may be this account's. */
@@ -212,8 +212,8 @@ function describeEdit(
   if (!(last.isTemplated || location.isTemplated)) return undefined
   if (decodeData(textAt(data, key)) === renderTemplate(template, username, value)) return undefined
   return location.isTemplated
-    ? `the key ${key} differs from its template, which takes effect with the next mint or revoke`
-    : `the key ${key} was written with a template, which is gone: the next mint writes the value alone`
+    ? `the key ${key} differs from its template, which takes effect with the next mint or revoke request`
+    : `the key ${key} was written with a template that has been removed: the next mint request will write only the value`
 }
 
 /** A database keeps a user that no Secret names any more. This holds until a write under that name revokes the password. */

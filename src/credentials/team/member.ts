@@ -34,7 +34,7 @@ export async function findMember(
   if (!team) return ok(undefined)
   const name = teamCredential(team)
   if (utf8(person).length > MAX_PERSON_BYTES) {
-    const message = `your user name is longer than ${MAX_PERSON_BYTES} bytes, so a team cannot record it: ask for an account instead`
+    const message = `your username is longer than ${MAX_PERSON_BYTES} bytes, so a team cannot record it: ask for an account instead`
     return fail({ reason: 'account_invalid', name, causes: [{ reason: 'FieldValueTooLong', message }] })
   }
   const { credential, username } = namePerson(team, person)
@@ -47,7 +47,7 @@ export async function findMember(
   const isSomebodyElses = secret !== undefined && (holder?.person !== person || holder.team !== name)
   if (isSomebodyElses) {
     const why = 'it has the name that yours would get, but it is not yours, and two people never share a user'
-    const advice = 'ask an administrator to look at it'
+    const advice = 'ask an administrator to investigate'
     return fail({ reason: 'secret_foreign', name, secret: secretName, why, advice })
   }
   return ok({ team, teamSecret, person, username, secretName, secret })

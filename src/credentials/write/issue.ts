@@ -154,7 +154,7 @@ async function writePassword(
 
 /** An engine keeps its password when the key is empty, so even this format needs a new value. */
 const warnOfPlaintext = (secret: string): string =>
-  `this account's format is plaintext, so the revoke has stored a new password that logs in. Anyone who can read Secret ${secret}, or a copy that an operator makes of it, still has access: to end that, disable the user in the engine`
+  `this account uses the plaintext format, so revoking stored a new password that is valid. Anyone who can read Secret ${secret}, or a copy that an operator makes of it, still has access: to remove that access, disable the user in the engine`
 
 /** A revoke, a dry run and a Login never need a reason. */
 function lacksReason(account: Account, { operation, reason, dryRun, deliverTo }: Order): boolean {
@@ -165,7 +165,7 @@ function lacksReason(account: Account, { operation, reason, dryRun, deliverTo }:
 
 function askForReason(name: string): Result<never> {
   const message =
-    'this account needs a reason for each mint: say why, as with kubectl mint --reason "INC-2041"'
+    'a reason is required to mint this password: provide one, for example with kubectl mint --reason "INC-2041"'
   const causes = [{ reason: 'FieldValueRequired', field: 'spec.reason', message }]
   return fail({ reason: 'request_invalid', name, causes })
 }

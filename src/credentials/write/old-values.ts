@@ -42,7 +42,7 @@ export async function endOldValues(
   const wasChangedOutside = record.history.length > 0 && !isIntact
   const hasOthers = operation === 'Revoke' && isHtpasswd && hasOtherUsers(data, account)
   const warnings = [
-    ended && `this also ends the password in ${describeLocation(ended)}`,
+    ended && `this also revokes the password in ${describeLocation(ended)}`,
     describeRename(record, username),
     last && describeFormatChange(last.format, format.name),
     wasChangedOutside &&
@@ -83,7 +83,7 @@ async function overwrite(
 function describeFormatChange(from: string, to: string): string | undefined {
   const hasChanged = formats.has(from) && formats.has(to) && from !== to
   if (!hasChanged) return undefined
-  return `the format has changed from ${from} to ${to}: check that the old password is refused`
+  return `the format has changed from ${from} to ${to}: check that the old password is rejected`
 }
 
 /** After a rename to a new user, the old line is still the account's, even if somebody has replaced its hash. */

@@ -60,7 +60,7 @@ function ifDeliverable(
     ? account.existing.is !== 'absent'
     : account.existing.is === 'ours' && problems.every(({ dependsOnChart }) => dependsOnChart)
   if (!mayWrite) return fail({ reason: 'account_invalid', name: toCredentialName(name), causes })
-  const result = isRevoke ? 'the old password is refused' : 'the new password works'
+  const result = isRevoke ? 'the old password is rejected' : 'the new password works'
   const warnings = causes.map((cause) => `check that ${result}: ${describeCause(cause)}`)
   return ok({ ...account, warnings: [...account.warnings, ...warnings] })
 }
@@ -84,7 +84,7 @@ export function buildAccount(
     isUndeclared,
   }
   const existing = classifySecret(secret, username, uid)
-  const undeclared = `user ${JSON.stringify(username)} has no valid declaration, so the engine may no longer read its Secret: check that the old password is refused`
+  const undeclared = `user ${JSON.stringify(username)} has no valid declaration, so the engine may no longer read its Secret: check that the old password is rejected`
   return {
     username,
     format,

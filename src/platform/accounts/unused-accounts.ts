@@ -29,10 +29,10 @@ export async function warnOfUnusedAccount(
   ])
   const secret = `Secret ${legacyNameOf(served)}`
   const user = `user ${JSON.stringify(account.username)}`
-  const effect = isRevoke ? 'this revoke has no effect' : 'the new password does not work'
+  const effect = isRevoke ? 'revoking has no effect' : 'the new password does not work'
   const warnings: string[] = []
   if (!hasLegacy.ok) {
-    const toCheck = isRevoke ? 'the old password is refused' : 'the new password works'
+    const toCheck = isRevoke ? 'the old password is rejected' : 'the new password works'
     warnings.push(
       `${secret} could not be read, and may hold an old password for ${user}: check that ${toCheck}`,
     )
@@ -64,7 +64,7 @@ export function findLegacyPasswords(
   if (held.length === 0) return []
   return [
     {
-      problem: `Secret ${legacyNameOf(served)} still holds a password for ${listUsers(held)}. ${UNLESS}, a minted password does not work, and a revoke has no effect`,
+      problem: `Secret ${legacyNameOf(served)} still holds a password for ${listUsers(held)}. ${UNLESS}, a minted password does not work and revoking has no effect`,
       remedy: `switch to a chart that reads them (${GUIDE}), and finish the conversion (docs/platform/converting.md)`,
     },
   ]

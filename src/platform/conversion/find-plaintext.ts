@@ -76,7 +76,7 @@ export function lastAppliedNotes(
   }
   const spec = own(parseJson(textAt(release.metadata.annotations, LAST_APPLIED) ?? ''), 'spec')
   if (isObject(spec) && passwordsInValues(rules, { ...release, spec }).length > 0) {
-    notes.push(`HelmRelease ${quoteName(release.metadata.name)} ${problem}: remove it by hand`)
+    notes.push(`HelmRelease ${quoteName(release.metadata.name)} ${problem}: remove it manually`)
   }
   return notes
 }

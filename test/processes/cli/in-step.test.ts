@@ -75,7 +75,7 @@ describe('sweep and adopt as commands', () => {
       const { code, stderr } = await run(false)
       expect(code).toBe(1)
       expect(stderr).toMatch(
-        /^mintonce: cannot log in as one-user: the credential plug-in sh failed.*not logged in/s,
+        /^mintonce: cannot log in as one-user: the credential plugin sh failed.*not logged in/s,
       )
     },
   )

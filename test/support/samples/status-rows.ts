@@ -27,7 +27,7 @@ export const kubeTable = [
   row('kube_invalid', 400, /list Secrets.*continue/, { call: 'list Secrets' }),
   row('kube_expired', 410, 'start the list again'),
   row('kube_overloaded', 429, 'overloaded', { retryAfterSeconds: 7 }),
-  row('kube_unauthenticated', 500, 'credentials of this function'),
+  row('kube_unauthenticated', 500, 'credentials of the mint service'),
   row('kube_not_served', 500, /flux\/v2.*not installed/, { groupVersion: 'flux/v2' }),
   ...[302, 500, 504].map((code) => row('kube_error', 500, call, { call, code })),
   ...[502, 503].map((code) => row('kube_error', 503, `code ${code}`, { call, code })),

@@ -52,7 +52,7 @@ test('a read of the AccountSet that hangs ends in a warning', async () => {
 })
 
 test.each([
-  ['plaintext', /new password that logs in. Anyone who can read Secret tenant-acme\/web\.account/],
+  ['plaintext', /new password that is valid. Anyone who can read Secret tenant-acme\/web\.account/],
   ['scram-sha-256', /^$/],
 ])('only a revoke warns of the format, and only if it is plaintext: %s', async (format, says) => {
   const cluster = await syncCluster()

@@ -143,7 +143,7 @@ describe('an exec plug-in', () => {
     [{ command: 'echo', args: [credential({ clientKeyData: 'hunter2' })] }, 'printed no ExecCredential'],
   ])('%j is named in the error', async (exec, said) => {
     const error = await ask(await connect({ exec })).catch(String)
-    expect(error).toContain(`the credential plug-in ${exec.command} ${said}`)
+    expect(error).toContain(`the credential plugin ${exec.command} ${said}`)
     expect(error).not.toContain('hunter2')
   })
 

@@ -87,7 +87,7 @@ function problemOf({ exitCode, stdout, stderr }: ExecAnswer, expected?: RegExp):
   const [, number, state] = /^ERROR (\d+) \((\w{5})\)/m.exec(stderr) ?? []
   // Class 28 of SQLSTATE: invalid authorization.
   if (state === '28000') return DENIED
-  return `its client ended with exit code ${exitCode}${number === undefined ? '' : `, error ${number}`}`
+  return `its client failed with exit code ${exitCode}${number === undefined ? '' : `, error ${number}`}`
 }
 
 /**

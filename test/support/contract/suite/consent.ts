@@ -72,7 +72,7 @@ export function consent(context: Contract): void {
       await expectMismatch(acme, 'mint', { deliverTo: '', force: false }, '--force')
       const forced = await acme.mint(WEB, sending({ deliverTo: '', force: true }))
       expect(forced.status).toBe(201)
-      expect(forced.headers.get('warning')).toMatch(/shop\/orders.*will replace this password/)
+      expect(forced.headers.get('warning')).toMatch(/shop\/orders.*will replace it/)
       for (const spec of [{}, { deliverTo: '' }, { force: true }, { deliverTo: LOGIN }]) {
         const { status, headers } = await acme.revoke(WEB, sending(spec))
         expect([status, headers.get('warning')]).toEqual([201, null])

@@ -71,7 +71,7 @@ export function deadlines({ tenant }: Contract): void {
       for (const seconds of [9, 0, -10, 10.5, '60', 2 ** 32 + 1])
         await expectRefusal(acme, asking(seconds), 'spec.expirationSeconds: must be a whole number from 10')
       await expectRefusal(acme, asking(60, { deliverTo: 'a/b' }), 'cannot be combined')
-      expect((await acme.revoke(WEB, asking(60))).body.message).toContain('is only for a mint')
+      expect((await acme.revoke(WEB, asking(60))).body.message).toContain('applies only to minting')
       expect(lifetime((await acme.mint(WEB, asking(2 ** 32))).body.status)).toBe(2 ** 32)
       expect((await acme.mint(WEB, asking(null))).body.status).not.toHaveProperty('expiresAt')
     })
@@ -108,7 +108,7 @@ export function deadlines({ tenant }: Contract): void {
     test("is refused for a template's account, whose record cannot hold it", async () => {
       const acme = await tenant()
       await render(acme)
-      await expectRefusal(acme, asking(60), 'has no field for a deadline')
+      await expectRefusal(acme, asking(60), 'has no field for an expiry time')
     })
   })
 }

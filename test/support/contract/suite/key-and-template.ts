@@ -147,7 +147,7 @@ export function keyAndTemplate({ tenant }: Contract): void {
       const { password } = (await acme.mint('web')).body.status
       await annotate(acme, 'key', 'another.acl')
       expect((await acme.mint('web')).headers.get('warning')).toContain(
-        'also ends the password in the key users.acl',
+        'also revokes the password in the key users.acl',
       )
       expect(accepts(await valueIn(acme), password)).toBe(false)
     })

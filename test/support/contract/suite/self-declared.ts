@@ -116,7 +116,7 @@ export function selfDeclared({ tenant }: Contract): void {
         const { data } = await acme.secret('site')
         expect([Object.keys(data), headers.get('warning')]).toEqual([
           ['users'],
-          expect.stringContaining('also ends the password in the line of user'),
+          expect.stringContaining('also revokes the password in the line of user'),
         ])
         expect(accepts(/^new:(\$.+)\n$/.exec(decode(data.users))?.[1] ?? '', body.status.password)).toBe(true)
       },

@@ -70,7 +70,7 @@ test('a first mint that may not create the Secret says which manifests bring tha
   const refused = await callOver(cluster, 'POST', MINT)
   expect([refused.status, refused.body.message]).toEqual([
     500,
-    expect.stringContaining('ClusterRole mintonce:people of deploy/operator'),
+    expect.stringContaining('ClusterRole mintonce:people from deploy/operator'),
   ])
 })
 

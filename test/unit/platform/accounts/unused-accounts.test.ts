@@ -22,7 +22,7 @@ const LEGACY = `${RELEASE}-credentials`
 
 describe.each([
   ['mint', 'the new password does not work'],
-  ['revoke', 'this revoke has no effect'],
+  ['revoke', 'revoking has no effect'],
 ])('a %s', (verb, effect) => {
   async function warning(): Promise<string | null> {
     const answer = await callOver(cluster, 'POST', `credentials/${RELEASE}.web/${verb}`)

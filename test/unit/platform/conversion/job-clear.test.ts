@@ -128,7 +128,7 @@ describe('the legacy Secret', () => {
 })
 
 test.each([
-  [JSON.stringify({ spec: { values: APP } }), [expect.stringContaining('remove it by hand')]],
+  [JSON.stringify({ spec: { values: APP } }), [expect.stringContaining('remove it manually')]],
   ['{"spec":{"values":{"users":{"app":{}}}}}', []],
   ['password', []],
 ])(
