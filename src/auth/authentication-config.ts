@@ -210,7 +210,7 @@ function rejectDuplicates(entries: readonly ConfigField[], key: 'url' | 'discove
   }
 }
 
-/** A misspelt issuer would silently leave the keys to discovery. */
+/** A misspelled issuer would silently leave the keys to discovery. */
 function checkKeySetUrls(
   issuers: readonly IssuerConfig[],
   { keySetUrls = new Map(), allowLoopbackHttp = false }: ParseOptions,

@@ -29,7 +29,7 @@ export interface Config {
   readonly kubeTimeoutMs: number
   readonly definitionsMaxAgeMs: number
   readonly drainMs: number
-  /** How many mints and revokes may wait for their engine at once. */
+  /** The maximum number of mint and revoke requests that can wait for an engine concurrently. */
   readonly maxWaits: number
   /** How long to wait before deleting the Secret of an undeclared account, or a seed without a release. */
   readonly graceMs: number
@@ -81,7 +81,8 @@ export async function readConfig(variables: Variables, host: Host = {}): Promise
     kubeTimeoutMs: read.whole('MINTONCE_KUBE_TIMEOUT_SECONDS', 5, 1, 24) * 1000,
     definitionsMaxAgeMs: read.whole('MINTONCE_DEFINITIONS_MAX_AGE_SECONDS', 30, 0, 30) * 1000,
     drainMs: read.whole('MINTONCE_DRAIN_SECONDS', 3, 0, 60) * 1000,
-    // Knative sets K_SERVICE, and sends a pod only 50 requests at once. Waits must leave room for revokes there too.
+    // Knative sets K_SERVICE, and sends a pod only 50 requests at once. Waiting requests must leave room for revoke
+    // requests there too.
     maxWaits: read.whole('MINTONCE_MAX_WAITS', env.K_SERVICE ? 25 : 100, 1, 150),
     graceMs: read.whole('MINTONCE_GRACE_SECONDS', 600, 1, 86_400) * 1000,
     // A process that scales to zero cannot keep a timer.
@@ -119,7 +120,7 @@ export async function readConfig(variables: Variables, host: Host = {}): Promise
   if (config.deadlineMs <= 2 * config.kubeTimeoutMs) {
     read.reject('MINTONCE_DEADLINE_SECONDS', 'must be more than twice MINTONCE_KUBE_TIMEOUT_SECONDS')
   }
-  // A misspelt variable would silently leave a default in force.
+  // A misspelled variable would silently leave a default in force.
   for (const name of read.unread())
     if (name.startsWith('MINTONCE_')) read.reject(name, 'there is no such setting')
   read.throwIfRejected()

@@ -16,7 +16,7 @@ export interface SelfSignedConfig {
   readonly lifetimeMs: number
 }
 
-/** Narrows what the cluster says about its front proxy. An empty list narrows nothing. */
+/** Restricts the front proxy configuration of the cluster. An empty list imposes no restriction. */
 export interface FrontProxyPins {
   /** SHA-256 of the CA certificates to trust, in lower-case hex. */
   readonly fingerprints: readonly string[]

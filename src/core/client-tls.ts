@@ -44,7 +44,7 @@ export interface PublicCa {
 /** Each account's Secret and Credential has a copy. This is room for about ten certificates. */
 const MAX_CA_KIB = 16
 
-/** Writes the certificates in `text` anew, so that nothing beside them is published, such as a private key. */
+/** Re-encodes the certificates in `text`, so that nothing else is published, such as a private key. */
 export function toPublicCa(text: string): PublicCa {
   const certificates = certificatesAmong(text).flatMap((base64) => fromBase64(base64) ?? [])
   if (certificates.length === 0 || !certificates.every(hasShapeOfCertificate))
@@ -61,7 +61,9 @@ const LENGTH_BYTES = new Map([
   [0x82, 2],
 ])
 
-/** Tells a certificate from a key under a wrong label. It is exactly one sequence, and its first member is a long one. */
+/**
+ * Distinguishes a certificate from a mislabeled key. It is exactly one sequence, and its first member is a long one.
+ */
 function hasShapeOfCertificate(der: Uint8Array): boolean {
   const start = 2 + (LENGTH_BYTES.get(der[1] ?? 0) ?? 0)
   const length = der.subarray(2, start).reduce((sum, byte) => sum * 256 + byte, 0)

@@ -18,7 +18,7 @@ export type Log = (level: LogLevel, event: LogEvent, fields: Readonly<Record<str
 
 export type Fetch = (request: Request) => Promise<Response>
 
-/** Takes work that nobody waits for, and keeps the process alive until it ends. */
+/** Takes background work and keeps the process alive until it finishes. */
 export type Later = (work: () => Promise<unknown>) => void
 
 /**
@@ -30,7 +30,7 @@ export interface Metrics {
   readonly request: (labels: RequestLabels, seconds: number) => void
   /** A Kubernetes API call completed, was rejected or was abandoned. */
   readonly kubeCall: (labels: KubeCallLabels, seconds: number) => void
-  /** An engine has applied a password that somebody was waiting for. */
+  /** An engine has applied a password that a caller was waiting for. */
   readonly applied: (labels: { readonly engine: string }, seconds: number) => void
   /** Called twice by a scan: with the overdue passwords that it found, and with those that it left. `at` is the API server's time. */
   readonly scanned: (result: {

@@ -25,7 +25,7 @@ export function codeOf(error: unknown): string | undefined {
   return codeOf(error.cause)
 }
 
-/** Says where an error happened, but leaves out its message, which may quote a secret. */
+/** Reports where an error occurred, but omits its message, which may quote a secret. */
 export function describeCrash(error: unknown) {
   if (!(error instanceof Error)) return { error: 'thrown value', at: [] }
   const { name, message, stack = '' } = error

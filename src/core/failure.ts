@@ -27,7 +27,7 @@ export type KubeFailure =
   | { readonly reason: 'kube_conflict' }
   /** 409 AlreadyExists on a create. */
   | { readonly reason: 'kube_exists' }
-  /** 404 with a Status on a write. (A read answers undefined instead.) */
+  /** 404 with a Status on a write. (A read returns undefined instead.) */
   | { readonly reason: 'kube_absent' }
   /** 403: our own permissions do not cover the call, or an admission plugin or webhook rejected it. */
   | {
@@ -51,9 +51,9 @@ export type KubeFailure =
   | { readonly reason: 'kube_unauthenticated' }
   /** 404 without a Status: the group version is not served. */
   | { readonly reason: 'kube_not_served'; readonly groupVersion: string }
-  /** 5xx, a redirect, or an answer that makes no sense. */
+  /** 5xx, a redirect, or an invalid response. */
   | { readonly reason: 'kube_error'; readonly call: string; readonly code: number }
-  /** No answer. `sent` is false only when the request certainly never left (the connection was refused). */
+  /** No response. `sent` is false only when the request certainly never left (the connection was refused). */
   | {
       readonly reason: 'kube_unreachable'
       readonly call: string
@@ -136,7 +136,7 @@ export type Failure =
       readonly field: string
       readonly why: string
     }
-  // How a write ended.
+  // The outcome of a write.
   | {
       readonly reason: 'write_refused'
       readonly name: string

@@ -9,7 +9,7 @@ const MAX_REASON_LENGTH = 200
 /** Control characters, line separators, half of a surrogate pair, and the marks that reorder the text around them. */
 const NOT_PLAIN_TEXT = /[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\u202a-\u202e\u2066-\u2069]/u
 
-/** Says what is wrong with a reason. The text follows the field's name. */
+/** Describes what is wrong with a reason. The text follows the field's name. */
 export function findReasonProblem(reason: string): string | undefined {
   if (reason.length > MAX_REASON_LENGTH)
     return `must have at most ${MAX_REASON_LENGTH} characters, not ${reason.length}`

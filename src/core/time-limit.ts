@@ -67,7 +67,7 @@ export const sleep = (milliseconds: number): Promise<void> =>
 /** Resolves in the next turn of the event loop, after pending requests and responses have been sent. */
 export const nextTurn = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 0))
 
-/** A sleep that others can cut short. A ring between two sleeps ends the next one at once. */
+/** An interruptible sleep. A ring between two sleeps makes the next one return immediately. */
 export function createAlarm() {
   let rung = Promise.withResolvers<void>()
   return {

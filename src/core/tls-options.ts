@@ -32,7 +32,10 @@ const MYSQL2_SSL = {
   disable: undefined,
 }
 
-/** MySQL's drivers share no spelling, and most take no URI. mysql2 takes one, and is unencrypted without this option. */
+/**
+ * MySQL drivers have no common option name, and most do not accept a URI. mysql2 does, and is unencrypted without this
+ * option.
+ */
 const mysql2: Spelling = ({ mode }) => {
   const ssl = MYSQL2_SSL[mode]
   return { ssl: ssl && encodeURIComponent(JSON.stringify(ssl)) }

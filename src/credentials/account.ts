@@ -12,7 +12,7 @@ export interface Target {
   readonly name: string
 }
 
-/** What a mint needs to know about an account, however it is declared: see `declared-by-*.ts`. */
+/** The information needed to mint a password for an account, however it is declared. See `declared-by-*.ts`. */
 export interface Account extends ValueLocation {
   readonly format: NamedFormat
   /** Set when the stored value reaches the chart as a Helm value. */
@@ -20,7 +20,7 @@ export interface Account extends ValueLocation {
   readonly application?: Application | undefined
   /** The object that declares the account. Warning events go there. */
   readonly declaration: KubeEvent['regarding']
-  /** Where the event for a mint or revoke goes, if not to the declaration. */
+  /** The object that receives the Event for minting or revoking, if it is not the declaration. */
   readonly regarding?: KubeEvent['regarding'] | undefined
   /** Set if the request names a team. The account is then the caller's own, and its Secret has another name. */
   readonly member?: Member | undefined
@@ -28,10 +28,13 @@ export interface Account extends ValueLocation {
   /** The Secret to write: the existing one with its changes if it is ours, otherwise a new one. */
   readonly secretWith: (stored: string, record: AccountRecord) => Secret
   readonly warnings: readonly string[]
-  /** Finds further warnings, about whether anything uses the Secret. It may read, so it runs beside the write. */
+  /**
+   * Finds further warnings, about whether anything uses the Secret. It may make API calls, so it runs concurrently with
+   * the write.
+   */
   readonly checkUse?: (signal: AbortSignal) => Promise<readonly string[]>
 }
 
-/** The Secret whose annotations say how long a password may live, and whether a mint needs a reason. */
+/** The Secret whose annotations set the maximum TTL and whether minting requires a reason. */
 export const secretWithRules = ({ member, existing }: Account): Secret | undefined =>
   member?.teamSecret ?? (existing.is === 'ours' ? existing.secret : undefined)

@@ -13,7 +13,7 @@ import type { StoredSecret } from '../k8s/objects.ts'
 /** Each chosen namespace has a RoleBinding of this name. */
 export const BINDING = 'mintonce:accounts'
 const CONCURRENCY = 4
-/** Informers end their watches after five to ten minutes. */
+/** Informers close their watches after five to ten minutes. */
 const IDLE_MS = 4 * 60_000
 /** Clients will not start a watch from "" or "0". */
 const OLDEST_VERSION = '1'
@@ -99,7 +99,7 @@ async function listChosen(
   return ok({ items, resourceVersion })
 }
 
-/** Informers resume a watch that just ends, and would never catch up. After an expired one, they list again. */
+/** An informer resumes a watch that simply closes, and would never catch up. An expired watch makes it list again. */
 async function* idle(ended: AbortSignal): AsyncGenerator<WatchEvent<never>> {
   const { signal, end } = timeLimit(IDLE_MS, ended)
   if (!signal.aborted) await new Promise((resolve) => signal.addEventListener('abort', resolve))

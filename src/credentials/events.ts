@@ -27,7 +27,7 @@ export const foreignEvent = (regarding: Regarding, secret: string, why: string):
   regarding,
 })
 
-/** A password that somebody may know was replaced together with the Secret of an earlier release. */
+/** A password that may be known to someone was replaced together with the Secret of an earlier release. */
 export const leftoverEvent = (regarding: Regarding, secret: string): KubeEvent => ({
   type: 'Warning',
   reason: 'AccountSecretReplaced',

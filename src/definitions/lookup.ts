@@ -42,9 +42,9 @@ interface LookupOptions {
 }
 
 /**
- * Definitions are cluster-scoped and cannot be looked up by kind: one list serves every mint of the next `maxAgeMs`.
- * Callers at the same time share one list, which no single caller's signal ends; a failure is not cached. Fails with
- * `caller_gone` for a caller whose `signal` fires before the list is there.
+ * Definitions are cluster-scoped and cannot be looked up by kind: one list serves all requests for the next `maxAgeMs`.
+ * Concurrent callers share one list, which no single caller's signal can cancel; a failure is not cached. Fails with
+ * `caller_gone` for a caller whose `signal` fires before the list arrives.
  */
 export function createDefinitionLookup({
   kube,

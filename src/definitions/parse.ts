@@ -91,7 +91,7 @@ function readSecretLabels(value: unknown): Readonly<Record<string, string>> {
   return value as Readonly<Record<string, string>>
 }
 
-/** Helm history keeps values for ever, and tenants cannot set a key that starts with `_`. */
+/** Helm history keeps values forever, and tenants cannot set a key that starts with `_`. */
 function readValuesPath(value: unknown, format: NamedFormat): string | undefined {
   const path = `${ROOT}.valuesPath`
   if (value === undefined) return undefined

@@ -19,7 +19,7 @@ export const countTenants = (accounts: readonly Declared[]): number =>
 
 const MAX_USERNAME_BYTES = 63
 
-/** Why no engine could use this username, if that is so. */
+/** Why no engine could use this username. Undefined if it is usable. */
 export function usernameProblem(username: string): string | undefined {
   if (username === '') return 'is empty'
   if (!username.isWellFormed()) return 'is not well-formed Unicode'

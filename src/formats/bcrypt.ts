@@ -2,7 +2,7 @@ import { passwordBytes } from './crypt64.ts'
 import type { Format } from './format.ts'
 
 const SALT_BYTES = 16
-/** About 100 ms of CPU, which engines pay at each login. A higher cost adds nothing to 190 random bits. */
+/** About 100 ms of CPU, which engines spend on every authentication. A higher cost adds nothing to 190 random bits. */
 const COST = 10
 /** bcrypt ignores everything after this length. */
 const MAX_BYTES = 72

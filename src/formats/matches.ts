@@ -47,8 +47,8 @@ const SALTS: Readonly<Record<string, SaltIn>> = {
 }
 
 /**
- * Whether a stored value matches a password. False for a malformed value, a password that cannot be encoded,
- * and a webhook format. Not constant-time: do not use it for logins.
+ * Whether a stored value matches a password. False for a malformed value, a password that cannot be encoded, and a
+ * webhook format. Not constant-time: do not use it for authentication.
  */
 export async function matches(format: NamedFormat, stored: string, input: FormatInput): Promise<boolean> {
   const saltIn = SALTS[format.name]

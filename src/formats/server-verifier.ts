@@ -55,7 +55,7 @@ const checkCachingSha2: Check = async (verifier, { password }) => {
 /**
  * Supports PostgreSQL's SCRAM and md5, `mysql_native_password`, and `caching_sha2_password` as a `0x…` literal of
  * `authentication_string`. Undefined means unknown: the verifier is of another kind, malformed, or above the limits.
- * Not constant-time: do not use it for logins.
+ * Not constant-time: do not use it for authentication.
  */
 export async function matchesServerVerifier(
   verifier: string,

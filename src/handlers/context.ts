@@ -40,7 +40,7 @@ interface Variables {
   group: string
   /** Fires when the caller disconnects or the route times out. */
   signal: AbortSignal
-  /** Fires when the write of a mint or revoke must have ended. Set by `writeTimeouts`. */
+  /** Fires when the write of a mint or revoke request times out. Set by `writeTimeouts`. */
   writeSignal: AbortSignal
   /** Set by `authenticated`. */
   caller: Caller
@@ -55,7 +55,10 @@ interface Variables {
   logNow: (code: number) => void
 }
 
-/** Parsed by the URL standard's rules. `c.req.query()` is more lenient, and a misread `dryRun` would be a real mint. */
+/**
+ * Parsed by the URL standard's rules. `c.req.query()` is more lenient, and a misread `dryRun` would mint a real
+ * password.
+ */
 export const readSearchParams = (c: Context<Env>): URLSearchParams =>
   new URLSearchParams(/\?[^#]*/.exec(c.req.url)?.[0])
 

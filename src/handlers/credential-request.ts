@@ -9,7 +9,7 @@ import { MAX_SECONDS, MIN_SECONDS } from '../credentials/secret/expiry-time.ts'
 import type { CallerPreconditions } from '../credentials/write/issue.ts'
 import { malformed, parseQuery, type Query } from './params.ts'
 
-/** The options of a mint or revoke. */
+/** The options of a mint or revoke request. */
 export interface CredentialRequest {
   readonly preconditions: CallerPreconditions
   readonly consent?: Consent
@@ -18,7 +18,7 @@ export interface CredentialRequest {
   readonly reason?: string | undefined
   /** How long to hold the response until the engine has applied the password. */
   readonly waitMs?: number | undefined
-  /** Fields that `fieldValidation=Warn` lets pass. */
+  /** Fields that `fieldValidation=Warn` allows. */
   readonly warnings: readonly string[]
 }
 
@@ -57,8 +57,8 @@ const SHAPE: Shape = {
 }
 
 /**
- * Parses the query and body of a mint or revoke. An empty body means no preconditions. Fails with `request_malformed`,
- * or with `request_invalid` for a precondition that would match anything.
+ * Parses the query and body of a mint or revoke request. An empty body means no preconditions. Fails with
+ * `request_malformed`, or with `request_invalid` for a precondition that would match anything.
  */
 export function parseCredentialRequest(
   parameters: URLSearchParams,
@@ -148,7 +148,7 @@ const MAX_WAIT_SECONDS = 30
 function readWait(body: unknown, parameters: URLSearchParams, name: string): Result<number | undefined> {
   const seconds = readSeconds(own(body, 'spec'), 'waitSeconds', name, 1, MAX_WAIT_SECONDS)
   if (!seconds.ok || seconds.value === undefined) return seconds
-  // kube-apiserver cuts the call at ?timeout=, and the password would be lost.
+  // kube-apiserver aborts the call at ?timeout=, and the password would be lost.
   const timeoutMs = parseDuration(parameters.get('timeout') ?? '') || Number.POSITIVE_INFINITY
   return ok(Math.min(seconds.value * 1000, timeoutMs * 0.8))
 }

@@ -85,7 +85,7 @@ export function list(services: Services): Handler<Env> {
     // kubectl waits for one object with a list and a watch that name it. A team's name has a dot.
     const mayNameTeam = namespace !== undefined && exactName?.includes('.') === true
     const listing = { namespace, selectors, mayNameTeam, format: format.value }
-    // Nobody would read, and so end, the stream of a HEAD.
+    // The stream of a HEAD response would never be read, and therefore never closed.
     const isStream = watch && c.req.method === 'GET'
     return isStream ? startWatch(services, c, listing, stream, watch) : sendPage(services, c, listing)
   }

@@ -6,7 +6,7 @@ import { countAs } from './middleware.ts'
 import { answerDocument, jsonOnly, lazily, serveDocument } from './public-document.ts'
 import { API_VERSION, type Services } from './services.ts'
 
-/** Aggregated discovery (KEP-3352), spelt as kube-apiserver does: clients compare the parameters. */
+/** Aggregated discovery (KEP-3352), spelled as kube-apiserver spells it: clients compare the parameters. */
 const AGGREGATED = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList'
 
 const STATUS = { group: '', version: 'v1', kind: 'Status' }

@@ -23,7 +23,7 @@ export function warnOfTeamRevoke(member: Member, { name, namespace }: Target): r
 /** The password may be stored by now, so a slow read must not hold back the response for long. */
 const CHECK_MS = 2000
 
-/** Asks whether anything uses the account's Secret. Only a platform's account takes a read for that. */
+/** Checks whether anything uses the account Secret. This requires an API call only for platform accounts. */
 export async function warnIfUnused({ checkUse }: Account, deadline: AbortSignal): Promise<readonly string[]> {
   if (!checkUse) return []
   const { signal, end } = timeLimit(CHECK_MS, deadline)
@@ -37,8 +37,9 @@ export interface RevokeCheck {
 }
 
 /**
- * Asks whether the account's AccountSet can apply a revoke. It reads after the write, so it never delays the revoke
- * itself. Other operators are not asked: most of them do not report, and their failures may be about an earlier value.
+ * Checks whether the AccountSet can apply a revocation. It reads after the write, so it never delays the revocation
+ * itself. Other operators are not checked: most of them do not report, and their failures may be about an earlier
+ * value.
  */
 export async function checkRevoke(
   engines: Pick<Engines, 'check'>,

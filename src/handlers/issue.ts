@@ -208,7 +208,7 @@ function respond(
   return json(body, 201, warningHeaders(warnings))
 }
 
-/** A process that is stopping answers at once, so that the password is not lost. */
+/** A process that is stopping responds immediately, so that the password is not lost. */
 function awaitEngine(
   services: Services,
   c: Context<Env>,

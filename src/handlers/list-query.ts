@@ -82,7 +82,7 @@ const VALUE = '[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?'
 const SET = `\\(\\s*(${VALUE}\\s*)?(,\\s*(${VALUE}\\s*)?)*\\)`
 /** Long enough for large sets. It bounds the patterns below, which can take quadratic time. */
 const MAX_SELECTOR = 4096
-/** The forms of a requirement. Each says whether it holds for an object that lacks the label. */
+/** The forms of a requirement. Each specifies whether it holds for an object that lacks the label. */
 const REQUIREMENTS = [
   { form: KEY, holds: false },
   { form: `!\\s*${KEY}`, holds: true },

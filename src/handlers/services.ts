@@ -9,11 +9,11 @@ import type { Wait } from '../credentials/view/wait.ts'
 import type { Engines } from '../engines/applied.ts'
 import type { Kube } from '../k8s/kube.ts'
 
-/** What the routes work with. Built once by an entry. */
+/** The dependencies of the routes, built once by an entry point. */
 export interface Services {
   /** The API group served, for example `core.cozystack.io`. */
   readonly group: string
-  /** How long a mint or revoke may take in all, in milliseconds. */
+  /** The total timeout for a mint or revoke request, in milliseconds. */
   readonly deadlineMs: number
   /**
    * The latest time at which the write can start, so that it and the following read finish before the request times
@@ -29,9 +29,9 @@ export interface Services {
   readonly platformAccounts: AccountSource
   /** Whether discovery and OpenAPI list the route that syncs a TenantProjection. */
   readonly hasTrustAnchors: boolean
-  /** Fails with `unauthenticated` when nobody knows the caller. */
+  /** Fails with `unauthenticated` if no authenticator recognizes the caller. */
   readonly authenticate: (presented: Parameters<Authenticator['authenticate']>[0]) => Promise<Result<Caller>>
-  /** Fails with `forbidden` unless an access review says yes. */
+  /** Fails with `forbidden` unless an access review allows the request. */
   readonly authorize: (
     caller: Caller,
     access: Access,

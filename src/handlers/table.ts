@@ -53,7 +53,7 @@ function cellsOf({ metadata, spec, status }: CredentialView, now: number): reado
   const { at = '<none>', by = '<none>', expiresAt = '<none>' } = status.password
   const age = ageOf(metadata.creationTimestamp, now)
   const { name, kind } = applicationOf(spec)
-  // A team has neither a user nor a password. Each of its people has a row.
+  // A team has neither a user nor a password. Each of its members has a row.
   const isTeam = spec.team !== undefined && spec.person === undefined
   const user = isTeam ? '<team>' : spec.user
   const origin = isTeam ? 'PerPerson' : status.password.origin

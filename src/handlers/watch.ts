@@ -13,7 +13,7 @@ import type { WatchQuery } from './list-query.ts'
 import { API_VERSION, type Services } from './services.ts'
 import { toStatus } from './status.ts'
 
-/** For all watches of one process. This leaves connections and memory for mints. */
+/** For all watches of one process. This leaves connections and memory for mint requests. */
 const LIMITS = { count: 250, bytes: 20 * 2 ** 20 }
 /** Permissions are checked only at the start, so a watch must end eventually. Clients then start another. */
 const MAX_SECONDS = 1800

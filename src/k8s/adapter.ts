@@ -30,7 +30,7 @@ const DEFINITION = { apiVersion: 'cozystack.io/v1alpha1', kind: 'ApplicationDefi
 const TEMPLATE = { apiVersion: 'cozystack.io/v1alpha1', kind: 'CredentialTemplate' }
 const PROJECTION = { apiVersion: 'internal.cozystack.io/v1alpha1', kind: 'TenantProjection' }
 
-/** Few, because a mint waits for this list. */
+/** Kept small, because mint requests wait for this list. */
 const MAX_DEFINITION_PAGES = 100
 
 interface KubeOptions extends Pick<Deps, 'now' | 'metrics'> {

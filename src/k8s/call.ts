@@ -23,7 +23,7 @@ export interface Call {
   readonly signal?: AbortSignal | undefined
   /** For messages and metrics, such as `get Secret`. It never contains an object's name. */
   readonly what: string
-  /** A longer answer is a failure. */
+  /** A longer response is a failure. */
   readonly maxBytes?: number
   /** Every Secret that a rejection message could quote. Without this list, the message is not logged. */
   readonly secrets?: readonly Secret[] | undefined

@@ -13,14 +13,14 @@ const DOUBT_MS = 15_000
 /** Callers choose the namespaces, so the memory needs a limit. */
 const MAX_PERMISSIONS = 4096
 
-/** The latest answers to one kind of read in one namespace. */
+/** The latest results for one kind of read in one namespace. */
 type Permission = { readonly is: 'held' } | { readonly is: 'missing'; readonly lostAt: number | undefined }
 
 /** Any 403, also one that a restart may have caused. */
 export const isForbidden = (result: Result<unknown>): boolean =>
   !result.ok && result.failure.reason === 'kube_forbidden'
 
-/** A 403 that callers may take for the installation's choice, and work around. */
+/** A 403 that callers can treat as intentional and work around. */
 export const lacksPermission = (result: Result<unknown>): boolean =>
   !result.ok && result.failure.reason === 'kube_forbidden' && !result.failure.mayBeRestart
 

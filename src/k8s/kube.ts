@@ -12,7 +12,7 @@ import type {
   TenantProjection,
 } from './objects.ts'
 
-/** Every call has a time limit. `signal` ends it earlier. */
+/** Every call has a time limit. `signal` cancels it earlier. */
 export interface KubeCallOptions {
   readonly signal?: AbortSignal
 }
@@ -39,7 +39,7 @@ export interface KubeListOptions extends KubeCallOptions {
 
 export interface WatchOptions extends Pick<KubeListOptions, 'labelSelector' | 'fieldSelector'> {
   readonly resourceVersion: string
-  /** Ends the watch. */
+  /** Closes the watch. */
   readonly signal: AbortSignal
 }
 
@@ -138,7 +138,7 @@ export interface Kube {
     audiences: readonly string[],
     options?: KubeCallOptions,
   ) => Promise<Result<TokenReviewStatus>>
-  /** True only when the answer says `allowed: true`. */
+  /** True only if the response has `allowed: true`. */
   readonly reviewAccess: (
     subject: Subject,
     access: Access,
@@ -148,6 +148,6 @@ export interface Kube {
   readonly whoAmI: (options?: KubeCallOptions) => Promise<Result<string>>
   /** Takes a local time, and stores the API server's. An Event that already exists counts as success. */
   readonly createEvent: (event: KubeEvent, atMilliseconds: number) => Promise<Result<undefined>>
-  /** Whether the API server answers at all. */
+  /** Whether the API server responds at all. */
   readonly ping: (options?: KubeCallOptions) => Promise<Result<undefined>>
 }

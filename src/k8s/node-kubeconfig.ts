@@ -116,7 +116,7 @@ async function load(path: string | undefined, env: Env): Promise<KubeConfig> {
   const files = path === undefined ? defaults.split(delimiter).filter(existsSync) : [path]
   for (const file of files) {
     const { clusters, users, contexts, currentContext } = await loadFile(new KubeConfig(), file)
-    // Look-ups return the first match, so the first file wins.
+    // Lookups return the first match, so the first file wins.
     all.clusters.push(...clusters)
     all.users.push(...users)
     all.contexts.push(...contexts)
@@ -155,7 +155,7 @@ async function loadFile(kubeconfig: KubeConfig, file: string): Promise<KubeConfi
 type FullCluster = Cluster & { readonly pluginConfig?: unknown }
 type FullUser = User & { readonly impersonation?: Impersonation; readonly plugin?: CredentialPlugin }
 
-/** Adds what the library drops from a user. Without it, requests would silently run as somebody else. */
+/** Adds what the library drops from a user. Without it, requests would silently run as another user. */
 function completed(user: User, written: Impersonation, folder: string): FullUser {
   const tokenFile = filledAt(written, 'tokenFile')
   const isStatic = tokenFile || user.token || user.certFile || user.certData

@@ -47,7 +47,7 @@ const ADVICE: Partial<Record<ErrorCode, string>> = {
 
 const NO_BREAK_SPACE = 'has a no-break space (U+00A0), as text from a web page often does: type a space there'
 
-/** What an editor or a clipboard has done to the text. The parser would blame the indentation. */
+/** Detects damage from an editor or a clipboard, which the parser would report as an indentation error. */
 function findDamage(text: string): string | undefined {
   if (text.includes('\r') && !text.includes('\n'))
     return 'its lines end in a lone carriage return: save it with LF or CRLF line ends'

@@ -82,9 +82,9 @@ export interface KubeEvent {
   readonly type: 'Normal' | 'Warning'
   readonly reason: string
   readonly action: string
-  /** At most 1,024 bytes reach the API server; a longer one is cut. */
+  /** At most 1,024 bytes reach the API server; a longer note is truncated. */
   readonly note: string
-  /** The Event describes a lasting state, so repeats are stored only once. */
+  /** The Event describes a persistent state, so repeats are stored only once. */
   readonly isDeduplicated?: true
   readonly regarding: {
     readonly apiVersion: string

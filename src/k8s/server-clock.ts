@@ -9,7 +9,10 @@ import type { Send } from './send.ts'
 
 /** The header has whole seconds. */
 const RESOLUTION_MS = 1000
-/** A server may reuse the header for a moment. Within this distance, the local clock is right, and more exact. */
+/**
+ * A server may reuse the header for a moment. Within this tolerance, the local clock is considered correct, and is more
+ * precise.
+ */
 const TOLERANCE_MS = 1000
 /** A larger offset is assumed to come from a broken proxy. Using it could expire every password at once. */
 const MAX_OFFSET_MS = 7 * 86_400_000

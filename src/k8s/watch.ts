@@ -7,7 +7,10 @@ import type { KubeAnswer, Send } from './send.ts'
 
 const MAX_LINE = 4 * 1024 * 1024
 
-/** The time limit of `callOver` covers the wait for the response's head. The caller must fire `signal` in the end, whatever the result. */
+/**
+ * The time limit of `callOver` covers the wait for the response's head. The caller must eventually fire `signal`,
+ * regardless of the result.
+ */
 export async function watch<T>(
   send: Send,
   callOver: (send: Send) => KubeCaller,
@@ -34,7 +37,7 @@ export async function* changes<T>(events: Result<AsyncIterable<WatchEvent<T>>>) 
   }
 }
 
-/** A broken connection just ends the events: every client resumes from the last version that it saw. */
+/** A broken connection simply ends the event stream: every client resumes from the last version that it saw. */
 async function* eventsIn(chunks: KubeAnswer['chunks'], what: string): AsyncGenerator<WatchEvent<unknown>> {
   const decoder = new TextDecoder()
   let rest = ''

@@ -5,7 +5,7 @@ import { withSources } from './sources.ts'
 
 const STDERR = 2
 
-// An entry imports this. Node itself would print the error's message and properties, which may quote a secret.
+// Entry points import this. Node itself would print the error's message and properties, which may quote a secret.
 // Unhandled rejections arrive here too.
 process.on('uncaughtException', (error) => {
   try {

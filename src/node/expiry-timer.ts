@@ -4,7 +4,10 @@ import type { Expiry } from '../credentials/expiry/expiry.ts'
 
 const PAUSE_MS = 3000
 
-/** Scans for overdue passwords now and then every few seconds, without keeping the process alive. Returns its stop. */
+/**
+ * Scans for overdue passwords immediately and then every few seconds, without keeping the process alive. Returns a
+ * function that stops the timer.
+ */
 export function startExpiryTimer({ mode, scan }: Expiry, log: Log): () => void {
   const stopping = new AbortController()
   const { signal } = stopping

@@ -59,7 +59,7 @@ export async function openFront(
   }
 }
 
-/** Loads the code that issues certificates only when it is switched on. */
+/** Loads the code that issues certificates only when it is enabled. */
 async function openRenewal({ selfSigned, ...files }: TlsConfig, config: Settings, { kube, deps }: Parts) {
   if (selfSigned === undefined) return undefined
   const { openSelfSigned } = await import('./self-signed.ts')

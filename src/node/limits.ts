@@ -19,7 +19,7 @@ const OWN_BYTES = 16 * 1024
 /** The memory that a header name or value takes in addition to its text. */
 const STRING_BYTES = 100
 const PROBE = /^\/(livez|healthz|readyz)(\?|$)/
-/** A revoke is urgent, and failed discovery disturbs every client of the cluster. Both get room beyond the limit. */
+/** Revoke requests are urgent, and failed discovery affects every client of the cluster. Both may exceed the limit. */
 const URGENT = /^\/(apis(\/[^/?]+){0,2}|openapi\/[^?]*|[^?]*\/credentials\/[^/?]+\/revoke)(\?|$)/
 const URGENT_REQUESTS = 32
 

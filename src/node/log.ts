@@ -18,7 +18,10 @@ const RETRY_MS = 5
 /** A caller cannot put this into a line: JSON escapes the quotes in a value. */
 const CRASHED = '"level":"error","event":"crashed"'
 
-/** The log on standard output. A line is the evidence of a mint, so it must be out before the password is. */
+/**
+ * The log on standard output. A log line is the audit record of a minted password, so it must be written before the
+ * password is sent.
+ */
 export function openLogOutput(): LogOutput {
   const { promise: broken, resolve } = Promise.withResolvers<string>()
   let isBroken = false

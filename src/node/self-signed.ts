@@ -29,8 +29,8 @@ const CA_LIFETIME_MS = 10 * YEAR_MS
 const CLOCK_SKEW_MS = 3_600_000
 
 /**
- * Writes the first serving certificate, or throws an Error that says why it cannot. Returns a function to call every few
- * seconds, which renews whatever is due and logs its failures.
+ * Writes the first serving certificate, or throws an Error that explains the failure. Returns a function to call every
+ * few seconds, which renews whatever is due and logs its failures.
  */
 export async function openSelfSigned(options: Options): Promise<() => Promise<void>> {
   const { now, log, lifetimeMs } = options

@@ -114,8 +114,8 @@ export async function serve(options: ServeOptions): Promise<Serving> {
     server.emit('request', incoming, outgoing)
   })
   server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
-    // Send no error if another response is due or has started. The client could mistake it for the result of a running
-    // mint.
+    // Send no error if another response is due or has started. The client could mistake it for the result of a mint
+    // request in progress.
     const waits = [...unanswered].some(
       ({ req, headersSent }) => req.socket === socket && (req.complete || headersSent),
     )
@@ -206,7 +206,10 @@ function createLater(unanswered: ReadonlySet<ServerResponse>) {
       pending.add(done)
       return done.then(() => pending.delete(done))
     },
-    /** Call this when the response is ready. A caller must not be able to suppress a mint's Event by not reading. */
+    /**
+     * Call this when the response is ready. A caller must not be able to suppress the Event for a minted password by
+     * not reading the response.
+     */
     answered: (outgoing: ServerResponse): void => {
       const gone = waiting.get(outgoing)
       if (gone !== undefined) setTimeout(gone.resolve, UNREAD_MS).unref()
@@ -250,7 +253,7 @@ async function stop(
   for (const outgoing of unanswered) announceEnd(outgoing)
   server.prependListener('request', (_incoming, outgoing) => announceEnd(outgoing))
   await sleep(drainMs)
-  // Ends watches, and mints that wait for their engine.
+  // Closes watches and completes mint requests that are waiting for an engine.
   stopping.abort()
   // A streamed response may never end by itself.
   for (const outgoing of unanswered) if (outgoing.chunkedEncoding) outgoing.end()

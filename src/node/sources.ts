@@ -6,7 +6,9 @@ const PLACE = /(file:\/\/[^\s"]+\.[cm]?js):(\d+):(\d+)/g
 /** Read at the first crash. `--enable-source-maps` would make every start slower, and every process larger. */
 const maps = new Map<string, SourceMap>()
 
-/** Replaces each place in a bundle with its place in the source. A file without a map keeps its place. */
+/**
+ * Maps each location in a bundle to its location in the source. Locations in files without a source map are unchanged.
+ */
 export const withSources = (text: string): string =>
   text.replace(PLACE, (place, file: string, line: string, column: string) => {
     try {

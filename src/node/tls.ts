@@ -128,7 +128,7 @@ async function readPair({ certFile, keyFile }: Pick<TlsOptions, 'certFile' | 'ke
   return { cert, key }
 }
 
-/** Only the error's code: messages from OpenSSL and the file system say more than a log needs. */
+/** Only the error's code: messages from OpenSSL and the file system reveal more than the log needs. */
 const whyOf = (error: unknown): string =>
   error instanceof Error && 'code' in error ? String(error.code) : 'no certificate and key in PEM'
 

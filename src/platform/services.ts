@@ -9,7 +9,7 @@ import type { SyncServices } from './sync/sync.ts'
 import type { AnchorServices, AnchorSettings } from './trust-anchor/services.ts'
 import type { AnchorSweepReport } from './trust-anchor/sweep.ts'
 
-/** What the platform's routes and commands work with. */
+/** The dependencies of the platform routes and commands. */
 export interface PlatformServices extends Services {
   readonly definitions: DefinitionLookup
   /** How long an undeclared account keeps its Secret, in milliseconds. */
@@ -20,9 +20,9 @@ export interface PlatformServices extends Services {
   readonly sweep: (services: SyncServices, options: SweepOptions) => Promise<Result<unknown>>
   /** The enabled ways to declare a CA. Undefined if trust anchors are off. */
   readonly anchors: AnchorSettings | undefined
-  /** Undefined when nobody may send events or ticks. */
+  /** Undefined if no senders of events or ticks are configured. */
   readonly eventSender: AuthenticateSender | undefined
-  /** The keys that Flux may sign notifications with. Empty if the hook is off. */
+  /** The keys that Flux may sign notifications with. Empty if the hook is disabled. */
   readonly fluxKeys: readonly string[]
 }
 
@@ -54,7 +54,7 @@ export async function sweepAnchorsWith(
 ): Promise<Result<AnchorSweepReport | undefined>> {
   const anchors = anchorServicesWith(services, later)
   if (anchors === undefined) return ok(undefined)
-  // Loaded on demand, because a mint never parses certificates.
+  // Loaded on demand, because minting never parses certificates.
   const { sweepAnchors } = await import('./trust-anchor/sweep.ts')
   return sweepAnchors(anchors, options)
 }

@@ -19,7 +19,7 @@ export interface Expiry {
   readonly mode: ExpiryMode
   /** Fails with `expiry_unavailable` unless a scan would find this account. */
   readonly check: (target: Target, signal: AbortSignal) => Promise<Result<undefined>>
-  /** Revokes every overdue password. `signal` keeps further revokes from starting. */
+  /** Revokes every overdue password. `signal` prevents further revocations from starting. */
   readonly scan: (signal?: AbortSignal) => Promise<ScanResult>
 }
 
@@ -43,7 +43,7 @@ const CONCURRENCY = 4
 /** How long not to repeat a warning. */
 const QUIET_MS = 60_000
 
-/** A list, or the revoke of one password. */
+/** A list call, or the revocation of one password. */
 type Failed = Partial<Target> & { readonly failure: Failure }
 
 export function createExpiry(services: ExpiryServices): Expiry {
@@ -58,7 +58,7 @@ export function createExpiry(services: ExpiryServices): Expiry {
     return fail({ reason: 'expiry_unavailable', name: target.name, why })
   }
 
-  /** Each failure has a separate pause, so that a lasting one does not hide a new one. */
+  /** Each failure has a separate pause, so that a persistent one does not hide a new one. */
   function warn(failures: readonly Failed[]): void {
     for (const [key, at] of warnedAt) if (!isFresh(at, QUIET_MS, now())) warnedAt.delete(key)
     for (const failed of failures) {
@@ -94,7 +94,10 @@ export function createExpiry(services: ExpiryServices): Expiry {
   return { mode, check, scan }
 }
 
-/** A hosted worker may make only enough calls for a few revokes, so those that always fail must not always come first. */
+/**
+ * A hosted worker may have enough calls for only a few revocations, so the ones that keep failing must not always run
+ * first.
+ */
 function fromRandomStart(targets: readonly Target[], { randomBytes }: Deps): readonly Target[] {
   const random = new DataView(randomBytes(4).buffer).getUint32(0)
   const first = random % (targets.length || 1)

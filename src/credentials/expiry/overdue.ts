@@ -15,7 +15,7 @@ type Listed = Result<readonly Target[]>
 
 /** In place of a namespace. */
 const ALL = ''
-/** The longest time between two tries of a forbidden list. Each try is a line in the cluster's audit log. */
+/** The longest time between two attempts at a forbidden list. Each attempt adds a line to the cluster's audit log. */
 const MAX_QUIET_MS = 60_000
 
 export function createOverdueSearch(kube: Kube, now: Deps['now']) {

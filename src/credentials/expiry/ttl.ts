@@ -4,7 +4,7 @@ import { type Account, secretWithRules, type Target } from '../account.ts'
 import { MAX_TTL, readMaxTtl } from '../secret/expiry-time.ts'
 import type { Expiry } from './expiry.ts'
 
-/** How many seconds a new password may live. Undefined means no limit. Fails if nothing would revoke it in time. */
+/** The TTL of a new password, in seconds. Undefined means no limit. Fails if nothing would revoke it in time. */
 export async function grantTtl(
   expiry: Expiry,
   target: Target,

@@ -26,7 +26,7 @@ export interface Declaration extends ValueLocation {
   readonly isHtpasswd: boolean
 }
 
-/** `whyNoDefinition` says why the platform, if there is one, has no such account. */
+/** `whyNoDefinition` explains why the platform, if there is one, has no such account. */
 export function declaredBySecret(
   name: string,
   secret: StoredSecret | undefined,
@@ -48,7 +48,7 @@ export function declaredBySecret(
   return ok(obstacle ? { ...account, existing: { is: 'foreign', secret, ...obstacle } } : account)
 }
 
-/** An account whose Secret somebody else manages. A write changes only the value and the record. */
+/** An account whose Secret is managed externally. A write changes only the value and the record. */
 export function accountInPlace(secret: StoredSecret, declared: Declaration, annotate = writeRecord): Account {
   const { metadata, data } = secret
   const record = readRecord(metadata.annotations) ?? { origin: 'NotIssued', history: [] }

@@ -53,7 +53,7 @@ export function declaredByTeam(member: Member, isRevoke: boolean): Result<Accoun
   })
 }
 
-/** The database would log the wrong person. */
+/** The database would attribute the activity to the wrong person. */
 export function rejectMintByOwnName(name: string, team: string): Result<never> {
   const message = `this is a person's account in the team ${team}, and nobody can mint it by this name: to get your own password, mint ${team}`
   return fail({ reason: 'account_invalid', name, causes: [{ reason: 'FieldValueInvalid', message }] })

@@ -40,7 +40,7 @@ interface ReadServices {
 
 interface Request extends KubeCallOptions {
   readonly isRevoke?: boolean
-  /** The Kubernetes user who asks. Without one, a team's name means no account. */
+  /** The requesting Kubernetes user. Without one, a team name does not resolve to an account. */
   readonly caller?: string
 }
 
@@ -48,8 +48,8 @@ interface Request extends KubeCallOptions {
  * Reads everything that can declare an account, in one round trip. Call the returned function only after the access
  * review has allowed the request: it may call webhooks, and its failures describe the cluster.
  *
- * The platform wins over the Secret, so creating a Secret never gives access to an account of the platform. A revoke
- * that neither can serve follows the Secret's record.
+ * The platform takes precedence over the Secret, so creating a Secret never gives access to an account of the platform.
+ * If neither declares the account, revocation uses the record in the Secret.
  */
 export async function readAccount(
   { kube, platformAccounts }: ReadServices,

@@ -1,4 +1,4 @@
-/** An account's Secret can say where the account logs in. */
+/** An account Secret can specify the address of its server. */
 import { textAt } from '../../core/json.ts'
 import { ADDRESS_FORM, parseServerAddress } from '../../core/server-address.ts'
 import type { Secret } from '../../k8s/objects.ts'

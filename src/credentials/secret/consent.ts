@@ -10,10 +10,10 @@ import type { ExistingSecret } from './account-secret.ts'
 
 export const DELIVER_TO = 'credentials.cozystack.io/deliver-to'
 
-/** Longer than any valid value, so that cutting never makes a malformed one valid. */
+/** Longer than any valid value, so that truncation never makes a malformed one valid. */
 const MAX_BYTES = 512
 
-/** What a request says about delivery. */
+/** The delivery options of a request. */
 export interface Consent {
   /** A valid `NAMESPACE/NAME`, or undefined. */
   readonly deliverTo?: string | undefined

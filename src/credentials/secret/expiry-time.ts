@@ -54,7 +54,10 @@ export function readMaxTtl(secret: Secret): { readonly seconds?: number; readonl
 
 const WITH_LOGIN = `the annotations ${MAX_TTL} and ${DELIVER_TO} do not combine, because expiry would lock the application out: remove one; a Login rotates by spec.rotation.schedule`
 
-/** Says why the account's limit does not hold. It applies only to passwords that are minted after it was set. */
+/**
+ * Explains why the maximum TTL of the account is not in effect. It applies only to passwords that are minted after it
+ * was set.
+ */
 export function describeLimit(
   secret: Secret,
   origin: string,

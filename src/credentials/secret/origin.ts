@@ -81,7 +81,7 @@ export function examineSecret(secret: Secret, record = readRecord(secret.metadat
   return { origin, isIntact: true, value, last, id, message: aboutDeclaration ?? aboutStray }
 }
 
-/** Says why a minted password may be elsewhere in the Secret. */
+/** Explains why a minted password may be elsewhere in the Secret. */
 function describeStrays(
   secret: Secret,
   location: ValueLocation,
@@ -96,7 +96,7 @@ function describeStrays(
   return stray && `${describeLocation(stray)} holds a minted password: revoke the account to invalidate it`
 }
 
-/** Unless the record says what was written, a value under another name may be this account's. */
+/** Unless the record identifies what was written, a value under another name may be this account's. */
 function explainMissing(
   secret: Secret,
   location: ValueLocation,
@@ -118,8 +118,8 @@ export function mayBeKnown(secret: Secret): boolean {
 }
 
 /**
- * A template's record and those of version 0.1.0 do not say what was written, so their value may be a chosen one.
- * Their id comes from the history, which changes with each write.
+ * A template's record and those of version 0.1.0 do not identify what was written, so their value may have been chosen
+ * by a user. Their id comes from the history, which changes with each write.
  */
 export const passwordId = ({ metadata }: Secret, record = readRecord(metadata.annotations)): string =>
   record?.history[0]?.wrote?.id ??
@@ -142,7 +142,9 @@ function wasReplaced(
 
 const mayBeOurs = ({ key, isHtpasswd }: Value): boolean => isHtpasswd || key === 'password'
 
-/** What the newest history entry wrote. If it does not say, this is inferred, and its id must not be shown. */
+/**
+ * What the newest history entry wrote. If the entry does not record it, it is inferred, and its id must not be shown.
+ */
 export function lastWrite(
   secret: Secret,
   record = readRecord(secret.metadata.annotations),
@@ -164,7 +166,7 @@ function soleValue(secret: Secret): Value | undefined {
 
 export interface Stray extends Value {
   readonly wrote: Written
-  /** Somebody was given its password. */
+  /** Its password was issued to someone. */
   readonly wasMinted: boolean
 }
 

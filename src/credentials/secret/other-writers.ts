@@ -12,7 +12,9 @@ const managers = ({ metadata }: Secret, ...path: readonly string[]): readonly Ma
     .flat()
     .filter((entry) => at(entry, 'fieldsV1', ...path.map((name) => `f:${name}`)))
 
-/** The manager that has changed a key without writing the record. Undefined also if the API server does not say. */
+/**
+ * The manager that has changed a key without writing the record. Also undefined if the API server does not report it.
+ */
 export function outsideWriter(secret: Secret, key: string): string | undefined {
   const record = own(secret.metadata.annotations, HISTORY) === undefined ? ORIGIN : HISTORY
   const recorders = [
@@ -27,7 +29,7 @@ export function outsideWriter(secret: Secret, key: string): string | undefined {
 export const mayBeOurWrite = (secret: Secret, key: string): boolean =>
   managers(secret, 'data', key).every(({ manager }) => manager === 'mintonce')
 
-/** Says which tools will erase or replace the value in `key`, and what to do about each. */
+/** Reports which tools will erase or replace the value in `key`, and what to do about each. */
 export function overwriteWarnings(secret: Secret, key: string): readonly string[] {
   return [manifestWarning, terraformWarning, controllerWarning].flatMap((check) => check(secret, key) ?? [])
 }

@@ -19,14 +19,14 @@ export const isTemplate = isOfKind('cozystack.io', 'CredentialTemplate')
 export const listOwners = ({ ownerReferences }: ObjectMeta): readonly OwnerReference[] =>
   Array.isArray(ownerReferences) ? ownerReferences : []
 
-/** Every UID that says which release the Secret belongs to. */
+/** Every UID that identifies the release that the Secret belongs to. */
 export function listReleaseUids(metadata: ObjectMeta): readonly unknown[] {
   const owners = listOwners(metadata).filter(isHelmRelease)
   const annotated = textAt(metadata.annotations, RELEASE_UID)
   return [...owners.map(({ uid }) => uid), ...(annotated === undefined ? [] : [annotated])]
 }
 
-/** Undefined when the Secret does not say. */
+/** Undefined if the Secret does not specify it. */
 export function identifyDeclarer({ metadata }: Secret): 'template' | 'definition' | 'secret' | undefined {
   if (listOwners(metadata).some(isTemplate)) return 'template'
   if (listReleaseUids(metadata).length > 0) return 'definition'

@@ -19,13 +19,16 @@ export interface HistoryEntry {
   readonly expiresAt?: string
   /** Why the caller asked for it, in their own words. */
   readonly reason?: string
-  /** A revoke by the account's Login, which no longer needs the password. Any other revoke may follow a leak. */
+  /**
+   * A revocation by the Login of the account, which no longer needs the password. Any other revocation may be a
+   * response to a leak.
+   */
   readonly isRetirement?: true
   /** Missing for a migrated password, in a template's record, and in entries of version 0.1.0. */
   readonly wrote?: Written
 }
 
-/** What an operation stored, so that a revoke can find it and a change from outside shows. */
+/** What an operation stored, so that it can be revoked and external changes can be detected. */
 export interface Written extends ValueLocation {
   readonly id: string
   /** A built-in format, or `Webhook`. */

@@ -1,4 +1,4 @@
-/** An account's Secret can say how its clients use TLS, and which CA they trust. */
+/** An account Secret can specify the TLS mode and the CA for its clients. */
 import { type ClientTls, isTlsMode, TLS_MODES, toClientTls, toPublicCa } from '../../core/client-tls.ts'
 import { textAt } from '../../core/json.ts'
 import type { Secret } from '../../k8s/objects.ts'

@@ -51,7 +51,7 @@ export const guessFormat = (text: string): Format | undefined =>
 const ENTRY = /^[ \t]*(?![ \t])([^:]*):([^:\s]*)/
 /** No built-in format stores a shorter value. */
 const MIN_LENGTH = 32
-/** Every read of a Credential looks at its values, and a Secret has room for 30,000. */
+/** Every read of a Credential inspects its values, and a Secret has room for 30,000. */
 export const MAX_VALUES = 1000
 
 const toBytes = (text: string): string => atob(encodeData(text))

@@ -11,12 +11,12 @@ import { readPerson, readTeam } from './secrets.ts'
 export interface Member {
   readonly team: Team
   readonly teamSecret: StoredSecret
-  /** The whole name of the Kubernetes user. */
+  /** The full Kubernetes username. */
   readonly person: string
   readonly username: string
   /** The name of the person's Secret. */
   readonly secretName: string
-  /** Undefined before the first mint. */
+  /** Undefined until the member first mints a password. */
   readonly secret: StoredSecret | undefined
 }
 

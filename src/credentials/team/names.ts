@@ -17,7 +17,7 @@ export interface PersonNames {
   readonly username: string
 }
 
-/** The whole name of a person is stored, so it needs a limit. */
+/** The full username of a person is stored, so it needs a limit. */
 export const MAX_PERSON_BYTES = 1024
 
 /** MySQL's limit is the lowest. */
@@ -31,8 +31,8 @@ const BAD_START = /^(\d|(pg|cnpg|rds)(_|$))/
 export const teamCredential = ({ set, name }: Pick<Team, 'set' | 'name'>): string => `${set}.${name}`
 
 /**
- * `person` is a Kubernetes user's name. The result is stored in databases, so it must never change. Two people can get
- * the same names, so always compare the whole name too.
+ * `person` is a Kubernetes username. The result is stored in databases, so it must never change. Two people can get the
+ * same names, so always compare the full username too.
  */
 export function namePerson(team: Team, person: string): PersonNames {
   const digest = shortDigest('person', JSON.stringify([team.owner, team.name, person])).slice(

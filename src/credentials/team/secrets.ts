@@ -12,9 +12,11 @@ import { type Team, teamCredential } from './names.ts'
 
 /** On a team's Secret: see `Team.owner`. */
 export const TEAM_OWNER = 'credentials.cozystack.io/team-owner'
-/** On a team's Secret: the format of its people's passwords. Without the usual annotation, version 0.3.0 cannot mint it. */
+/**
+ * On a team's Secret: the password format for its members. Without the usual annotation, version 0.3.0 cannot mint it.
+ */
 export const TEAM_FORMAT = 'credentials.cozystack.io/team-format'
-/** On a person's Secret: the whole name of the Kubernetes user. */
+/** On a person's Secret: the full Kubernetes username. */
 export const PERSON = 'credentials.cozystack.io/person'
 
 /** Undefined unless this is a team's Secret. */

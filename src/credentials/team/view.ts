@@ -15,7 +15,7 @@ export function readOwnCredential(member: Member): StoredCredential | undefined 
   return own && { ...own, view: underTeamsName(member, own.view) }
 }
 
-/** The spec is the team's, because the next mint follows it. */
+/** The spec comes from the team, because it applies to the next mint request. */
 function underTeamsName({ teamSecret, username, person }: Member, own: CredentialView): CredentialView {
   const { metadata, spec } = readCredential(teamSecret)?.view ?? own
   return {

@@ -44,7 +44,7 @@ export interface CredentialView {
     readonly accountSet?: string
     readonly tls?: ClientTls
     readonly tunnel?: AccountTunnel
-    /** The name of a team's Credential, on the team and on its people's accounts. */
+    /** The name of a team's Credential, on the team and on the accounts of its members. */
     readonly team?: string
     readonly person?: string
     readonly requireReason?: true
@@ -112,7 +112,7 @@ export function readCredential(secret: StoredSecret): StoredCredential | undefin
   ]
   const message = remarks.filter(Boolean).join('; ')
   const labels = app ? { [GROUP_LABEL]: app.group, [KIND_LABEL]: app.kind, [NAME_LABEL]: app.name } : {}
-  // A password that somebody chose may look like a hash. A generated one never does.
+  // A user-chosen password may look like a hash. A generated one never does.
   const format = origin === 'Migrated' ? undefined : guessFormat(value)
   const { key, isTemplated } = declaredLocation(secret)
   const spec = {
@@ -226,7 +226,7 @@ interface Identity {
   readonly isInFile?: boolean | undefined
   /** Only for a team's own Secret: the name of its Credential. */
   readonly team?: string
-  /** Why a mint would be refused. */
+  /** Why a mint request would be rejected. */
   readonly problem?: string | undefined
 }
 

@@ -22,10 +22,10 @@ export type Wait = (
   caller: { readonly user: string; readonly until: number; readonly signal: AbortSignal },
 ) => Promise<Applied>
 
-/** A watch ends a pause early. Without one, the pause is the delay. */
+/** A watch event interrupts the pause. Without a watch, the pause determines the latency. */
 const FIRST_PAUSE_MS = 50
 const LONGEST_PAUSE_MS = 500
-/** Each wait also reads its Secret now and then. All of them together make about one such read in this time. */
+/** Each wait also reads its Secret periodically. Together, all waits make about one such read per interval. */
 const REREAD_MS = { watched: 1000, unwatched: 200 }
 
 const condition = (status: Applied['status'], reason: Applied['reason'], message: string): Applied => ({
@@ -91,7 +91,7 @@ export function createWait({ kube, engines, now, metrics, maxWaits, canShareWatc
       const pause = Math.min(backoff * Math.max(quota.count(), 1), LONGEST_PAUSE_MS)
       let seen = await check(await secret.current(), pause * 0.9)
       const isApplied = seen.applied.status === 'True'
-      // Shared reads can be older than this mint. Only a watched success needs no second check.
+      // Shared reads can predate this write. A success is checked again unless it came from a watch.
       if (seen.isOver && !(isApplied && secret.watch.isLive))
         seen = await check(await secret.current(0), isApplied ? pause : 0)
       yield seen.applied
@@ -128,7 +128,10 @@ interface SecretWatch {
   readonly listeners: Map<Stored, (secret: StoredSecret | undefined) => void>
 }
 
-/** One watch of the account Secrets for each namespace in which somebody waits. It starts at a write, and needs no list. */
+/**
+ * One watch of the account Secrets for each namespace with a waiting request. It starts from the version of a write, so
+ * no list is required.
+ */
 function shareSecretWatches(kube: Options['kube']) {
   const watches = new Map<string, SecretWatch>()
 
@@ -148,7 +151,7 @@ function shareSecretWatches(kube: Options['kube']) {
           onChange(isDeleted ? undefined : object)
       }
     }
-    // The API server ends every watch eventually. The next wait starts another.
+    // The API server closes every watch eventually. The next wait starts another.
     watch.isLive = false
     if (watches.get(namespace) === watch) watches.delete(namespace)
   }

@@ -44,7 +44,7 @@ type TrackedCredential = StoredCredential & { readonly bytes: number; readonly a
 type SecretEvent = WatchEvent<StoredSecret>
 
 const TICK_MS = 1000
-/** Settled credentials are checked too, now and then: a Cluster can start to read a Secret at any time. */
+/** Settled credentials are also checked periodically: a Cluster can start to read a Secret at any time. */
 const TICKS_FOR_ALL = 15
 const SHARED_MS = 500
 /**
@@ -54,7 +54,7 @@ const SHARED_MS = 500
 const OLDER_EACH_TICK_MS = 250
 const RECENT_MS = 10_000
 
-/** The events end when `signal` fires, when the API server ends its watch, or after an ERROR. */
+/** The events end when `signal` fires, when the API server closes its watch, or after an ERROR. */
 export async function watchCredentials(
   { kube, engines }: WatchServices,
   options: WatchOptions,

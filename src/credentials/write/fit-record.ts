@@ -7,8 +7,8 @@ import type { AccountRecord } from '../secret/record.ts'
 const MAX_ANNOTATION_BYTES = 256 * 1024
 
 /**
- * Builds the Secret with as much history as other tools' annotations leave room for. A mint must record who got the
- * password. A revoke may drop even its own entry, so it fits wherever a mint did.
+ * Builds the Secret with as much history as other tools' annotations leave room for. Minting must record who received
+ * the password. Revoking may drop even its own entry, so it always fits if minting did.
  */
 export function fitRecord(
   name: string,

@@ -32,11 +32,11 @@ export interface CallerPreconditions {
 }
 
 export interface Order extends Consent {
-  /** A revoke stores the value of a password that is never shown. */
+  /** Revoking stores the value of a password that is never shown. */
   readonly operation: 'Mint' | 'Revoke'
   readonly preconditions: CallerPreconditions
   readonly dryRun: boolean
-  /** How long a minted password lives. */
+  /** The TTL of a minted password. */
   readonly ttlSeconds?: number | undefined
   /** The caller's name, for the record. */
   readonly by: string
@@ -50,7 +50,7 @@ export interface Order extends Consent {
 
 export interface IssueResult {
   readonly username: string
-  /** Undefined for a revoke or a dry run. */
+  /** Undefined for a revocation or a dry run. */
   readonly password: string | undefined
   /** Undefined for a dry run. */
   readonly id: string | undefined
@@ -59,7 +59,7 @@ export interface IssueResult {
   readonly warnings: readonly string[]
   /** The Secret as it was written, or the team's if nothing was. */
   readonly secret: StoredSecret
-  /** A member of a team has asked for a revoke, but has no account yet. */
+  /** A team member sent a revoke request but does not have an account yet. */
   readonly hadNothingToRevoke?: true
 }
 
@@ -156,7 +156,7 @@ async function writePassword(
 const warnOfPlaintext = (secret: string): string =>
   `this account uses the plaintext format, so revoking stored a new password that is valid. Anyone who can read Secret ${secret}, or a copy that an operator makes of it, still has access: to remove that access, disable the user in the engine`
 
-/** A revoke, a dry run and a Login never need a reason. */
+/** Revocations, dry runs and Logins never require a reason. */
 function lacksReason(account: Account, { operation, reason, dryRun, deliverTo }: Order): boolean {
   if (operation === 'Revoke' || dryRun || deliverTo !== undefined || reason !== undefined) return false
   const rules = secretWithRules(account)
@@ -204,7 +204,7 @@ function checkWritable(
   credential: string,
   { operation, preconditions }: Order,
 ): Result<undefined> {
-  // Before a member's first mint, a get shows them the version of the team's Secret.
+  // Until a member first mints a password, a get returns the version of the team's Secret.
   if (existing.is === 'absent') return checkPreconditions(member?.teamSecret, credential, preconditions)
   const { secret } = existing
   const { name, deletionTimestamp } = secret.metadata

@@ -16,7 +16,7 @@ const MAX_REPLACED = 4
 
 /**
  * Invalidates the account's earlier values elsewhere in the Secret that is about to be written, and warns of what may
- * still log in. Minting keeps a copy that somebody made: some engines accept two passwords during a rotation.
+ * still log in. Minting keeps a copy that someone made: some engines accept two passwords during a rotation.
  */
 export async function endOldValues(
   next: Secret,

@@ -25,9 +25,9 @@ export interface Intent {
 type Writer = Pick<Kube, 'getSecret' | 'createSecret' | 'updateSecret' | 'deleteSecret'>
 
 /**
- * Writes once and never retries, because a retry could overwrite another mint. Fails with `credential_changed`
- * (another write won), `write_refused` (nothing was stored), `value_altered` (a different value was stored) or
- * `outcome_unknown`.
+ * Writes once and never retries, because a retry could overwrite another newly minted password. Fails with
+ * `credential_changed` (another write won), `write_refused` (nothing was stored), `value_altered` (a different value
+ * was stored) or `outcome_unknown`.
  */
 export async function store(
   kube: Writer,

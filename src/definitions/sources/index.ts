@@ -5,7 +5,7 @@ import { valuesList } from './values-list.ts'
 import { valuesMap } from './values-map.ts'
 import { webhookSource } from './webhook.ts'
 
-/** Every kind of account source. A new one is a file and a line here. */
+/** Every kind of account source. To add one, create a file and list it here. */
 export const sourceKinds: ReadonlyMap<string, SourceKind> = new Map(
   [valuesMap, valuesList, staticAccount, expression, webhookSource].map((source) => [source.kind, source]),
 )

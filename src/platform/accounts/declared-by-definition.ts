@@ -1,4 +1,4 @@
-/** Accounts that `spec.credentials` of an ApplicationDefinition finds in a HelmRelease. */
+/** The accounts in a HelmRelease, as declared by `spec.credentials` of an ApplicationDefinition. */
 
 import { textAt } from '../../core/json.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
@@ -24,7 +24,7 @@ export interface CredentialInRelease {
   readonly rules: CredentialRules
 }
 
-/** A mint needs a declared account. For a revoke, an account Secret of this release is enough. */
+/** Minting requires a declared account. Revoking requires only an account Secret of this release. */
 export async function declaredByDefinition(
   kube: Pick<Kube, 'getSecret'>,
   served: CredentialInRelease,

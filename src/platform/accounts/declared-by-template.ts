@@ -82,7 +82,7 @@ export function declaredByTemplate(
   })
 }
 
-/** Never a leftover: deleting one of these Secrets would start a fight with the controller. */
+/** Never a leftover: deleting one of these Secrets would conflict with the controller. */
 function classifyTemplateSecret(
   secret: StoredSecret | undefined,
   username: string,

@@ -40,7 +40,7 @@ export const createPlatformAccounts =
   }
 
 /**
- * In a cluster without definitions the mint service is not permitted to read HelmReleases, so it does not keep asking.
+ * In a cluster without definitions the mint service is not permitted to read HelmReleases, so it does not keep trying.
  */
 async function readRelease(
   { kube, definitions }: ReadServices,
@@ -56,7 +56,10 @@ async function readRelease(
   return !read.ok && read.failure.reason === 'kube_not_served' ? ok(undefined) : read
 }
 
-/** The application that a definition serves under this name. A wrong definition fails: it must not leave the decision to a Secret. */
+/**
+ * The application that a definition serves under this name. An invalid definition causes a failure, so that the
+ * decision never falls through to a Secret.
+ */
 function findServed(
   credential: string,
   read: Result<HelmRelease | undefined>,

@@ -30,7 +30,7 @@ export interface NameProblem {
   /** The affected usernames, sorted. */
   readonly usernames: readonly string[]
   readonly cause: Cause
-  /** Some charts cope with it. So it is only a warning once the account Secret exists, and may be in use. */
+  /** Some charts tolerate it. Once the account Secret exists and may be in use, it is only a warning. */
   readonly dependsOnChart?: boolean
 }
 

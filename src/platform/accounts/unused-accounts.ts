@@ -16,7 +16,7 @@ const GUIDE = 'docs/cozystack.md'
 export const HOW_TO_WIRE =
   'write the HelmRelease again, for example with a new annotation, after checking that the admission webhooks cover its kind'
 
-/** The warnings for a mint or revoke. A failed read becomes a warning too. */
+/** The warnings for a mint or revoke request. A failed read becomes a warning too. */
 export async function warnOfUnusedAccount(
   kube: Pick<Kube, 'getSecret'>,
   served: ReleaseWithRules,

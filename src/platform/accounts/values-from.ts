@@ -73,7 +73,7 @@ export async function findUnwired(
   return accounts.filter(({ secretName }) => !present.has(secretName))
 }
 
-/** An entry that somebody added manually may have further fields, such as `optional`. */
+/** A manually added entry may have further fields, such as `optional`. */
 const deliversSameValue = (entry: unknown, { valuesKey, targetPath }: ValuesReference): boolean =>
   own(entry, 'valuesKey') === valuesKey && own(entry, 'targetPath') === targetPath
 

@@ -166,7 +166,7 @@ async function clearAndRotate(
   const { due, notRotated } = unrotatedUsers(target, secret)
   const notes = [...converted.notes, ...leftoverNotes(target, secret)]
   const report = { ...converted, notes, passwords: passwords.value, keys, isSecretDeleted, notRotated }
-  // The chart would put such a password back over the rotated one. The skip `NameReserved` says what to do.
+  // The chart would put such a password back over the rotated one. The `NameReserved` skip explains what to do.
   if (due.some((username) => hasReservedPassword(target, username))) return ok(report)
 
   const withRotated = (rotated: readonly string[]) =>

@@ -109,8 +109,8 @@ export async function deriveFromLegacy(
 const MAX_RACES = 5
 
 /**
- * Writes with a precondition. After a lost race it reads again, and a concurrent mint wins. A rejection that affects
- * only this account becomes a skip; any other failure is propagated.
+ * Writes with a precondition. After a lost race it reads again, and a concurrently minted password takes precedence. A
+ * rejection that affects only this account becomes a skip; any other failure is propagated.
  */
 async function write(
   services: ConvertServices,

@@ -12,7 +12,7 @@ import type { Hint, Hinted } from './parse.ts'
 
 export type FollowAnchorHints = (later: Later, hints: readonly Hint[]) => Promise<Hinted>
 
-/** How many declarations, or namespaces, at a time. */
+/** The number of declarations or namespaces to process concurrently. */
 const CONCURRENCY = 4
 /** After this time, a running reconcile no longer holds back another. */
 const ALIVE_MS = 60_000
@@ -38,7 +38,7 @@ export function createFollowAnchorHints(services: PlatformServices): FollowAncho
     let isStillRunning = false
     await forEachLimited([...distinct], CONCURRENCY, async ([key, declaration]) => {
       const done = await oncePerDeclaration(key, async () => {
-        // Loaded on demand, because a mint never parses certificates.
+        // Loaded on demand, because minting never parses certificates.
         const { reconcileAndLog } = await import('../trust-anchor/reconcile.ts')
         return reconcileAndLog(anchors, declaration, withTimeout())
       })

@@ -11,7 +11,7 @@ import type { Hint, Hinted } from './parse.ts'
 
 export type FollowHints = (later: Later, hints: readonly Hint[]) => Promise<Hinted>
 
-/** How many releases at a time. */
+/** The number of releases to sync concurrently. */
 const CONCURRENCY = 4
 /** After this time, a running sync no longer holds back another. */
 const ALIVE_MS = 60_000

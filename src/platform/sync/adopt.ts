@@ -23,7 +23,7 @@ export interface AdoptRow {
   readonly failure?: string
 }
 
-/** Limits the retries after a race, for example with a mint. */
+/** Limits the retries after a race, for example with a mint request. */
 const MAX_TRIES = 5
 
 /**

@@ -54,8 +54,8 @@ export interface AuthoredOptions extends WriteOptions {
 }
 
 /**
- * Runs a plan's steps in order, with conditional writes. A failure that concerns one object does not stop the
- * rest: a later delete may make room under a quota. Any other failure ends the run.
+ * Runs a plan's steps in order, with conditional writes. A failure that concerns one object does not stop the rest: a
+ * later delete may make room under a quota. Any other failure aborts the run.
  */
 export async function carryOut(services: CarryOutServices, plan: Plan, options: AuthoredOptions) {
   const done: Done[] = []

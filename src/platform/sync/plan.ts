@@ -47,7 +47,7 @@ export type Step =
 export type Warning =
   | { readonly is: 'missing' | 'leftover' | 'unsound'; readonly account: NamedAccount }
   | { readonly is: 'foreign'; readonly account: NamedAccount; readonly why: string }
-  /** The account is undeclared, but perhaps not because somebody removed it. */
+  /** The account is undeclared, but it may not have been removed deliberately. */
   | { readonly is: 'kept'; readonly secretName: string; readonly why: string }
   /** The chart does not get the stored values: `spec.valuesFrom` lacks them, and only admission writes that. */
   | { readonly is: 'unwired' }
@@ -66,8 +66,8 @@ export interface PlanInput extends ServedRelease {
 }
 
 /**
- * Decides what a sync must do for a release. It makes no calls, so a sweep can plan thousands of releases from
- * lists. A plan never changes a password that somebody may know, and deletes nothing if a source has failed.
+ * Decides what a sync must do for a release. It makes no calls, so a sweep can plan thousands of releases from lists. A
+ * plan never changes a password that may be known to someone, and deletes nothing if a source has failed.
  */
 export async function planOf(input: PlanInput): Promise<readonly Step[]> {
   const { release, declared } = input
@@ -87,7 +87,9 @@ export const warn = (about: Warning): Step => ({ do: 'warn', about })
 const rejected = ({ field = 'spec.values', message }: Cause): Step =>
   warn({ is: 'rejected', message: `${field}: ${message}` })
 
-/** mintonce may not update HelmReleases. Only admission sets `valuesFrom`, so a sync can only warn. */
+/**
+ * The mint service is not permitted to update HelmReleases. Only admission sets `valuesFrom`, so a sync can only warn.
+ */
 async function wiringSteps(accounts: readonly NamedAccount[], { release, rules }: ServedRelease) {
   const current = valuesFromOf(release)
   if (rules.valuesPath === undefined || current === undefined) return []

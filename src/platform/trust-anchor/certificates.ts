@@ -14,7 +14,7 @@ export type Rejection =
   | { readonly is: 'private-key' }
   /** The value is empty or only white space. */
   | { readonly is: 'blank' }
-  /** `why` says what to do. It never quotes the value. */
+  /** `why` explains what to do. It never quotes the value. */
   | { readonly is: 'invalid'; readonly why: string }
 
 export type Published =
@@ -29,9 +29,8 @@ const reject = (failure: Rejection): Published => ({ ok: false, failure })
 const invalid = (why: string): Published => reject({ is: 'invalid', why })
 
 /**
- * Turns a source value into the PEM to publish. The output is encoded from the parsed certificates, so
- * nothing around them can leak. A private key still rejects the whole value, because the administrator must
- * hear of it.
+ * Turns a source value into the PEM to publish. The output is encoded from the parsed certificates, so nothing around
+ * them can leak. A private key still rejects the whole value, because the administrator needs to know about it.
  */
 export async function publishable(value: Uint8Array): Promise<Published> {
   const text = byteText(value)

@@ -113,7 +113,7 @@ export async function getRelease(scope: Scope, name: string): Promise<Result<Hel
 export const kindOf = (release: HelmRelease | undefined): string =>
   (release && readApplication(release)?.kind) ?? ''
 
-/** What the hints say has changed in a namespace. Only names are taken from them; the rest is read. */
+/** The changes that the hints report for a namespace. Only names are taken from them; the rest is read. */
 export interface Changes {
   readonly secrets: Set<string>
   projectionChanged?: boolean

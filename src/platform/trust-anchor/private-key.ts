@@ -16,7 +16,7 @@ export const hasKeyMarker = (bytes: Uint8Array): boolean =>
       .replace(/[^A-Za-z0-9-]+/g, ''),
   )
 
-/** Deeper base64 has no honest use, and counts as a key. */
+/** More deeply nested base64 has no legitimate use, and is treated as a key. */
 const MAX_DEPTH = 10
 
 /** Finds a key marker or an unencrypted DER key at any offset, including inside base64. */

@@ -8,9 +8,9 @@ const READY = 'Ready'
 const FIELD_MANAGER = 'mintonce'
 
 /**
- * Returns the projection with its Ready condition updated as by `meta.SetStatusCondition`, or undefined if
- * nothing changes. A message from another controller is kept when only the wording differs; otherwise the two
- * would overwrite each other for ever.
+ * Returns the projection with its Ready condition updated as by `meta.SetStatusCondition`, or undefined if nothing
+ * changes. A message from another controller is kept when only the wording differs; otherwise the two would overwrite
+ * each other forever.
  */
 export function withStatus(
   projection: TenantProjection,
@@ -50,7 +50,7 @@ const conditionsIn = (status: TenantProjection['status']): readonly unknown[] =>
   return Array.isArray(conditions) ? conditions.filter(isObject) : []
 }
 
-/** Whether `managedFields` says that we wrote the message. */
+/** Whether `managedFields` shows that we wrote the message. */
 function isMessageOurs(metadata: TenantProjection['metadata']): boolean {
   const entries = own(metadata, 'managedFields')
   return (

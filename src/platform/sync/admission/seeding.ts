@@ -42,7 +42,7 @@ type Decision =
   | { readonly do: 'take'; readonly secret: StoredSecret }
   /** It belongs to this release: complete its owner and annotations. */
   | { readonly do: 'adopt'; readonly secret: StoredSecret }
-  /** Another Secret has the name. `why` says what to do. */
+  /** Another Secret has the name. `why` explains what to do. */
   | { readonly do: 'reject'; readonly why: string }
 
 interface PlannedAccount {

@@ -24,7 +24,7 @@ export type PatchOperation =
 export type AdmissionRejection =
   /** The object is invalid. Each cause names a field of the application. */
   | { readonly is: 'invalid'; readonly application: Application; readonly causes: readonly Cause[] }
-  /** Something else blocks the write. The messages say what to do. */
+  /** Something else blocks the write. The messages explain what to do. */
   | { readonly is: 'forbidden'; readonly messages: readonly string[] }
   /** A concurrent write interfered. The client should retry. */
   | { readonly is: 'raced'; readonly message: string }

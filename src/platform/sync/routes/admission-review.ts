@@ -9,7 +9,7 @@ import type { AdmissionRequest } from '../admission/verdict.ts'
 export const REVIEW_VERSION = 'admission.k8s.io/v1'
 const FLUX_GROUP = 'helm.toolkit.fluxcd.io'
 
-/** A review, and its uid, which the answer repeats. */
+/** A review and its uid, which the response repeats. */
 interface ParsedReview {
   readonly uid: string
   /** Undefined when it is about another resource, a subresource, or an operation that changes nothing. */

@@ -22,7 +22,10 @@ import { parseReview, REVIEW_VERSION } from './admission-review.ts'
 
 /** Room for two objects at etcd's limit of 1.5 MiB, with every character escaped. */
 const MAX_REVIEW_BYTES = 8 * 1024 * 1024
-/** Below the `timeoutSeconds` of the webhooks in `deploy/apiserver/webhooks.yaml`, so that the answer says why. */
+/**
+ * Below the `timeoutSeconds` of the webhooks in `deploy/apiserver/webhooks.yaml`, so that the response can report the
+ * cause.
+ */
 export const DEADLINE_MS = 8000
 /** The time limit for adoption, which runs after the response. */
 const ADOPTION_MS = 20_000
