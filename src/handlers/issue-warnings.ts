@@ -14,8 +14,8 @@ export function warnOfTeamMint({ person }: Member): readonly string[] {
 
 /** After a leak, an administrator may believe that revoking the team name revokes every member's password. */
 export function warnOfTeamRevoke(member: Member, { name, namespace }: Target): readonly string[] {
-  const endAll = `an administrator can end the passwords of the whole team with "kubectl revoke --everyone ${name} -n ${namespace}"`
-  if (member.secret) return [`this ends only your own password: ${endAll}`]
+  const endAll = `an administrator can revoke the passwords of the whole team with "kubectl revoke --everyone ${name} -n ${namespace}"`
+  if (member.secret) return [`this revokes only your own password: ${endAll}`]
   // The caller may have minted under an earlier name.
   return [`you have no password in this team, so nothing was revoked: ${endAll}`, ...warnOfTeamMint(member)]
 }
@@ -23,7 +23,7 @@ export function warnOfTeamRevoke(member: Member, { name, namespace }: Target): r
 /** The password may be stored by now, so a slow read must not hold back the response for long. */
 const CHECK_MS = 2000
 
-/** Asks whether anything uses the account's Secret. Only a platform's account takes a read for that. */
+/** Checks whether anything uses the account Secret. This requires an API call only for platform accounts. */
 export async function warnIfUnused({ checkUse }: Account, deadline: AbortSignal): Promise<readonly string[]> {
   if (!checkUse) return []
   const { signal, end } = timeLimit(CHECK_MS, deadline)
@@ -37,8 +37,9 @@ export interface RevokeCheck {
 }
 
 /**
- * Asks whether the account's AccountSet can apply a revoke. It reads after the write, so it never delays the revoke
- * itself. Other operators are not asked: most of them do not report, and their failures may be about an earlier value.
+ * Checks whether the AccountSet can apply a revocation. It reads after the write, so it never delays the revocation
+ * itself. Other operators are not checked: most of them do not report, and their failures may be about an earlier
+ * value.
  */
 export async function checkRevoke(
   engines: Pick<Engines, 'check'>,
@@ -57,7 +58,7 @@ export async function checkRevoke(
     .finally(end)
   const obstacle = checked ? checked.obstacle : unread
   return {
-    warnings: obstacle ? [`the revoke is stored, but the password may still work: ${obstacle}`] : [],
+    warnings: obstacle ? [`the revocation is stored, but the password may still work: ${obstacle}`] : [],
     clientHost: checked?.report?.clientHost,
   }
 }

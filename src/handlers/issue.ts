@@ -208,7 +208,7 @@ function respond(
   return json(body, 201, warningHeaders(warnings))
 }
 
-/** A process that is stopping answers at once, so that the password is not lost. */
+/** A process that is stopping responds immediately, so that the password is not lost. */
 function awaitEngine(
   services: Services,
   c: Context<Env>,
@@ -256,6 +256,6 @@ export const noRetries: MiddlewareHandler<Env> = async (c, next) => {
   if (sent === undefined) return next()
   return reject(c, {
     reason: 'request_malformed',
-    message: `${sent} is not supported: every mint is a new password; send spec.preconditions in the body instead`,
+    message: `${sent} is not supported: every mint request generates a new password; send spec.preconditions in the body instead`,
   })
 }

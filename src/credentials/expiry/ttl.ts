@@ -4,7 +4,7 @@ import { type Account, secretWithRules, type Target } from '../account.ts'
 import { MAX_TTL, readMaxTtl } from '../secret/expiry-time.ts'
 import type { Expiry } from './expiry.ts'
 
-/** How many seconds a new password may live. Undefined means no limit. Fails if nothing would revoke it in time. */
+/** The TTL of a new password, in seconds. Undefined means no limit. Fails if nothing would revoke it in time. */
 export async function grantTtl(
   expiry: Expiry,
   target: Target,
@@ -35,7 +35,7 @@ function chooseTtl(
   const seconds = requested ?? limit.seconds
   if (seconds && account.declaration.kind === 'CredentialTemplate') {
     const why =
-      "the platform keeps the record of a CredentialTemplate's account, and has no field for a deadline"
+      "the platform manages the record of a CredentialTemplate account, which has no field for an expiry time"
     return fail({ reason: 'expiry_unavailable', name, why })
   }
   return ok(seconds)

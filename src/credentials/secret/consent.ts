@@ -10,10 +10,10 @@ import type { ExistingSecret } from './account-secret.ts'
 
 export const DELIVER_TO = 'credentials.cozystack.io/deliver-to'
 
-/** Longer than any valid value, so that cutting never makes a malformed one valid. */
+/** Longer than any valid value, so that truncation never makes a malformed one valid. */
 const MAX_BYTES = 512
 
-/** What a request says about delivery. */
+/** The delivery options of a request. */
 export interface Consent {
   /** A valid `NAMESPACE/NAME`, or undefined. */
   readonly deliverTo?: string | undefined
@@ -39,7 +39,7 @@ export function checkConsent(
   const isPlainRevoke = operation === 'Revoke' && deliverTo === undefined
   if (named === deliverTo || isPlainRevoke) return ok([])
   if (operation === 'Mint' && force) {
-    const warning = `Login "${named}" gets the password of this account, and will replace this password`
+    const warning = `Login "${named}" manages the password of this account and will replace it`
     return ok(named && isLoginName(named) ? [warning] : [])
   }
   const message = describeMismatch(`Secret "${name}${SECRET_SUFFIX}"`, existing, named, deliverTo)
@@ -65,6 +65,6 @@ function describeMismatch(
     : `remove the annotation ${DELIVER_TO}`
   const takeOver = set ? `set deliverTo of its entry in AccountSet "${set}"` : `set ${annotation}`
   return deliverTo === undefined
-    ? `Login "${named}" gets the password of this account, and a mint would lock its application out: to rotate, change spec.rotation.request of the Login; to mint anyway, use kubectl mint --force or spec.force; if the Login is gone, ${withdraw}`
+    ? `Login "${named}" manages the password of this account, and minting would lock its application out: to rotate, change spec.rotation.request of the Login; to mint anyway, use kubectl mint --force or spec.force; if the Login is gone, ${withdraw}`
     : `${secret} names Login "${named}", not "${deliverTo}": use another account, or ${takeOver} to take this one over`
 }

@@ -81,7 +81,7 @@ export function examineSecret(secret: Secret, record = readRecord(secret.metadat
   return { origin, isIntact: true, value, last, id, message: aboutDeclaration ?? aboutStray }
 }
 
-/** Says why a minted password may be elsewhere in the Secret. */
+/** Explains why a minted password may be elsewhere in the Secret. */
 function describeStrays(
   secret: Secret,
   location: ValueLocation,
@@ -93,10 +93,10 @@ function describeStrays(
   if (values.length > MAX_VALUES)
     return `the Secret has over ${MAX_VALUES} hashes, too many to search for old passwords: split it`
   const stray = strayValues(values, location, record, last).find(({ wasMinted }) => wasMinted)
-  return stray && `${describeLocation(stray)} holds a minted password: revoke to end it`
+  return stray && `${describeLocation(stray)} holds a minted password: revoke the account to invalidate it`
 }
 
-/** Unless the record says what was written, a value under another name may be this account's. */
+/** Unless the record identifies what was written, a value under another name may be this account's. */
 function explainMissing(
   secret: Secret,
   location: ValueLocation,
@@ -118,8 +118,8 @@ export function mayBeKnown(secret: Secret): boolean {
 }
 
 /**
- * A template's record and those of version 0.1.0 do not say what was written, so their value may be a chosen one.
- * Their id comes from the history, which changes with each write.
+ * A template's record and those of version 0.1.0 do not identify what was written, so their value may have been chosen
+ * by a user. Their id comes from the history, which changes with each write.
  */
 export const passwordId = ({ metadata }: Secret, record = readRecord(metadata.annotations)): string =>
   record?.history[0]?.wrote?.id ??
@@ -142,7 +142,9 @@ function wasReplaced(
 
 const mayBeOurs = ({ key, isHtpasswd }: Value): boolean => isHtpasswd || key === 'password'
 
-/** What the newest history entry wrote. If it does not say, this is inferred, and its id must not be shown. */
+/**
+ * What the newest history entry wrote. If the entry does not record it, it is inferred, and its id must not be shown.
+ */
 export function lastWrite(
   secret: Secret,
   record = readRecord(secret.metadata.annotations),
@@ -164,7 +166,7 @@ function soleValue(secret: Secret): Value | undefined {
 
 export interface Stray extends Value {
   readonly wrote: Written
-  /** Somebody was given its password. */
+  /** Its password was issued to someone. */
   readonly wasMinted: boolean
 }
 
@@ -212,8 +214,8 @@ function describeEdit(
   if (!(last.isTemplated || location.isTemplated)) return undefined
   if (decodeData(textAt(data, key)) === renderTemplate(template, username, value)) return undefined
   return location.isTemplated
-    ? `the key ${key} differs from its template, which takes effect with the next mint or revoke`
-    : `the key ${key} was written with a template, which is gone: the next mint writes the value alone`
+    ? `the key ${key} differs from its template, which takes effect with the next mint or revoke request`
+    : `the key ${key} was written with a template that has been removed: the next mint request will write only the value`
 }
 
 /** A database keeps a user that no Secret names any more. This holds until a write under that name revokes the password. */

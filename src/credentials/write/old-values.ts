@@ -16,7 +16,7 @@ const MAX_REPLACED = 4
 
 /**
  * Invalidates the account's earlier values elsewhere in the Secret that is about to be written, and warns of what may
- * still log in. Minting keeps a copy that somebody made: some engines accept two passwords during a rotation.
+ * still log in. Minting keeps a copy that someone made: some engines accept two passwords during a rotation.
  */
 export async function endOldValues(
   next: Secret,
@@ -42,7 +42,7 @@ export async function endOldValues(
   const wasChangedOutside = record.history.length > 0 && !isIntact
   const hasOthers = operation === 'Revoke' && isHtpasswd && hasOtherUsers(data, account)
   const warnings = [
-    ended && `this also ends the password in ${describeLocation(ended)}`,
+    ended && `this also revokes the password in ${describeLocation(ended)}`,
     describeRename(record, username),
     last && describeFormatChange(last.format, format.name),
     wasChangedOutside &&
@@ -83,7 +83,7 @@ async function overwrite(
 function describeFormatChange(from: string, to: string): string | undefined {
   const hasChanged = formats.has(from) && formats.has(to) && from !== to
   if (!hasChanged) return undefined
-  return `the format has changed from ${from} to ${to}: check that the old password is refused`
+  return `the format has changed from ${from} to ${to}: check that the old password is rejected`
 }
 
 /** After a rename to a new user, the old line is still the account's, even if somebody has replaced its hash. */
