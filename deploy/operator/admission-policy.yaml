@@ -129,7 +129,7 @@ spec:
         variables.keepsConnection || authorizer.group('').resource('secrets').namespace(request.namespace)
         .name(object.spec.server.adminSecret).check('get').allowed()
       messageExpression: >-
-        'to set or change spec.server, you need the right to get the Secret ' + object.spec.server.adminSecret
+        'to set or change spec.server, you need permission to get the Secret ' + object.spec.server.adminSecret
         + ' that spec.server.adminSecret names'
       reason: Forbidden
     - expression: >-
@@ -137,7 +137,7 @@ spec:
         || authorizer.group('').resource('secrets').namespace(request.namespace)
         .name(object.spec.server.tls.caSecret).check('get').allowed()
       messageExpression: >-
-        'to set or change spec.server, you need the right to get the Secret ' + object.spec.server.tls.caSecret
+        'to set or change spec.server, you need permission to get the Secret ' + object.spec.server.tls.caSecret
         + ' that spec.server.tls.caSecret names'
       reason: Forbidden
     - expression: >-
@@ -145,7 +145,7 @@ spec:
         || authorizer.group('').resource('secrets').namespace(request.namespace)
         .name(variables.after.clientTLS.caSecret).check('get').allowed()
       messageExpression: >-
-        'to set or change spec.server, you need the right to get the Secret ' + string(variables.after.clientTLS.caSecret)
+        'to set or change spec.server, you need permission to get the Secret ' + string(variables.after.clientTLS.caSecret)
         + ' that spec.server.clientTLS.caSecret names'
       reason: Forbidden
     - expression: >-
@@ -153,7 +153,7 @@ spec:
         .name(object.spec.server.adminSecret).check('get').allowed()
       messageExpression: >-
         'to add the first account or team with access, or to change spec.server.database with access or createDatabase, '
-        + 'you need the right to get the Secret ' + object.spec.server.adminSecret + ' that spec.server.adminSecret names'
+        + 'you need permission to get the Secret ' + object.spec.server.adminSecret + ' that spec.server.adminSecret names'
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

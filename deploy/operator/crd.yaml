@@ -1,4 +1,4 @@
-# `mintonce check` applies these rules too. Give a new `pattern` its words in src/manifests/crd/patterns.ts.
+# `mintonce check` applies these rules too. When you add a `pattern`, describe it in src/manifests/crd/patterns.ts.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -164,7 +164,7 @@ spec:
                       maxLength: 253
                       x-kubernetes-validations:
                         - rule: self.matches('^([-.\\w]+|[0-9a-fA-F.]*(:[0-9a-fA-F.]*){2,})$')
-                          message: must be a host name or an IP address. The port belongs in spec.server.port
+                          message: must be a hostname or an IP address. The port belongs in spec.server.port
                     port:
                       description: >-
                         The port of the server. Defaults to the port in the admin Secret, or otherwise to 5432 for PostgreSQL and
@@ -354,7 +354,7 @@ spec:
                     - rule: >-
                         self.all(a, !has(a.username) ||
                         self.exists_one(b, (has(b.username) ? b.username : b.name) in [a.username]))
-                      message: two accounts have the same user name
+                      message: two accounts have the same username
                     - rule: >-
                         self.all(a, !a.?dualPassword.orValue(false) ||
                         !self.exists(b, b.name in [a.name + '-a', a.name + '-b']))
@@ -523,7 +523,7 @@ spec:
             status:
               description: The observed state of the database.
               type: object
-              # GitOps tools would take an AccountSet without a status for ready.
+              # GitOps tools would consider an AccountSet without a status to be ready.
               default: {observedGeneration: -1}
               properties:
                 observedGeneration:

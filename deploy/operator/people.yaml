@@ -80,7 +80,7 @@ spec:
         pair.all(entries, entries.all(key,
         !key.contains('credentials.cozystack.io/') || key in variables.writable || pair[0][?key] == pair[1][?key])))
       message: >-
-        in a person's Secret, mintonce may write only the record, the deadline and the copies of the team's settings.
+        in a person's Secret, mintonce may write only the record, the expiry time and the copies of the team's settings.
         It may not change whose Secret it is
     - expression: >-
         !variables.concernsTeam || [variables.oldData, variables.newData].all(data, data.all(key,

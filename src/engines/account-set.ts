@@ -177,8 +177,8 @@ function judgeUser(who: string, user: Shaped<typeof USER>, { value, isRevoked }:
 function describeRevoke({ afterRevoke, keepsSessions }: Shaped<typeof USER>): string {
   const otherWorks = "The user's other password still works"
   if (afterRevoke === 'SessionsEnded')
-    return `has removed the password, and ended every session. ${otherWorks}`
+    return `has removed the password and terminated every session. ${otherWorks}`
   if (afterRevoke === 'SessionsKept')
-    return `has removed the password, and left the sessions open. ${otherWorks}`
-  return `has locked the user, ${keepsSessions ? 'but its open sessions stay' : 'and ended its sessions'}`
+    return `has removed the password and left the sessions open. ${otherWorks}`
+  return `has locked the user${keepsSessions ? ', but its sessions remain open' : ' and terminated its sessions'}`
 }

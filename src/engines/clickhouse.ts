@@ -7,8 +7,8 @@ import { oncePerObject, read, SECRET_KEY } from './shape.ts'
 const INSTALLATION = { spec: { configuration: { users: Object } } }
 const SETTING = /^([^/]+)\/(k8s_secret_(?:env_)?)?password(_sha256_hex|_double_sha1_hex)?$/
 
-const RESTART = 'only when a pod starts: restart the pods after each mint or revoke'
-const RECONCILE = 'change spec.taskID after each mint or revoke'
+const RESTART = 'only when a pod starts: restart the pods whenever you mint or revoke'
+const RECONCILE = 'change spec.taskID whenever you mint or revoke'
 
 export const clickhouse: Engine = {
   name: 'clickhouse',

@@ -109,7 +109,7 @@ function checkSource(source: Source, { account, list, now }: Context): readonly 
     restriction ||
     (twin && `is for a role that ${twin.who} declares too, and the operator applies only one of them`) ||
     (rival &&
-      `is one of two Secrets that set this password, so "${rival.name}" can undo a mint or revoke: name the account Secret in ${rival.field} of ${rival.who} too`)
+      `is one of two Secrets that set this password, so "${rival.name}" can undo minting or revoking it: name the account Secret in ${rival.field} of ${rival.who} too`)
   const loginRole = roles.findLoginRoleAbove(source)
   return [
     { ...source, problem, warning },
@@ -124,7 +124,7 @@ function describeMembership(loginRole: string): string {
     loginRole === 'postgres'
       ? 'remove that membership'
       : `give ${role} an entry with "login: false" in managed.roles once nothing logs in as it, or remove the membership`
-  return `is for a member of the role ${role}, which can log in, so the account can set that role's password and keep it after a revoke: ${advice} (docs/postgresql-roles.md)`
+  return `is for a member of the role ${role}, which can log in, so the account can set that role's password and keep it after revocation: ${advice} (docs/postgresql-roles.md)`
 }
 
 /** The Secret has a password by now, so these complaints date from before the first mint. */
@@ -186,7 +186,7 @@ function findRestriction({ role, cluster, username }: Placed, now: number): Sent
   if (role && Date.parse(role.validUntil) <= now) return `${LOCKED_OUT}: its validUntil has passed`
   if (role?.connectionLimit === 0 && !role.superuser) return `${LOCKED_OUT}: its connectionLimit is 0`
   const field = findPasswordBan(cluster, username)
-  return field && `${LOCKED_OUT}: postgresql.${field} rules out a login with this password`
+  return field && `${LOCKED_OUT}: postgresql.${field} prevents logging in with this password`
 }
 
 /** The first matching rule decides. The client and its database are unknown, so only a rule for all of them bans. */

@@ -43,6 +43,6 @@ function findOtherApiKey({ secret, key }: DeclaredSecret): Sentence {
   const other = Object.keys(secret.data ?? {}).find((each) => each !== key)
   return (
     other &&
-    `takes every value in the Secret for an API key, also after a revoke: remove the key ${JSON.stringify(other)}, and name the user in the annotation credentials.cozystack.io/username`
+    `treats every value in the Secret as an API key, even after revocation: remove the key ${JSON.stringify(other)}, and name the user in the annotation credentials.cozystack.io/username`
   )
 }

@@ -138,4 +138,4 @@ function findWrongLabel({ metadata }: Secret, { operator, label, needsTrue }: Wa
 }
 
 export const askForLabel = ({ operator, label }: Watcher): string =>
-  `if ${operator} reads this Secret, it notices a mint or revoke only with the label ${label}: "true"`
+  `if ${operator} reads this Secret, it detects password changes only with the label ${label}: "true"`

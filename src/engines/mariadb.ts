@@ -102,7 +102,7 @@ const serverReferences = ({ galera, replication, ...spec }: Shaped<typeof MARIAD
     ...plain('rootPasswordSecretKeyRef', spec.rootPasswordSecretKeyRef),
     advice: 'use passwordHashSecretKeyRef of a User for an administrator, and leave root to the operator',
     warning:
-      'is not watched before mariadb-operator 26.6: a later mint or revoke can lock the operator out, and leave the old password working',
+      'is not watched before mariadb-operator 26.6: minting or revoking later can lock the operator out and leave the old password working',
   },
   plain('metrics.passwordSecretKeyRef', spec.metrics.passwordSecretKeyRef),
   plain('galera.replPasswordSecretKeyRef', galera.replPasswordSecretKeyRef),

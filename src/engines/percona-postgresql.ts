@@ -27,7 +27,7 @@ export const perconaPostgresql: EngineOperator = {
           {
             ...reference,
             problem:
-              key !== KEY && `applies only the key ${KEY}, and ignores a mint or revoke: set ${SET_KEY}`,
+              key !== KEY && `applies only the key ${KEY} and ignores password changes: set ${SET_KEY}`,
           },
         ],
       }

@@ -37,7 +37,7 @@ export const providerSql: EngineOperator = {
           : { takes: ['plaintext'] }),
         problem:
           (copy === '' || copy === name) &&
-          'is read only once, so provider-sql ignores every later mint and revoke: set writeConnectionSecretToRef to another Secret',
+          'is read only once, so provider-sql ignores all later password changes: set writeConnectionSecretToRef to another Secret',
       },
     ]
   },

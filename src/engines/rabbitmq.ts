@@ -39,6 +39,6 @@ function findKeyProblem({ secret, format, key }: DeclaredSecret): Sentence {
   if (key !== 'password') return `reads plaintext only from the key password: remove ${ANNOTATION}`
   return (
     own(secret.data, HASH_KEY) !== undefined &&
-    `ignores every mint and revoke while the Secret has the key ${HASH_KEY}: remove that key`
+    `ignores all password changes while the Secret has the key ${HASH_KEY}: remove that key`
   )
 }

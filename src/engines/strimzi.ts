@@ -29,7 +29,7 @@ export const strimzi: EngineOperator = {
         username: metadata.name,
         takes: ['plaintext'],
         warning:
-          isPaused && `ignores every mint and revoke while it is paused: remove the annotation ${PAUSE}`,
+          isPaused && `ignores all password changes while it is paused: remove the annotation ${PAUSE}`,
         delay: { why: 'Strimzi reads the Secret only every 2 minutes', settleSeconds: 150 },
       },
     ]

@@ -65,7 +65,7 @@ function podReferences(pod: Shaped<typeof POD>): readonly Reference[] {
   const files = pod.volumes.flatMap(({ name: volume, secret, projected }) => {
     const warning =
       mounts.some(({ name, subPath, subPathExpr }) => name === volume && (subPath || subPathExpr)) &&
-      'is mounted with subPath, so a running pod never sees a mint or revoke: mount the whole volume'
+      'is mounted with subPath, so a running pod never sees password changes: mount the whole volume'
     const sources = [
       { ...secret, name: secret.secretName },
       ...projected.sources.map((source) => source.secret),

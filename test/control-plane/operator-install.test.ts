@@ -93,7 +93,7 @@ beforeAll(async () => {
   await answers({ code: 201 }, () => asAdmin('POST', SETS, accountSet('orders')))
   await answers({ code: 422 }, () => asOperator('POST', SECRETS + DRY, account('probe', FOREIGN)))
   await answers({ code: 422 }, () => withToken(tokens.function, 'POST', SECRETS + DRY, account('probe')))
-  await answers(refusal('you need the right', 403), () =>
+  await answers(refusal('you need permission', 403), () =>
     asUser('editor', 'POST', SETS + DRY, accountSet('a')),
   )
 })
@@ -300,7 +300,7 @@ describe('the API server and check agree', () => {
 })
 
 describe('the author of an AccountSet', () => {
-  const needs = (secret: string) => refusal(`you need the right to get the Secret ${secret} that`, 403)
+  const needs = (secret: string) => refusal(`you need permission to get the Secret ${secret} that`, 403)
   const change = (user: string, patch: object) => asUser(user, 'PATCH', `${SETS}/orders${DRY}`, patch)
 
   test.each([

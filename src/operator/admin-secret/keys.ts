@@ -66,7 +66,7 @@ export const SUPERUSERS: Readonly<Record<ServerSpec['engine'], { name: string; k
 
 /** The fields that a connection requires, and how to supply each one. */
 const REQUIRED = [
-  { field: 'username', what: 'user name', otherWay: message`set ${specField('adminUser')}` },
+  { field: 'username', what: 'username', otherWay: message`set ${specField('adminUser')}` },
   { field: 'password', what: 'password', otherWay: 'add a client certificate in tls.crt and tls.key' },
   { field: 'host', what: 'host', otherWay: message`set ${specField('host')}` },
 ] as const
@@ -324,7 +324,7 @@ function unpackJson({ adminSecret }: ServerSpec, values: Values): Values {
   if (!first) return values
   if (second)
     throw new EndpointError(
-      `Secret "${adminSecret}" has a login as JSON in both the keys ${first.key} and ${second.key}: keep only the operator's`,
+      `Secret "${adminSecret}" has JSON credentials in both the keys ${first.key} and ${second.key}: keep only those of the admin user`,
     )
   const otherKeys = [...values].filter(([key]) => key !== first.key)
   return new Map([...first.credentials, ...otherKeys])

@@ -191,7 +191,7 @@ function admit(
       const message = `The Secret does not hold a well-formed ${format} verifier. Mint a new password.`
       rejected.set(account, { state: 'Failed', message })
     } else if (!isRetainable(kept)) {
-      const advice = `Or end that password first: revoke ${holders.join(', ')}.`
+      const advice = `Alternatively, remove that password first: revoke ${holders.join(', ')}.`
       rejected.set(account, { state: 'Failed', message: `${found.whyUnretainable} ${advice}` })
     } else if (holders.length >= MAX_PASSWORDS) {
       const message = `The user has room for two passwords, and holds those of ${holders.join(' and ')}. Revoke one of them.`
@@ -204,7 +204,7 @@ function admit(
 }
 
 const OTHER_PASSWORD =
-  'The user can log in with a password that no Secret has. A mint or a revoke of this account ends that password.'
+  'The user can log in with a password that no Secret has. Mint or revoke this account to invalidate that password.'
 
 function describe(
   { found }: DualUser,

@@ -37,7 +37,7 @@ export function planAroundOtherHosts(
   }
   const where = `The name ${JSON.stringify(desired.username)} can log in at another host than '%'.`
   const why =
-    'That account was created or unlocked after the revoke, so the operator leaves it and its sessions alone.'
+    'That account was created or unlocked after the revocation, so the operator leaves it and its sessions alone.'
   const sql = SERVERS[server.engine].lockSql(desired.username, others)
   return {
     steps: [],

@@ -140,7 +140,7 @@ type Ineligibility = NonNullable<FoundUser['ineligibility']>
 const NOT_ADOPTED: Readonly<Record<Ineligibility, string>> = {
   superuser:
     'can administer the server, and the operator never adopts such a user. Give this account another name.',
-  adminUser: "is the operator's own login. Give this account another name.",
+  adminUser: 'is the admin user. Give this account another name.',
   levelRole: 'is a role that the operator keeps for a database. Give this account another name.',
   otherHost:
     "exists at another host than '%', where the operator sets no password. Drop or rename that user.",
@@ -156,7 +156,7 @@ function describeIneligibility(
 ): string {
   const user = `The user ${JSON.stringify(username)}${isLocked ? ' is locked, but it' : ''}`
   if (ineligibility !== 'superuser') return `${user} ${NOT_ADOPTED[ineligibility]}`
-  return `${user} can administer the server, so the operator gives it no password. Take that right or role away from it.`
+  return `${user} can administer the server, so the operator does not give it a password. Revoke that privilege or role from the user.`
 }
 
 const isOwnMarker = ({ owner, desired, found }: PlanInput): boolean =>
@@ -196,7 +196,7 @@ function findRejection(input: PlanInput): string | undefined {
   if (desired.adopt && !desired.isRemoved) return undefined
   const rename = 'User names are shared by the whole server, so give this account another name'
   if (marker)
-    return `${user} belongs to the AccountSet ${marker.owner}. ${rename}. With adopt: true, whatever uses that user now would lose its login.`
+    return `${user} belongs to the AccountSet ${marker.owner}. ${rename}. With adopt: true, anything that connects as that user now would be locked out.`
   return `${user} exists, and this AccountSet did not create it. ${rename}, or ${adviseOnAdoption(desired)}`
 }
 
@@ -204,7 +204,7 @@ function findRejection(input: PlanInput): string | undefined {
 const adviseOnAdoption = (desired: PlanInput['desired']): string =>
   passwordsOf(desired).every(({ is }) => is === 'notIssued')
     ? 'set adopt: true to take the user over.'
-    : "delete this account's Secret and then set adopt: true. The Secret holds a mint or revoke, which would end the user's present password at once."
+    : "delete this account's Secret and then set adopt: true. The Secret records a minted or revoked password, which would immediately invalidate the user's current password."
 
 function revokeIdOf(password: DesiredPassword, marker: OwnershipMarker): string | undefined {
   if (password.is === 'notIssued') return undefined
@@ -275,7 +275,7 @@ function planPassword(
       ? Number.POSITIVE_INFINITY
       : parseTimestamp(password.expiresAt.replace(/\.\d+Z$/, 'Z'))
   if (validUntil === undefined)
-    return reject("The password's deadline is not a time in UTC. Mint a new password.")
+    return reject("The password's expiry time is not a UTC timestamp. Mint a new password.")
 
   const hasVerifier =
     marker.passwordId === password.id && (found.verifier ?? password.verifier) === password.verifier

@@ -117,9 +117,9 @@ function planGrants(server: Target, spec: Spec, found: FoundUser, marker: Owners
   const ofWildcards = found.wildcardWarning === undefined ? [] : [found.wildcardWarning]
   if (foreign.length === 0) return { steps, warnings: ofWildcards }
   const more =
-    foreign.length > NAMED_PRIVILEGES ? ` and ${foreign.length - NAMED_PRIVILEGES} more rights` : ''
+    foreign.length > NAMED_PRIVILEGES ? ` and ${foreign.length - NAMED_PRIVILEGES} more privileges` : ''
   const list = foreign.slice(0, NAMED_PRIVILEGES).map(describe).join(', ') + more
-  const warning = `The user also has ${list}, which its entry does not list. List that there, or revoke it by hand if no application needs it.`
+  const warning = `The user also has ${list}, which its entry does not list. Add that to the entry, or revoke it manually if no application needs it.`
   return { steps, warnings: [warning, ...ofWildcards] }
 }
 

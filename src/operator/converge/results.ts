@@ -58,7 +58,7 @@ function stateOf(user: SweptUser): Pick<UserResult, 'state' | 'message'> {
 /** What a rejection means for the user's passwords, where the server's message would not show it. */
 function describeConsequence(user: SweptUser): string | undefined {
   if (user.plan?.withholdsPassword)
-    return 'The user keeps a right that it should have lost, so it gets no new password.'
+    return 'The user still has a privilege that should have been revoked, so it does not get a new password.'
   if (locksOutOtherPassword(user))
     return "The user's other password does not work either until this is over, so its application cannot log in."
   return undefined
@@ -107,5 +107,5 @@ export function describeRevokeProblems(users: readonly SweptUser[]): string | un
   if (first === undefined) return undefined
   const more = others.length > 0 ? ` (and ${others.length} more in status.users)` : ''
   const user = JSON.stringify(first.desired.username)
-  return `The operator's login could not revoke the user ${user}${more}. ${findRevokeProblem(first)}`
+  return `The admin user would be unable to revoke the user ${user}${more}. ${findRevokeProblem(first)}`
 }

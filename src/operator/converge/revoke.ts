@@ -30,7 +30,7 @@ export async function finishRevoke(
   if (code !== undefined && !acceptsStoredCode) {
     const more = others.length > 0 ? ` (and ${others.length} more)` : ''
     const danger = `${code.name}${more} could set its password again`
-    throw new Rejection('Failed', `${state} No mint will unlock it, because ${danger}. ${code.remedy}`)
+    throw new Rejection('Failed', `${state} Minting will not unlock it, because ${danger}. ${code.remedy}`)
   }
   const marker = code === undefined ? finished : { ...finished, unfinishedRevokeId: finished.revokeId }
   await primary.change(username, { do: 'writeMarker', marker })

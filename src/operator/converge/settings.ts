@@ -113,7 +113,7 @@ export function warnOfForeignSettings(
 
   const sql = settingSql.print(foreign.map((setting) => settingSql.reset(username, setting)))
   return [
-    `The user has settings that the operator did not make, and that outlast a revoke: ${namesOf(foreign)}. An earlier session may have made them. If they are yours, give one of the user's roles the same. Otherwise run as an administrator: ${sql}`,
+    `The user has settings that the operator did not make and that persist after revocation: ${namesOf(foreign)}. An earlier session may have made them. If they are yours, add the same settings to one of the user's roles. Otherwise run as an administrator: ${sql}`,
   ]
 }
 

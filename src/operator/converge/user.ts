@@ -124,7 +124,7 @@ async function hasSessionsToTerminate(sweep: Sweep, { desired, found }: Latest):
 }
 
 const PRIVILEGES_DO_NOT_STAY =
-  "The server accepted the change of the user's rights, but does not show it. Check the spelling and the length of each name."
+  "The server accepted the change to the user's privileges, but does not show it. Check the spelling and the length of each name."
 
 async function runSteps(sweep: Sweep, planned: Planned): Promise<void> {
   for (const step of planned.plan.steps) {

@@ -74,13 +74,13 @@ export function findRevokeProblem({ found, plan, rejection }: SweptUser): string
 function warnOfRevoke(facts: ServerFacts, outcome: SweptUser): readonly string[] {
   const warnings: string[] = []
   const remedy = findRevokeProblem(outcome)
-  if (remedy !== undefined) warnings.push(`The operator's login could not revoke this user. ${remedy}`)
+  if (remedy !== undefined) warnings.push(`The admin user would be unable to revoke this user. ${remedy}`)
 
   if (!facts.canTerminateSessions) {
     const stay =
-      "The user is locked, but its open sessions stay, because the operator's login cannot end them."
+      'The user is locked, but its sessions remain open because the admin user cannot terminate them.'
     const isLocked = isRevoked(outcome.desired) && outcome.found?.isLocked
-    return isLocked ? [...warnings, `${stay} End them by other means, or restart the server.`] : warnings
+    return isLocked ? [...warnings, `${stay} Terminate them by other means, or restart the server.`] : warnings
   }
 
   if (outcome.rejection === undefined) warnings.push(...warnOfReplicaOutage(facts))
@@ -96,7 +96,7 @@ function warnOfUnlistedReplicas({ survey, replicas }: ServerFacts): readonly str
   if (survey.otherServers <= replicas.length) return []
   const counts = `The server knows of ${survey.otherServers} replica or cluster node${survey.otherServers === 1 ? '' : 's'}, and server.replicas leads to ${replicas.length}.`
   const advice = 'List each one, or a headless Service that has them all.'
-  return [`${counts} A revoke does not end sessions on the others. ${advice}`]
+  return [`${counts} Revoking a password does not terminate sessions on the others. ${advice}`]
 }
 
 function warnOfDatabase({ server, survey }: ServerFacts): readonly string[] {
@@ -120,7 +120,7 @@ function warnOfLogin(facts: ServerFacts, { desired, found }: SweptUser): readonl
   if (found?.lifetimeWarning !== undefined) warnings.push(found.lifetimeWarning)
 
   if (found?.otherPlugin !== undefined && desired.password.is === 'notIssued') {
-    const replaced = `The user logs in with the plug-in ${quoted(found.otherPlugin)}, which its first mint replaces.`
+    const replaced = `The user logs in with the plugin ${quoted(found.otherPlugin)}, which is replaced when you first mint a password.`
     const advice =
       'Check that its clients can use the new one. On MySQL, they need TLS or the public key of the server.'
     warnings.push(`${replaced} ${advice}`)
@@ -163,12 +163,12 @@ export function warnOfStoredCode({ survey }: ServerFacts, user: DesiredUser): re
   const own = survey.definers?.filter((definer) => definer.username === username) ?? []
   return own.flatMap(({ code, canSetPassword }) => {
     if (canSetPassword) {
-      const harm = 'After a revoke that locks the user, no mint will unlock it.'
+      const harm = 'Once a revocation has locked the user, minting will not unlock it.'
       return `The user is the definer of ${code}, which could set its password. ${harm} Create that code again with another definer.`
     }
     if (rotates === undefined) {
       const harm =
-        "That code runs on with the user's rights after a revoke, and fails if the user loses one of them."
+        "That code continues to run with the user's privileges after revocation, and fails if the user loses one of them."
       return `The user is the definer of ${code}. ${harm} Drop that code, or create it again with another definer.`
     }
     const harm = 'After a rotation, the other user cannot alter or dump that.'
@@ -207,14 +207,14 @@ export function findMissingRole({ roles }: ServerFacts, team: DesiredTeam): stri
 }
 
 const warnOfMissingRole = (role: string): string =>
-  `The role ${quoted(role)} does not exist, so the next mint will fail. Create it, or correct the account.`
+  `The role ${quoted(role)} does not exist, so the next minted password cannot be applied. Create it, or correct the account.`
 
 /** `actsAs` is the account's `role`. */
 function warnOfRole(user: PrivilegeSpec, role: FoundRole, actsAs: FoundRole | undefined): readonly string[] {
   const name = quoted(role.name)
   const warnings: string[] = []
   if (role.canLogIn) {
-    const danger = 'A member may be able to set its password, and to use that after a revoke.'
+    const danger = 'A member may be able to set its password and keep using it after revocation.'
     warnings.push(
       `The role ${name} can log in. ${danger} Use a role that cannot log in, or adopt and revoke this one when nothing logs in as it any more.`,
     )
@@ -235,7 +235,7 @@ function warnOfRole(user: PrivilegeSpec, role: FoundRole, actsAs: FoundRole | un
   if (actsAs?.includes !== undefined && !actsAs.includes.includes(role.name)) {
     const other = quoted(actsAs.name)
     const advice = `Grant ${name} to ${other}, or remove it from memberOf.`
-    warnings.push(`The user acts as ${other}, so its sessions lack the rights of ${name}. ${advice}`)
+    warnings.push(`The user acts as ${other}, so its sessions lack the privileges of ${name}. ${advice}`)
   }
   if (user.role === undefined && role.isOwner) {
     const harm = `The user will own the tables that it creates, and the role ${name} cannot use them.`

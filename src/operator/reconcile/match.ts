@@ -78,7 +78,7 @@ export function match({ set, secrets, forClients, findUsernameProblem }: MatchIn
     const declaration = declare(set, account, username, forClients)
     const listed: Listed = { is: 'listed', credential, username, account, declaration, secret }
     const problem = secret ? undefined : findUsernameProblem(username)
-    const rejection = problem && `the user name ${JSON.stringify(username)} ${problem}: choose another`
+    const rejection = problem && `the username ${JSON.stringify(username)} ${problem}: choose another`
     items.set(credential, rejection ? toRejected(listed, 'Failed', rejection) : listed)
   }
   for (const credential of [...unmatched.keys()].sort()) {

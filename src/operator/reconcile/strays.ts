@@ -130,7 +130,7 @@ function findReasonToLock(
 
   const expiryTime = parseTimestamp(expiresAt.replace(/\.\d+Z$/, 'Z'))
   const hasExpired = expiryTime !== undefined && expiryTime <= now
-  return hasExpired ? { desired: toRevoked(user), cause: `its password ended at ${expiresAt}` } : undefined
+  return hasExpired ? { desired: toRevoked(user), cause: `its password expired at ${expiresAt}` } : undefined
 }
 
 function toRevoked(
@@ -183,7 +183,7 @@ function toWarning({ username, identity, foreign }: OpenUser): StrayUser {
   const remedy = identity
     ? `list its team ${identity.team} again: the operator then locks each person who has no Secret`
     : `add an entry with username: ${JSON.stringify(username)}, and remove that entry again`
-  const what = "It can log in, and has this AccountSet's note, but no entry."
+  const what = "It can log in and has this AccountSet's ownership marker, but no entry."
   const otherCluster = 'Leave it if an AccountSet of this name in another cluster manages it.'
-  return { username, message: `${what} To end its password, ${remedy}. ${otherCluster}` }
+  return { username, message: `${what} To revoke its password, ${remedy}. ${otherCluster}` }
 }

@@ -12,5 +12,5 @@ const WHAT_MEMBERS_CAN_DO = new Map([
 export function warnOfBroadRole(role: string): string | undefined {
   const power = WHAT_MEMBERS_CAN_DO.get(role)
   if (!power) return undefined
-  return `A member of ${role} can ${power}. Use a role that has rights only on the application's database.`
+  return `A member of ${role} can ${power}. Use a role that has privileges only on the application's database.`
 }

@@ -57,10 +57,8 @@ interface Parts extends ErrorContext {
 const quote = ({ serverMessage, remedy }: Parts): Message =>
   joinSentences([`The server said: ${serverMessage}.`, remedy])
 
-const LOGIN = { inStatus: "the operator's login", inCommand: 'the login' }
-
 const describeRejectedLogin = ({ host, serverMessage, remedy }: Parts): Message =>
-  joinSentences([message`The server ${nameOf(host)} refused ${LOGIN}: ${serverMessage}.`, remedy])
+  joinSentences([message`The server ${nameOf(host)} rejected the admin user: ${serverMessage}.`, remedy])
 
 const ERRORS = {
   wrongPassword(parts: Parts) {

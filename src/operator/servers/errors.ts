@@ -81,7 +81,7 @@ export function notPrepared(host: HostAndPort, what: Message, { canTerminateSess
 export const cannotTerminateSessions = (host: HostAndPort, grant: string): Outage =>
   notPrepared(
     host,
-    message`The login cannot end sessions. Run as an administrator: ${grant} If nobody may grant that, see ${fieldAt('server.allowOpenSessions')} on that page.`,
+    message`The admin user cannot terminate sessions. Run as an administrator: ${grant} If nobody may grant that, see ${fieldAt('server.allowOpenSessions')} on that page.`,
   )
 
 export const hasNoTls = (host: HostAndPort): Outage =>

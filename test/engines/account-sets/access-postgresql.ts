@@ -361,7 +361,7 @@ function testHostileUsers(kit: Kit): void {
     await (await shop.enter(read)).query('CREATE TABLE planted (a INT)')
     // No message advises giving that table to the owner, whose rights its rules would then have.
     expect(await shop.warnings()).toEqual([
-      expect.stringContaining('the user owns or has a right on the table public.planted'),
+      expect.stringContaining('the user owns or has a privilege on the table public.planted'),
     ])
     expect(await may(await shop.enter(write), 'SELECT * FROM planted')).toBe(false)
 

@@ -49,7 +49,7 @@ function testWithoutKill(kit: Kit): void {
     user.revoke()
     expect(await user.apply()).toMatchObject({
       keepsSessions: true,
-      warnings: [expect.stringContaining('sessions stay')],
+      warnings: [expect.stringContaining('sessions remain open')],
     })
     expect([await user.admits(password), await isAlive(session)]).toEqual([false, true])
 
@@ -94,7 +94,7 @@ function testPostgresqlAdminUser({ account, asAdmin, createUser, open, problemOf
     )
     const answer = await database.converge(OWNER, [user.desired()])
     expect(answer).toMatchObject({
-      results: [{ state: 'Applied', warnings: [expect.stringContaining('could not revoke')] }],
+      results: [{ state: 'Applied', warnings: [expect.stringContaining('unable to revoke')] }],
       cannotRevoke: expect.stringContaining(user.username),
     })
     user.revoke()

@@ -331,7 +331,7 @@ function testOtherPasswords(kit: Kit): void {
     await asAdmin(`CREATE USER ${user.sql} IDENTIFIED ${way}`)
     const definition = () => asAdmin(`SHOW CREATE USER ${user.sql}`)
     const before = await definition()
-    expect((await user.apply()).a?.warnings?.join()).toContain('only if it uses the plug-in')
+    expect((await user.apply()).a?.warnings?.join()).toContain('only if the user has the plugin')
     const minted = await user.b.mint()
     const { a, b } = await user.settle()
     expect([a?.state, b?.state]).toEqual(['Applied', 'Failed'])

@@ -89,7 +89,7 @@ function testPrintedSql(kit: Kit): void {
     await kit.asAdmin(`CREATE DATABASE ${other.sql} TEMPLATE template0 OWNER ${app}`)
     await shop.apply(shop.open({ additionalDatabases: [other.name] }))
     await other.asAdmin(`${OVERLOADS} ALTER DATABASE ${other.sql} SET search_path = public, pg_catalog`)
-    await paste(kit, other.name, await warningWith(shop, `${shop.name}_read" still has rights`))
+    await paste(kit, other.name, await warningWith(shop, `${shop.name}_read" still has privileges`))
   })
 }
 

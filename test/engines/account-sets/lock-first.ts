@@ -41,7 +41,7 @@ function testChangedUsers({ account, asAdmin, engine, isPostgresql }: Kit): void
     const password = await user.live()
     await asAdmin(isPostgresql ? `ALTER ROLE ${user.sql} SUPERUSER` : `GRANT ALL ON *.* TO ${user.sql}`)
     user.revoke()
-    const said = { postgresql: 'Only a superuser', mysql: 'lock it by hand', mariadb: 'is locked' }[engine]
+    const said = { postgresql: 'Only a superuser', mysql: 'lock it manually', mariadb: 'is locked' }[engine]
     const result = await user.settle()
     expect(result).toMatchObject(failed(said))
     expect(result.message?.includes('its password still works')).toBe(engine !== 'mariadb')

@@ -77,7 +77,7 @@ function testGrantors(kit: Kit): void {
       const failed = (await shop.settle(leastPrivileged)).find(({ username }) => username === user.username)
       expect(failed).toMatchObject({
         state: 'Failed',
-        message: expect.stringContaining('gets no new password'),
+        message: expect.stringContaining('does not get a new password'),
       })
       expect(await user.admits(password)).toBe(false)
 

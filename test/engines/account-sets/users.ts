@@ -137,7 +137,7 @@ function testOwners({ account, asAdmin, createUser, isPostgresql, open, server }
 
     expect((await superuser.settle()).message).toContain('can administer the server')
     expect((await member.settle()).message).toContain('can administer the server')
-    expect((await own.settle()).message).toContain("operator's own login")
+    expect((await own.settle()).message).toContain('is the admin user')
     expect(await superuser.admits('earlier')).toBe(true)
   })
 }

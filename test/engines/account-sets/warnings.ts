@@ -32,7 +32,7 @@ function testPostgresqlWarnings({ account, asAdmin, forThisTest }: Kit): void {
     const user = account()
     const password = await user.live()
     await expect(user.connect(password)).rejects.toThrow('permission denied for database')
-    await asAdmin(sqlIn(await warningOf(user, 'may not connect'), 'GRANT CONNECT'))
+    await asAdmin(sqlIn(await warningOf(user, 'not allowed to connect'), 'GRANT CONNECT'))
     await expectNoWarning(user)
     expect(await user.admits(password)).toBe(true)
   })
@@ -44,7 +44,7 @@ function testPostgresqlWarnings({ account, asAdmin, forThisTest }: Kit): void {
     const hasPrivileges = async () =>
       (await session.query("SELECT WHERE pg_has_role('auditors', 'USAGE')")).length > 0
     expect(await hasPrivileges()).toBe(false)
-    await warningOf(user, 'lack the rights of "auditors"')
+    await warningOf(user, 'lack the privileges of "auditors"')
     await forThisTest('GRANT auditors TO app', 'REVOKE auditors FROM app')
     await expectNoWarning(user)
     expect(await hasPrivileges()).toBe(true)
@@ -70,7 +70,7 @@ function testPostgresqlWarnings({ account, asAdmin, forThisTest }: Kit): void {
   test("the operator's login has a deadline", async () => {
     await asAdmin("ALTER ROLE mintonce VALID UNTIL '2100-01-01 00:00Z'")
     const user = account()
-    await asAdmin(sqlIn(await warningOf(user, 'ends at 2100-01-01T00:00:00Z'), 'ALTER ROLE'))
+    await asAdmin(sqlIn(await warningOf(user, 'expires at 2100-01-01T00:00:00Z'), 'ALTER ROLE'))
     await expectNoWarning(user)
   })
 }
@@ -91,7 +91,7 @@ function testMysqlWarnings({ account, asAdmin, createUser, engine, forThisTest, 
     const plugin = engine === 'mysql' ? 'sha256_password' : 'unix_socket'
     await asAdmin(`CREATE USER ${user.sql} IDENTIFIED WITH ${plugin}`)
     expect((await user.apply()).warnings).toContainEqual(
-      expect.stringContaining(`"${plugin}", which its first mint replaces`),
+      expect.stringContaining(`"${plugin}", which is replaced when you first mint`),
     )
     expect(await user.admits(await user.live())).toBe(true)
     await expectNoWarning(user)
@@ -141,7 +141,7 @@ function testMysqlWarnings({ account, asAdmin, createUser, engine, forThisTest, 
 
     await asAdmin('ALTER USER mintonce PASSWORD EXPIRE DEFAULT')
     const user = account({}, open())
-    await asAdmin(sqlIn(await warningOf(user, 'login will expire'), 'ALTER USER'))
+    await asAdmin(sqlIn(await warningOf(user, 'admin password will expire'), 'ALTER USER'))
     await expectNoWarning(user)
   })
 }

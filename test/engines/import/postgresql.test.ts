@@ -231,7 +231,7 @@ function testMistakes({ state, kit }: Setting) {
     const weak = { username: 'weak', password: newPassword() }
     await kit.asAdmin(`CREATE USER weak PASSWORD '${weak.password}'`)
     expect(await said({ admin: { ...state.admin, password: 'wrong-one' } })).toMatch(
-      /^The server shop-db.db.svc:5432 refused the login: .* Check the Secret in --admin-secret\./,
+      /^The server shop-db.db.svc:5432 rejected the admin user: .* Check the Secret in --admin-secret\./,
     )
     expect(await said({ admin: weak })).toContain('"weak" may not create users. Give an administrator')
     expect(await said({ database: 'nope' })).toMatch(/no database "nope", only .*: correct --database/)

@@ -84,7 +84,7 @@ function testAdminUsers(kit: Kit): void {
     expect((await place.rotate()).code).toBe(0)
     await eventually('the database is prepared', async () => {
       const answer = await database.converge(OWNER, [])
-      expect(JSON.stringify(answer)).not.toContain('refused')
+      expect(JSON.stringify(answer)).not.toMatch(/refused|rejected the admin user/)
       return !('lacksDatabase' in answer) && password !== place.firstPassword
     })
   })

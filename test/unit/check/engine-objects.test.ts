@@ -127,7 +127,7 @@ const WARNINGS = [
     UNKNOWN_USER,
   ],
   [
-    'ignores every mint and revoke while it is paused',
+    'ignores all password changes while it is paused',
     PLAIN,
     KAFKA_USER.replace('name: web', '$&, annotations: {strimzi.io/pause-reconciliation: "true"}'),
   ],
@@ -141,7 +141,7 @@ const WARNINGS = [
     "Harbor's administrator, it is read at the first start only",
     withKey('plaintext', 'HARBOR_ADMIN_PASSWORD'),
   ],
-  ['a later mint or revoke does nothing', withKey('plaintext', 'GF_SECURITY_ADMIN_PASSWORD')],
+  ['minting or revoking later has no effect', withKey('plaintext', 'GF_SECURITY_ADMIN_PASSWORD')],
   ['change it in Grafana', withKey('plaintext', 'admin-password')],
   ['does not name this Secret', PG, cluster(roles().replace('passwordSecret', 'passwordSecretRef'))],
   ['which the Secret lacks: a mint writes auth', htpasswd(), deployment(ENV)],
@@ -196,7 +196,7 @@ const ERRORS = [
   ['credentials.cozystack.io/key: passwordHash', secret('rabbitmq-sha512', TOPOLOGY), RABBIT_USER],
   ['use the format rabbitmq-sha512', withKey('rabbitmq-sha256', 'passwordHash', TOPOLOGY)],
   ['plaintext only from the key password', withKey('plaintext', 'passwordHash', TOPOLOGY), RABBIT_USER],
-  ['ignores every mint', RABBIT_PLAIN.replace('{username', '{passwordHash: "", username'), RABBIT_USER],
+  ['ignores all password changes', RABBIT_PLAIN.replace('{username', '{passwordHash: "", username'), RABBIT_USER],
   [
     'needs the key username',
     RABBIT.replace(/^(type|stringData).*/gm, '').replace(
@@ -239,7 +239,7 @@ const ERRORS = [
   ['use the format htpasswd-sha1', htpasswd('bcrypt', '.htpasswd'), ENVOY_USERS],
   ['htpasswd-key: .htpasswd', htpasswd('htpasswd-sha1'), ENVOY_USERS],
   ['reads an htpasswd file', opaque('htpasswd-sha1', '.htpasswd'), ENVOY_USERS],
-  ['for an API key, also after a revoke: remove the key "username"', PLAIN, ENVOY_KEYS],
+  ['as an API key, even after revocation: remove the key "username"', PLAIN, ENVOY_KEYS],
   ['credentialRefs of SecurityPolicy "db" cannot take the format', opaque('sha256', 'web'), ENVOY_KEYS],
   ['use the format bcrypt', htpasswd('sha512-crypt'), middleware()],
   ['use the type Opaque', secret('bcrypt'), middleware()],

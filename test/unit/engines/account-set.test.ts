@@ -100,10 +100,10 @@ test('it says so if a revoke leaves the sessions open', async () => {
     }
     return (await judge({ ...stored, isRevoked: true }, objects)).message
   }
-  expect(await messageFor({})).toContain('and ended its sessions')
-  expect(await messageFor({ keepsSessions: true })).toContain('but its open sessions stay')
+  expect(await messageFor({})).toContain('and terminated its sessions')
+  expect(await messageFor({ keepsSessions: true })).toContain('but its sessions remain open')
   expect(await messageFor({ afterRevoke: 'SessionsEnded' })).toMatch(
-    /ended every session.*other password still works/,
+    /terminated every session.*other password still works/,
   )
   expect(await messageFor({ afterRevoke: 'SessionsKept' })).toContain('left the sessions open')
   expect((await viewOf(ISSUED, reporting({ keepsSessions: true }))).status.keepsSessions).toBe(true)

@@ -79,7 +79,7 @@ test('each flag becomes its field', async () => {
 test.each([
   ['--admin-secret=nope', 1, 'the namespace db has no Secret "nope": correct --admin-secret or --namespace'],
   ['--host=nope', 1, 'the namespace db has no Service "nope": correct --host or --namespace'],
-  ['--host=db:5432', 2, '--host: must be a host name or an IP address. The port belongs in --port'],
+  ['--host=db:5432', 2, '--host: must be a hostname or an IP address. The port belongs in --port'],
   ['--admin-secret-keys=password=nope', 1, 'has no key nope: correct --admin-secret-keys password=KEY'],
   ['--tls-mode=verify-ca', 1, "--tls-mode is verify-ca, which needs the server's CA: set --tls-ca-secret,"],
   ['--admin-user=other', 1, 'has no password: add the key password, name another key in --admin-secret-keys'],

@@ -195,7 +195,7 @@ async function findLost(
 const NOT_GENUINE: Finding = {
   state: 'Failed',
   message:
-    "The Secret's name or user name does not follow from its person, so the operator applies nothing of it. Delete the Secret, and mint the team's Credential.",
+    "The Secret's name or username does not match its person, so the operator does not apply it. Delete the Secret and mint the team's Credential.",
 }
 
 async function finishTurns(

@@ -26,7 +26,7 @@ export async function applyChange(server: Server, username: string, change: Chan
       const grant = `GRANT CREATE USER ON *.* TO ${server.adminUser.account};`
       throw new Rejection(
         'Failed',
-        `${error.message} If the user is an administrator, lock it by hand. Otherwise run: ${grant}`,
+        `${error.message} If the user is an administrator, lock it manually. Otherwise run: ${grant}`,
       )
     })
   }

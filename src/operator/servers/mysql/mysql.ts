@@ -24,7 +24,7 @@ const DIALECT: Dialect = {
   async findMissingSetup(query, account) {
     if ((await query("SELECT 1 WHERE CURRENT_ROLE() <> 'NONE'")).length > 0) return undefined
     const sql = `CREATE ROLE IF NOT EXISTS mintonce_role; GRANT mintonce_role TO ${account}; SET DEFAULT ROLE mintonce_role TO ${account};`
-    return `The login needs an active role, or ending a session can deadlock MySQL. Run as an administrator: ${sql}`
+    return `The admin user needs an active role, or terminating a session can deadlock MySQL. Run as an administrator: ${sql}`
   },
   users: `
     WITH RECURSIVE administrators AS (${ADMINISTRATORS}

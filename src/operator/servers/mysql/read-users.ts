@@ -83,7 +83,7 @@ export async function findUsers(
 function readLifetime(row: UserRow | undefined): Pick<FoundUser, 'hasLifetime' | 'lifetimeWarning'> {
   if (!row?.ownLifetimeDays) return { hasLifetime: Boolean(row?.hasLifetime) }
   const cause = `The user has its own PASSWORD EXPIRE INTERVAL ${row.ownLifetimeDays} DAY.`
-  const harm = 'The server ends each password at that age, and its Credential does not show this.'
+  const harm = 'Each password expires at that age, and its Credential does not show this.'
   const sql = `ALTER USER ${accountOf(row.name)} PASSWORD EXPIRE NEVER;`
   return {
     lifetimeWarning: `${cause} ${harm} Mint or rotate before then, or run as an administrator: ${sql}`,
@@ -99,7 +99,7 @@ function readPasswords({ dialect }: Server, row: UserRow | undefined): Passwords
   const all = secondVerifier === null ? [first] : [first, secondVerifier]
   if (plugin !== dialect.plugin || !all.every((each) => dialect.retainable.test(each))) {
     const sql = `ALTER USER ${accountOf(name)} ${dialect.manualPasswordClause} 'ITS PRESENT PASSWORD';`
-    const whyUnretainable = `The server can keep the user's present password beside a new one only if it uses the plug-in ${dialect.plugin} alone. Run as an administrator: ${sql}`
+    const whyUnretainable = `The server can keep the user's current password alongside a new one only if the user has the plugin ${dialect.plugin} and no other. Run as an administrator: ${sql}`
     return { verifier: '', verifiers: [UNRETAINABLE], whyUnretainable }
   }
   return {

@@ -53,7 +53,7 @@ async function terminateSessions(
       const remedy = error instanceof Denied ? ` Run as an administrator: KILL ${id};` : ''
       rejection ??= new Rejection(
         error.state,
-        `The connection ${id} could not be ended. ${error.message}${remedy}`,
+        `The connection ${id} could not be terminated. ${error.message}${remedy}`,
       )
     })
   }

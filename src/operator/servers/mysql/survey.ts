@@ -89,7 +89,7 @@ const warnOfAnonymousUser = (host: string): string =>
   `The server has an anonymous user, which keeps this user out from the host ${identifier(host)}. A tunnel comes from localhost. Run as an administrator: DROP USER ''@${identifier(host)};`
 
 const warnOfLifetime = (account: string): string =>
-  `The password of the operator's login will expire, and no revoke will work after that. Run as an administrator: ALTER USER ${account} PASSWORD EXPIRE NEVER;`
+  `The admin password will expire, after which the operator cannot revoke passwords. Run as an administrator: ALTER USER ${account} PASSWORD EXPIRE NEVER;`
 
 async function countOtherNodes({ query, isGalera }: Server): Promise<number> {
   if (!isGalera) return 0

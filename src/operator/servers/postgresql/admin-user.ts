@@ -30,7 +30,7 @@ export async function requireWritable(query: Query, host: HostAndPort): Promise<
   if (found === undefined) return
   if (found.isStandby)
     throw readOnly(host, message`It is a standby. Set ${fieldAt('server.host')} to the primary.`)
-  const where = "for the server, the operator's login or its database"
+  const where = 'for the server, the admin user or its database'
   throw readOnly(host, `It is a primary, but default_transaction_read_only is on ${where}. Turn that off.`)
 }
 

@@ -118,7 +118,7 @@ async function revokeGrants(query: Query, username: string, roles: readonly stri
   const others = grants.filter(({ mayRevoke }) => !mayRevoke)
   const [first] = others
   if (first === undefined) return
-  const cause = `The user still has the role ${identifier(first.role)}, because the operator's login cannot revoke what ${identifier(first.grantor)} has granted.`
+  const cause = `The user still has the role ${identifier(first.role)}, because the admin user cannot revoke what ${identifier(first.grantor)} has granted.`
   throw new Rejection('Failed', `${cause} Run as a superuser: ${printSql(others.map(toRevoke))}`)
 }
 
@@ -157,6 +157,6 @@ async function findPreparedTransactions(query: Query): Promise<Rejection | undef
     ({ gid, database }) =>
       `in the database ${identifier(database)}: ${printSql([`ROLLBACK PREPARED ${literal(gid)}`])}`,
   )
-  const what = 'A prepared transaction that changes a role blocks this user, and the operator may not end it.'
+  const what = 'A prepared transaction that changes a role blocks this user, and the operator is not allowed to roll it back.'
   return new Blocked('Failed', `${what} Run in psql as a superuser, ${commands.join(' ')}`)
 }

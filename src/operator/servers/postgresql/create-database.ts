@@ -45,7 +45,7 @@ async function begin(query: Query, adminUser: AdminUser, first: Catalog, catalog
   if (owner.rejection !== undefined) throw new Rejection('Failed', owner.rejection)
   if ((await query(MAY_CREATE)).length === 0) {
     const advice = `Create the database yourself, or run as an administrator: ${printSql([`ALTER ROLE ${identifier(adminUser.name)} CREATEDB`])}`
-    throw new Rejection('Failed', `The operator's login may not create databases. ${advice}`)
+    throw new Rejection('Failed', `The admin user is not allowed to create databases. ${advice}`)
   }
   await runInTransaction(query, [
     ...toEnsureRole(first, 'owner'),

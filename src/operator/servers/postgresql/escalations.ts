@@ -58,9 +58,9 @@ export async function warnOfEscalations(
 }
 
 function warnOfPublicSchema(context: DatabaseContext): string {
-  const danger = `Every user may create objects in the schema public${whereIs(context)}, so this one can leave a function there that a user with more rights will run.`
+  const danger = `Every user may create objects in the schema public${whereIs(context)}, so this one can leave a function there that a more privileged user will run.`
   const sql = toRevokeFromPublic(context, 'CREATE ON SCHEMA public', PUBLIC_OWNER)
-  return `${danger} Run this ${whereToRun(context, 'a superuser')}. It takes that right away from read, write and later roles only: ${sql}`
+  return `${danger} Run this ${whereToRun(context, 'a superuser')}. It revokes that privilege from read, write and later roles only: ${sql}`
 }
 
 /** The next migration can add a trigger, and anybody can grant TEMP again. The operator would notice only afterwards. */
@@ -101,7 +101,7 @@ async function warnOfWithheldTables(
     )
     .map((source) => {
       const sql = toJobScript(context, jobForWithheld(context, source))
-      return `${harm} The operator's login cannot grant on them. Run ${whereToRun(context, identifier(source.name))}: ${sql}`
+      return `${harm} The admin user cannot grant privileges on them. Run ${whereToRun(context, identifier(source.name))}: ${sql}`
     })
 }
 

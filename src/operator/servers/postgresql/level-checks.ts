@@ -120,7 +120,7 @@ function listCauses(
   const ungranted: Cause = {
     condition: `${isGrantable} AND ${isUngranted}`,
     advice: () =>
-      `The operator's login cannot grant on them. Run ${whereToRun(context, identifier(source.name))}: ${toJobScript(context, due)}`,
+      `The admin user cannot grant privileges on them. Run ${whereToRun(context, identifier(source.name))}: ${toJobScript(context, due)}`,
   }
   return [unsafe, ungranted, hidden(`NOT (${isUngranted})`)]
 }
@@ -164,6 +164,6 @@ export async function warnOfPrivilegesBeyondLevel(
 ): Promise<ReadonlyMap<string, string>> {
   const rows = await context.query<{ username: string; example: string }>(BEYOND_LEVEL)
   const warn = (example: string) =>
-    `Apart from its level, the user owns or has a right on the ${example}${whereIs(context)}. Unless that is intended, give that object another owner, or revoke the right.`
+    `Apart from its access level, the user owns or has a privilege on the ${example}${whereIs(context)}. Unless that is intended, give that object another owner, or revoke the privilege.`
   return new Map(rows.map(({ username, example }) => [username, warn(example)]))
 }

@@ -86,6 +86,6 @@ export async function warnOfLeftDatabase(
   ])
   return rows.map(
     (database) =>
-      `The role ${identifier(name)} still has rights in the database ${identifier(database.name)}, which server.additionalDatabases does not list. List it, or run there as a superuser: ${toRevokeAll(name)}`,
+      `The role ${identifier(name)} still has privileges in the database ${identifier(database.name)}, which server.additionalDatabases does not list. List it, or run there as a superuser: ${toRevokeAll(name)}`,
   )
 }

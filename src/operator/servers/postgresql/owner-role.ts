@@ -90,7 +90,7 @@ export async function grantOwner(context: DatabaseContext, role: string): Promis
   if (statements.length === 0) return { withheld }
   const mayGrantAsOwner = mayActAs(adminUser, databaseOwner) && (ownerHasPublic || !grantsPublic)
   if (!adminIsSuperuser && !mayGrantAsOwner) {
-    const problem = `The operator's login may not give ${identifier(role)} its rights. Run ${whereToRun(context)}: ${printSql(statements)}`
+    const problem = `The admin user is not allowed to grant ${identifier(role)} its privileges. Run ${whereToRun(context)}: ${printSql(statements)}`
     return { problem, withheld }
   }
   await runInTransaction(query, adminIsSuperuser ? statements : runAs(databaseOwner, statements))

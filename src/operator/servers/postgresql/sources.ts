@@ -95,5 +95,5 @@ export function findMissingSet(
   const source = sources.find((each) => isOutOfReach(adminUser, each) && !each.isAdministrative)
   if (source === undefined) return undefined
   const advice = adviseSet(adminUser, source, assignedRoles.includes(source.name))
-  return `The operator's login may not act as ${identifier(source.name)}, so it cannot give access to the tables of that role. ${advice}`
+  return `The admin user is not allowed to act as ${identifier(source.name)}, so it cannot give access to the tables of that role. ${advice}`
 }

@@ -41,7 +41,7 @@ export async function survey(
 }
 
 const warnOfExpiry = ({ name }: AdminUser, ends: number): string =>
-  `The password of the operator's login ends at ${toTimestamp(ends)}, and no revoke will work after that. Replace it in time, or run: ${printSql([`ALTER ROLE ${identifier(name)} VALID UNTIL 'infinity'`])}`
+  `The admin password expires at ${toTimestamp(ends)}, after which the operator cannot revoke passwords. Replace it before then, or run: ${printSql([`ALTER ROLE ${identifier(name)} VALID UNTIL 'infinity'`])}`
 
 const warnOfConnect = (username: string, database: string): string =>
-  `The user may not connect to its database. Give that right to one of its roles, or run as the database's owner: ${printSql([`GRANT CONNECT ON DATABASE ${identifier(database)} TO ${identifier(username)}`])}`
+  `The user is not allowed to connect to its database. Grant that privilege to one of its roles, or run as the database's owner: ${printSql([`GRANT CONNECT ON DATABASE ${identifier(database)} TO ${identifier(username)}`])}`

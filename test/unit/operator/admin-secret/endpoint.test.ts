@@ -116,7 +116,7 @@ test('the CA of caSecret wins, and its private key stays out', () => {
 })
 
 test.each<[Values, object, string, Values?]>([
-  [{ password: 'hunter2', host: 'pg.test' }, {}, 'has no user name'],
+  [{ password: 'hunter2', host: 'pg.test' }, {}, 'has no username'],
   [{ username: 'admin', host: 'pg.test' }, {}, 'has no password'],
   [{ ...CREDENTIALS, uri: 'hunter2' }, {}, 'has no host'],
   [

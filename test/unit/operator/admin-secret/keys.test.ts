@@ -46,7 +46,7 @@ describe('a URI', () => {
     (password) => {
       const attempt = () => read({ uri: uriWith(password) })
       expect(attempt).toThrow(
-        /^Secret "admin" has no user name, and its key uri .*: percent-encode the password/,
+        /^Secret "admin" has no username, and its key uri .*: percent-encode the password/,
       )
       expect(attempt).not.toThrow('Zk29')
       expect(read({ uri: uriWith(encodeURIComponent(password)) })).toMatchObject({ ...ALL, password })
@@ -211,10 +211,10 @@ test.each<[Values, string, object?]>([
     { ...CREDENTIALS, password: '', PGPASSWORD: 'hunter2', POSTGRES_PASSWORD: 'other' },
     'keys PGPASSWORD and POSTGRES_PASSWORD: name the right one in spec.server.adminSecretKeys.password',
   ],
-  [{ a: AS_JSON, b: AS_JSON }, 'as JSON in both the keys a and b'],
+  [{ a: AS_JSON, b: AS_JSON }, 'JSON credentials in both the keys a and b'],
   [{ secret: AS_JSON.slice(0, -1) }, 'its key secret is not valid JSON'],
   [{ ...CREDENTIALS, password: '' }, 'has no password: its key password is empty'],
-  [{ ...CREDENTIALS, username: '\n' }, 'has no user name: its key username is empty'],
+  [{ ...CREDENTIALS, username: '\n' }, 'has no username: its key username is empty'],
   [{ username: 'admin', password: 'hunter2', privateIP: '10.0.0.1' }, 'spec.server.adminSecretKeys.host'],
   [
     { ...CREDENTIALS, dbname: uriWith('hunter2') },
