@@ -49,7 +49,7 @@ const ACCOUNT_SET = {
   },
 }
 
-/** Any other reason against Ready concerns the server, or the whole AccountSet. */
+/** Any other reason for not being Ready concerns the server, or the whole AccountSet. */
 const ABOUT_ONE_USER = ['UserFailed', 'UserPending']
 
 const readAccountSet = oncePerObject((object) => {
@@ -71,7 +71,7 @@ const indexTeam = (team: Shaped<typeof TEAM>) => ({
   applied: new Set(team.appliedVersions.split(' ').filter(Boolean)),
 })
 
-/** What a row in `status.users` would say about the Secret of a team, or of one of its people. */
+/** The equivalent of a row in `status.users` for the Secret of a team or a team member. */
 function findInTeam(
   team: ReturnType<typeof indexTeam> | undefined,
   { secretName, resourceVersion }: Stored,
@@ -126,7 +126,9 @@ function judgeStatus(who: string, found: Status, stored: Stored): EngineVerdict 
   )
 }
 
-/** The operator terminates sessions on the server only, so a confirmed revoke must not imply that no client is left. */
+/**
+ * The operator terminates sessions on the server only, so a confirmed revocation must not imply that no client is left.
+ */
 function withClientHost(
   verdict: EngineVerdict,
   { clientHost }: Status,
@@ -153,7 +155,7 @@ function findObstacle(found: Status | undefined, stored: Stored): Sentence {
 
 function judgeUser(who: string, user: Shaped<typeof USER>, { value, isRevoked }: Stored): EngineVerdict {
   const { state, message, hasOtherPassword, missingRights, keepsSessions, sessions } = user
-  // This report is about the current value, and the operator calls a user Failed only if a person must act.
+  // This report is about the current value, and the operator reports a user as Failed only if a person must act.
   if (state === 'Failed') return cannotWork(`${who} reports: ${message}`)
   if (state !== 'Applied') return pending(who, `reports: ${message}`)
 

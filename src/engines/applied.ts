@@ -31,7 +31,7 @@ export interface Engines {
     accounts: readonly T[],
     maxAgeMs?: number,
   ) => Promise<readonly Checked<T>[]>
-  /** Calls `onChange` when a shared read has news about the namespace, or about any. Some news needs polling. */
+  /** Calls `onChange` when a shared read sees a change in the namespace, or in any. Some changes require polling. */
   readonly follow: (namespace: string | undefined, onChange: () => void, signal: AbortSignal) => void
   /** Starts the clock for the metric. It stops when a check finds the value applied. */
   readonly written: (stored: Write) => void
@@ -44,7 +44,7 @@ const FEW_NAMESPACES = 3
 /** How long a clock is kept when nobody checks its account. */
 const IDLE_MS = 2500
 
-/** NotPermitted ends a wait, and lets a Login go on without the engine's report. A passing 403 must do neither. */
+/** NotPermitted ends a wait, and lets a Login proceed without the engine's report. A transient 403 must do neither. */
 const unlessRestart = (failure: Failure): Failure =>
   failure.reason === 'kube_forbidden' && failure.mayBeRestart
     ? { reason: 'kube_error', call: failure.call, code: 403 }
@@ -58,7 +58,7 @@ export function createEngines(options: SharedReadOptions & Pick<Deps, 'metrics'>
 
   function measure(stored: Stored, engine: string, status: EngineVerdict['status']): void {
     const clock = clocks.get(keyOf(stored))
-    // After a gap, the time would say when somebody looked, not when the engine was done.
+    // After a gap, the time would reflect when the status was checked, not when the engine finished.
     if (clock === undefined || now() - clock.usedAt > IDLE_MS) return
     clock.usedAt = status === 'True' ? Number.NEGATIVE_INFINITY : now()
     if (status === 'True') metrics.applied({ engine }, secondsBetween(clock.since, now()))

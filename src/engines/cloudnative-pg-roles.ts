@@ -50,7 +50,7 @@ export interface Source extends Reference {
   readonly username: string
   readonly clusterName: string
   readonly role?: Role
-  /** The version of the Secret that the operator applied last, and its complaint. Only roles have a report. */
+  /** The version of the Secret that the operator applied last, and its error. Only roles have a report. */
   readonly report?: { readonly version: string; readonly error: string }
 }
 

@@ -127,7 +127,7 @@ function describeMembership(loginRole: string): string {
   return `is for a member of the role ${role}, which can log in, so the account can set that role's password and keep it after revocation: ${advice} (docs/postgresql-roles.md)`
 }
 
-/** The Secret has a password by now, so these complaints date from before the first mint. */
+/** The Secret has a password by now, so these errors date from before it was first minted. */
 const OUTDATED = /password key doesn't exist|secret.* not found/i
 
 function judgeSource(source: Placed, stored: Stored, now: number): EngineVerdict {

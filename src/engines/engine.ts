@@ -17,7 +17,7 @@ export interface EngineOperator {
   readonly watches?: Watcher
   /** Who reserves this username, if the format or the label identifies the engine. */
   readonly reservedBy?: (username: string, format: string, hasLabel: boolean) => Sentence
-  /** What a mint can tell from the Secret alone. `isWatched`: it has the label of some operator. */
+  /** What the mint service can tell from the Secret alone. `isWatched`: it has the label of some operator. */
   readonly warnings?: (account: DeclaredSecret, isWatched: boolean) => readonly Sentence[]
   /** What `definition check` adds if no operator's object in its input names the Secret. */
   readonly hints?: (account: DeclaredSecret) => readonly Sentence[]
@@ -141,7 +141,7 @@ export interface Stored {
   /** When the value was written, RFC 3339. Empty if the record does not say. */
   readonly at: string
   readonly annotations: Readonly<Record<string, string>>
-  /** A revoke counts as applied even if the user cannot log in. */
+  /** A revocation counts as applied even if the user cannot log in. */
   readonly isRevoked?: boolean
   /** Why an old password may still work even when this value is applied. */
   readonly doubt?: string | undefined

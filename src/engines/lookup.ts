@@ -5,7 +5,7 @@ interface Namespaced {
   readonly namespace?: string | undefined
 }
 
-/** Returns up to `limit` items with this key. Without a namespace, it looks in all. */
+/** Returns up to `limit` items with this key. Without a namespace, it searches all of them. */
 export type Lookup<T> = (key: string, namespace: string | undefined, limit?: number) => readonly T[]
 
 interface Bucket<T> {

@@ -30,7 +30,7 @@ const MARIADB = {
   maxScale: MAX_SCALE,
 }
 
-/** The Secret has a password by now, so this complaint dates from before the first mint. */
+/** The Secret has a password by now, so this error dates from before it was first minted. */
 const OUTDATED = /error reading user password.* not found/
 
 export const mariadb: Engine = {
@@ -46,7 +46,7 @@ export const mariadb: Engine = {
     return [client('passwordSecretKeyRef', read(PLAIN, object.spec).passwordSecretKeyRef)]
   },
 
-  // The operator does not say which value it applied, so only failures can be told. Their time says nothing: it stays the
+  // The operator does not report which value it applied, so only failures can be detected. Their timestamp stays the
   // same when one failure follows another.
   judge: async (stored, { list }) =>
     indexUsers(await list(USERS))(stored.secretName, undefined).flatMap(({ who, references, error }) => {

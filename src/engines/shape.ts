@@ -25,7 +25,7 @@ function conform(shape: Shape, value: unknown): unknown {
   return Object.fromEntries(Object.entries(shape).map(([key, part]) => [key, conform(part, own(value, key))]))
 }
 
-/** Every Credential of a namespace looks at the same objects, so each is read only once. */
+/** All Credentials in a namespace use the same objects, so each object is read only once. */
 export function oncePerObject<T, Key extends object = Json>(compute: (object: Key) => T): (object: Key) => T {
   const known = new WeakMap<Key, T>()
   return (object) => {

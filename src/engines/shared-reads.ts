@@ -34,9 +34,9 @@ interface Entry<T> {
   readonly share: ReturnType<typeof createShare<Result<T>>>
 }
 
-/** How long a read is kept when nobody uses it. Watches look at everything more often than this. */
+/** How long a read is kept when nobody uses it. Watches resync more often than this. */
 const IDLE_MS = 20_000
-/** A kind that has no objects here, or that we may not read, seldom has news. */
+/** A kind that has no objects here, or that we may not read, rarely changes. */
 const QUIET_MS = 1000
 /**
  * The list and watch are restarted after this interval, whether the last watch was rejected, closed or silently
@@ -73,7 +73,7 @@ export function createSharedReads({ kube, now, timeoutMs, canShareWatches }: Sha
     return result
   }
 
-  /** With an entry, a watch goes on from the list if that is possible and useful. */
+  /** With an entry, a watch continues from the list if that is possible and useful. */
   async function list(kind: EngineKind, scope: Scope, entry?: Entry<Listed>): Promise<Result<Listed>> {
     let version = ''
     const readPage = async (options: KubeListOptions) => {

@@ -211,7 +211,10 @@ export interface TeamStatus
   readonly name: string
   /** How many people have a Secret. */
   readonly people: number
-  /** The resourceVersion of each person's Secret that is applied, with spaces between them. Rows would slow each mint. */
+  /**
+   * The resourceVersion of each person's Secret that is applied, with spaces between them. Rows would slow down
+   * minting.
+   */
   readonly appliedVersions?: string
   /** The first few people who are not applied. */
   readonly unapplied?: readonly Pick<UserStatus, 'credential' | 'secretVersion' | 'state' | 'message'>[]

@@ -107,7 +107,7 @@ export interface Identity {
   readonly person: string
 }
 
-/** A user with an AccountSet's ownership marker that can log in, has a session, or whose revoke is unfinished. */
+/** A user with an AccountSet's ownership marker that can log in, has a session, or whose revocation is unfinished. */
 export interface OpenUser {
   readonly username: string
   /** Only for one of a team's people. */
@@ -120,7 +120,7 @@ export interface OpenUser {
   readonly passwordSetAt?: number | undefined
   /** With `dualPassword`, in place of `passwordId`. */
   readonly passwordIds?: readonly string[] | undefined
-  /** It is locked and its revoke is finished, but it has a session. */
+  /** It is locked and its revocation is finished, but it has a session. */
   readonly hasOnlySessions?: true
   /** It lacks this AccountSet's ownership marker, but has a removed user's name. The SQL locks it. */
   readonly foreign?: { readonly lockSql: string }
@@ -160,7 +160,7 @@ export interface DesiredUser extends PrivilegeSpec, LevelPrivileges, Pick<Accoun
   readonly countsSessions: boolean
   /** The `versionOf` that is known to have been applied for the current spec, usually from the status. */
   readonly appliedVersion?: string | undefined
-  /** The user has no Secret any more, and an earlier reconciliation has finished its revoke. */
+  /** The user has no Secret any more, and an earlier reconciliation has finished revoking it. */
   readonly wasRevoked?: true
   /** For a team member: the time to store in the ownership marker together with a new password, in milliseconds. */
   readonly requestedAt?: number
@@ -256,7 +256,7 @@ export interface Baseline {
   readonly privileges?: { readonly desired: object; readonly generation: number | undefined } | undefined
 }
 
-/** Follows the sweeps of one AccountSet. It also hears of a sweep that an outage interrupts. */
+/** Follows the sweeps of one AccountSet. It is also notified of a sweep that an outage interrupts. */
 export interface Observer {
   /** By username. The sweeps maintain it. */
   readonly baselines: Map<string, Baseline>
@@ -282,7 +282,10 @@ export interface UserDirectory {
 export interface ReconcileOptions {
   /** The AccountSet's generation. When it changes, the operator checks the application's database again. */
   readonly generation?: number
-  /** Fires when a mint or a revocation may be waiting. The reconciliation then stops waiting for the preparation. */
+  /**
+   * Fires when a new password or a revocation may be waiting. The reconciliation then stops waiting for the
+   * preparation.
+   */
   readonly stopWaiting?: AbortSignal | undefined
   /** The answer then has `openUsers`. */
   readonly searchScope?: Scope

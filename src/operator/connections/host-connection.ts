@@ -1,4 +1,7 @@
-/** The connection to one host. It stays open between reconciliations, so that a mint does not wait for a new one. */
+/**
+ * The connection to one host. It stays open between reconciliations, so that applying a password does not wait for a
+ * new one.
+ */
 import type { Connection } from '../servers/connection.ts'
 import { ConnectionLimit, Outage } from '../servers/errors.ts'
 

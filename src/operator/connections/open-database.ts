@@ -1,4 +1,4 @@
-/** The connections behind a `Database`, and the rule that only a new one can confirm a revoke. */
+/** The connections behind a `Database`, and the rule that only a new one can confirm a revocation. */
 import { describeCrash } from '../../core/error-code.ts'
 import { type SweptWithAccess, sweepWithAccess } from '../converge/access.ts'
 import type { SweepInput } from '../converge/context.ts'
@@ -56,7 +56,7 @@ export function openDatabase(
     })
 
   /**
-   * A kept connection stays with the old server when the host's name moves, as in a blue/green switch. So after a revoke,
+   * An open connection stays with the old server when the hostname moves, as in a blue/green switch. After a revocation,
    * and from time to time, a second sweep runs on a new connection. If that leads to the same server, it writes nothing.
    */
   async function sweepAndConfirm(call: Call, desired: DesiredState): Promise<SweptWithAccess> {
@@ -100,7 +100,7 @@ export function openDatabase(
       const markers = await primary.use((connection) => connection.findOpenMarkers(owner, 'people'))
       return listOpenUsers(owner, markers).filter((user): user is OpenPerson => user.identity !== undefined)
     } catch {
-      // The call of `converge` that follows meets the same problem, and reports it.
+      // The call of `converge` that follows encounters the same problem and reports it.
       return undefined
     } finally {
       if (isClosed) closeAll()
@@ -148,7 +148,7 @@ const toConverged = ({
   ...(poolerAuth && { poolerAuth }),
 })
 
-/** Names each user's last revoke, also if a mint has followed it. */
+/** Identifies the last revocation of each user, even if a password has been minted since. */
 function appliedRevokes({ users, results }: Swept) {
   const resultOf = indexByUser(results)
   return users.map((user) => {

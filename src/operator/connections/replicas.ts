@@ -15,7 +15,7 @@ export async function resolveHost(host: string): Promise<readonly string[]> {
   return addresses.some(isIPv4) ? addresses.filter(isIPv4) : addresses
 }
 
-/** How long a sweep waits for a replica. The next revoke waits behind that sweep, so a second wait is short. */
+/** How long a sweep waits for a replica. The next revocation waits behind that sweep, so a second wait is short. */
 export const REPLICA_WAIT_MS = { usual: 5000, afterOutage: 250 }
 
 export function createReplicas(
@@ -124,7 +124,9 @@ function unreachable(host: HostAndPort, error: unknown): Replica {
   return { name: nameOf(host), outage, use: () => Promise.reject(outage) }
 }
 
-/** Gives up on a slow call, but lets it go on. The next call joins it, and waits only briefly if the last one failed. */
+/**
+ * Gives up on a slow call, but lets it continue. The next call joins it, and waits only briefly if the last one failed.
+ */
 function withBoundedWait<T>(host: HostAndPort, call: () => Promise<T>): () => Promise<T> {
   let running: Promise<T> | undefined
   let failure: unknown

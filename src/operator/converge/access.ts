@@ -221,7 +221,7 @@ function findLevelProblem(accessState: AccessState, access: Access): Problem | u
   return hasNothingToGet ? undefined : (report?.problem ?? preparing(accessState.desiredAccess))
 }
 
-/** The AccountSet has got an owner or a database that the last preparation did not know. */
+/** The AccountSet has gained an owner or a database that the last preparation did not know. */
 function hasGrownSince(report: Report | undefined, { owners, additionalDatabases }: DesiredAccess): boolean {
   if (report === undefined) return false
   const hasNewOwner = owners.some((role) => !report.desiredAccess.owners.includes(role))

@@ -24,7 +24,7 @@ const isUnissued = ({ password }: DualAccount): boolean => password.is === 'notI
 const isOf = (account: DualAccount) => (held: Pick<OwnedPassword, 'credential'>) =>
   held.credential === account.credential
 
-/** Says for each password on the server whose it is. One that belongs to no account is left out. */
+/** Maps each password on the server to its account. A password without an account is omitted. */
 function findHeld(user: DualUser): readonly OwnedPassword[] {
   const known = findRecorded(user)
   // A session can replace a minted password. The replacement must not stay.
@@ -66,7 +66,7 @@ function assignUnknown(
   })
 }
 
-/** The passwords on the server that must go on working. */
+/** The passwords on the server that must keep working. */
 function findKept({ accounts }: DualUser, held: readonly OwnedPassword[]): readonly OwnedPassword[] {
   return held.filter((password) =>
     accounts.some(
@@ -91,7 +91,7 @@ const revokeIdsOf = (accounts: readonly DualAccount[]) => accounts.flatMap((each
 /** A revocation that terminates every session, and that the marker does not record as finished. */
 export function findNewRevoke(accounts: readonly DualAccount[], found: FoundUser): string | undefined {
   const finished = [found.marker?.revokeId, ...(found.marker?.revokeIds ?? [])]
-  // The server gets a password only after the revokes before it have finished.
+  // The server gets a password only after all earlier revocations have finished.
   const isFollowedByMint = (account: DualAccount) => found.verifiers?.includes(verifierOf(account) ?? '')
   const open = accounts.filter((account) => !isFollowedByMint(account))
   return revokeIdsOf(open).find((id) => !finished.includes(id))
@@ -128,7 +128,7 @@ export function planDualRevoke(user: DualUser): readonly Step[] {
   return found.isLocked ? [finish] : [{ do: 'lock' }, finish]
 }
 
-/** Call it when no revoke is left to do. */
+/** Call it when no revocation is pending. */
 export function planDualPasswords(user: DualUser): Plan {
   const { accounts, found, marker } = user
   const held = findHeld(user)
@@ -158,7 +158,7 @@ function findChange(
   desired: readonly OwnedPassword[],
   marker: OwnershipMarker,
 ): Change | undefined {
-  // A user that exists already stays as it is until the first mint or revoke.
+  // An existing user is left unchanged until a password is first minted or revoked.
   if (accounts.every(isUnissued)) return undefined
   if (!isRetainable(desired)) return found.isLocked ? { do: 'unlock' } : undefined
 

@@ -32,7 +32,7 @@ export async function lockImmediately(sweep: Sweep, watched: DesiredUser): Promi
     const [step] = next.steps
     if (step?.do !== 'lock') return
 
-    // Without the mutex or the Secret, the user may already have the password of a later mint.
+    // Without the mutex or the Secret, the user may already have a password that was minted later.
     const isCertain = hasMutex && current !== undefined
     if (!isCertain && !isNewRevoke(desired, found)) return
     await changeDespiteSessions(sweep, username, step)

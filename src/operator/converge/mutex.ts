@@ -7,7 +7,7 @@ import { waitUntil } from './sessions.ts'
 /** An operator that works on a user pauses for less than this. A holder that pauses longer has lost its connection. */
 export const ABANDONED_SECONDS = 15
 
-/** `work` hears whether it is the only one. */
+/** `work` is told whether it is the only one. */
 type Work<T> = (hasMutex: boolean) => Promise<T>
 
 /**

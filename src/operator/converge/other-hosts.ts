@@ -1,6 +1,6 @@
 /**
- * MySQL and MariaDB: a revoked user's name is unlocked at a host other than '%'. A new revoke locks it there too, since
- * the user may have been renamed. An account that appears after the revoke probably belongs to somebody else.
+ * MySQL and MariaDB: a revoked user's name is unlocked at a host other than '%'. A new revocation locks it there too, since
+ * the user may have been renamed. An account that appears after the revocation probably belongs to somebody else.
  */
 import { isRevoked, passwordsOf } from '../database.ts'
 import type { FoundUser, OwnershipMarker } from '../servers/connection.ts'

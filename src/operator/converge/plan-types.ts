@@ -11,7 +11,7 @@ export interface Finish {
   /** Removes the revoked password, and marks the revocation as begun. */
   readonly removal: Change
   readonly finished: OwnershipMarker
-  /** Stored code does not fail this revoke. It still keeps every later mint from unlocking the user. */
+  /** Stored code does not fail this revocation. It still prevents any later password from unlocking the user. */
   readonly acceptsStoredCode?: true
 }
 

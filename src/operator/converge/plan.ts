@@ -50,7 +50,10 @@ export function plan(input: PlanInput): Plan {
   return planOwnUser(input, found, marker)
 }
 
-/** Without an ownership marker, the operator cannot tell whose user it is, so an administrator must finish the revoke. */
+/**
+ * Without an ownership marker, the operator cannot tell whose user it is, so an administrator must finish the
+ * revocation.
+ */
 function withLockAdvice({ server, desired, found }: PlanInput, rejection: string): string {
   if (!isRevoked(desired) || found === undefined || found.marker !== undefined || found.isLocked)
     return rejection
@@ -76,7 +79,7 @@ function planOwnUser(input: PlanInput, found: FoundUser, marker: OwnershipMarker
   const revoke = planRevoke(input, found, marker)
   if (revoke.length > 0) return { steps: revoke }
   if (found.ineligibility !== undefined) return planIneligibleUser(input, found, found.ineligibility, marker)
-  // A revoked user's privileges are applied at the next mint, so that they can never delay a revocation.
+  // A revoked user's privileges are applied with its next password, so that they can never delay a revocation.
   if (isRevoked(desired)) return { steps: [] }
 
   const privilegesProblem = desired.isRemoved ? undefined : findPrivilegeSpecProblem(server, desired)
@@ -106,7 +109,7 @@ function planOwnUser(input: PlanInput, found: FoundUser, marker: OwnershipMarker
   }
 }
 
-/** Somebody has changed a user of this AccountSet. It still gets its revoke, but never a password. */
+/** Somebody has changed a user of this AccountSet. It can still be revoked, but never gets a password. */
 function planIneligibleUser(
   input: PlanInput,
   found: FoundUser,
@@ -121,7 +124,10 @@ function planIneligibleUser(
   return reject(describeIneligibility(desired, ineligibility, found.isLocked))
 }
 
-/** A role that the operator has granted may be what makes the user an administrator. It goes when the entry drops it. */
+/**
+ * A role that the operator has granted may be what makes the user an administrator. It is revoked when the entry drops
+ * it.
+ */
 function planWithdrawal(
   { server, desired, skipsPrivileges }: PlanInput,
   found: FoundUser,
@@ -189,7 +195,7 @@ function findRejection(input: PlanInput): string | undefined {
   if (marker?.owner === owner && ineligibility !== 'adminUser') return undefined
   if (ineligibility !== undefined) return `${user} ${NOT_ADOPTED[ineligibility]}`
   if (found.managesUsers) return `${user} ${NOT_ADOPTED.superuser}`
-  // Otherwise two AccountSets with `adopt` would take the user from each other for ever.
+  // Otherwise two AccountSets with `adopt` would take the user from each other indefinitely.
   if (marker?.formerOwner === owner) {
     return `${user} was adopted by the AccountSet ${marker.owner}. Remove the account here, or see "Who owns a user" in docs/account-sets-login.md.`
   }
@@ -200,7 +206,7 @@ function findRejection(input: PlanInput): string | undefined {
   return `${user} exists, and this AccountSet did not create it. ${rename}, or ${adviseOnAdoption(desired)}`
 }
 
-/** A rejected mint or revocation is still in the Secret, and adopting the user would apply it. */
+/** A rejected password or revocation is still in the Secret, and adopting the user would apply it. */
 const adviseOnAdoption = (desired: PlanInput['desired']): string =>
   passwordsOf(desired).every(({ is }) => is === 'notIssued')
     ? 'set adopt: true to take the user over.'
@@ -229,7 +235,7 @@ function planRevoke(
   if (isDone) return []
   const begun = { ...withoutPassword(marker), revokeId: undefined, unfinishedRevokeId: revokeId }
   const finished = { ...begun, revokeId, unfinishedRevokeId: undefined }
-  // Such a role is revoked for good, and must go on owning the application's functions.
+  // Such a role is revoked permanently, and must continue to own the application's functions.
   const isOwnerRole = password.is === 'revoked' && server.owners?.includes(username)
   const removal = { do: 'removePassword', marker: begun } as const
   const finish: Finish = {
@@ -251,6 +257,7 @@ function planPasswords(input: PlanInput, found: FoundUser, marker: OwnershipMark
 
 function keepPassword(found: FoundUser): Plan {
   if (found.isLocked) return { steps: [] }
+  // Released operators write the same text. If it differed, two versions would keep overwriting the status.
   const warning =
     'The user can log in with a password that its Secret does not have. A mint or a revoke ends that password.'
   return { steps: [], warnings: [warning], hasOtherPassword: true }

@@ -60,7 +60,7 @@ export function trackRepairs({ observer, generation }: Pick<ReconcileOptions, 'o
   return {
     hasExisted,
 
-    /** Rejects if the plan is a repair for an outdated spec. A revoke never waits for this. */
+    /** Rejects if the plan is a repair for an outdated spec. A revocation never waits for this. */
     async requireCurrentSpec(planned: Planned): Promise<void> {
       if (observer === undefined || isRevoked(planned.desired) || findDrift(planned) === undefined) return
       if (!(await observer.isSpecCurrent()))

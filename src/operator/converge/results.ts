@@ -1,4 +1,4 @@
-/** What a sweep says about each user and each team. */
+/** The results of a sweep for each user and each team. */
 import {
   type DesiredTeam,
   type DesiredUser,
@@ -101,7 +101,7 @@ function summarize(snapshot: SessionSnapshot, user: DesiredUser): NonNullable<Us
 }
 
 export function describeRevokeProblems(users: readonly SweptUser[]): string | undefined {
-  // People do not decide whether the AccountSet is ready. Their team gets the warning.
+  // Team members do not affect whether the AccountSet is ready. Their team gets the warning.
   const ofAccounts = users.filter(({ desired }) => !desired.identity)
   const [first, ...others] = ofAccounts.filter((user) => findRevokeProblem(user) !== undefined)
   if (first === undefined) return undefined

@@ -8,7 +8,7 @@ import { changeDespiteSessions } from './lock.ts'
 import type { Finish } from './plan-types.ts'
 import { terminateAllSessions } from './sessions.ts'
 
-/** The user must be locked. Until this has succeeded, the revoke stays unfinished, and no mint unlocks the user. */
+/** The user must be locked. Until this has succeeded, the revocation is unfinished and no password unlocks the user. */
 export async function finishRevoke(
   sweep: Sweep,
   username: string,

@@ -23,7 +23,7 @@ export interface Replica {
 const WAIT_TIMEOUT_MS = 4000
 const MAX_PAUSE_MS = 100
 
-/** False if the answer was still no when the time was over. */
+/** False if the condition was still not met at the timeout. */
 export async function waitUntil(isDone: () => Promise<boolean>): Promise<boolean> {
   const end = performance.now() + WAIT_TIMEOUT_MS
   for (let pause = 2; !(await isDone()); pause = Math.min(pause * 2, MAX_PAUSE_MS)) {

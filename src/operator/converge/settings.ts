@@ -56,7 +56,7 @@ export const listSharedSettings = (role: string, found: FoundUser) => ({
   ofDatabases: found.settingsOfDatabases?.get(role) ?? [],
 })
 
-/** The next password stores this, so that its revoke can tell which of the shared settings have changed. */
+/** The next password stores this, so that its revocation can tell which of the shared settings have changed. */
 function withSharedSettings(
   { role }: LevelPrivileges,
   found: FoundUser,
@@ -95,7 +95,7 @@ export const NAMED_SETTINGS = 8
 export const namesOf = (settings: readonly Setting[]): string =>
   [...new Set(settings.map(({ name }) => name))].join(', ')
 
-/** After a revoke: the settings that neither the operator nor one of the user's roles accounts for. */
+/** After a revocation: the settings that neither the operator nor one of the user's roles accounts for. */
 export function warnOfForeignSettings(
   { engine }: Target,
   username: string,

@@ -1,6 +1,6 @@
 /**
  * The settings that a user shares with others: those of the role that it acts as, and those of that role's databases.
- * Any of its sessions can change them, and a revoke does not undo that.
+ * Any of its sessions can change them, and revoking its password does not undo that.
  */
 import { type DesiredUser, isRevoked } from '../database.ts'
 import type { FoundRole, FoundUser, Setting } from '../servers/connection.ts'
@@ -12,7 +12,10 @@ import { canBlockLogin, idOf, listSharedSettings, NAMED_SETTINGS, namesOf } from
 const isReadOnly = ({ name, value }: Setting): boolean =>
   name === 'default_transaction_read_only' && /^(on|t|y|1)/i.test(value)
 
-/** After a revoke: those that can stop the application, and those that have changed since the revoked password was set. */
+/**
+ * After a revocation: those that can stop the application, and those that have changed since the revoked password was
+ * set.
+ */
 export function warnOfSharedSettings(
   { engine }: Target,
   desired: DesiredUser,

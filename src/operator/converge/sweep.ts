@@ -78,7 +78,7 @@ async function lockRevokedUsers(sweep: Sweep, users: readonly SweptUser[]): Prom
   return after
 }
 
-/** This must precede creating a missing user again, which replaces its ownership marker. A first mint skips it. */
+/** This must precede creating a missing user again, which replaces its ownership marker. A first password skips it. */
 async function followRenames(sweep: Sweep, users: readonly SweptUser[]): Promise<void> {
   const { primary, owner, repairs } = sweep
   const missing = desiredOf(users.filter(({ found }) => found === undefined))
@@ -105,7 +105,7 @@ async function findSessions(sweep: Sweep, users: readonly SweptUser[]): Promise<
   return snapshotSessions(sweep, namesOf(withValidNames(sweep, watched)))
 }
 
-/** A revoked user that has a session gets its revoke again. */
+/** A revoked user that has a session is revoked again. */
 async function terminateStraySessions(
   sweep: Sweep,
   users: readonly SweptUser[],
@@ -132,7 +132,7 @@ async function visit(
   return users.map((user) => after.get(user) ?? user)
 }
 
-/** Asks the server what else a person should know, and makes the results. */
+/** Queries the server for conditions that need a warning, and builds the results. */
 async function report(
   sweep: Sweep,
   users: readonly SweptUser[],

@@ -28,7 +28,7 @@ export interface SweptUser {
 
 /** Enough for each phase of the plan, and for a Secret that changes meanwhile. */
 const MAX_ROUNDS = 10
-/** Well before another operator would take this one for lost. */
+/** Well before another operator would consider this one lost. */
 const REREAD_MS = (ABANDONED_SECONDS - 5) * 1000
 
 interface Latest {
@@ -71,7 +71,7 @@ async function runRounds(
     latest.desired = await reread(latest.desired, REREAD_MS)
   }
   async function planNext(round: number): Promise<Plan> {
-    // If the marker has changed since the lock, another replica has taken the revoke over.
+    // If the marker has changed since the lock, another replica has taken over the revocation.
     const isUntouched =
       isJustLocked === true && round === 0 && isDeepStrictEqual(latest.found?.marker, markerAtLock)
     const mustFinish = isUntouched && isRevoked(latest.desired)

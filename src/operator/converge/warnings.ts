@@ -65,7 +65,7 @@ export function findTeamWarnings(facts: ServerFacts, team: DesiredTeam): readonl
 
 const quoted = (name: string): string => JSON.stringify(name)
 
-/** What to do, if the user is applied now but its revoke would fail. */
+/** What to do, if the user is applied now but revoking it would fail. */
 export function findRevokeProblem({ found, plan, rejection }: SweptUser): string | undefined {
   const isApplied = rejection === undefined && plan?.rejection === undefined
   return isApplied ? found?.cannotBeLocked : undefined
@@ -110,7 +110,7 @@ function warnOfLogin(facts: ServerFacts, { desired, found }: SweptUser): readonl
   const { survey } = facts
   const warnings = [...warnOfDatabase(facts)]
 
-  // A revoked user gets its roles only at the next mint.
+  // A revoked user gets its roles only with its next password.
   const cannotConnect = isRevoked(desired) ? undefined : survey.cannotConnect?.get(desired.username)
   if (cannotConnect !== undefined) warnings.push(cannotConnect)
 
@@ -193,14 +193,14 @@ function warnOfPrivileges(facts: ServerFacts, user: DesiredUser): readonly strin
   const warnings = warnOfListedPrivileges(facts, user)
   if (!isRevoked(user) || user.isRemoved) return warnings
 
-  // A revoked user gets its privileges only at the next mint. Until then, nothing else would report a mistake in
+  // A revoked user gets its privileges only with its next password. Until then, nothing else would report a mistake in
   // them.
   const missing = rolesOf(user).find((name) => !roles.some((role) => role.name === name))
   const problem = findPrivilegeSpecProblem(server, user) ?? (missing && warnOfMissingRole(missing))
   return problem ? [problem, ...warnings] : warnings
 }
 
-/** A team has no user, so no GRANT would fail before the first mint. */
+/** A team has no user, so no GRANT would fail until a member mints a password. */
 export function findMissingRole({ roles }: ServerFacts, team: DesiredTeam): string | undefined {
   const missing = rolesOf(team).find((name) => !roles.some((role) => role.name === name))
   return missing && `The role ${quoted(missing)} does not exist. Create it, or correct the team.`

@@ -71,7 +71,7 @@ export interface AccountSecret {
   readonly hasAccountLabel: boolean
   readonly annotations: Annotations
   readonly password: DesiredPassword
-  /** The id of the newest revoke that was not a Login's retirement. */
+  /** The id of the newest revocation that was not a Login's retirement. */
   readonly fullRevokeId: string | undefined
   /** When the password was revoked, or else its expiry time. */
   readonly endsAt: string | undefined

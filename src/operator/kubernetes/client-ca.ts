@@ -6,7 +6,7 @@ import { readPem } from '../admin-secret/decode.ts'
 
 /**
  * Empty if clients need none. `operatorsCa` is the Secret in which the operator looks for its own CA.
- * A mistake does not throw an `EndpointError`, because it must not keep a revoke from the database.
+ * A mistake does not throw an `EndpointError`, because it must not block revocations.
  */
 export async function readClientCa(
   { clientTLS }: ServerSpec,

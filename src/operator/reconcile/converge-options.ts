@@ -50,7 +50,7 @@ export function prepareConvergeRequest(
   const options: ReconcileOptions = {
     generation: set.metadata.generation,
     stopWaiting: isUrgent ? AbortSignal.abort() : work.outdated,
-    // While there is a team, its scheduler searches for the members once per round. A mint must not read a thousand
+    // While there is a team, its scheduler searches for the members once per round. Minting must not read a thousand
     // of them.
     searchScope: teamWork === NO_TEAMS ? 'all' : 'accounts',
     searchPeople: listPeopleToSearch(set, revoking),
@@ -74,7 +74,7 @@ function needsThoroughSearch(
   const hasNewSpec = status?.observedGeneration !== metadata.generation
   const hasUnlockedStray = status?.strayUsers?.some(({ state }) => state !== undefined)
   if (hasNewSpec || hasUnlockedStray) return true
-  // A mint or a revocation must not wait for the periodic search.
+  // A new password or a revocation must not wait for the periodic search.
   if (isUrgent) return false
   return !isFresh(countedAt, resyncMs / 2, now())
 }

@@ -76,7 +76,7 @@ export function createDatabaseCache({ cluster, openDatabase, now, resyncMs }: Op
     async function refresh(): Promise<void> {
       const before = open
       if (before?.latest !== latest) return
-      // The next reconciliation meets the same problem, and reports it.
+      // The next reconciliation encounters the same problem and reports it.
       const read = await readSecrets(cluster, before.set).catch(() => undefined)
       // A password for another server or user must not be sent to this one.
       if (read && isDeepStrictEqual(read.given, before.given)) latest.passwords = read.passwords
@@ -129,7 +129,7 @@ export function createDatabaseCache({ cluster, openDatabase, now, resyncMs }: Op
     await database?.close().catch(() => undefined)
   }
 
-  /** Reads the Secrets only now and then, so that a mint does not wait for that. */
+  /** Reads the Secrets only periodically, so that applying a password does not wait for them. */
   async function reach(set: AccountSet, mustRead: boolean): Promise<DatabaseOrProblem> {
     const isCurrent =
       isFresh(open?.readAt, resyncMs, now()) && isDeepStrictEqual(open?.set.spec.server, set.spec.server)

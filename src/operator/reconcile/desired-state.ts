@@ -14,7 +14,7 @@ import { type AccountSecret, loginOf, summarizeSecret } from '../kubernetes/acco
 import type { Cluster } from '../kubernetes/cluster.ts'
 import { hasDualPassword, type Item, type Listed, type Removed } from './match.ts'
 
-/** An item that has its Secret, so the database hears about it. */
+/** An item that has its Secret, so it is passed to the database. */
 export type Served = (Listed | Removed) & { readonly secret: AccountSecret }
 
 export const isServed = (item: Item): item is Served => item.is !== 'rejected' && item.secret !== undefined
@@ -25,7 +25,7 @@ export type StatusByCredential = ReadonlyMap<string, UserStatus>
 export const byCredential = (users: readonly UserStatus[] = []): StatusByCredential =>
   new Map(users.map((user) => [user.credential, user]))
 
-/** It stands in the database beside each user. It has no UID, so that a restored AccountSet keeps its users. */
+/** It is stored in the database with each user. It has no UID, so that a restored AccountSet keeps its users. */
 export function ownerOf({ metadata, spec }: AccountSet): string {
   const { clusterName } = spec.server
   const inCluster = `${metadata.namespace}/${metadata.name}`
@@ -37,7 +37,7 @@ function canLogIn({ credential, password }: AccountSecret, lastStatus: StatusByC
   return password.is === 'live'
 }
 
-/** Somebody may be waiting for the status to report this user's mint or revoke. */
+/** Somebody may be waiting for the status to report that this user's password was applied or revoked. */
 export function isAwaited({ is, credential, secret }: Served, lastStatus: StatusByCredential): boolean {
   if (is === 'removed' && !isInUse(secret, lastStatus)) return true
   const before = lastStatus.get(credential)

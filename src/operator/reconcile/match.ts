@@ -35,7 +35,7 @@ export interface Removed extends Names {
   readonly secret: AccountSecret
 }
 
-/** A user that the database does not hear about. */
+/** A user that is not passed to the database. */
 export interface Rejected extends Names {
   readonly is: 'rejected'
   readonly secret: AccountSecret | undefined

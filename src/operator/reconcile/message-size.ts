@@ -8,7 +8,7 @@ export function fitMessage(message: string, maxBytes: number, ending: string): s
   return `${cutBytes(beforeSql, maxBytes - utf8(ending).length)}${ending}`
 }
 
-/** etcd stores at most 1.5 MiB for each object. A status that cannot be written would block every mint. */
+/** etcd stores at most 1.5 MiB for each object. A status that cannot be written would block all new passwords. */
 const MAX_WARNING_CHARACTERS = 200_000
 const SHORTENED_BYTES = 200
 

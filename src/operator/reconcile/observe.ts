@@ -25,7 +25,7 @@ export interface Observed extends ObservedTeams {
 }
 
 /**
- * The watches are enough for a mint or a revoke, because the database reads the Secret again before it writes. They are
+ * The watches are enough to apply or revoke a password, because the Secret is read again before each write. They are
  * not enough to write a Secret or to remove an account: another operator may have seen a newer AccountSet.
  */
 export async function observe(
@@ -59,7 +59,7 @@ export async function observe(
   return set && observeWith(set, secrets)
 }
 
-/** A list of them all would slow each mint. So the watch must do if it can, and each write reads its Secret first. */
+/** Listing them all would slow down minting. The watch is used where possible, and each write reads its Secret first. */
 async function findTeamSecrets({ cluster }: OperatorServices, { set, secrets, lacksPeople }: Watched) {
   const mustList = lacksPeople || (secrets === undefined && hasTeams(set))
   if (mustList) return cluster.listTeamSecrets(set.metadata)

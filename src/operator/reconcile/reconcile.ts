@@ -175,7 +175,7 @@ function findProblem(
 ): Problem | undefined {
   if ('problem' in answer) return answer.problem
   if (failure) return toProblem(failure)
-  // A user that is not applied now is more urgent than a revoke that would fail, or a CA that clients lack.
+  // A user that is not applied now is more urgent than a revocation that would fail, or a CA that clients lack.
   if (rows.some(({ state }) => state !== 'Applied')) return undefined
   const unprepared = answer.cannotRevoke ?? answer.lacksDatabase ?? answer.poolerAuth?.message
   if (unprepared) return { reason: 'NotPrepared', message: unprepared }

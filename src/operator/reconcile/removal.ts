@@ -48,6 +48,7 @@ export async function finishRemoval(
   user: UserStatus,
 ): Promise<UserStatus | undefined> {
   if (isInUse(item.secret, byCredential(set.status?.users))) {
+    // Released operators write the same text. If it differed, two versions would keep overwriting the status.
     const warning = `the account has left the list, but Login "${loginOf(item.secret)}" may still use its password: it stays until the Login or kubectl revoke ends that password`
     return { ...user, warnings: [warning, ...(user.warnings ?? [])] }
   }

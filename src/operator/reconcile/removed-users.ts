@@ -6,7 +6,10 @@ import type { AccountSet, Removals, TeamStatus } from '../account-set.ts'
 import type { OpenUser } from '../database.ts'
 import type { Item } from './match.ts'
 
-/** Each mint reads the status, so it must stay small. A user that has been forgotten still gets a warning. */
+/**
+ * The mint service reads the status for each password, so it must stay small. A user that has been forgotten still gets
+ * a warning.
+ */
 const MAX_REMEMBERED = 200
 
 export type RemovedUser = NonNullable<Removals['users']>[number]

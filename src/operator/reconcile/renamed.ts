@@ -5,7 +5,7 @@ import { type Identity, indexByUser, type OpenUser, type UserResult } from '../d
 import type { Cluster } from '../kubernetes/cluster.ts'
 import { isInUse, type Served, type StatusByCredential } from './desired-state.ts'
 
-/** An account or a team member whose revoke is not applied yet. */
+/** An account or a team member whose revocation is not applied yet. */
 export interface Revoking {
   readonly username: string
   readonly identity?: Identity
@@ -13,7 +13,7 @@ export interface Revoking {
   readonly hasHeld: (user: OpenUser) => Promise<boolean>
 }
 
-/** Earlier revokes do not count, so that an upgrade locks nobody. Their renamed users get a warning. */
+/** Earlier revocations do not count, so that an upgrade locks nobody. Their renamed users get a warning. */
 export function findRevokingAccounts(
   cluster: Cluster,
   served: readonly Served[],
@@ -75,7 +75,7 @@ export interface Unfinished extends Pick<UserResult, 'state' | 'message'> {
   readonly newName: string
 }
 
-/** A revoke is not applied while its password works under another name. */
+/** A revocation is not applied while its password works under another name. */
 export function withRenamedUsers(
   results: readonly UserResult[],
   unfinished: readonly Unfinished[],

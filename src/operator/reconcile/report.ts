@@ -62,7 +62,7 @@ function findUserNews(before: Row | undefined, user: Row): readonly EventContent
   ]
 }
 
-/** Logs the news, and makes its Event. */
+/** Logs the change and creates its Event. */
 export async function announce(
   services: OperatorServices,
   set: AccountSet,

@@ -21,7 +21,7 @@ export async function writeSecrets(cluster: Cluster, set: AccountSet, planned: r
     } catch (error) {
       if (!(error instanceof CallError)) throw error
       failures.push(error)
-      // A revoke must reach the database even if the Secret's annotations cannot be updated.
+      // A revocation must reach the database even if the Secret's annotations cannot be updated.
       items.push(item.secret ? item : toRejected(item, 'Pending', error.message))
     }
   }

@@ -24,7 +24,7 @@ export interface Problem {
   readonly message: string
 }
 
-/** What the database has said, or why it could not be asked. */
+/** The response of the database, or why it could not be queried. */
 export type Answer = Converged | { readonly problem: Problem }
 
 /** The longest messages end with an SQL script. */
@@ -44,7 +44,7 @@ export function statusOfRejected({ credential, username, secret, state, message 
   return { credential, username, ...(secret && { secretVersion: secret.version }), state, message }
 }
 
-/** The status of each account that the database was to hear about, by Credential. */
+/** The status of each account that was to be passed to the database, by Credential. */
 export function statusOfServed(
   set: AccountSet,
   served: readonly Served[],
@@ -169,7 +169,7 @@ function toRow({ username, state, message }: StrayUser): Row {
   return state ? { credential, state, message } : { credential, state: 'Applied', warnings: [message] }
 }
 
-/** The rows that decide the condition Ready. Stray users come first, because an open way in matters most. */
+/** The rows that decide the condition Ready. Stray users come first, because unintended access matters most. */
 export const rowsOf = ({ users = [], teams = [], strayUsers = [] }: Found): readonly Row[] => [
   ...strayUsers.map(toRow),
   ...users,

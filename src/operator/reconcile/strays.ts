@@ -122,7 +122,7 @@ function findReasonToLock(
   const removal = removed?.users?.find((each) => each.username === username)
   if (removal && !isMintedSinceRemoval(removal, user))
     return again('its account has left the list', removal.revokeId)
-  // With the marker's own id, the revoke stays finished, and only the sessions are left to terminate.
+  // With the marker's own id, the revocation remains finished, and only the sessions are left to terminate.
   if (user.hasOnlySessions && user.revokeId !== undefined && passwordId === undefined)
     return again('it was revoked', user.revokeId)
   if (identity && removed?.teams?.includes(identity.team) && !isMintedSinceTeamLeft(removed, user))
@@ -164,7 +164,7 @@ async function reportLock(
 
 const FOREIGN = 'This AccountSet has removed a user of that name, but the name can log in again.'
 
-/** Only some reconciliations look for these, so that a mint does not wait for that. */
+/** Only some reconciliations search for these, so that applying a password does not wait for the search. */
 const listLastForeign = (
   { status }: AccountSet,
   isListed: ConvergeRequest['isListed'],

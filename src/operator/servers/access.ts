@@ -91,7 +91,7 @@ export interface AccessCalls {
   readonly findAccess: (desiredAccess: DesiredAccess) => Promise<FoundAccess>
   /**
    * Creates what is missing, and writes nothing otherwise. It can take long, so it opens its own connections, one at a
-   * time. They end when `signal` fires. `onRepair` hears of each write that restores one of the operator's roles.
+   * time. They close when `signal` fires. `onRepair` is called for each write that restores one of the operator's roles.
    */
   readonly prepare: (
     desiredAccess: DesiredAccess,

@@ -100,7 +100,7 @@ const UNKNOWN = {
 export function explain(table: ErrorTable, error: unknown, context: ErrorContext): Outage | Rejection {
   if (error instanceof Outage) return error
   const code = table.codeOf(error)
-  // The safe message will not do here, because a password can contain the words that a row looks for.
+  // The redacted message cannot be used here, because a password can contain the words that a row matches.
   const original = error instanceof Error ? error.message : ''
 
   function fits({ codes, says, atLogin, withToken }: Cause): boolean {

@@ -1,4 +1,4 @@
-/** What each kind of server must be able to do, and the words that all kinds share. */
+/** The interface that each kind of server implements, and the types that they share. */
 import type { Endpoint, HostAndPort, Identity, PeopleFilter, Scope } from '../database.ts'
 import type { AccessCalls } from './access.ts'
 
@@ -26,7 +26,10 @@ export interface OwnershipMarker {
   readonly enforcesVerifier?: true | undefined
   /** The last revocation whose sessions have all been terminated. */
   readonly revokeId?: string | undefined
-  /** A revoke that has begun. It must finish before an unlock, even if the Secret no longer remembers it. If it equals `revokeId`, only stored code is left. */
+  /**
+   * A revocation that has begun. It must finish before an unlock, even if the Secret no longer remembers it. If it
+   * equals `revokeId`, only stored code is left.
+   */
   readonly unfinishedRevokeId?: string | undefined
   /** With `dualPassword`, in place of `passwordId`: the Credential that each password belongs to. */
   readonly passwords?: readonly { readonly credential: string; readonly id: string }[] | undefined
@@ -110,13 +113,13 @@ export interface FoundUser {
   readonly verifiers?: readonly string[] | undefined
   /** With `UNRETAINABLE`: the reason and a remedy, as sentences. */
   readonly whyUnretainable?: string | undefined
-  /** MySQL and MariaDB: its password has expired, or a setting that comes with a mint is missing. */
+  /** MySQL and MariaDB: its password has expired, or a setting that accompanies a minted password is missing. */
   readonly lacksPasswordSettings?: boolean | undefined
-  /** The user's authentication plugin, if a mint would replace it. */
+  /** The user's authentication plugin, if minting would replace it. */
   readonly otherPlugin?: string | undefined
   /** The server's default would expire its password by age. */
   readonly hasLifetime?: boolean | undefined
-  /** It has its own lifetime for passwords, which stays. The text has the harm and a remedy. */
+  /** It has its own password expiry interval, which is kept. The text gives the impact and a remedy. */
   readonly lifetimeWarning?: string | undefined
   /** PostgreSQL: it has an attribute such as BYPASSRLS. The text is for a user with `read` or `write`, and has a remedy. */
   readonly attributeWarning?: string | undefined
@@ -130,7 +133,9 @@ export interface FoundUser {
   /** The settings of the databases that each of those roles owns. */
   readonly settingsOfDatabases?: ReadonlyMap<string, readonly Setting[]> | undefined
   readonly privileges: readonly Privilege[]
-  /** MySQL and MariaDB: it has a grant on a pattern of names, which `privileges` leaves out. The text has a remedy. */
+  /**
+   * MySQL and MariaDB: it has a grant on a pattern of names, which `privileges` leaves out. The text includes a remedy.
+   */
   readonly wildcardWarning?: string | undefined
   /** Those of `privileges` that a new session does not get. */
   readonly inactivePrivileges?: readonly Privilege[] | undefined
@@ -189,7 +194,7 @@ export type Peer = { readonly id: number } & (
   | { readonly is: 'event'; readonly username: string }
 )
 
-/** Stored code that could set its user's password again, once a mint has unlocked that user. */
+/** Stored code that could set its user's password again, once a new password has unlocked that user. */
 export interface StoredCode {
   /** Such as "the event `shop`.`nightly`". */
   readonly name: string
@@ -202,11 +207,11 @@ export interface Definer {
   readonly username: string
   /** One example, such as "the view `totals`". It is an event, if the user has one. */
   readonly code: string
-  /** It would hold up a revoke: see `StoredCode`. */
+  /** It would block a revocation: see `StoredCode`. */
   readonly canSetPassword: boolean
 }
 
-/** What the server says about itself. It leads only to warnings. */
+/** What the server reports about itself. It leads only to warnings. */
 export interface Survey {
   /** Also false if the admin user cannot find out. */
   readonly isDatabaseMissing: boolean
@@ -240,7 +245,7 @@ export interface PoolerRequest {
   readonly usernames: readonly string[]
   /** For those of them that have a password. */
   readonly rows: readonly PoolerRow[]
-  /** Also covers the AccountSet's other rows, which a mint should not wait for. */
+  /** Also covers the AccountSet's other rows, which a new password should not wait for. */
   readonly isThorough: boolean
 }
 
@@ -293,7 +298,7 @@ export interface Connection extends AccessCalls {
   readonly findPeers: () => Promise<readonly Peer[]>
   /** Does not wait for the sessions to exit. */
   readonly terminateSessions: (ids: readonly number[]) => Promise<void>
-  /** Tries to take the named lock, which ends with the connection. */
+  /** Tries to take the named lock, which is released when the connection closes. */
   readonly tryMutex: (name: string) => Promise<MutexAnswer>
   readonly releaseMutex: (name: string) => Promise<void>
   readonly close: () => void

@@ -118,7 +118,7 @@ export function connectionFailed(host: HostAndPort, error: unknown, serverMessag
   )
 }
 
-/** Rejects with an `Outage` when the time is over. The caller must then close the connection. */
+/** Rejects with an `Outage` on timeout. The caller must then close the connection. */
 export async function withTimeout<T>(host: HostAndPort, milliseconds: number, work: Promise<T>): Promise<T> {
   const limit = timeLimit(milliseconds)
   try {

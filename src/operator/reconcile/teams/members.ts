@@ -7,9 +7,9 @@ import { isTeamSecret } from './team-secret.ts'
 export type Finding = Pick<UserStatus, 'state' | 'message' | 'warnings'>
 
 export interface Member extends Person {
-  /** What the database has said about this version. */
+  /** What the database has reported for this version. */
   finding?: Finding
-  /** Undefined until this process has checked this version against the present AccountSet. */
+  /** Undefined until this process has checked this version against the current AccountSet. */
   round?: number | undefined
   /** The user has no Secret, and can log in although the previous search found no such user. */
   readonly hasReturned?: boolean

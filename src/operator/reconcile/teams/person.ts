@@ -10,13 +10,13 @@ import type { Cluster } from '../../kubernetes/cluster.ts'
 import { ownerOf, privilegesOf } from '../desired-state.ts'
 import { isTeamSecret } from './team-secret.ts'
 
-/** How long a Secret outlasts its password. Until then, its history says who had access. */
+/** How long a Secret outlasts its password. Until then, its history records who had access. */
 const KEEP_MS = 30 * 24 * 3600_000
 
 export interface Person {
   readonly credential: string
   readonly team: string
-  /** Undefined if the Secret does not have the names that follow from its person. The database never hears of it. */
+  /** Undefined if the Secret does not have the names derived from its person. It is never passed to the database. */
   readonly user: { readonly username: string; readonly identity: Identity } | undefined
   /** Undefined if somebody has deleted it while its password worked. */
   readonly secret: AccountSecret | undefined
@@ -125,7 +125,7 @@ function toRemoval(cluster: Cluster, set: AccountSet, person: Person) {
   const removal = { password: toRevokedPassword(person), secretVersion: person.version }
   async function reread() {
     if (teamOf(set, person) === undefined) return removal
-    // In a team that is still listed, a new mint keeps the person.
+    // In a team that is still listed, minting a new password keeps the member.
     const current = await rereadPerson(cluster, set, person)
     return current === undefined || current.version === person.version ? removal : undefined
   }

@@ -1,9 +1,9 @@
 /**
- * Schedules the team members of one AccountSet. One reconciliation handles only a small batch, so that a mint or a
- * revocation never waits for a thousand other members. A round covers every member once. Losing this state costs only
- * time.
+ * Schedules the team members of one AccountSet. One reconciliation handles only a small batch, so that a new password
+ * or a revocation never waits for a thousand other members. A round covers every member once. Losing this state costs
+ * only time.
  *
- * A reconciliation that has a mint or a revocation to apply defers all routine work, for at most `MAX_DEFERRAL_MS`.
+ * A reconciliation that has a password or a revocation to apply defers all routine work, for at most `MAX_DEFERRAL_MS`.
  */
 import { backOff } from '../../../controller/back-off.ts'
 import type { AccountSet } from '../../account-set.ts'
@@ -13,9 +13,12 @@ import { isLeaving, type Person } from './person.ts'
 
 /** How many members one reconciliation handles. A routine check needs the same few queries for any number. */
 const BATCH = { writes: 20, checks: 100 }
-/** Between two reconciliations of one round. The queue limits how many a namespace may start, and mints need some. */
+/**
+ * Between two reconciliations of one round. The queue limits how many a namespace may start, and new passwords need
+ * some.
+ */
 const PAUSE_MS = 100
-/** After this time, routine work is no longer deferred in favor of mints and revocations. */
+/** After this time, routine work is no longer deferred in favor of new passwords and revocations. */
 const MAX_DEFERRAL_MS = 2000
 const RETRY_MS = { first: 200, longest: 10_000 }
 
@@ -137,7 +140,7 @@ function createSearchSchedule() {
   }
 }
 
-/** Defers routine work while mints and revocations are waiting, but not so long that a stream of them starves it. */
+/** Defers routine work while new passwords and revocations are waiting, but never long enough to starve it. */
 function createDeferral() {
   let startedAt: number | undefined
 
@@ -154,14 +157,14 @@ function createDeferral() {
   }
 }
 
-/** Somebody may be waiting for this person's mint or revoke. */
+/** Somebody may be waiting for this member's password to be applied or revoked. */
 const isAwaited = ({ finding }: Member): boolean => finding === undefined
 
 /** A round lasts until every member from the previous round has been checked again. */
 const isRoundOver = (round: Round, members: readonly Member[], now: number): boolean =>
   now >= round.endsAt && members.every((member) => member.round !== round.number - 1)
 
-/** Revokes come first, and then the newest. */
+/** Revocations come first, and then the newest. */
 function findAwaited(members: readonly Member[]): readonly Member[] {
   const rank = ({ secret }: Member) => Number(secret?.password.is === 'live')
   return members

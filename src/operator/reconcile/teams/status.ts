@@ -52,7 +52,7 @@ const listVersions = (members: readonly Member[]): string =>
     .sort()
     .join(' ')
 
-/** The team's last row, if that was `Applied` for the present AccountSet. */
+/** The team's last row, if that was `Applied` for the current AccountSet. */
 export function findApplied(
   { metadata, status }: AccountSet,
   { spec }: Pick<ListedTeam, 'spec'>,
@@ -100,7 +100,9 @@ export function statusOfRemoved(
 const byCredential = (a: { credential: string }, b: { credential: string }): number =>
   a.credential < b.credential ? -1 : 1
 
-/** While the server has a `problem`, a new mint or revocation waits for it. Otherwise it is applied within moments. */
+/**
+ * While the server has a `problem`, a new password or revocation waits for it. Otherwise it is applied within moments.
+ */
 function describePeople(
   members: readonly Member[],
   problem?: Problem,

@@ -56,9 +56,9 @@ export interface TeamWork {
   readonly teams: readonly DesiredTeam[]
   /** The members in this reconciliation's batch. */
   readonly people: readonly DesiredUser[]
-  /** Somebody may be waiting for a person's mint or revoke. */
+  /** Somebody may be waiting for a member's password to be applied or revoked. */
   readonly isAwaited: boolean
-  /** The people whose revoke is not applied yet. */
+  /** The people whose revocation is not applied yet. */
   readonly revoking: readonly Revoking[]
   /** Whether any member has that username, even one outside this batch. */
   readonly hasUser: (username: string) => boolean
@@ -142,7 +142,7 @@ function withAppliedVersion(set: AccountSet, member: Member, desired: DesiredUse
 /** By the name of each team whose Secret this reconciliation has tried to delete: why it is still there, if it is. */
 type Obstacles = ReadonlyMap<string, string | undefined>
 
-/** This comes first, so that no further mint begins while the people are locked. */
+/** This comes first, so that no further password is minted while the members are being locked. */
 async function deleteRemovedTeams({ cluster, set }: Context, secrets: readonly AccountSecret[]) {
   const obstacles = new Map<string, string | undefined>()
   for (const secret of secrets.filter(isTeamSecret)) {
@@ -186,7 +186,7 @@ async function findLost(
     (each) => !known.has(keyOf(each)) && !removedTeams.includes(each.identity.team),
   )) {
     const person = personOfUser(set, user)
-    // Another operator may have applied a first mint that this one has not seen yet.
+    // Another operator may have applied a first password that this one has not seen yet.
     if (!(await rereadPerson(cluster, set, person))) lost.push(person)
   }
   return lost
@@ -232,7 +232,7 @@ async function finishTurn(
   if (result?.leftBehind) await announceLeftBehind(context, member, result)
 }
 
-/** The person has no Secret and no row any more, so only an Event can say this. */
+/** The person has no Secret and no row any more, so only an Event can report this. */
 async function announceLeftBehind(context: Context, member: Member, { username, leftBehind }: UserResult) {
   context.scheduler.teamsWithLeftovers.add(member.team)
   const note = tidy(

@@ -56,7 +56,7 @@ async function checkAdminUser(server: Server, held: readonly string[]): Promise<
   const killProcedure = mayKill ? undefined : await findKillProcedure(server)
   const canTerminateSessions = mayKill || killProcedure !== undefined
 
-  // Without PROCESS, the server would hide all sessions, and a revoke would look finished.
+  // Without PROCESS, the server would hide all sessions, and a revocation would appear to be finished.
   const missing = ['CREATE USER', 'PROCESS'].filter((privilege) => !has(privilege))
   if (missing.length > 0) throw notPrepared(host, `Run as an administrator: ${grant(missing)}`)
   if (!canTerminateSessions && !endpoint.allowOpenSessions)

@@ -33,7 +33,7 @@ export async function applyChange(server: Server, username: string, change: Chan
 }
 
 /**
- * Somebody may have renamed the user to another host, or created its name there. A new revoke locks each of them. The
+ * Somebody may have renamed the user to another host, or created its name there. A new revocation locks each of them. The
  * operator changes nothing else at another host, because that password may be somebody's only copy.
  */
 async function statementsOf(server: Server, username: string, change: Change): Promise<readonly string[]> {

@@ -69,7 +69,7 @@ export async function openClient(
       }
     },
     close() {
-      // `end` says goodbye, but would then wait for a server that may never answer.
+      // `end` notifies the server, but would then wait for a server that may never answer.
       client.end().catch(() => undefined)
       socket.destroy()
     },

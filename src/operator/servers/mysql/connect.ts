@@ -19,7 +19,7 @@ import type { Dialect, Server } from './server.ts'
 import { sessionCalls } from './sessions.ts'
 import { createSurvey, hasDatabase } from './survey.ts'
 
-/** The server's configuration can override the character set that a client asks for at its login. */
+/** The server's configuration can override the character set that a client requests when it logs in. */
 const SET_UP = `SET NAMES utf8mb4, SESSION autocommit = 1, wait_timeout = ${IDLE_SECONDS},
   lock_wait_timeout = ${LOCK_WAIT_SECONDS}, innodb_lock_wait_timeout = ${LOCK_WAIT_SECONDS}`
 

@@ -21,7 +21,7 @@ interface UserRow {
   /** Zero unless it has its own PASSWORD EXPIRE INTERVAL. */
   readonly ownLifetimeDays: number
   readonly plugin: string
-  /** The password has not expired, and the user has the settings that come with a mint. */
+  /** The password has not expired, and the user has the settings that accompany a minted password. */
   readonly hasSettings: number
   readonly firstVerifier: string | null
   /** Null if the user has only one way to log in. Empty if the other way is not a password of the usual plugin. */

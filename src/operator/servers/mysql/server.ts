@@ -3,7 +3,7 @@ import type { Endpoint, HostAndPort } from '../../database.ts'
 import type { StoredCode } from '../connection.ts'
 import type { Query } from './client.ts'
 
-/** What differs between the two. */
+/** The differences between MySQL and MariaDB. */
 export interface Dialect {
   readonly engine: 'mysql' | 'mariadb'
   /** The first version that has the statements and tables that the operator needs, and the first that it supports. */
@@ -26,7 +26,7 @@ export interface Dialect {
   readonly memberships: Readonly<Record<'table' | 'user' | 'host', string>>
   /** A query for the `RoleRow`s of the names in `?`. */
   readonly roles?: string
-  /** The authentication plugin that a mint gives a user. */
+  /** The authentication plugin that a user gets with a minted password. */
   readonly plugin: string
   /** A verifier that no password matches. A user without any would admit everybody once it is unlocked. */
   readonly noPassword: string

@@ -46,7 +46,7 @@ export function tlsOf({ tls: { mode, ...pem } }: Endpoint, { host }: HostAndPort
 interface Options {
   /**
    * The server plans each query with parameters only once. Planning a query of the catalog takes longer than running it,
-   * and a mint waits for several. Use this only if the text of those queries never varies.
+   * and a new password waits for several. Use this only if the text of those queries never varies.
    */
   readonly keepsPlans?: boolean
 }
@@ -80,7 +80,7 @@ export async function openClient(
   client.on('error', () => undefined)
 
   function close(): void {
-    // `end` says goodbye, but would then wait for a server that may never answer.
+    // `end` notifies the server, but would then wait for a server that may never answer.
     client.end().catch(() => undefined)
     client.connection.stream.destroy()
   }

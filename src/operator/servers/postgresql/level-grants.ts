@@ -89,7 +89,7 @@ async function grantObjects(
   for (const source of sources.filter((each) => mayActAs(context.adminUser, each))) {
     const jobs = [
       ...(source.kind === 'legacy' ? [] : [jobForNew(context, source, policy)]),
-      // Such a table may have got another owner since, so each source looks for them.
+      // Such a table may have changed owner since, so each source searches for them.
       ...(mayWriteTablesOf(policy, source) ? [jobForWithheld(context, source)] : []),
     ]
     for (const job of jobs) ungranted.push(...(await runJob(context, source, job)))

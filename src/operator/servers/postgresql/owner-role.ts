@@ -32,7 +32,7 @@ export async function chooseOwner(
   if (!desiredAccess.levels.includes('owner')) return {}
   if (notes.rejection !== undefined) return { failure: notes.rejection }
 
-  // The choice stays, so a misspelt name must not pass it on to the next role.
+  // The choice stays, so a misspelled name must not pass it on to the next role.
   const listed = desiredAccess.owners.find((name) => !find(name)?.isAdministrative)
   if (listed !== undefined) return find(listed) ? { role: listed } : { failure: describeMissingOwner(listed) }
   const { canLogIn = true, isAdministrative } = find(databaseOwner) ?? {}

@@ -47,7 +47,7 @@ async function connect(endpoint: Endpoint, host: HostAndPort): Promise<Connectio
   // The admin password may have changed since this connection logged in.
   const logIn = tryEachPassword(openClient)
   const connectTo = (adminDatabase = endpoint.adminDatabase) => logIn({ ...endpoint, adminDatabase }, host)
-  // A connection lasts about a minute, so a mint seldom waits for this.
+  // A connection lasts about a minute, so a new password rarely waits for this.
   let trustWarnings: readonly string[] | undefined
   return {
     serverId: adminUser.serverId,

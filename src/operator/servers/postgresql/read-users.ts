@@ -99,7 +99,7 @@ export function createUserReader(query: Query, adminUser: AdminUser): Connection
     try {
       return await query<UserRow>(readsVerifiers ? USERS_WITH_VERIFIERS : USERS, [usernames])
     } catch (error) {
-      // Losing that privilege must not hold up a revoke.
+      // Losing that privilege must not block a revocation.
       if (!(readsVerifiers && error instanceof Denied)) throw error
       readsVerifiers = false
       return read(usernames)

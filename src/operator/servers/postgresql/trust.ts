@@ -17,7 +17,7 @@ export async function warnOfTrust(query: Query): Promise<readonly string[]> {
   if (!privileges?.mayRead) return []
   const rules = await query<{ readonly line: number; readonly address: string }>(RULES).catch(
     (error: unknown) => {
-      // The view reads the file, which may be gone. A warning must not keep a revoke from being reported.
+      // The view reads the file, which may be gone. A warning must not prevent a revocation from being reported.
       if (error instanceof Rejection) return []
       throw error
     },

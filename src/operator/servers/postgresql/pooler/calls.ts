@@ -16,7 +16,7 @@ export function poolerAwareCalls(query: Query, adminUser: AdminUser, { poolerAut
 }
 
 function withPoolerAuth(query: Query, adminUser: AdminUser, lookupUser: string): Calls {
-  /** As the last sweep on this connection has found it, so that a mint needs no additional round trip. */
+  /** As the last sweep on this connection has found it, so that applying a password needs no extra round trip. */
   let isSchemaUsable: boolean | undefined
 
   async function change(username: string, step: Change): Promise<void> {
