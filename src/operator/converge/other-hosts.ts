@@ -1,6 +1,6 @@
 /**
- * MySQL and MariaDB: a revoked user's name is unlocked at a host other than '%'. A new revoke locks it there too, since
- * the user may have been renamed. An account that appears after the revoke probably belongs to somebody else.
+ * MySQL and MariaDB: a revoked user's name is unlocked at a host other than '%'. A new revocation locks it there too, since
+ * the user may have been renamed. An account that appears after the revocation probably belongs to somebody else.
  */
 import { isRevoked, passwordsOf } from '../database.ts'
 import type { FoundUser, OwnershipMarker } from '../servers/connection.ts'
@@ -37,7 +37,7 @@ export function planAroundOtherHosts(
   }
   const where = `The name ${JSON.stringify(desired.username)} can log in at another host than '%'.`
   const why =
-    'That account was created or unlocked after the revoke, so the operator leaves it and its sessions alone.'
+    'That account was created or unlocked after the revocation, so the operator leaves it and its sessions alone.'
   const sql = SERVERS[server.engine].lockSql(desired.username, others)
   return {
     steps: [],

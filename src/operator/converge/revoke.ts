@@ -8,7 +8,7 @@ import { changeDespiteSessions } from './lock.ts'
 import type { Finish } from './plan-types.ts'
 import { terminateAllSessions } from './sessions.ts'
 
-/** The user must be locked. Until this has succeeded, the revoke stays unfinished, and no mint unlocks the user. */
+/** The user must be locked. Until this has succeeded, the revocation is unfinished and no password unlocks the user. */
 export async function finishRevoke(
   sweep: Sweep,
   username: string,
@@ -30,7 +30,7 @@ export async function finishRevoke(
   if (code !== undefined && !acceptsStoredCode) {
     const more = others.length > 0 ? ` (and ${others.length} more)` : ''
     const danger = `${code.name}${more} could set its password again`
-    throw new Rejection('Failed', `${state} No mint will unlock it, because ${danger}. ${code.remedy}`)
+    throw new Rejection('Failed', `${state} Minting will not unlock it, because ${danger}. ${code.remedy}`)
   }
   const marker = code === undefined ? finished : { ...finished, unfinishedRevokeId: finished.revokeId }
   await primary.change(username, { do: 'writeMarker', marker })

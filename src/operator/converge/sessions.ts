@@ -23,7 +23,7 @@ export interface Replica {
 const WAIT_TIMEOUT_MS = 4000
 const MAX_PAUSE_MS = 100
 
-/** False if the answer was still no when the time was over. */
+/** False if the condition was still not met at the timeout. */
 export async function waitUntil(isDone: () => Promise<boolean>): Promise<boolean> {
   const end = performance.now() + WAIT_TIMEOUT_MS
   for (let pause = 2; !(await isDone()); pause = Math.min(pause * 2, MAX_PAUSE_MS)) {
@@ -136,6 +136,6 @@ async function terminateOnHost(connection: Connection, username: string): Promis
 const LEFT: Readonly<Record<Peer['is'], string>> = {
   known: 'has not ended yet. It may be rolling back.',
   starting: 'is still logging in, and could belong to this user. The operator waits for it.',
-  masked: 'may be in a stored program, which hides its user. Wait until it finishes, or end it with KILL.',
-  event: 'is a running event, which could belong to this user. Wait until it finishes, or end it with KILL.',
+  masked: 'may be in a stored program, which hides its user. Wait until it finishes, or terminate it with KILL.',
+  event: 'is a running event, which could belong to this user. Wait until it finishes, or terminate it with KILL.',
 }

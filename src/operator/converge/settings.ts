@@ -56,7 +56,7 @@ export const listSharedSettings = (role: string, found: FoundUser) => ({
   ofDatabases: found.settingsOfDatabases?.get(role) ?? [],
 })
 
-/** The next password stores this, so that its revoke can tell which of the shared settings have changed. */
+/** The next password stores this, so that its revocation can tell which of the shared settings have changed. */
 function withSharedSettings(
   { role }: LevelPrivileges,
   found: FoundUser,
@@ -95,7 +95,7 @@ export const NAMED_SETTINGS = 8
 export const namesOf = (settings: readonly Setting[]): string =>
   [...new Set(settings.map(({ name }) => name))].join(', ')
 
-/** After a revoke: the settings that neither the operator nor one of the user's roles accounts for. */
+/** After a revocation: the settings that neither the operator nor one of the user's roles accounts for. */
 export function warnOfForeignSettings(
   { engine }: Target,
   username: string,
@@ -113,7 +113,7 @@ export function warnOfForeignSettings(
 
   const sql = settingSql.print(foreign.map((setting) => settingSql.reset(username, setting)))
   return [
-    `The user has settings that the operator did not make, and that outlast a revoke: ${namesOf(foreign)}. An earlier session may have made them. If they are yours, give one of the user's roles the same. Otherwise run as an administrator: ${sql}`,
+    `The user has settings that the operator did not make and that persist after revocation: ${namesOf(foreign)}. An earlier session may have made them. If they are yours, add the same settings to one of the user's roles. Otherwise run as an administrator: ${sql}`,
   ]
 }
 

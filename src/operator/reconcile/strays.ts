@@ -122,7 +122,7 @@ function findReasonToLock(
   const removal = removed?.users?.find((each) => each.username === username)
   if (removal && !isMintedSinceRemoval(removal, user))
     return again('its account has left the list', removal.revokeId)
-  // With the marker's own id, the revoke stays finished, and only the sessions are left to terminate.
+  // With the marker's own id, the revocation remains finished, and only the sessions are left to terminate.
   if (user.hasOnlySessions && user.revokeId !== undefined && passwordId === undefined)
     return again('it was revoked', user.revokeId)
   if (identity && removed?.teams?.includes(identity.team) && !isMintedSinceTeamLeft(removed, user))
@@ -130,7 +130,7 @@ function findReasonToLock(
 
   const expiryTime = parseTimestamp(expiresAt.replace(/\.\d+Z$/, 'Z'))
   const hasExpired = expiryTime !== undefined && expiryTime <= now
-  return hasExpired ? { desired: toRevoked(user), cause: `its password ended at ${expiresAt}` } : undefined
+  return hasExpired ? { desired: toRevoked(user), cause: `its password expired at ${expiresAt}` } : undefined
 }
 
 function toRevoked(
@@ -164,7 +164,7 @@ async function reportLock(
 
 const FOREIGN = 'This AccountSet has removed a user of that name, but the name can log in again.'
 
-/** Only some reconciliations look for these, so that a mint does not wait for that. */
+/** Only some reconciliations search for these, so that applying a password does not wait for the search. */
 const listLastForeign = (
   { status }: AccountSet,
   isListed: ConvergeRequest['isListed'],
@@ -183,7 +183,7 @@ function toWarning({ username, identity, foreign }: OpenUser): StrayUser {
   const remedy = identity
     ? `list its team ${identity.team} again: the operator then locks each person who has no Secret`
     : `add an entry with username: ${JSON.stringify(username)}, and remove that entry again`
-  const what = "It can log in, and has this AccountSet's note, but no entry."
+  const what = "It can log in and has this AccountSet's ownership marker, but no entry."
   const otherCluster = 'Leave it if an AccountSet of this name in another cluster manages it.'
-  return { username, message: `${what} To end its password, ${remedy}. ${otherCluster}` }
+  return { username, message: `${what} To revoke its password, ${remedy}. ${otherCluster}` }
 }

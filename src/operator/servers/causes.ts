@@ -57,10 +57,8 @@ interface Parts extends ErrorContext {
 const quote = ({ serverMessage, remedy }: Parts): Message =>
   joinSentences([`The server said: ${serverMessage}.`, remedy])
 
-const LOGIN = { inStatus: "the operator's login", inCommand: 'the login' }
-
 const describeRejectedLogin = ({ host, serverMessage, remedy }: Parts): Message =>
-  joinSentences([message`The server ${nameOf(host)} refused ${LOGIN}: ${serverMessage}.`, remedy])
+  joinSentences([message`The server ${nameOf(host)} rejected the admin user: ${serverMessage}.`, remedy])
 
 const ERRORS = {
   wrongPassword(parts: Parts) {
@@ -102,7 +100,7 @@ const UNKNOWN = {
 export function explain(table: ErrorTable, error: unknown, context: ErrorContext): Outage | Rejection {
   if (error instanceof Outage) return error
   const code = table.codeOf(error)
-  // The safe message will not do here, because a password can contain the words that a row looks for.
+  // The redacted message cannot be used here, because a password can contain the words that a row matches.
   const original = error instanceof Error ? error.message : ''
 
   function fits({ codes, says, atLogin, withToken }: Cause): boolean {

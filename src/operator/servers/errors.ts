@@ -81,7 +81,7 @@ export function notPrepared(host: HostAndPort, what: Message, { canTerminateSess
 export const cannotTerminateSessions = (host: HostAndPort, grant: string): Outage =>
   notPrepared(
     host,
-    message`The login cannot end sessions. Run as an administrator: ${grant} If nobody may grant that, see ${fieldAt('server.allowOpenSessions')} on that page.`,
+    message`The admin user cannot terminate sessions. Run as an administrator: ${grant} If nobody may grant that, see ${fieldAt('server.allowOpenSessions')} on that page.`,
   )
 
 export const hasNoTls = (host: HostAndPort): Outage =>
@@ -118,7 +118,7 @@ export function connectionFailed(host: HostAndPort, error: unknown, serverMessag
   )
 }
 
-/** Rejects with an `Outage` when the time is over. The caller must then close the connection. */
+/** Rejects with an `Outage` on timeout. The caller must then close the connection. */
 export async function withTimeout<T>(host: HostAndPort, milliseconds: number, work: Promise<T>): Promise<T> {
   const limit = timeLimit(milliseconds)
   try {

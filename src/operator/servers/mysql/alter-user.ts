@@ -26,14 +26,14 @@ export async function applyChange(server: Server, username: string, change: Chan
       const grant = `GRANT CREATE USER ON *.* TO ${server.adminUser.account};`
       throw new Rejection(
         'Failed',
-        `${error.message} If the user is an administrator, lock it by hand. Otherwise run: ${grant}`,
+        `${error.message} If the user is an administrator, lock it manually. Otherwise run: ${grant}`,
       )
     })
   }
 }
 
 /**
- * Somebody may have renamed the user to another host, or created its name there. A new revoke locks each of them. The
+ * Somebody may have renamed the user to another host, or created its name there. A new revocation locks each of them. The
  * operator changes nothing else at another host, because that password may be somebody's only copy.
  */
 async function statementsOf(server: Server, username: string, change: Change): Promise<readonly string[]> {

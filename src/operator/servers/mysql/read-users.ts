@@ -21,7 +21,7 @@ interface UserRow {
   /** Zero unless it has its own PASSWORD EXPIRE INTERVAL. */
   readonly ownLifetimeDays: number
   readonly plugin: string
-  /** The password has not expired, and the user has the settings that come with a mint. */
+  /** The password has not expired, and the user has the settings that accompany a minted password. */
   readonly hasSettings: number
   readonly firstVerifier: string | null
   /** Null if the user has only one way to log in. Empty if the other way is not a password of the usual plugin. */
@@ -83,7 +83,7 @@ export async function findUsers(
 function readLifetime(row: UserRow | undefined): Pick<FoundUser, 'hasLifetime' | 'lifetimeWarning'> {
   if (!row?.ownLifetimeDays) return { hasLifetime: Boolean(row?.hasLifetime) }
   const cause = `The user has its own PASSWORD EXPIRE INTERVAL ${row.ownLifetimeDays} DAY.`
-  const harm = 'The server ends each password at that age, and its Credential does not show this.'
+  const harm = 'Each password expires at that age, and its Credential does not show this.'
   const sql = `ALTER USER ${accountOf(row.name)} PASSWORD EXPIRE NEVER;`
   return {
     lifetimeWarning: `${cause} ${harm} Mint or rotate before then, or run as an administrator: ${sql}`,
@@ -99,7 +99,7 @@ function readPasswords({ dialect }: Server, row: UserRow | undefined): Passwords
   const all = secondVerifier === null ? [first] : [first, secondVerifier]
   if (plugin !== dialect.plugin || !all.every((each) => dialect.retainable.test(each))) {
     const sql = `ALTER USER ${accountOf(name)} ${dialect.manualPasswordClause} 'ITS PRESENT PASSWORD';`
-    const whyUnretainable = `The server can keep the user's present password beside a new one only if it uses the plug-in ${dialect.plugin} alone. Run as an administrator: ${sql}`
+    const whyUnretainable = `The server can keep the user's current password alongside a new one only if the user has the plugin ${dialect.plugin} and no other. Run as an administrator: ${sql}`
     return { verifier: '', verifiers: [UNRETAINABLE], whyUnretainable }
   }
   return {
