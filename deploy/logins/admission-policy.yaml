@@ -1,4 +1,4 @@
-# RBAC cannot limit the helper to its own Secrets, or to one field of a workload. These policies do.
+# RBAC cannot restrict the Login controller to its own Secrets or to one field of a workload. These policies do.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -24,14 +24,14 @@ spec:
     - expression: >-
         variables.login != '' && (oldObject == null
         || oldObject.metadata.?labels[?'delivery.credentials.cozystack.io/login'].orValue('') == variables.login)
-      message: the helper may write only Secrets with the label delivery.credentials.cozystack.io/login, and may not add or change it
+      message: the Login controller may write only Secrets with the label delivery.credentials.cozystack.io/login, and may not add or change it
     # The control plane would fill in a Secret of type kubernetes.io/service-account-token.
     - expression: object.type in ['Opaque', 'kubernetes.io/basic-auth'] || object.type.startsWith('servicebinding.io/')
-      message: the helper may write only Secrets of type Opaque, kubernetes.io/basic-auth or servicebinding.io/*
+      message: the Login controller may write only Secrets of type Opaque, kubernetes.io/basic-auth or servicebinding.io/*
     - expression: >-
         !object.metadata.name.endsWith('.account')
         && !object.metadata.?labels[?'credentials.cozystack.io/account'].hasValue()
-      message: the helper may not write an account Secret
+      message: the Login controller may not write an account Secret
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -83,7 +83,7 @@ spec:
         && variables.before.all(key, key in variables.after)
         && variables.after.all(key, key.startsWith('login.credentials.cozystack.io/')
         || (key in variables.before && variables.before[key] == variables.after[key]))
-      message: the helper may change only the pod template's annotations login.credentials.cozystack.io/*
+      message: the Login controller may change only the pod template's annotations login.credentials.cozystack.io/*
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

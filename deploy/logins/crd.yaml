@@ -1,4 +1,5 @@
-# `mintonce check` applies these rules too. Give a new `pattern` its words in src/manifests/crd/patterns.ts.
+# `mintonce check` also applies these rules. If you add a `pattern`, add its error message to
+# src/manifests/crd/patterns.ts.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -42,7 +43,7 @@ spec:
               message: the name of a Login must have at most 63 characters, because it becomes a label
             - rule: "!self.spec.?secret.?name.orValue(self.metadata.name).endsWith('.account')"
               message: the name of the Secret (spec.secret.name, or else the Login's) must not end with .account
-            # With "==", the API server cannot estimate the cost, and refuses the rule.
+            # With "==", the API server cannot estimate the cost and rejects the rule.
             - rule: >-
                 !oldSelf.?status.?active.hasValue() || self.spec.?secret.?name.orValue(self.metadata.name)
                 in [oldSelf.spec.?secret.?name.orValue(self.metadata.name)]
@@ -57,7 +58,7 @@ spec:
               required: [credentials]
               x-kubernetes-validations:
                 - rule: "!has(self.overlapSeconds) || !self.?restart.orValue(true)"
-                  message: "overlapSeconds needs restart: false. Otherwise the old password ends with its last pod"
+                  message: "overlapSeconds needs restart: false. Otherwise, the old password is revoked when its last pod terminates"
                 - rule: "!self.?readyDuringOverlap.orValue(false) || !self.?restart.orValue(true)"
                   message: "readyDuringOverlap needs restart: false"
               properties:
@@ -236,7 +237,7 @@ spec:
                 The delivered password and the progress of any rotation. `retiring`, `claim` and `delivering` are present only
                 during a delivery or rotation. They allow the controller to resume after a crash or the loss of the Secret.
               type: object
-              # GitOps tools would take a Login without a status for ready.
+              # Without this default, GitOps tools would consider a Login that has no status to be ready.
               default: {observedGeneration: -1}
               properties:
                 observedGeneration:

@@ -7,7 +7,8 @@ metadata:
     app.kubernetes.io/name: mintonce
     app.kubernetes.io/component: logins
 ---
-# What the helper needs in each namespace that has Logins. admission-policy.yaml limits its writes.
+# The permissions that the Login controller needs in each namespace that has Logins. admission-policy.yaml restricts its
+# writes.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -57,7 +58,7 @@ subjects:
     name: mintonce-logins
     namespace: mintonce
 ---
-# What it needs in each namespace that has their accounts.
+# The permissions that it needs in each namespace that has the accounts of those Logins.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -89,7 +90,7 @@ subjects:
     name: mintonce-logins
     namespace: mintonce
 ---
-# A Login creates a Secret and restarts its readers. Kubernetes' role edit may do both already.
+# A Login creates a Secret and restarts the workloads that use it. The built-in edit role already allows both.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

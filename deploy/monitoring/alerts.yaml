@@ -11,11 +11,11 @@ spec:
           for: 5m
           labels: {severity: critical, namespace: mintonce}
           annotations:
-            summary: Prometheus reaches no pod of mintonce.
+            summary: Prometheus cannot reach any pod of the mint service.
             description: >-
-              Run `mintonce doctor`. If the pods are ready, check that their NetworkPolicy admits the namespace of Prometheus.
+              Run `mintonce doctor`. If the pods are ready, check that their NetworkPolicy allows traffic from the namespace of Prometheus.
               See docs/operations.md#when-something-is-wrong.
-        # Needs the metrics of kube-apiserver. Without pods, MintonceDown fires instead.
+        # Requires kube-apiserver metrics. If there are no pods, MintonceDown fires instead.
         - alert: MintonceUnavailable
           expr: |-
             max(aggregator_unavailable_apiservice{name="v1alpha1.credentials.cozystack.io"}) > 0
@@ -23,19 +23,19 @@ spec:
           for: 5m
           labels: {severity: critical, namespace: mintonce}
           annotations:
-            summary: The pods of mintonce run, but kube-apiserver cannot use them.
+            summary: The mint service pods are running, but kube-apiserver cannot use them.
             description: >-
-              Mints fail, and namespaces cannot be deleted. Run `mintonce doctor`.
+              Mint requests fail and namespaces cannot be deleted. Run `mintonce doctor`.
               See docs/operations.md#when-something-is-wrong.
-        # A count, because mints are too rare for a ratio.
+        # Uses a count, because mint requests are too infrequent for a ratio.
         - alert: MintonceMintsFailing
           expr: sum(increase(mintonce_failed_mints_total[15m])) >= 3
           for: 5m
           labels: {severity: warning, namespace: mintonce}
           annotations:
-            summary: Mints fail with server errors.
+            summary: Mint requests are failing with server errors.
             description: >-
-              Run `mintonce doctor`, and read the log of the pods.
+              Run `mintonce doctor` and check the pod logs.
               See docs/operations.md#when-something-is-wrong.
         # Every replica reports the same passwords.
         - alert: MintoncePasswordsOverdue
@@ -43,11 +43,11 @@ spec:
           for: 10m
           labels: {severity: warning, namespace: mintonce}
           annotations:
-            summary: "Passwords that still work after their deadline: {{ $value }}."
+            summary: "Passwords that still work after their expiry time: {{ $value }}."
             description: >-
-              Run `mintonce doctor`. The log names each password in the event expiry_failed.
+              Run `mintonce doctor`. The expiry_failed log event identifies each password.
               See docs/operations.md#when-something-is-wrong.
-        # One replica that looks is enough. In the other modes, the pods may rightly never look.
+        # One replica that scans is enough. In the other expiry modes, the pods are not required to scan.
         - alert: MintonceExpiryStopped
           expr: |-
             time() - max(mintonce_expiry_last_look_timestamp_seconds) > 300
@@ -55,11 +55,11 @@ spec:
           for: 5m
           labels: {severity: warning, namespace: mintonce}
           annotations:
-            summary: mintonce has stopped looking for overdue passwords.
+            summary: The mint service has stopped scanning for expired passwords.
             description: >-
-              Passwords may outlive their deadline. Run `mintonce doctor`, and search the log for expiry_failed.
+              Passwords may keep working after their expiry time. Run `mintonce doctor` and search the log for expiry_failed.
               See docs/operations.md#when-something-is-wrong.
-        # Renewal is due long before the last sixth, however short the lifetime is.
+        # Renewal is due long before the last sixth of the validity period, however short that period is.
         - alert: MintonceCertificateEnding
           expr: |-
             min by (certificate) (
@@ -71,11 +71,11 @@ spec:
           annotations:
             summary: "The {{ $labels.certificate }} certificate of mintonce has not been renewed."
             description: >-
-              When it ends, kube-apiserver stops trusting mintonce. Run `mintonce doctor`, and check cert-manager if you use it.
+              When it expires, kube-apiserver stops trusting the mint service. Run `mintonce doctor`, and check cert-manager if you use it.
               See docs/operations.md#when-something-is-wrong.
     - name: mintonce-logins
       rules:
-        # Without the reason, so that a new reason does not restart the alert.
+        # The reason label is dropped so that a new reason does not restart the alert.
         - alert: MintonceLoginStuck
           expr: max by (namespace, login) (mintonce_login_stuck)
           for: 5m
@@ -85,7 +85,8 @@ spec:
             description: >-
               Run `kubectl describe login -n {{ $labels.namespace }} {{ $labels.login }}`, then `mintonce doctor`.
               See docs/operations.md#when-something-is-wrong.
-        # Without pods, there is no series. A day after the last one, the helper counts as not installed.
+        # Without pods, there are no series. One day after the last sample, the Login controller is considered
+        # uninstalled.
         - alert: MintonceLoginsDown
           expr: |-
             max(count_over_time(up{job="mintonce-logins-metrics"}[1d]))
@@ -93,21 +94,21 @@ spec:
           for: 15m
           labels: {severity: warning, namespace: mintonce}
           annotations:
-            summary: Prometheus cannot reach the helper for Logins.
+            summary: Prometheus cannot reach the Login controller.
             description: >-
               Passwords may not be rotated, and stuck Logins go unnoticed. Run `mintonce doctor`.
               See docs/operations.md#when-something-is-wrong.
-        # The helper still answers scrapes when it cannot watch. One helper that watches is enough.
+        # The Login controller still responds to scrapes when it cannot watch. One instance that can watch is enough.
         - alert: MintonceLoginsNotWatched
           expr: max(mintonce_login_helper_ready) == 0
           for: 5m
           labels: {severity: warning, namespace: mintonce}
           annotations:
-            summary: The helper for Logins cannot list or watch Logins or their Secrets.
+            summary: The Login controller cannot list or watch Logins or their Secrets.
             description: >-
-              Passwords may not be delivered or rotated. Run `mintonce doctor`, and search the helper's log for watch_failed.
+              Passwords may not be delivered or rotated. Run `mintonce doctor` and search the controller log for watch_failed.
               See docs/operations.md#when-something-is-wrong.
-        # The wait covers a release whose Login and workloads change one after the other.
+        # The delay allows for a release that updates its Login and its workloads one after the other.
         - alert: MintonceLoginRotationBlocked
           expr: max by (namespace, login) (mintonce_login_rotation_blocked) == 1
           for: 15m
@@ -115,7 +116,7 @@ spec:
           annotations:
             summary: "A rotation of Login {{ $labels.namespace }}/{{ $labels.login }} would lock its application out."
             description: >-
-              The password keeps working, but the helper will not rotate it. Read the condition Rotatable in
+              The password keeps working, but the Login controller will not rotate it. See the Rotatable condition in
               `kubectl describe login -n {{ $labels.namespace }} {{ $labels.login }}`, or run `mintonce doctor`.
               See docs/operations.md#when-something-is-wrong.
         - alert: MintonceLoginDegraded
@@ -123,14 +124,14 @@ spec:
           for: 2m
           labels: {severity: critical}
           annotations:
-            summary: "A workload of Login {{ $labels.namespace }}/{{ $labels.login }} has had no ready pod since its old password ended."
+            summary: "A workload of Login {{ $labels.namespace }}/{{ $labels.login }} has had no ready pod since its old password was revoked."
             description: >-
-              It may have saved the old password. Read the condition Degraded in
+              It may have saved the old password. See the Degraded condition in
               `kubectl describe login -n {{ $labels.namespace }} {{ $labels.login }}`, then run `mintonce doctor`.
               See docs/operations.md#when-something-is-wrong.
     - name: mintonce-operator
       rules:
-        # Without the reason, so that a new reason does not restart the alert.
+        # The reason label is dropped so that a new reason does not restart the alert.
         - alert: MintonceAccountSetNotReady
           expr: max by (namespace, accountset) (mintonce_accountset_ready) == 0
           for: 10m
@@ -138,10 +139,10 @@ spec:
           annotations:
             summary: "AccountSet {{ $labels.namespace }}/{{ $labels.accountset }} is not ready."
             description: >-
-              Mints and revokes may not reach the database.
+              Password changes and revocations may not reach the database.
               Run `kubectl describe accountset -n {{ $labels.namespace }} {{ $labels.accountset }}`, then `mintonce doctor`.
               See docs/operations.md#when-something-is-wrong.
-        # Without pods, there is no series. A day after the last one, the operator counts as not installed.
+        # Without pods, there are no series. One day after the last sample, the operator is considered uninstalled.
         - alert: MintonceOperatorDown
           expr: |-
             max(count_over_time(up{job="mintonce-operator-metrics"}[1d]))
@@ -149,19 +150,19 @@ spec:
           for: 10m
           labels: {severity: warning, namespace: mintonce}
           annotations:
-            summary: The operator for AccountSets is down, or cannot watch them.
+            summary: The AccountSet operator is down or cannot watch AccountSets.
             description: >-
-              Mints and revokes do not reach the databases, so revoked passwords still work. Run `mintonce doctor`.
+              Password changes and revocations do not reach the databases, so revoked passwords still work. Run `mintonce doctor`.
               See docs/operations.md#when-something-is-wrong.
-        # A team's people do not affect the AccountSet's readiness.
+        # Team members do not affect the readiness of the AccountSet.
         - alert: MintoncePersonNotApplied
           expr: max by (namespace, accountset, team) (mintonce_accountset_unapplied_people) > 0
           for: 10m
           labels: {severity: warning}
           annotations:
-            summary: "A mint or a revoke in team {{ $labels.namespace }}/{{ $labels.accountset }}.{{ $labels.team }} has not reached the database."
+            summary: "A password change or revocation in team {{ $labels.namespace }}/{{ $labels.accountset }}.{{ $labels.team }} has not reached the database."
             description: >-
-              A revoked password may still work. Read status.teams in
+              A revoked password may still work. See status.teams in
               `kubectl describe accountset -n {{ $labels.namespace }} {{ $labels.accountset }}`, then run `mintonce doctor`.
               See docs/operations.md#when-something-is-wrong.
         # Such a user does not affect readiness either, because it may belong to another cluster.
@@ -172,7 +173,7 @@ spec:
           annotations:
             summary: "A user of AccountSet {{ $labels.namespace }}/{{ $labels.accountset }} can log in, but has no entry."
             description: >-
-              No revoke or expiry reaches its password. Read status.strayUsers in
+              Revocation and expiry do not apply to its password. See status.strayUsers in
               `kubectl describe accountset -n {{ $labels.namespace }} {{ $labels.accountset }}`, then run `mintonce doctor`.
               See docs/account-sets.md#restoring-the-database and docs/operations.md#when-something-is-wrong.
         # The AccountSet stays ready, because each repair succeeds.
@@ -183,7 +184,7 @@ spec:
             summary: "Something keeps changing the users of AccountSet {{ $labels.namespace }}/{{ $labels.accountset }}."
             description: >-
               A revoked password may work between repairs. The likely cause is a second writer, such as an operator in
-              another cluster or a chart's init job. Read status.repairs in
+              another cluster or a chart's init job. See status.repairs in
               `kubectl describe accountset -n {{ $labels.namespace }} {{ $labels.accountset }}`, then run `mintonce doctor`.
               See docs/guarantees.md#repeated-repairs and docs/operations.md#when-something-is-wrong.
     # These alerts cover only passwords whose rotation someone has set up.

@@ -1,4 +1,4 @@
-# Like config.capnp, but the function authenticates with client.crt and client.key, in PEM, next to ca.crt.
+# Like config.capnp, but the mint service authenticates with the PEM files client.crt and client.key, next to ca.crt.
 #
 #   workerd serve -e kube=HOST:PORT client-certificate.capnp      (no https:// before HOST)
 

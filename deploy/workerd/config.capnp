@@ -1,5 +1,5 @@
-# Runs the worker in workerd on your own machine (docs/worker.md). The function authenticates with KUBE_TOKEN, and reads
-# the CA of the Kubernetes API from ca.crt next to this file.
+# Runs the worker in workerd on your own machine (docs/worker.md). The mint service authenticates with KUBE_TOKEN and
+# reads the CA of the Kubernetes API from ca.crt, next to this file.
 #
 #   workerd serve -e kube=HOST:PORT config.capnp      (no https:// before HOST)
 
@@ -12,7 +12,7 @@ const config :Workerd.Config = (
     (name = "mintonce", worker = .function),
     (name = "kube", external = (
       address = "kubernetes.default.svc:443",
-      # An API server's certificate usually has this name, whatever its address is.
+      # The certificate of an API server usually includes this name, regardless of its address.
       https = (
         certificateHost = "kubernetes.default.svc",
         tlsOptions = (trustedCertificates = [embed "ca.crt"])

@@ -1,4 +1,4 @@
-# What both configurations share: the function as `npm run build` bundles it, its settings, and where it listens.
+# Shared by both configurations: the mint service as bundled by `npm run build`, its settings and its listen address.
 
 using Workerd = import "/workerd/workerd.capnp";
 

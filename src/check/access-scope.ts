@@ -15,7 +15,7 @@ export function warnOfAccessScope(set: AccountSetManifest): readonly Sentence[] 
 
 const warnOfUnusedOwners = ({ spec }: AccountSetManifest): Sentence =>
   spec.server.owners.length > 0 &&
-  'spec.server.owners gives nobody a right, because no account or team has access: set access, or remove the list'
+  'spec.server.owners grants no privileges, because no account or team has access: set access, or remove the list'
 
 function warnOfUnusedDatabases({ spec, mayCreateDatabase }: AccountSetManifest): Sentence {
   if (spec.server.additionalDatabases.length === 0) return undefined
@@ -24,7 +24,7 @@ function warnOfUnusedDatabases({ spec, mayCreateDatabase }: AccountSetManifest):
     return 'privileges hold only in spec.server.database, and not in spec.server.additionalDatabases: use access, or remove the list'
   return (
     !mayCreateDatabase &&
-    'spec.server.additionalDatabases gives nobody a right, because no account or team has access: set access, or remove the list'
+    'spec.server.additionalDatabases grants no privileges, because no account or team has access: set access, or remove the list'
   )
 }
 

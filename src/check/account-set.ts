@@ -79,13 +79,13 @@ const hasPrivileges = ({ access, role, memberOf, privileges }: Team | DeclaredUs
 
 const warnOfNoPrivileges = (team: Team): Sentence =>
   !hasPrivileges(team) &&
-  `team ${team.name} has no rights, so its members can read no table: set access, such as access: read`
+  `team ${team.name} has no privileges, so its members cannot read any table: set access, such as access: read`
 
 /** An adopted user keeps its privileges. */
 const warnOfAccountWithoutPrivileges = (account: DeclaredUser['account']): Sentence =>
   !account.adopt &&
   !hasPrivileges(account) &&
-  `account ${account.name} has no rights, so it can read no table until you grant some by hand: set access, such as access: read`
+  `account ${account.name} has no privileges, so it cannot read any table until you grant them manually: set access, such as access: read`
 
 /** The Login controller cannot read AccountSets, so nothing would stop this rotation. */
 function warnOfRotatedAdminSecret({ spec, namespace }: AccountSetManifest, input: Input): Sentence {

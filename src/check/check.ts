@@ -123,7 +123,7 @@ function excusePlaceholder({ object }: Read, [problem]: readonly string[]): Outc
   )
   const path = paths.find((each) => withDots(problem ?? '').startsWith(`${withDots(each)}: `))
   if (path === undefined) return failed([problem])
-  const warning = `${path} still has a placeholder, so the check ended there: check the rendered or decrypted manifest too`
+  const warning = `${path} still has a placeholder, so the check stopped there: check the rendered or decrypted manifest too`
   return { problems: [], warnings: [warning] }
 }
 

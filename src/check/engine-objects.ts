@@ -144,7 +144,7 @@ export function describeUnknownReaders(secret: Secret, input: Input): Sentence {
   const names = readers.map(({ kind, name, apiVersion }) => `${kind} ${JSON.stringify(name)} (${apiVersion})`)
   return (
     names.length > 0 &&
-    `not checked against ${names.join(' and ')}, whose kind mintonce does not know: test that a mint and a revoke take effect`
+    `not checked against ${names.join(' and ')}, whose kind mintonce does not know: test that minting and revoking take effect`
   )
 }
 
@@ -161,7 +161,7 @@ function compareClient(
     return {
       warning:
         isMissing &&
-        `reads the key ${JSON.stringify(key)}, which the Secret lacks: a mint writes ${account.key}`,
+        `reads the key ${JSON.stringify(key)}, which the Secret lacks: minting writes ${account.key}`,
     }
   }
   if (account.isTemplated && (key === undefined || optional))

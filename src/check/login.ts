@@ -78,7 +78,7 @@ function warnOfLargeRequest({ object }: LoginManifest): Sentence {
   return (
     typeof request === 'number' &&
     !Number.isSafeInteger(request) &&
-    'spec.rotation.request is so large that the helper rounds it, and may not see a change in its last four digits: use quotes around the next value'
+    'spec.rotation.request is so large that the Login controller rounds it and may miss a change in its last four digits: use quotes around the next value'
   )
 }
 
@@ -147,7 +147,7 @@ function findOtherSources({ namespace, secretName }: LoginManifest, input: Input
     findTargets(object).some(({ name, mergedKeys }) => name === secretName && !mergedKeys?.(undefined))
   return [
     hasManifest &&
-      `the input has a manifest of Secret "${secretName}", which the helper creates and which must not be in Git: ${advice}`,
+      `the input has a manifest of Secret "${secretName}", which the Login controller creates and which must not be in Git: ${advice}`,
     ...input
       .writers(secretName, namespace)
       .filter(isOwner)
@@ -168,7 +168,7 @@ function adviseOnOneAccount(login: LoginManifest, accounts: readonly Account[], 
   const hasFixedUsername = obstacles.some(({ reason }) => reason === 'FixedUsername')
   if (!hasFixedUsername) return 'add a second account to spec.credentials.names'
   if (allowsDualPassword(accounts)) return adviseDualPassword(accounts[0]?.username)
-  return 'choose a quiet time for it, because an application with a fixed user name cannot use two accounts'
+  return 'choose a quiet time for it, because an application with a fixed username cannot use two accounts'
 }
 
 /** Checks whether a rotation can finish, with the Login controller's own code. */

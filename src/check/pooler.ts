@@ -22,7 +22,7 @@ export function warnOfPooler({ spec: { server }, users }: AccountSetManifest): r
       server.clientHost === '' &&
       "spec.server.poolerAuth is set, but clients get the server's own address: set spec.server.clientHost to PgBouncer's",
     account &&
-      `account ${account.name} manages PgBouncer's lookup user ${quote(lookupUser)}, so a mint or a revocation would lock PgBouncer out: remove the account, or use another lookup user`,
+      `account ${account.name} manages PgBouncer's lookup user ${quote(lookupUser)}, so minting or revoking its password would lock PgBouncer out: remove the account, or use another lookup user`,
   ]
 }
 

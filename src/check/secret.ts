@@ -42,9 +42,9 @@ export function checkSecret(object: Json, input: Input, draft = asFinished(objec
   const undoing = findUndoing(draft.known, secret, key)
   const problem =
     (isComparable && rejectedByEngine(username, format, secret.metadata.labels)) ||
-    (secret.immutable === true && 'it is immutable: remove "immutable", so that a mint can write it') ||
+    (secret.immutable === true && 'it is immutable: remove "immutable", so that the mint service can update it') ||
     (obstacle && `${obstacle.why}: ${obstacle.advice}`) ||
-    (undoing && `${undoing}: applying the manifest again would undo every mint`) ||
+    (undoing && `${undoing}: applying the manifest again would discard the minted password`) ||
     readMaxTtl(secret).problem ||
     findAddressProblem(secret) ||
     readTls(secret).problems[0] ||
@@ -123,10 +123,10 @@ export function checkWriter(object: Json, input: Input): Outcome {
     const target = `Secret ${JSON.stringify(name)}`
     if (!keys)
       problems.push(
-        `it would own ${target}, and overwrite every mint and revoke: declare that Secret in a plain manifest, which holds no password`,
+        `it would own ${target}, and overwrite every minted or revoked password: declare that Secret in a plain manifest, which holds no password`,
       )
     else if (keys.includes(key))
-      problems.push(`it would overwrite every mint and revoke in ${target}: remove the key ${key}`)
+      problems.push(`it would overwrite every minted or revoked password in ${target}: remove the key ${key}`)
     else warnings.push(`it writes to ${target}: make sure that it never sets the key ${key}`)
   }
   return { problems, warnings }

@@ -104,7 +104,7 @@ function explainNoOperator(namespace: string, { operator, release }: Installatio
     const remedy = release
       ? upgrade(release, 'operator.enabled=true')
       : 'kubectl apply -k deploy/operator # with your image'
-    return error(object, 'is missing, so no mint or revoke reaches the databases of the AccountSets', remedy)
+    return error(object, 'is missing, so password changes and revocations do not reach the databases of the AccountSets', remedy)
   }
   const served = servedNamespaces(operator)
   if (served.length === 0 || served.includes(namespace)) return undefined
@@ -126,7 +126,7 @@ function findMissingSets(accounts: readonly StoredSecret[], sets: readonly Accou
     .map((each) =>
       warning(
         `accountset/${each}`,
-        'is gone, but its account Secrets remain. Their passwords may still work, and no mint or revoke reaches the database',
+        'is gone, but its account Secrets remain. Their passwords may still work, and password changes and revocations do not reach the database',
         `create the AccountSet again. If its server is gone too, delete that namespace's Secrets with the label ${ACCOUNT_SET_LABEL}=${each.split(' ')[0]}`,
       ),
     )

@@ -67,7 +67,7 @@ async function checkCredential(
     const remedy = 'correct the object that this message names (docs/credentials.md#the-condition)'
     found.push(error(object, `the password is not applied: ${message}`, remedy))
   } else if (reason === 'Pending' && stored.at && age(stored.at) > PATIENCE_MS) {
-    const remedy = 'see that the operator and the database run (docs/credentials.md#the-condition)'
+    const remedy = 'check that the operator and the database are running (docs/credentials.md#the-condition)'
     found.push(warning(object, `since ${stored.at}, ${message}`, remedy))
   }
   return found

@@ -104,7 +104,7 @@ export async function checkProvider(
       found.push(
         warning(
           'GKE Autopilot',
-          'if this cluster uses Autopilot, it may refuse a Role in kube-system',
+          'if this cluster uses Autopilot, it may reject a Role in kube-system',
           remedy,
         ),
       )

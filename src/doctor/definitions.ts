@@ -75,7 +75,7 @@ function describeLostBlock(kind: string, secrets: readonly StoredSecret[]): Rema
   const others = secrets.length > 1 ? ` and ${secrets.length - 1} more` : ''
   return warning(
     `kind ${kind}`,
-    `no ApplicationDefinition declares its accounts, so a mint gets 404 for Secret ${namespace}/${name}${others}. An upgrade of the platform removes spec.credentials`,
+    `no ApplicationDefinition declares its accounts, so minting fails with 404 for Secret ${namespace}/${name}${others}. An upgrade of the platform removes spec.credentials`,
     `put the block, as JSON, into the definition's annotation ${DEFINITION_ANNOTATION}, which an upgrade keeps (docs/cozystack.md)`,
   )
 }

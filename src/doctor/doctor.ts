@@ -56,11 +56,11 @@ function createReport() {
         ? ', or name a namespace with -n'
         : ''
       const remark = cause.permission
-        ? skipped('your rights', `you may not ${cause.permission}`, `ask for that right${narrow}`)
+        ? skipped('your permissions', `you may not ${cause.permission}`, `ask for that permission${narrow}`)
         : error(
             'the cluster',
             cause.message,
-            'see that "kubectl version" works with this kubeconfig, and try again',
+            'check that "kubectl version" works with this kubeconfig, and try again',
           )
       findings.push({ check, ...remark })
       return undefined
@@ -128,7 +128,7 @@ async function checkLeftovers(reader: ClusterReader): Promise<readonly Remark[]>
   if (isAvailable || (namespace && namespace !== NAMESPACE)) {
     const problem = `doctor knows only the shipped names, and this installation is behind the Service ${namespace}/${service}`
     return [
-      skipped(`apiservice/${name}`, problem, 'check its pods by hand'),
+      skipped(`apiservice/${name}`, problem, 'check its pods manually'),
       ...(await checkRequest(reader, AGGREGATED_GROUP)),
     ]
   }

@@ -47,7 +47,7 @@ export async function checkExpiry(
 
   if (mode === 'off' && limited > 0)
     found.push(
-      error(name, `MINTONCE_EXPIRY is off, but accounts have a deadline or a max-ttl: ${limited}`, turnOn),
+      error(name, `MINTONCE_EXPIRY is off, but accounts have an expiry time or a max-ttl: ${limited}`, turnOn),
     )
   else if (mode === 'tick' && !expiry) {
     const problem = 'MINTONCE_EXPIRY is tick, but the CronJob mintonce-expiry is missing'
@@ -113,7 +113,7 @@ export const checkOverdue = (secrets: readonly StoredSecret[]): readonly Remark[
     const [deadline, name] = [readExpiryTime(secret), credentialNamedBy(secret.metadata.name)]
     if (!deadline || !name || age(deadline) < SLACK_MS) return []
     const { namespace } = secret.metadata
-    const problem = `its password should have ended at ${deadline}, and still works`
+    const problem = `its password should have expired at ${deadline}, but still works`
     return error(`credential/${name} in ${namespace}`, problem, `kubectl revoke -n ${namespace} ${name}`, [
       ...SERVING,
       'api',

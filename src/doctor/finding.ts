@@ -84,7 +84,7 @@ export function arrange(all: readonly Finding[]): readonly Finding[] {
       level: cause ? 'warning' : finding.level,
       object: clean(finding.object),
       problem: clean(finding.problem),
-      remedy: cause ? `first mend the error under "${cause.check}"` : clean(finding.remedy),
+      remedy: cause ? `first fix the error under "${cause.check}"` : clean(finding.remedy),
     }
   })
   // Each replica of a pod has the same problem.

@@ -34,14 +34,14 @@ function checkHistory(history: readonly Revision[]): readonly Remark[] {
   if (status !== 'failed' && !isStuck) return []
 
   const problem = isStuck
-    ? `revision ${version} is ${status} since ${createdAt}, and Helm refuses another upgrade meanwhile`
+    ? `revision ${version} has been ${status} since ${createdAt}, and Helm rejects other upgrades in the meantime`
     : `revision ${version} failed, so the cluster may have only a part of it`
   const good = earlier.find((each) => each.status === 'deployed')
   const again = isStuck
     ? `delete its record, the Secret sh.helm.release.v1.${release}.v${version}, and install it again`
     : 'run "helm upgrade --install" again'
   const remedy = good
-    ? `helm rollback ${shellWord(release)} ${good.version} -n ${NAMESPACE} # then mend the cause, and upgrade again`
-    : `mend the cause that "helm history" shows, then ${again}`
+    ? `helm rollback ${shellWord(release)} ${good.version} -n ${NAMESPACE} # then fix the cause and upgrade again`
+    : `fix the cause that "helm history" shows, then ${again}`
   return [warning(`Helm release ${release}`, problem, remedy)]
 }

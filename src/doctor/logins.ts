@@ -96,7 +96,7 @@ function checkProgress(login: Login, installation: Installation | undefined): re
   if (absence) return [(ready ? warning : error)(absence.object, absence.problem, absence.remedy)]
   if (ready?.observedGeneration !== generation) {
     const remedy = `${KUBECTL} logs deployment/mintonce-logins`
-    return [(ready ? warning : error)(object, 'no helper has seen its spec yet', remedy, ['helper'])]
+    return [(ready ? warning : error)(object, 'the Login controller has not seen its spec yet', remedy, ['helper'])]
   }
   const { reason, message, lastTransitionTime } = ready
   const state = REASONS[reason as keyof typeof REASONS]
@@ -125,7 +125,7 @@ function explainMissingController(namespace: string, { loginController, release,
     const remedy = release
       ? upgrade(release, 'logins.enabled=true')
       : `kubectl apply -k ${knative ? 'knative' : 'deploy'}/logins # with your image`
-    return { object, problem: 'is missing, so no helper in this cluster serves the Logins', remedy }
+    return { object, problem: 'is missing, so no Login controller in this cluster serves the Logins', remedy }
   }
   const served = servedNamespaces(loginController)
   if (served.length === 0 || served.includes(namespace)) return undefined

@@ -185,7 +185,7 @@ export async function checkRequest(
     if (message.includes('is not installed for namespace')) return [fine(object)]
     const remedy =
       status === 401
-        ? `${KUBECTL} logs deployment/mintonce-apiserver # front_proxy_not_allowed or client_certificate_untrusted names the certificate that it refuses`
+        ? `${KUBECTL} logs deployment/mintonce-apiserver # front_proxy_not_allowed or client_certificate_untrusted names the certificate that it rejects`
         : `${KUBECTL} logs deployment/mintonce-apiserver`
     return [error(object, message, remedy, SERVING)]
   }

@@ -160,7 +160,7 @@ export function startLoginController(options: LoginControllerOptions) {
   function onExcessLogin({ metadata }: Login): void {
     if (isFresh(warnedAt.get(metadata.namespace), resyncMs, now())) return
     warnedAt.set(metadata.namespace, now())
-    const error = `the helper serves only ${MAX_LOGINS} Logins in one namespace: delete some, or move them to another namespace`
+    const error = `the Login controller serves only ${MAX_LOGINS} Logins in one namespace: delete some, or move them to another namespace`
     log('warn', 'pass_failed', { login: fullName(metadata), error })
   }
 

@@ -36,7 +36,7 @@ export function createLoginMetrics(now: () => number) {
   })
   const stuck = probes.gauge({
     name: 'mintonce_login_stuck',
-    help: '1 for each Login that needs a person, or has not been ready for 15 minutes.',
+    help: '1 for each Login that needs manual intervention or has not been ready for 15 minutes.',
     labelNames: ['namespace', 'login', 'reason'],
   })
 
@@ -47,12 +47,12 @@ export function createLoginMetrics(now: () => number) {
   })
   const degraded = probes.gauge({
     name: 'mintonce_login_degraded',
-    help: '1 if a workload has had no ready pod since its old password ended, and 0 otherwise.',
+    help: '1 if a workload has had no ready pod since its old password was revoked, and 0 otherwise.',
     labelNames: ['namespace', 'login'],
   })
   const readiness = {
     name: 'mintonce_login_helper_ready',
-    help: '1 while the helper can watch Logins and their Secrets, and 0 otherwise.',
+    help: '1 while the Login controller can watch Logins and their Secrets, and 0 otherwise.',
   }
 
   /** When a scrape last saw each Login in its overlap, by uid. */

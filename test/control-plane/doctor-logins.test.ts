@@ -32,7 +32,7 @@ test('an obstacle is named once, although Ready, Rotatable and the checks all re
   await shop.edit({ rotation: { request: 2 } })
   await helper.until('RotationBlocked')
   expect(await complaints(shop.namespace)).toMatchObject([
-    { level: 'error', problem: expect.stringMatching(/^RotationBlocked .* but not the user name/) },
+    { level: 'error', problem: expect.stringMatching(/^RotationBlocked .* but not the username/) },
   ])
 })
 

@@ -158,7 +158,7 @@ describe('the API server', () => {
 })
 
 describe.each(KINDS)('on a %s, the helper', (kind) => {
-  const refused = refusal("the helper may change only the pod template's annotations")
+  const refused = refusal("the Login controller may change only the pod template's annotations")
 
   test.each(['bare', 'web', 'many'])('sets its annotation: %s', async (name) => {
     for (const id of ['1', '2'])

@@ -247,7 +247,7 @@ async function findPublicPrivileges(query: Query): Promise<PublicPrivileges> {
 function requireAdministrator({ name, createsRoles }: AdminUser): void {
   if (createsRoles) return
   throw new ImportError(
-    `the user ${quoteName(name)} may not create users. Give an administrator's Secret in --admin-secret, or its name in --admin-user. docs/account-sets-login.md says which Secret that is, and how to create a login for the operator`,
+    `the user ${quoteName(name)} may not create users. Give an administrator's Secret in --admin-secret, or its name in --admin-user. docs/account-sets-login.md explains which Secret that is and how to create an admin user for the operator`,
   )
 }
 
@@ -261,7 +261,7 @@ function requireDatabase(all: readonly Database[], name: string, admin: AdminUse
   }
   if (database.adminMayConnect) return database
   const grant = `GRANT CONNECT ON DATABASE ${quoteName(name)} TO ${quoteName(admin.name)};`
-  throw new ImportError(`the login may not connect to the database. Run as its owner: ${printSql([grant])}`)
+  throw new ImportError(`the admin user may not connect to the database. Run as its owner: ${printSql([grant])}`)
 }
 
 /** Adds up the rows that several databases have for one role. */

@@ -31,7 +31,7 @@ export function writeWarnings(
       !handover?.isStep &&
       `An account with access: owner acts as ${first}. It cannot alter the tables of ${listOf(others)}, unless ${first} is a member of that role.`,
     handover?.isStep === false &&
-      `${handover.administrator} is an administrator, so its later tables become readable only at the operator's next look. Run handover.sql before you give any account access: owner.`,
+      `${handover.administrator} is an administrator, so its later tables become readable only at the operator's next resync. Run handover.sql before you give any account access: owner.`,
     blockers.length > 0 &&
       `handover.sql will stop at ${listOf(blockers)}, which would let the new owner run code as an administrator. It says what to do.`,
     forced.length > 0 &&
@@ -55,7 +55,7 @@ function describeUser({ name, isAdministrator }: Role, definers: readonly string
 function describeOtherDatabases({ name, isAdministrator, otherDatabases }: Role, { server }: Request) {
   const [example] = otherDatabases
   if (isAdministrator || example === undefined || server.additionalDatabases) return undefined
-  return `${name} also has ${listOf(otherDatabases)}. The application keeps its rights there. To let readers in too, add flags such as --additional-databases ${shellWord(example)}.`
+  return `${name} also has ${listOf(otherDatabases)}. The application keeps its privileges there. To grant read access there too, add flags such as --additional-databases ${shellWord(example)}.`
 }
 
 /** The operator's SQL refers to the access level roles, which do not exist yet. It therefore cannot be one of the steps. */
@@ -70,11 +70,11 @@ function describePublicPrivileges(
     publicPrivileges.some(({ isPublicOpen }) => isPublicOpen) &&
       'Every user may create objects in the schema public, and so leave a function there for an owner to run.',
     openFunction !== undefined &&
-      `Every user may create temporary tables, and so run code with an owner's rights through ${openFunction}.`,
+      `Every user may create temporary tables, and so run code with an owner's privileges through ${openFunction}.`,
     administrator !== undefined &&
       withTemp.length > 0 &&
       `While it may create temporary tables, write can only read the tables of ${administrator.name}. The same holds while a trigger on them has an unsafe search_path.`,
   ].filter((finding) => typeof finding === 'string')
   if (findings.length === 0) return undefined
-  return `${findings.join(' ')} If you add read or write, the status then prints SQL that ends this. Run it before you let people in.`
+  return `${findings.join(' ')} If you add read or write, the status then prints SQL that prevents this. Run it before you give people access.`
 }

@@ -102,7 +102,7 @@ export function createConsumerLists(
       const consumers = await round.survey.consumersOf(secret.name)
       if (consumers) return consumers
       throw new CallError(
-        `too many or too large pods and workloads name Secret ${secret.name}: the helper keeps at most ${MAX_MIB.ofSecret} MiB about them, and less while other Logins need the room. Delete those that you do not need, or divide them among several Logins`,
+        `too many or too large pods and workloads name Secret ${secret.name}: the Login controller keeps at most ${MAX_MIB.ofSecret} MiB of data about them, and less while other Logins need the memory. Delete those that you do not need, or divide them among several Logins`,
       )
     },
 

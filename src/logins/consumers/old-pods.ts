@@ -105,7 +105,7 @@ function advise(
 
   if (pod.isTerminating)
     return wait(`Wait until ${name} has stopped. If it stays, check its node and its finalizers`)
-  if (!pod.controller) return act(`Nothing replaces ${name}. Wait until it ends, or run: ${deletePod}`)
+  if (!pod.controller) return act(`Nothing replaces ${name}. Wait until it terminates, or run: ${deletePod}`)
   if (isBatch(pod))
     return wait(`Wait until ${pod.controller} has finished, or run: ${kubectl} delete ${pod.controller}`)
   if (!workload && isRolloutPod(pod))
@@ -114,7 +114,7 @@ function advise(
     )
   if (!workload)
     return act(
-      `The helper does not restart ${pod.controller}. Unless it is replacing its pods, run: ${deletePod}`,
+      `The Login controller does not restart ${pod.controller}. Unless it is replacing its pods, run: ${deletePod}`,
     )
 
   const cause = describeRestartBlocker(workload)
@@ -130,7 +130,7 @@ function advise(
     return act(`They stay because ${pod.controller} replaces no pod while one is unready. Run: ${deletePod}`)
 
   const state = workload.hasFailedRollout
-    ? `The rollout of ${pod.controller} has passed its deadline: find out why its new pods are not ready`
+    ? `The rollout of ${pod.controller} has exceeded its progress deadline: find out why its new pods are not ready`
     : `Wait for the rollout of ${pod.controller}`
   return {
     needsPerson: workload.hasFailedRollout === true,

@@ -8,7 +8,7 @@ const RESTART_BLOCKERS: Readonly<Record<RestartBlocker, string>> = {
   partition: 'has a partition in its update strategy',
   Knative: 'belongs to Knative, which undoes a restart',
   undone: 'has lost its restart, through a rollback or a controller',
-  foreign: 'is not a kind that the helper restarts',
+  foreign: 'is not a kind that the Login controller restarts',
   oneReplica: 'has one replica, which a restart would evict before its replacement is ready',
   workloadRef: 'holds the pod template of an Argo Rollout, where a restart would start an update',
 }
@@ -25,7 +25,7 @@ export function describeRestartBlocker(workload: Consumer): string | undefined {
   if (restartBlocker) return `${kubectlName(workload)} ${RESTART_BLOCKERS[restartBlocker]}`
   return (
     restartRejection &&
-    `the API server refuses the helper's restart of ${kubectlName(workload)} (${restartRejection})`
+    `the API server rejects the restart of ${kubectlName(workload)} (${restartRejection})`
   )
 }
 

@@ -32,7 +32,7 @@ export const adviseDualPassword = (username = 'USER'): string =>
 
 /** An entry with `users: 1` has no suffix. With the suffix in its name, it keeps the user and its password. */
 const KEEP_ONE_ACCOUNT =
-  "use one account in spec.credentials.names, and remove the other account. In an AccountSet, set users: 1, and add the -a or -b of the account that stays to the entry's name and username. Each rotation then refuses logins until the pods are replaced"
+  "use one account in spec.credentials.names, and remove the other account. In an AccountSet, set users: 1, and add the -a or -b of the account that stays to the entry's name and username. New connections then fail during each rotation until the pods are replaced"
 
 export function adviseOnUsername(consumer: Consumer, setup: RotationSetup): string {
   const { accounts } = setup
@@ -63,5 +63,5 @@ function adviseOnVariable(consumer: Consumer, setup: RotationSetup): string {
   const patch = literal
     ? { name: literal.name, value: null, valueFrom: { secretKeyRef } }
     : { name: 'VARIABLE', value: null, valueFrom: { configMapKeyRef: null, secretKeyRef } }
-  return `make it take the user name from the key username. If a chart sets the variable, patch it with ${JSON.stringify(patch)}`
+  return `make it take the username from the key "username". If a chart sets the variable, patch it with ${JSON.stringify(patch)}`
 }

@@ -148,7 +148,7 @@ const findFixedUsername: Rule = (consumer, context) => {
   return {
     reason: 'FixedUsername',
     blocks: isWholePod && needsUsername,
-    message: `${who} takes the password from the Secret but not the user name, so after a rotation it tries one account with the other's password: ${adviseOnUsername(consumer, context)}`,
+    message: `${who} takes the password from the Secret but not the username, so after a rotation it tries one account with the other's password: ${adviseOnUsername(consumer, context)}`,
   }
 }
 
@@ -159,7 +159,7 @@ const findLiteralUsername: Rule = (consumer, context) => {
   return {
     reason: 'FixedUsername',
     blocks: false,
-    message: `${kubectlName(consumer)} has the fixed user name ${variable.username} in the variable ${variable.name}, so after a rotation it may try one account with the other's password: ${adviseOnUsername(consumer, context)}`,
+    message: `${kubectlName(consumer)} has the fixed username ${variable.username} in the variable ${variable.name}, so after a rotation it may try one account with the other's password: ${adviseOnUsername(consumer, context)}`,
   }
 }
 
@@ -170,7 +170,7 @@ function findFixedTemplates({ changesUsername, spec, accounts, usernameKeys }: C
     const words = text.split(/[^-.\w]/)
     const named = accounts.find(({ username }) => username !== '' && words.includes(username))
     if (!named || !text.includes('{password}') || usernameKeys.has(key)) return []
-    const message = `spec.secret.data[${JSON.stringify(key)}] has the fixed user name ${named.username}, but the accounts take turns: use {username} in its place`
+    const message = `spec.secret.data[${JSON.stringify(key)}] has the fixed username ${named.username}, but the accounts alternate: use {username} in its place`
     return { reason: 'FixedUsername', blocks: false, message } as const
   })
 }
@@ -220,7 +220,7 @@ const findBlockedRestart: Rule = (consumer, { spec, accounts, passwordKeys, name
 
 /** What a person can do before the rotation, so that it is not blocked. */
 function adviseOnRestartBlocker({ restartBlocker }: Consumer, replace: string): string {
-  if (restartBlocker === undefined) return 'let the helper restart it'
+  if (restartBlocker === undefined) return 'let the Login controller restart it'
   if (restartBlocker === 'paused' || restartBlocker === 'oneReplica') return `${replace} now`
   const isStrategy = restartBlocker === 'OnDelete' || restartBlocker === 'partition'
   return isStrategy ? 'let a rolling update replace all its pods' : `${replace} after each rotation`
@@ -231,11 +231,11 @@ const findFailedRollout: Rule = (consumer, { spec, accounts, passwordKeys, ready
   if (spec.restart === false || !consumer.hasFailedRollout) return undefined
   const name = kubectlName(consumer)
   const hasOneAccount = accounts.length === 1
-  const effect = hasOneAccount ? 'of the only account ends the password of its working pods' : 'cannot finish'
+  const effect = hasOneAccount ? 'of the only account invalidates the password of its working pods' : 'cannot finish'
   return {
     reason: 'FailedRollout',
     blocks: hasOneAccount && readyWorkloads.has(name) && takesAny(keysAtStart(consumer.uses), passwordKeys),
-    message: `the rollout of ${name} has passed its deadline, so a rotation ${effect}: make its new pods start, or roll it back`,
+    message: `the rollout of ${name} has exceeded its progress deadline, so a rotation ${effect}: make its new pods start, or roll it back`,
   }
 }
 

@@ -56,7 +56,7 @@ function judgeNextRotation(
       type,
       status: 'True',
       reason: 'NoObstacle',
-      message: 'the helper sees no obstacle to a rotation',
+      message: 'the Login controller found nothing that would block a rotation',
     }
   const more = others.length > 0 ? `. "mintonce doctor" lists ${others.length} more` : ''
   const { reason, blocks, message } = worst
@@ -106,7 +106,7 @@ function judgeLastRotation(
     type: 'Degraded',
     status: 'True',
     reason: 'UnreadyAfterRotation',
-    message: `${workload}${more} has had no ready pod since the rotation: see "${logs}". If it cannot log in, restart it. If it has saved the old user name or password, first replace them with those in Secret ${secretName(observed.login)}`,
+    message: `${workload}${more} has had no ready pod since the rotation: see "${logs}". If it cannot log in, restart it. If it has saved the old username or password, first replace them with those in Secret ${secretName(observed.login)}`,
   }
 }
 

@@ -24,7 +24,7 @@ export function awaitSessions(
   const { sessions } = old
   const isRecent = (sessionChecks?.get(fullName(old))?.size ?? 0) >= CHECKS_NEEDED
   if (sessions?.count === 0 && isRecent) return undefined
-  const message = `${describeSessions(old)}. To end its password and its sessions now, run: kubectl revoke -n ${old.namespace} ${old.name}`
+  const message = `${describeSessions(old)}. To revoke its password and terminate its sessions now, run: kubectl revoke -n ${old.namespace} ${old.name}`
   return rest('WaitingForSessions', message, { waitingFor: `credential/${old.name}` })
 }
 

@@ -80,7 +80,7 @@ function awaitQuiet(
 
   const hasSettled = quietMs >= settleMs
   if (hasSettled) {
-    const message = `another helper may deliver the password of ${fullName(account)}`
+    const message = `another instance of the Login controller may deliver the password of ${fullName(account)}`
     return rest('WaitingForHelper', message, { until })
   }
   const why = waits.map(({ seconds, field }) => `${seconds} s (${field})`).join(' and ')

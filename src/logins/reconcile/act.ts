@@ -132,7 +132,7 @@ export class SecretRejected extends Error {
 
   constructor(name: string, { message }: CallError) {
     super(message)
-    const advice = 'correct spec.secret, or the policy that refuses it'
+    const advice = 'correct spec.secret, or the policy that rejects it'
     this.state = state('SecretUnusable', `${message.slice(0, 900)}: ${advice}`, {
       waitingFor: `secret/${name}`,
     })

@@ -21,7 +21,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   'spec.server.tls.caSecret': NAME,
   'spec.server.clientTLS.caSecret': NAME,
   'spec.server.tunnel.service': `${LABEL}. The Service must be in the AccountSet's namespace`,
-  'spec.accounts.name': `${LABEL}. For another user name, add username`,
+  'spec.accounts.name': `${LABEL}. For a different username, add username`,
   'spec.accounts.privileges': PRIVILEGE,
   'spec.teams.name': LABEL,
   'spec.teams.privileges': PRIVILEGE,

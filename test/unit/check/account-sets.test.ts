@@ -194,7 +194,7 @@ describe('check', () => {
     [{ database: '*', createDatabase: true }, {}, 'database takes "*" for the name of one database'],
     [{ database: 'app, reports' }, { teams: [TEAM] }, 'and not for a pattern or a list'],
     [{ additionalDatabases: ['shop%'] }, { teams: [TEAM] }, 'additionalDatabases takes "shop%"'],
-    [{}, { accounts: [{ name: 'jane' }] }, 'account jane has no rights'],
+    [{}, { accounts: [{ name: 'jane' }] }, 'account jane has no privileges'],
     [{}, { accounts: [{ name: 'jane', adopt: true }] }],
     [{ owners: ['app'] }, { teams: [TEAM] }],
     [{ host: RDS, clientHost: 'pgbouncer.db.svc' }, {}, 'set spec.server.poolerAuth'],
@@ -204,10 +204,10 @@ describe('check', () => {
     [{ host: RDS, clientHost: 'orders.proxy-abc123.eu-west-1.rds.amazonaws.com' }, {}, 'is an RDS Proxy'],
     [{ poolerAuth: POOLED.poolerAuth }, {}, "set spec.server.clientHost to PgBouncer's"],
     [POOLED, { accounts: [{ name: 'pgbouncer', adopt: true }] }, "manages PgBouncer's lookup user"],
-    [{ owners: ['app'], createDatabase: true }, {}, 'spec.server.owners gives nobody a right'],
+    [{ owners: ['app'], createDatabase: true }, {}, 'spec.server.owners grants no privileges'],
     [{ owners: ['app', 'pg_database_owner'] }, { teams: [TEAM] }, 'owners has "pg_database_owner"'],
     [CACHE, { accounts: [{ name: 'jane', access: 'read' }] }],
-    [CACHE, { accounts: [{ name: 'jane', role: 'app' }] }, 'additionalDatabases gives nobody a right'],
+    [CACHE, { accounts: [{ name: 'jane', role: 'app' }] }, 'additionalDatabases grants no privileges'],
     [{ ...CACHE, createDatabase: true }, {}],
     [{ ...CACHE, createDatabase: '$CREATE' }, {}, 'createDatabase still has a placeholder'],
     [{ ...CACHE, engine: 'mysql', createDatabase: true }, WITH_PRIVILEGES, 'privileges hold only in'],
@@ -423,7 +423,7 @@ describe('doctor', () => {
     [
       'you may not list AccountSets',
       (cluster) => answerTo(cluster, /\/accountsets$/, 403),
-      /^skipped account-sets your rights: you may not list accountsets/,
+      /^skipped account-sets your permissions: you may not list accountsets/,
     ],
   ]
   check('apiserver', cases, useAccountSet)

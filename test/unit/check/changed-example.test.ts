@@ -203,7 +203,7 @@ describe('the owner of new tables', () =>
     ],
   ]))
 
-const FIXED = 'deployment/web takes the password from the Secret but not the user name'
+const FIXED = 'deployment/web takes the password from the Secret but not the username'
 const fixedWith = (rotation: object) => (e: Example) => [
   e.run(FIXED_USERNAME),
   set(e.login.spec, { rotation }),

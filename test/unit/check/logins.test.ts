@@ -170,7 +170,7 @@ test.each<[string, number, ...object[]]>([
 ])('a scheduled Login with a fixed user name, if %s: exit code %i', async (_, expected, ...objects) => {
   const { code, stdout, stderr } = await checkAll(...objects, workload(env('password')))
   expect(code).toBe(expected)
-  expect(code === 0 ? stdout : stderr).toContain('but not the user name')
+  expect(code === 0 ? stdout : stderr).toContain('but not the username')
 })
 
 const accountSet = (accounts: readonly object[], engine = 'postgresql') => ({
@@ -189,7 +189,7 @@ test("a literal user name warns, and the manual's entry with one user ends the w
   const two = accountSet([{ name: 'web', role: 'app', deliverTo: 'shop/orders' }])
   expect(await checkAll(two, naming('orders.web-a', 'orders.web-b'), app)).toMatchObject({
     code: 0,
-    stdout: expect.stringMatching(/warning: deployment\/web has the fixed user name web-a .* users: 1/),
+    stdout: expect.stringMatching(/warning: deployment\/web has the fixed username web-a .* users: 1/),
   })
 
   const one = accountSet(parse(codeOf('#rotation-one-user')).accounts)

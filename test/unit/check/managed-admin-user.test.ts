@@ -5,7 +5,7 @@ import { readObjects } from '../../support/pages/page.ts'
 import { checkObjects } from '../../support/processes/check.ts'
 
 const [CLUSTER, ACCOUNT_SET] = await readObjects('examples/account-sets/cloudnative-pg-18.yaml')
-const WARNING = 'warning: its login "mintonce" is a managed role of Cluster "billing"'
+const WARNING = 'warning: its admin user "mintonce" is a managed role of Cluster "billing"'
 const ROLE = { name: 'mintonce', login: true, createrole: true }
 
 const cluster = (role: object, namespace = 'db'): Anything => ({

@@ -93,7 +93,7 @@ describe('check', () => {
 
   test('warns of a team without rights', async () => {
     const { stdout } = await checkObjects([accountSet({ access: undefined })])
-    expect(stdout).toContain('warning: team analysts has no rights')
+    expect(stdout).toContain('warning: team analysts has no privileges')
   })
 
   test('warns of a broad role', async () => {

@@ -43,7 +43,7 @@ describe('accounts and Logins', () =>
     [
       'a request of 64 bits',
       (c) => set(login(c).spec, { rotation: { request: 1_767_000_000_000_000_000 } }),
-      /^warning logins .* the helper rounds it.* => use quotes/,
+      /^warning logins .* the Login controller rounds it.* => use quotes/,
     ],
     [
       'a password written by hand',
@@ -255,14 +255,14 @@ describe('PostgreSQL roles', () =>
   ]))
 
 const BLOCK =
-  "deployment/web takes the password from the Secret but not the user name, so after a rotation it tries one account with the other's password: use one account"
+  "deployment/web takes the password from the Secret but not the username, so after a rotation it tries one account with the other's password: use one account"
 
 describe('whether a rotation can finish', () =>
   check('knative', [
     [
       'a fixed user name',
       (c) => run(c, FIXED_USERNAME),
-      /^error logins .* not the user name.* => make it take the user name .* use one account .* users: 1/,
+      /^error logins .* not the username.* => make it take the username .* use one account .* users: 1/,
     ],
     [
       'the helper says so too',
@@ -282,7 +282,7 @@ describe('whether a rotation can finish', () =>
     [
       'a fixed user name in a rotation that is stuck',
       (c) => [run(c, FIXED_USERNAME), setReady(c, 'WaitingForPods')],
-      /^error logins .* not the user name/,
+      /^error logins .* not the username/,
       /^warning logins .* WaitingForPods since/,
     ],
     [

@@ -59,4 +59,4 @@ export const check = (way: Parameters<typeof createCluster>[0], cases: readonly 
   })
 
 export const follows = (check: string, cause: string) =>
-  new RegExp(`^warning ${check} .* => first mend the error under "${cause}"`)
+  new RegExp(`^warning ${check} .* => first fix the error under "${cause}"`)

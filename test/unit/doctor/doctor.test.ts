@@ -156,7 +156,7 @@ describe('behind an APIService', () =>
     [
       'a Helm upgrade that was killed',
       (c) => [useHelm(c), addRevisions(c, ['deployed', 'pending-upgrade'])],
-      /is pending-upgrade since .* => helm rollback mint 1 /,
+      /has been pending-upgrade since .* => helm rollback mint 1 /,
     ],
     ['another Helm release that failed', (c) => [useHelm(c), addRevisions(c, ['failed'], ago(DAY), 'other')]],
     [

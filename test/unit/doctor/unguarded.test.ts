@@ -52,6 +52,6 @@ test('without the right to list ServiceAccounts, a missing policy is still found
   cluster.remove('ValidatingAdmissionPolicy', 'mintonce-secrets')
   expect(await complaints(cluster)).toEqual([
     expect.stringMatching(/^error policies .*mintonce-secrets: is missing/),
-    expect.stringMatching(/^skipped policies your rights: you may not list serviceaccounts/),
+    expect.stringMatching(/^skipped policies your permissions: you may not list serviceaccounts/),
   ])
 })

@@ -154,7 +154,7 @@ describe('on PostgreSQL', () => {
 
   test.each([
     ['app', { isPublicOpen: true }, 'Every user may create objects in the schema public'],
-    ['app', { hasTemp: true, openFunctions: ['public.f()'] }, "an owner's rights through public.f()."],
+    ['app', { hasTemp: true, openFunctions: ['public.f()'] }, "an owner's privileges through public.f()."],
     ['postgres', { hasTemp: true }, 'write can only read the tables of postgres'],
     ['app', { hasTemp: true }, undefined],
     ['postgres', { openFunctions: ['public.f()'] }, undefined],

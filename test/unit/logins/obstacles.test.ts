@@ -65,10 +65,10 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['comes with a whole volume', deployment(mounted({}, {})), ''],
     ['is not needed for the host', deployment(takes('HOST')), ''],
     ['is fixed', FIXED, 'FixedUsername blocks', 'use one account in spec.credentials.names, and remove the other account. In an AccountSet, set users: 1'],
-    ['is a literal beside the whole Secret', deployment(withLiteral('web-a')), 'FixedUsername warns', 'has the fixed user name web-a in the variable PGUSER'],
+    ['is a literal beside the whole Secret', deployment(withLiteral('web-a')), 'FixedUsername warns', 'has the fixed username web-a in the variable PGUSER'],
     ['is a literal beside the password', deployment(withLiteral('web-b', takes('password'))), 'FixedUsername blocks', '{"name":"PGUSER","value":null,"valueFrom":{"secretKeyRef":{"name":"orders","key":"username"}}}'],
     ["is a literal in another controller's pods", a('Pod', withLiteral('web-a'), { metadata: ownedBy('CloneSet', 'web') }), 'FixedUsername warns, ManualRestart warns'],
-    ["is a literal without the entry's suffix", deployment(withLiteral('web')), 'FixedUsername warns', 'has the fixed user name web in the variable PGUSER'],
+    ["is a literal without the entry's suffix", deployment(withLiteral('web')), 'FixedUsername warns', 'has the fixed username web in the variable PGUSER'],
     ["lacks the suffix, and is the database's name", deployment(withLiteral('web', TAKES_ALL, 'PGDATABASE')), ''],
     ["lacks the suffix, and is the application's administrator", deployment(withLiteral('web', TAKES_ALL, 'ADMIN_USER')), ''],
     ['may come from a ConfigMap', FIXED, 'FixedUsername blocks', '{"name":"VARIABLE","value":null,"valueFrom":{"configMapKeyRef":null,"secretKeyRef":{"name":"orders","key":"username"}}}'],
@@ -162,7 +162,7 @@ describe('the advice for a fixed user name', () => {
 
   test('has the patch and no dualPassword on PostgreSQL', () => {
     const advice = adviceFor(accountsOf(SERVERS.postgresql.format, 'web-a', 'web-b'))
-    expect(advice).toMatch(/^make it take the user name .*"name":"PGUSER","value":null/)
+    expect(advice).toMatch(/^make it take the username .*"name":"PGUSER","value":null/)
     expect(advice).not.toContain('dualPassword')
   })
 

@@ -392,7 +392,7 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['another rotation is requested meanwhile', { ...ROLLING, ...REQUESTED, consumers: [consumer('pod', 'a1')] }, 'WaitingForPods'],
     ['a bare pod started after the delivery', { ...ROLLING, consumers: [consumer('pod', '', { createdAt: NOW })] }, 'revoke a'],
     ['a rollout is under way', { ...ROLLING, consumers: [consumer('deployment', 'b1'), OLD_POD] }, 'WaitingForPods', 'To go back, remove b from'],
-    ['the rollout has failed', { ...ROLLING, consumers: [consumer('deployment', 'b1', { hasFailedRollout: true }), OLD_POD] }, 'WaitingForPods', 'has passed its deadline'],
+    ['the rollout has failed', { ...ROLLING, consumers: [consumer('deployment', 'b1', { hasFailedRollout: true }), OLD_POD] }, 'WaitingForPods', 'has exceeded its progress deadline'],
     ['the old account has left the spec', { ...ROLLING, spec: only('b'), accounts: [minted('a1', { isListed: false }), minted('b1')], consumers: [consumer('deployment', 'b1'), OLD_POD] }, 'WaitingForPods', 'name a in spec.credentials again, in place of b'],
     ['the restart is refused', { ...ROLLING, consumers: [REFUSING, OLD_POD] }, 'WaitingForPods', 'rollout restart deployment/web'],
     ['a person has restarted that workload', { ...ROLLING, consumers: [REFUSING] }, 'revoke a'],

@@ -6,7 +6,7 @@
 {{- end }}
 {{- if $logins.enabled }}
 {{- if not (or $namespaces .Values.rbac.allNamespaces) }}
-  {{- fail "rbac.allNamespaces=false needs logins.namespaces: without it, the helper could read Secrets in every namespace" }}
+  {{- fail "rbac.allNamespaces=false needs logins.namespaces: without it, the Login controller could read Secrets in every namespace" }}
 {{- end }}
 {{- $boundIn := dict
   "mintonce:logins:applications" $namespaces
