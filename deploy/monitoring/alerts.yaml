@@ -124,7 +124,7 @@ spec:
           for: 2m
           labels: {severity: critical}
           annotations:
-            summary: "A workload of Login {{ $labels.namespace }}/{{ $labels.login }} has had no ready pod since its old password was revoked."
+            summary: "A workload of Login {{ $labels.namespace }}/{{ $labels.login }} has had no ready pod since its old password stopped working."
             description: >-
               It may have saved the old password. See the Degraded condition in
               `kubectl describe login -n {{ $labels.namespace }} {{ $labels.login }}`, then run `mintonce doctor`.

@@ -1,6 +1,6 @@
 # Source this file, and set API, AUTH and CA as in docs/calling.md#curl.
 
-# -q: whatever a .curlrc says, this does not retry or trace. --max-redirs 0: a redirect is an error, and is not followed.
+# -q ignores .curlrc, which could enable retries or tracing. --max-redirs 0 makes a redirect an error.
 call() {
   curl -q --silent --show-error --fail-with-body --location --max-redirs 0 --max-time 65 \
     ${CA:+--cacert} ${CA:+"$CA"} --header @"$AUTH" --header 'Content-Type: application/json' "$@"

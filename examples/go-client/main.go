@@ -1,4 +1,4 @@
-// Mints or revokes a password as whom the kubeconfig says you are, or in a pod as its ServiceAccount.
+// Mints or revokes a password, authenticating with the kubeconfig or, in a pod, with its ServiceAccount.
 package main
 
 import (
@@ -15,16 +15,16 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 )
 
-// main ends with 1 when nothing was stored, and with 2 when nobody knows.
+// main exits with 1 if nothing was stored, and with 2 if the outcome is unknown.
 func main() {
 	group := flag.String("group", "credentials.cozystack.io", "the API group that the cluster serves")
-	namespace := flag.String("n", "", "the namespace; without it that of the kubeconfig")
-	kubeconfig := flag.String("kubeconfig", "", "its path; without it $KUBECONFIG, or the pod's ServiceAccount")
+	namespace := flag.String("n", "", "the namespace (default: the namespace in the kubeconfig)")
+	kubeconfig := flag.String("kubeconfig", "", "path to the kubeconfig (default: $KUBECONFIG, or the pod's ServiceAccount)")
 	flag.Usage = func() {
 		fmt.Fprintln(os.Stderr, "usage: go-client [flags] mint|revoke RELEASE.ACCOUNT")
 		flag.PrintDefaults()
 	}
-	// By itself it would end with 2 for what it cannot read.
+	// By default, the flag package exits with 2 on a usage error, which here means an unknown outcome.
 	flag.CommandLine.Init(os.Args[0], flag.ContinueOnError)
 	if err := flag.CommandLine.Parse(os.Args[1:]); err != nil {
 		os.Exit(1)
@@ -54,7 +54,7 @@ func main() {
 		}
 		os.Exit(1)
 	}
-	// Standard output has the password, and nothing else has it.
+	// The password is written only to standard output.
 	if err := json.NewEncoder(os.Stdout).Encode(issued); err != nil {
 		fmt.Fprintln(os.Stderr, "the password is lost, mint again:", err)
 		os.Exit(2)
@@ -71,7 +71,7 @@ func connect(kubeconfig, group, namespace string) (*Client, error) {
 		if err != nil {
 			return nil, err
 		}
-		// Whoever names one does not want to be the pod's ServiceAccount when it is not there, or empty.
+		// If the specified kubeconfig is missing or empty, do not fall back to the ServiceAccount of the pod.
 		loaded = clientcmd.NewNonInteractiveClientConfig(*file, "", &clientcmd.ConfigOverrides{}, rules)
 	}
 	config, err := loaded.ClientConfig()

@@ -1,10 +1,13 @@
 import { createHash, createHmac, pbkdf2Sync, randomBytes } from 'node:crypto'
 
-/** MongoDB's own numbers: `src/mongo/crypto/sha256_block.h` less four bytes, and the parameter `scramSHA256IterationCount`. */
+/**
+ * The MongoDB defaults: the hash size (`src/mongo/crypto/sha256_block.h`) minus four bytes, and
+ * `scramSHA256IterationCount`.
+ */
 const SALT_BYTES = 28
 const ITERATIONS = 15_000
 
-/** What MongoDB keeps of a password in `system.users`, under the name of the mechanism. */
+/** The verifier that MongoDB stores in `system.users`, under the name of the mechanism. */
 export interface ScramCredentials {
   readonly iterationCount: number
   readonly salt: string
@@ -13,8 +16,8 @@ export interface ScramCredentials {
 }
 
 /**
- * The `credentials` document of a user (RFC 5802, section 3, with SHA-256 as in RFC 7677). Passwords of printable ASCII
- * only, which SASLprep (RFC 4013) leaves as they are: throws a TypeError for others.
+ * Returns the `credentials` document of a user (RFC 5802, section 3, with SHA-256 as in RFC 7677). Throws a TypeError
+ * unless the password is printable ASCII, which SASLprep (RFC 4013) leaves unchanged.
  */
 export function scramDocument(
   password: string,

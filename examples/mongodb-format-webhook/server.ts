@@ -6,7 +6,7 @@ import { answerReview } from './review.ts'
 
 const MAX_BODY_BYTES = 64 * 1024
 
-/** Undefined when it is longer than a review can be. */
+/** Returns undefined if the body exceeds the size limit. */
 async function bodyOf(incoming: IncomingMessage): Promise<string | undefined> {
   const chunks: Buffer[] = []
   let length = 0
@@ -25,7 +25,7 @@ const server = createServer(tls, async (incoming, outgoing) => {
   try {
     const body = incoming.method === 'POST' ? await bodyOf(incoming) : undefined
     const answer = body === undefined ? undefined : answerReview(body)
-    // Never a word of what was asked: it holds a password.
+    // Never log or echo the request, because it contains a password.
     if (answer === undefined) outgoing.writeHead(400, { connection: 'close' }).end()
     else outgoing.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(answer))
   } catch {

@@ -1,4 +1,4 @@
-"""Mints and revokes passwords as whom the kubeconfig says you are, or in a pod as its ServiceAccount."""
+"""Mints and revokes passwords, authenticating with the kubeconfig or, in a pod, with its ServiceAccount."""
 
 import argparse
 import json
@@ -13,18 +13,18 @@ import urllib3
 import yaml
 from kubernetes import client, config
 
-# A mint may take as long as the aggregation layer waits for it.
+# Longer than the timeout of the aggregation layer.
 TIMEOUT_SECONDS = 65
 
 NAME = re.compile(r"[a-z0-9]([-a-z0-9.]*[a-z0-9])?")
 
-# At DEBUG the package logs whole answers, and ours hold passwords.
+# At the DEBUG level, the package logs response bodies, which contain passwords.
 logging.getLogger("kubernetes.client.rest").setLevel(logging.INFO)
 
 
 @dataclass(frozen=True)
 class Issued:
-    """What a mint or a revoke answers. The password is shown this once, and None after a revoke."""
+    """The result of a request. The password is returned only once, and is None when revoking."""
 
     username: str
     issuedAt: str
@@ -32,21 +32,21 @@ class Issued:
 
 
 class Refused(Exception):
-    """Nothing was stored: the message says why."""
+    """The request was rejected and nothing was stored. The message gives the reason."""
 
 
 class NotSent(Exception):
-    """Nobody was asked, so nothing was stored: the message says what is missing."""
+    """The request was not sent and nothing was stored. The message gives the reason."""
 
 
 class Unknown(Exception):
-    """A password may have been stored that nobody has seen: mint again, the newest one counts."""
+    """A password may have been stored but was not received. Mint again to replace it."""
 
 
 def connect(kubeconfig: Optional[str] = None) -> client.ApiClient:
-    """Talks to kube-apiserver, behind whose aggregation layer the function serves its group."""
+    """Returns a client for kube-apiserver, which forwards requests to the mint service."""
     configuration = client.Configuration()
-    # Whoever names a kubeconfig does not want to be the pod's ServiceAccount when it cannot be read.
+    # If the specified kubeconfig cannot be read, do not fall back to the ServiceAccount of the pod.
     named = kubeconfig or os.environ.get("KUBECONFIG")
     try:
         if named or os.path.exists(os.path.expanduser("~/.kube/config")):
@@ -56,21 +56,21 @@ def connect(kubeconfig: Optional[str] = None) -> client.ApiClient:
     except config.ConfigException as error:
         raise NotSent(f"{named or 'no kubeconfig'}: {error}") from None
     except (OSError, ValueError, KeyError, TypeError, AttributeError, yaml.YAMLError) as error:
-        # Its words may quote the file, which has tokens and keys.
+        # The error message could quote the file, which contains tokens and keys.
         raise NotSent(f"{named or 'the kubeconfig'} cannot be read: {type(error).__name__}") from None
-    # Whatever urllib3 would repeat: a repeated mint is another mint.
+    # Disable retries, because each retry could mint another password.
     configuration.retries = urllib3.Retry(total=False, redirect=False)
     return client.ApiClient(configuration)
 
 
 def issue(api: client.ApiClient, group: str, namespace: str, name: str, verb: str) -> Issued:
-    """Sends one request, once. `name` is RELEASE.ACCOUNT, `verb` is mint or revoke."""
+    """Sends one request without retries. `name` is RELEASE.ACCOUNT, and `verb` is mint or revoke."""
     for segment in (namespace, name):
-        # A path is made of them.
+        # Both values become part of the URL path.
         if not NAME.fullmatch(segment):
-            raise NotSent(f"{segment!r} is no name")
+            raise NotSent(f"{segment!r} is not a valid name")
     try:
-        # CustomObjectsApi knows no subresources but status and scale.
+        # CustomObjectsApi supports only the status and scale subresources.
         answer = api.call_api(
             f"/apis/{group}/v1alpha1/namespaces/{{namespace}}/credentials/{{name}}/{verb}",
             "POST",
@@ -90,12 +90,12 @@ def issue(api: client.ApiClient, group: str, namespace: str, name: str, verb: st
     except (urllib3.exceptions.NewConnectionError, urllib3.exceptions.ConnectTimeoutError) as error:
         raise NotSent(f"{verb} of {name}: {type(error).__name__}") from None
     except (urllib3.exceptions.HTTPError, ValueError, KeyError, TypeError) as error:
-        # Its words may quote what came.
+        # The error message could quote the response, which contains the password.
         raise Unknown(f"{verb} of {name}: {type(error).__name__}") from None
 
 
 def explain(error: client.ApiException) -> Exception:
-    """A Status below 500 says that nothing was stored."""
+    """A Status with a 4xx code means that nothing was stored."""
     try:
         status = json.loads(error.body)
         message = status["message"] if status["kind"] == "Status" else None
@@ -107,7 +107,7 @@ def explain(error: client.ApiException) -> Exception:
 
 
 class Parser(argparse.ArgumentParser):
-    """Ends with 1 for what it cannot read: 2 is for what may have been stored."""
+    """Exits with 1 on a usage error, because 2 is reserved for an unknown outcome."""
 
     def error(self, message: str) -> NoReturn:
         self.print_usage(sys.stderr)
@@ -115,7 +115,7 @@ class Parser(argparse.ArgumentParser):
 
 
 def main() -> int:
-    """Ends with 1 when nothing was stored, and with 2 when nobody knows."""
+    """Returns 1 if nothing was stored, and 2 if the outcome is unknown."""
     parser = Parser(description=__doc__)
     parser.add_argument("verb", choices=["mint", "revoke"])
     parser.add_argument("name", metavar="RELEASE.ACCOUNT")
@@ -131,7 +131,7 @@ def main() -> int:
     except Unknown as error:
         print(f"Unknown: {error}", file=sys.stderr)
         return 2
-    # Standard output has the password, and nothing else has it.
+    # The password is written only to standard output.
     print(json.dumps({key: value for key, value in asdict(issued).items() if value is not None}))
     return 0
 

@@ -1,13 +1,13 @@
 import type { Login, Outcome } from './rotate.ts'
 
 export interface Endpoint {
-  /** Up to and with the namespace: `https://host/apis/<group>/v1alpha1/namespaces/<namespace>`. */
+  /** The URL up to and including the namespace: `https://host/apis/<group>/v1alpha1/namespaces/<namespace>`. */
   readonly url: string
-  /** Read for each call: a projected token is renewed in its file. */
+  /** Called for each request, because the kubelet renews a projected token in place. */
   readonly token: () => Promise<string>
 }
 
-/** Of a Credential: what a read has shown, and a later call demands. */
+/** The version of a Credential, which a later request sends as its precondition. */
 export interface Version {
   readonly uid: string
   readonly resourceVersion: string
@@ -20,27 +20,27 @@ interface Answered {
   readonly status?: { readonly username?: unknown; readonly password?: unknown }
 }
 
-/** The answer to a read is never a password. */
+/** Reads the current version of a Credential. The response never contains a password. */
 export async function versionOf(to: Endpoint, credential: string): Promise<Outcome<Version>> {
   const outcome = await call(to, 200, credential)
   if (outcome.kind !== 'Stored') return outcome
   const { uid, resourceVersion } = outcome.value.metadata ?? {}
-  if (!isText(uid) || !isText(resourceVersion)) return unknown(`get of ${credential}: no Credential came`)
+  if (!isText(uid) || !isText(resourceVersion)) return unknown(`get of ${credential}: not a Credential`)
   return { kind: 'Stored', value: { uid, resourceVersion } }
 }
 
-/** Refused when the Credential has changed since. */
+/** Rejected if the Credential has changed since that version. */
 export async function mint(to: Endpoint, credential: string, since: Version): Promise<Outcome<Login>> {
   const outcome = await call(to, 201, credential, 'mint', since)
   if (outcome.kind !== 'Stored') return outcome
   const { username, password } = outcome.value.status ?? {}
   if (!isText(username) || !isText(password)) {
-    return unknown(`no password came of the mint of ${credential}`)
+    return unknown(`minting ${credential} returned no password`)
   }
   return { kind: 'Stored', value: { credential, username, password } }
 }
 
-/** Refused when the Credential has changed since. */
+/** Rejected if the Credential has changed since that version. */
 export async function revoke(to: Endpoint, credential: string, since: Version): Promise<Outcome<undefined>> {
   const outcome = await call(to, 201, credential, 'revoke', since)
   return outcome.kind === 'Stored' ? { kind: 'Stored', value: undefined } : outcome
@@ -50,7 +50,10 @@ const isText = (value: unknown): value is string => typeof value === 'string' &&
 
 const unknown = (message: string): Outcome<never> => ({ kind: 'Unknown', message })
 
-/** Sends one request, once; a read without a verb. What it throws about is never quoted: it might hold the token. */
+/**
+ * Sends one request without retries, or a GET if there is no verb. Error messages are omitted: they could contain the
+ * token.
+ */
 async function call(
   { url, token }: Endpoint,
   expected: number,
@@ -71,7 +74,7 @@ async function call(
     const answered = ((await answer.json()) ?? {}) as Answered
     if (answer.status === expected) return { kind: 'Stored', value: answered }
     const message = `${what}: ${answer.status} ${answered.message ?? ''}`
-    // A Status below 500 says that nothing was stored.
+    // A Status with a 4xx code means that nothing was stored.
     const isRefused = answered.kind === 'Status' && answer.status >= 400 && answer.status < 500
     return { kind: isRefused ? 'Refused' : 'Unknown', message }
   } catch (error) {

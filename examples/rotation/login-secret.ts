@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { text } from 'node:stream/consumers'
 import type { Given } from './rotate.ts'
 
-/** Who wrote it last. It makes each write another version; the data, which pods may mount, stays as it is. */
+/** Identifies the last write. It changes the resourceVersion without changing the data, which pods may have mounted. */
 const CLAIM = 'rotation-claim'
 
 interface Place {
@@ -13,23 +13,23 @@ interface Place {
 
 type Data = Readonly<Record<string, string>>
 
-/** As much of a Secret as is read here; the rest goes back as it came. */
+/** The fields that this program reads. All other fields are written back unchanged. */
 interface Secret {
   readonly metadata: object & { readonly annotations?: object }
   readonly data?: Data
 }
 
-/** The Secret from which the application has its login. This rotation is the only one that writes it. */
+/** The Secret from which the application reads its credentials. Nothing else may write it. */
 export interface LoginSecret {
-  /** Undefined when there is none, or none with a password yet. Throws when it holds something else than a login. */
+  /** Undefined if the Secret is missing or has no password yet. Throws if the credentials are incomplete. */
   readonly given: () => Given | undefined
-  /** Throws when somebody else has written since this program did or, at first, since it read. */
+  /** Throws if the Secret has changed since this program last read or wrote it. */
   readonly claim: () => Promise<void>
-  /** The same, with what the application is given from now on. */
+  /** Like `claim`, but also writes new credentials for the application. */
   readonly give: (given: Given) => Promise<void>
 }
 
-/** Reads it with kubectl, as whom that is. Throws when it cannot. */
+/** Reads the Secret with kubectl and its current context. Throws on failure. */
 export async function readLoginSecret(place: Place): Promise<LoginSecret> {
   const got = await kubectl(place, ['get', 'secret', place.name, '--ignore-not-found'])
   let current = got === '' ? undefined : parse(got)
@@ -45,7 +45,7 @@ export async function readLoginSecret(place: Place): Promise<LoginSecret> {
       metadata: { name: place.name, ...metadata, annotations },
       data,
     }
-    // A replace with the version that was read is refused when there is another one by now.
+    // The API server rejects a replace if the Secret has changed since it was read.
     const how = current === undefined ? 'create' : 'replace'
     current = parse(await kubectl(place, [how, '-f', '-'], JSON.stringify(next)))
   }
@@ -70,7 +70,7 @@ function givenIn(data: Data = {}): Given | undefined {
 const encoded = (data: object): Data =>
   Object.fromEntries(Object.entries(data).map(([key, value]) => [key, Buffer.from(value).toString('base64')]))
 
-/** A parser's message would quote what it read. */
+/** Hides the parser error, which could quote the Secret. */
 function parse(json: string): Secret {
   try {
     return JSON.parse(json) as Secret
@@ -79,7 +79,7 @@ function parse(json: string): Secret {
   }
 }
 
-/** What it prints. Throws without its words, which may quote what was sent, unless nothing was. */
+/** Returns the output of kubectl. If there is input, errors omit stderr, which could quote it. */
 async function kubectl({ namespace }: Place, args: readonly string[], input?: string): Promise<string> {
   const child = spawn('kubectl', ['-n', namespace, ...args, '-o', 'json'])
   child.stdin.on('error', () => {})
@@ -93,5 +93,5 @@ async function kubectl({ namespace }: Place, args: readonly string[], input?: st
   const [verb = ''] = args
   if (input === undefined) throw new Error(`kubectl ${verb}: ${said.trim()}`)
   const isConflict = /\((?:Conflict|AlreadyExists)\)/.test(said)
-  throw new Error(`kubectl ${verb} of the Secret failed${isConflict ? ': somebody else has written it' : ''}`)
+  throw new Error(`kubectl ${verb} of the Secret failed${isConflict ? ': another client has changed it' : ''}`)
 }

@@ -8,7 +8,7 @@ import { checkGiven, readSettings } from './settings.ts'
 
 const PAUSE_MS = 500
 
-/** Runs a command of the operator's with a shell: true when it succeeds. What it prints is not ours to show. */
+/** Runs a configured shell command and returns whether it succeeded. Its output is discarded. */
 async function succeeds(command: string, more: Readonly<Record<string, string>> = {}): Promise<boolean> {
   const child = spawn('sh', ['-c', command], { stdio: 'ignore', env: { ...process.env, ...more } })
   return new Promise((resolve, reject) => {
@@ -26,8 +26,8 @@ const now = secret.given()
 checkGiven(now, settings)
 
 /**
- * Of two rotations at once, the one that has claimed the Secret later goes on. The other one cannot write the Secret any
- * more, nor call for an account for which this one has called.
+ * If two rotations overlap, the one that claimed the Secret last continues. The other can no longer write the Secret,
+ * or mint or revoke an account that this one has changed.
  */
 async function guarded<T>(
   credential: string,
@@ -47,7 +47,7 @@ await rotate(settings.accounts, now, {
   give: secret.give,
   drained: async () => {
     if (!(await succeeds(settings.drained)))
-      throw new Error('DRAINED failed: the former login is not revoked')
+      throw new Error('DRAINED failed: the old password was not revoked')
   },
   pause: () => sleep(PAUSE_MS),
   say: (line) => console.log(line),

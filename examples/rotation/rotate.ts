@@ -1,4 +1,4 @@
-/** One login, as the application reads it. */
+/** The credentials that the application reads. */
 export interface Login {
   /** The Credential, `<release>.<account>`. */
   readonly credential: string
@@ -6,14 +6,14 @@ export interface Login {
   readonly password: string
 }
 
-/** What the application is given. */
+/** The contents of the application Secret. */
 export interface Given {
   readonly login: Login
-  /** The Credential of the login before this one, as long as somebody may hold that. */
+  /** The previous Credential, for as long as a client may still use its password. */
   readonly former?: string
 }
 
-/** What a call came to. `Unknown`: no answer, or one that does not say that nothing was stored. */
+/** The outcome of a request. `Unknown` means that there was no response, or that it does not rule out a change. */
 export type Outcome<T> =
   | { readonly kind: 'Stored'; readonly value: T }
   | { readonly kind: 'Refused'; readonly message: string }
@@ -22,31 +22,31 @@ export type Outcome<T> =
 export interface Steps {
   readonly mint: (credential: string) => Promise<Outcome<Login>>
   readonly revoke: (credential: string) => Promise<Outcome<undefined>>
-  /** Whether the engine lets this login in by now. */
+  /** Whether the engine accepts these credentials yet. */
   readonly letsIn: (login: Login) => Promise<boolean>
-  /** From here on whoever starts anew reads this. */
+  /** Writes the Secret. Pods that start afterwards read the new credentials. */
   readonly give: (given: Given) => Promise<void>
-  /** Ends when nobody holds another login than the one that is given, whatever that means for the application. */
+  /** Resolves when no client uses the old credentials. How to determine that depends on the application. */
   readonly drained: () => Promise<void>
   readonly pause: () => Promise<void>
   readonly say: (line: string) => void
 }
 
-/** Tries in which the engine must have applied what was stored, a pause between them. */
+/** The number of login attempts, with a pause after each, within which the engine must apply the password. */
 const LOGINS = 120
 const CALLS = 3
 
 /**
- * Gives the application the login of the account that it does not use, and revokes the one that it did use. `now` is what it
- * has; undefined before the first rotation. At no time is there a login in use that the engine refuses. Whatever ends it
- * early leaves the application with a login that works, and the next run repairs the rest. Throws with the reason.
+ * Switches the application to the idle account and revokes the password of the other one. `now` is undefined before the
+ * first rotation. The credentials in use remain valid throughout: if a run is interrupted, the application keeps
+ * working and the next run completes the remaining steps. Throws on failure.
  */
 export async function rotate(
   accounts: readonly [string, string],
   now: Given | undefined,
   steps: Steps,
 ): Promise<void> {
-  // The last run ended early. Who still holds that login would be cut off by a mint for it.
+  // The last run was interrupted. Minting for the previous account now would lock out any client that still uses it.
   if (now?.former !== undefined) await retire(now.login, now.former, steps)
 
   const former = now?.login.credential
@@ -54,13 +54,13 @@ export async function rotate(
   const login = await stored(() => steps.mint(next), steps)
   steps.say(`minted ${next}`)
   await applied(login, steps)
-  steps.say(`the engine lets ${login.username} in`)
+  steps.say(`verified the password of ${login.username}`)
   await steps.give({ login, ...(former === undefined ? {} : { former }) })
-  steps.say(`the application is given ${next}`)
+  steps.say(`switched the application to ${next}`)
   if (former !== undefined) await retire(login, former, steps)
 }
 
-/** `login` is what the application is given, `former` the Credential that nobody may log in with any more. */
+/** Revokes the password of `former` once all clients have switched to `login`. */
 async function retire(login: Login, former: string, steps: Steps): Promise<void> {
   await steps.drained()
   await stored(() => steps.revoke(former), steps)
@@ -69,8 +69,8 @@ async function retire(login: Login, former: string, steps: Steps): Promise<void>
 }
 
 /**
- * Repeats what nobody knows the outcome of. That is safe here, and here only: nobody uses this account, so that a password
- * which was stored without our knowledge is in nobody's way.
+ * Retries a request whose outcome is unknown. This is safe only because the account is idle, so an unnoticed password
+ * change does not affect any client.
  */
 async function stored<T>(call: () => Promise<Outcome<T>>, { pause }: Steps): Promise<T> {
   let message = ''
@@ -84,11 +84,14 @@ async function stored<T>(call: () => Promise<Outcome<T>>, { pause }: Steps): Pro
   throw new Error(message)
 }
 
-/** The mint has waited for the engine, so the first login works. The retries are for operators that report nothing. */
+/**
+ * The mint request waits for the engine, so the first attempt usually works. Retries cover operators that report no
+ * status.
+ */
 async function applied(login: Login, { letsIn, pause }: Steps): Promise<void> {
   for (let tries = 0; tries < LOGINS; tries += 1) {
     if (await letsIn(login)) return
     await pause()
   }
-  throw new Error(`the engine still refuses ${login.username}: nothing was switched`)
+  throw new Error(`the engine still rejects ${login.username}: nothing was switched`)
 }

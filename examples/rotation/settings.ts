@@ -1,7 +1,7 @@
 import type { Given } from './rotate.ts'
 
 export interface Settings {
-  /** Up to and with the namespace. */
+  /** The URL up to and including the namespace. */
   readonly url: string
   readonly namespace: string
   readonly tokenFile: string
@@ -9,13 +9,13 @@ export interface Settings {
   readonly secret: string
   readonly tryLogin: string
   readonly drained: string
-  /** Whether there may be no login yet. */
+  /** Whether this is the first rotation, before the Secret has credentials. */
   readonly isFirst: boolean
 }
 
 type Environment = Readonly<Record<string, string | undefined>>
 
-/** Throws for what is missing or makes no sense: nothing has been done by then. */
+/** Throws if a setting is missing or invalid. Nothing has been changed at that point. */
 export function readSettings(env: Environment, args: readonly string[]): Settings {
   const setting = (name: string): string => {
     const value = env[name]?.trim() ?? ''
@@ -23,7 +23,7 @@ export function readSettings(env: Environment, args: readonly string[]): Setting
     return value
   }
   const unknown = args.find((arg) => arg !== '--first')
-  if (unknown !== undefined) throw new Error(`${unknown}: there is --first, and nothing else`)
+  if (unknown !== undefined) throw new Error(`${unknown}: the only option is --first`)
   const url = setting('MINTONCE_NAMESPACE_URL').replace(/\/$/, '')
   const [, namespace] = /^https?:\/\/[^/@]+\/apis\/[^/]+\/[^/]+\/namespaces\/([^/]+)$/.exec(url) ?? []
   if (namespace === undefined) throw new Error('MINTONCE_NAMESPACE_URL does not end with /namespaces/NAME')
@@ -41,7 +41,7 @@ export function readSettings(env: Environment, args: readonly string[]): Setting
 
 function readAccounts(value: string): readonly [string, string] {
   const [first = '', second = '', ...more] = value.split(/\s+/)
-  // One that is named twice would be minted for while it is in use.
+  // If an account were listed twice, its password would be replaced while it is in use.
   if (second === '' || first === second || more.length > 0) {
     throw new Error('ACCOUNTS does not name two different Credentials')
   }
@@ -52,17 +52,17 @@ function readAccounts(value: string): readonly [string, string] {
   return [first, second]
 }
 
-/** Throws when what the application is given is not of these accounts, or when this is no first rotation, or is one. */
+/** Throws if the Secret names an unknown account, or if `--first` does not match the state of the Secret. */
 export function checkGiven(
   given: Given | undefined,
   { accounts, secret, isFirst }: Pick<Settings, 'accounts' | 'secret' | 'isFirst'>,
 ): void {
   if (given === undefined) {
-    // The account that is minted for first may be the one in use.
-    if (!isFirst) throw new Error(`${secret} has no login: --first when nobody uses either account`)
+    // Without the Secret, there is no way to know whether the first account is in use.
+    if (!isFirst) throw new Error(`${secret} has no password: pass --first if neither account is in use`)
     return
   }
-  if (isFirst) throw new Error(`${secret} has a login: this is not the first rotation`)
+  if (isFirst) throw new Error(`${secret} already has a password: this is not the first rotation`)
   const { login, former } = given
   for (const name of [login.credential, former ?? login.credential]) {
     if (!accounts.includes(name)) throw new Error(`${secret} names ${name}, which is not in ACCOUNTS`)

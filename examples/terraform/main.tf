@@ -4,13 +4,13 @@ terraform {
 }
 
 variable "rotation" {
-  description = "Another value is another password. Nothing else mints."
+  description = "Change this value to mint a new password. No other change does."
   type        = number
   default     = 1
 }
 
 resource "terraform_data" "orders_login" {
-  # All that is in the state.
+  # This is the only value that is stored in the state.
   triggers_replace = var.rotation
 
   provisioner "local-exec" {

@@ -1,8 +1,8 @@
 #!/bin/sh
-# Mints, and puts what it gets into a Secret: as whom the kubeconfig says. Prints no password, and has none in its arguments.
+# Mints a password into a Secret, using the current kubeconfig. The password is never printed or passed as an argument.
 set -eu
 
-# Applies what it reads as the Secret's data, unless somebody else has written it since.
+# Applies standard input as the data of the Secret. Fails if the Secret has changed since it was read.
 secret() {
   jq --arg name "$SECRET" --arg version "$version" '{
     apiVersion: "v1", kind: "Secret", type: "kubernetes.io/basic-auth",
@@ -11,7 +11,7 @@ secret() {
   }' | kubectl -n "$NAMESPACE" apply --server-side --field-manager=mint-into-secret -f - "$@"
 }
 
-# A mint whose password cannot be kept would cut off whoever logs in.
+# Check first that the Secret is writable. Minting a password that cannot be saved would lock the application out.
 version=$(kubectl -n "$NAMESPACE" get secret "$SECRET" --ignore-not-found -o 'jsonpath={.metadata.resourceVersion}')
 if [ -n "$version" ]; then
   echo '{"username": "", "password": ""}' | secret --dry-run=server > /dev/null
@@ -23,5 +23,5 @@ api=/apis/credentials.cozystack.io/v1alpha1/namespaces/$NAMESPACE/credentials
 answer=$(echo '{"kind": "CredentialRequest"}' | kubectl create -f - --raw "$api/$CREDENTIAL/mint")
 data=$(printf %s "$answer" | jq -c '.status | {username, password} |
   select(all(.[]; type == "string" and . != "")) | map_values(@base64)') || data=
-[ -n "$data" ] || { echo 'no password came of the mint' >&2; exit 1; }
+[ -n "$data" ] || { echo 'the mint request returned no password' >&2; exit 1; }
 printf %s "$data" | secret

@@ -58,7 +58,7 @@ export interface DeclaredUser {
   readonly mayHaveCa: boolean
 }
 
-/** A Login that lists this account ends the adopted password at its first delivery, so no message may advise that. */
+/** A Login that lists this account revokes the adopted password at its first delivery, so no message may advise that. */
 export const holdsAdoptedPassword = ({ credential, account }: Pick<DeclaredUser, 'credential' | 'account'>) =>
   account.adopt && account.dualPassword && credential.endsWith('-a')
 

@@ -150,7 +150,7 @@ function findUnlisted({ credential, namespace, account }: DeclaredUser, input: I
 /** The problem of one of a Login's accounts, if an AccountSet in the input should have it. */
 export function findDeclarationProblem(login: LoginManifest, credential: string, input: Input): Sentence {
   const namespace = login.accountNamespace
-  // The Secret itself says whether it consents.
+  // The Secret itself records its consent.
   if (input.secrets(credential + SECRET_SUFFIX, namespace, 1).length > 0) return undefined
   const users = input.declaredUsers(credential, namespace)
   const [user] = users

@@ -48,7 +48,7 @@ export async function runDefinitionCheck(options: DefinitionCheckOptions): Promi
   const read = await readInput(options, files)
   const releases = release === undefined ? [] : await readAll(options, [release], 'HelmRelease')
   if (read === undefined || releases === undefined) return 2
-  // A patch says too little about its object to compare others with it.
+  // A patch has too little information to compare with other objects.
   const entries = read.filter(({ draft }) => !draft.isPatch).map(({ entry }) => entry)
   const input = indexInput(entries, {
     isLive: false,
@@ -114,7 +114,7 @@ function checkObject({ object, draft, entry }: Read, input: Input): Outcome {
   return login ? checkLogin(login, input) : checkWriter(object, input)
 }
 
-/** A definition's check ends at its first problem. If that is about a placeholder, the rest stays unknown. */
+/** A definition's check stops at its first problem. If that is about a placeholder, the rest stays unknown. */
 function excusePlaceholder({ object }: Read, [problem]: readonly string[]): Outcome {
   const withDots = (path: string) => path.replaceAll(/\["(.*?)"\]/g, '.$1')
   // Elsewhere, "$" and "{{" belong to the platform's own syntax.
@@ -127,7 +127,7 @@ function excusePlaceholder({ object }: Read, [problem]: readonly string[]): Outc
   return { problems: [], warnings: [warning] }
 }
 
-/** Complains and returns undefined if a file is unreadable, or has nothing that the check can use. */
+/** Prints an error and returns undefined if a file is unreadable, or has nothing that the check can use. */
 async function readInput(
   options: DefinitionFileOptions,
   files: readonly string[],
@@ -149,7 +149,7 @@ const isSubject = ({ object }: Read): boolean =>
 const isRelated = ({ entry: { kind, mentions, alteredRoles } }: Read): boolean =>
   NEIGHBORS.some(({ kinds }) => kinds.includes(kind)) || mentions.size > 0 || alteredRoles.size > 0
 
-/** Ordinary Secrets are checked only when there is nothing else: the answer then says what they lack. */
+/** Ordinary Secrets are checked only if there is nothing else. The result then explains what they lack. */
 function secretsToCheck(read: readonly Read[]): readonly Read[] {
   const secrets = read.filter(({ object }) => object.kind === 'Secret')
   const accounts = read.filter(({ object }) =>

@@ -19,7 +19,7 @@ type Users = readonly (string | undefined)[]
 
 type Finding = Pick<Reference, 'problem' | 'warning'>
 
-/** `guesses` are the warnings of a mint, which sees only the Secret. */
+/** `guesses` are the warnings of the mint service, which sees only the Secret. */
 export function compareWithOperators(
   account: DeclaredSecret,
   input: Input,
@@ -61,7 +61,7 @@ export function compareWithOperators(
   }
 }
 
-/** The fields that name the account's Secret, with what their operators say about this account. */
+/** The fields that reference the account Secret, with the findings of their engines for this account. */
 function findReferences(account: DeclaredSecret, input: Input): readonly Located[] {
   const { secret } = account
   return input.references(secret.metadata.name, readNamespace(secret)).flatMap((reference) => {
@@ -138,7 +138,7 @@ function findHints(account: DeclaredSecret, input: Input): readonly Sentence[] {
   ]
 }
 
-/** An "ok" says nothing about a kind that `src/engines` does not know. */
+/** An "ok" result does not cover kinds that `src/engines` does not know. */
 export function describeUnknownReaders(secret: Secret, input: Input): Sentence {
   const readers = input.unknownReaders(secret.metadata.name, readNamespace(secret), FEW)
   const names = readers.map(({ kind, name, apiVersion }) => `${kind} ${JSON.stringify(name)} (${apiVersion})`)

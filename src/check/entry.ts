@@ -89,7 +89,7 @@ export function isControlled(object: Json): boolean {
   return Array.isArray(owners) && owners.some((owner) => at(owner, 'controller') === true)
 }
 
-/** A Deployment speaks for its ReplicaSets, and a pod that has ended reads nothing. */
+/** A Deployment represents its ReplicaSets, and a terminated pod no longer uses any Secret. */
 const isSpokenFor = (object: Json): boolean =>
   (object.kind === 'ReplicaSet' && isControlled(object)) ||
   (object.kind === 'Pod' && ['Succeeded', 'Failed'].includes(textAt(object, 'status', 'phase') ?? ''))

@@ -70,7 +70,7 @@ export function indexInput(entries: readonly Entry[], origin: Origin) {
   }
 }
 
-/** An operator's object speaks only for its own roles. A script in a ConfigMap may run as any account. */
+/** An operator object applies only to its own roles. A script in a ConfigMap may run as any account. */
 function findScriptedRoles({ operator, isWorkload, alteredRoles }: Entry): Iterable<string> {
   if (isWorkload) return alteredRoles
   return operator ? [] : [...alteredRoles].map((role) => (role === SELF ? ANY : role))

@@ -7,7 +7,7 @@ import type { LoginManifest } from './login-manifest.ts'
 import { describeSavedPassword } from './saved-passwords.ts'
 import { entriesAt } from './secret-manifest.ts'
 
-/** `mayWrite` says whether the Login may put a key into its Secret. */
+/** `mayWrite` returns whether the Login may put a key into its Secret. */
 export function warnOfContainers(
   { secretName, namespace }: LoginManifest,
   mayWrite: (key: string) => boolean,

@@ -4,6 +4,6 @@ interface BackOff {
   readonly longest: number
 }
 
-/** How long to wait after this many failures in a row. Each failure doubles the pause. */
+/** The delay after this many consecutive failures. It doubles with each failure. */
 export const backOff = ({ first, longest }: BackOff, failures: number): number =>
   Math.min(first * 2 ** (failures - 1), longest)

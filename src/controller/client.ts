@@ -40,7 +40,7 @@ export async function call<T>(
   }
 }
 
-/** By itself, the library opens a TLS connection for each call. `fetch` keeps them open. */
+/** By default, the library opens a TLS connection for each call. `fetch` reuses connections. */
 const configure = (fetch: Fetch, returnsWrites: boolean) =>
   createConfiguration({
     baseServer: new ServerConfiguration(KUBE_ORIGIN, {}),
@@ -104,7 +104,7 @@ export async function mergePatch(fetch: Fetch, path: string, patch: object): Pro
   }
 }
 
-/** Names the program in the API server's audit log. */
+/** Identifies the program in the audit log of the API server. */
 export const withUserAgent =
   (fetch: Fetch, program: string): Fetch =>
   (request) => {

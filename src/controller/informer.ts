@@ -41,7 +41,7 @@ export function startInformer<T, Summary>(
   let version = ''
   let failures = 0
   let isConnected = false
-  /** After a silent watch, the head of a response proves nothing. */
+  /** After a watch has gone silent, response headers alone do not prove that the connection works. */
   let wasSilent = false
 
   function onSignOfLife(): void {
@@ -154,7 +154,7 @@ function createStore<T, Summary>({ keep, maxPerNamespace, onChange, onExcess }: 
       list += 1
       crowded.clear()
     },
-    /** Forgets what the list did not have. */
+    /** Removes the objects that were missing from the list. */
     endList(): void {
       for (const [namespace, objects] of namespaces)
         for (const [name, object] of objects) if (object.list !== list) forget(namespace, name)

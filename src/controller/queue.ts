@@ -4,7 +4,7 @@
  */
 
 const SLOTS = { all: 8, ofNamespace: 4, reserved: 2 }
-/** Work that takes longer gives up its slot, so that work whose calls hang holds up no other. */
+/** Work that takes longer releases its slot, so that hung calls do not block other work. */
 const SLOW_MS = 2000
 /** Slow work still needs memory. Above `all`, a namespace runs one key at a time. */
 const MAX_RUNNING = { all: 64, ofNamespace: 32 }

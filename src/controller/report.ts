@@ -18,10 +18,10 @@ interface EventServices {
   readonly now: () => number
 }
 
-/** Makes a message fit for a status. It may quote a user's text. */
+/** Sanitizes and truncates a status message, which may quote user input. */
 export const tidy = (message: string): string => cutBytes(visible(message), 1024)
 
-/** An Event that fails stops nothing. */
+/** A failure to create the Event is logged and otherwise ignored. */
 export async function sendEvent(
   { cluster, log, now }: EventServices,
   instance: string,

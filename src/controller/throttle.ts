@@ -22,8 +22,8 @@ export function createSemaphore(limit: number) {
 export const BYTES_PER_SECOND = 5_000_000
 
 /**
- * Gives each namespace one turn at a time. A turn ends with the number of bytes that it has read, and the namespace
- * then pauses in proportion to them.
+ * Gives each namespace one turn at a time. After a turn, the namespace pauses in proportion to the number of bytes that
+ * it has read.
  */
 export function createTurns() {
   const lastTurns = new Map<string, Promise<void>>()

@@ -11,7 +11,7 @@ export interface WatchEvent<T> {
   /** A bookmark's object has nothing but a version. */
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK'
   readonly object: T
-  /** The next watch goes on from here. */
+  /** The next watch resumes from this version. */
   readonly version: string
   readonly bytes: number
 }
@@ -29,22 +29,24 @@ interface WatchRequest<T> {
 }
 
 /**
- * A dead connection looks like a quiet one, and bookmarks are optional. So the server must end each watch after this
- * time, and a watch that outlives its grace counts as broken. Together they bound how long a revoke can go unseen.
+ * A dead connection looks like an idle one, and bookmarks are optional. The server must therefore close each watch
+ * after this time, and a watch that outlasts the grace period is considered broken. Together, these limits bound how
+ * long a revocation can go unnoticed.
  */
 export const WATCH_SECONDS = 25
 const GRACE_SECONDS = 10
 /**
- * How long a controller keeps an unused connection. Whatever silences a watch also silences those, and a call that takes
- * one hangs for its whole time limit. So they must be gone before the grace ends, and that call must end with the watch.
+ * How long a controller keeps an idle connection. A fault that silences a watch also affects idle connections, and a
+ * call that reuses one hangs until it times out. Idle connections must therefore close before the grace period ends,
+ * and such a call must be aborted with the watch.
  */
 export const IDLE_CONNECTION_MS = 5000
-/** A server that ends every watch at once must not be asked in a tight loop. */
+/** Prevents a tight loop if the server closes every watch immediately. */
 const SHORTEST_WATCH_MS = 1000
 
 export class SilentWatch extends CallError {}
 
-/** Resolves when the server ends the watch in order. */
+/** Resolves when the server closes the watch normally. */
 export async function watchOnce<T>(fetch: Fetch, request: WatchRequest<T>): Promise<void> {
   const limit = timeLimit((WATCH_SECONDS + GRACE_SECONDS) * 1000, request.signal)
   try {

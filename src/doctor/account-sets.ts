@@ -1,4 +1,4 @@
-/** Runs the checks of `check` on the live AccountSets, and adds what their status says. */
+/** Runs the checks of `check` on the live AccountSets, and reports the problems in their status. */
 
 import { checkAccountSet } from '../check/account-set.ts'
 import { readAccountSet } from '../check/account-set-manifest.ts'

@@ -25,13 +25,13 @@ const NOT_CALLED: Webhooks = {
   ask: async () => ({ ok: false, why: 'doctor does not call webhooks' }),
 }
 
-/** Says nothing about a cluster that has neither a definition with accounts nor the Secret of one. */
+/** Reports nothing if the cluster has neither a definition with accounts nor a Secret of such an account. */
 export async function checkDefinitions(
   reader: ClusterReader,
   live: Live,
   namespace: string | undefined,
 ): Promise<readonly Remark[]> {
-  // RBAC denies a list before the API server says that its kind does not exist.
+  // RBAC denies a list before the API server reports that its kind does not exist.
   const served = await reader.path<V1APIResourceList>('/apis/cozystack.io/v1alpha1')
   const isServed = (plural: string) => served?.resources.some(({ name }) => name === plural)
   const listed = isServed('applicationdefinitions')

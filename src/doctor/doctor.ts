@@ -36,7 +36,7 @@ import { checkApi, checkCaBundles, checkCertificate, checkRequest } from './serv
 import { checkTunnel } from './tunnels.ts'
 import { findUnguardedServiceAccounts } from './unguarded.ts'
 
-/** Collects findings. A call that fails ends only its own check. */
+/** Collects findings. A call that fails aborts only its own check. */
 function createReport() {
   const findings: Finding[] = []
   async function attempt<T>(check: Check, work: () => Promise<T>): Promise<T | undefined> {

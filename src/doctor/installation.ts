@@ -47,7 +47,7 @@ export const toWorkload = (
   ),
 })
 
-/** Undefined if the cluster has no function. */
+/** Undefined if the mint service is not installed. */
 export async function findInstallation(reader: ClusterReader): Promise<Installation | undefined> {
   const deployment = await reader.get('apps/v1/deployments', 'mintonce-apiserver', NAMESPACE)
   const knative = deployment

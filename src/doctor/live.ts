@@ -65,7 +65,7 @@ function isUnlabelledAccount(secret: StoredSecret): boolean {
   return identifyDeclarer(secret) === 'secret' || (metadata.name.endsWith(SECRET_SUFFIX) && isMeant)
 }
 
-/** Asks discovery first: RBAC denies a list before the API server says that its kind does not exist. */
+/** Asks discovery first: RBAC denies a list before the API server reports that its kind does not exist. */
 export async function readLogins(
   reader: ClusterReader,
   namespace: string | undefined,

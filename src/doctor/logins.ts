@@ -1,4 +1,4 @@
-/** Runs the checks of `check` on the live Logins, and adds what their status says. */
+/** Runs the checks of `check` on the live Logins, and reports the problems in their status. */
 
 import { checkLogin } from '../check/login.ts'
 import { readLogin } from '../check/login-manifest.ts'

@@ -188,7 +188,7 @@ export async function checkAccountSetPermissions(
   return found
 }
 
-/** A member's first mint creates their Secret. `namespaces` are those that have teams. */
+/** The Secret of a member is created when they first mint. `namespaces` are those that have teams. */
 export async function checkTeamPermissions(
   reader: ClusterReader,
   installation: Installation,
@@ -198,7 +198,7 @@ export async function checkTeamPermissions(
   for (const namespace of namespaces) {
     if (!(await findDenied(reader, installation, each('create', 'secrets'), namespace))) continue
     const problem =
-      "it has teams, but mintonce may not create Secrets there, so each member's first mint fails"
+      "it has teams, but mintonce may not create Secrets there, so members cannot mint for the first time"
     const remedy = (await hasPeopleRole(reader))
       ? bind(installation, PEOPLE, namespace)
       : restore(installation, 'kubectl apply -f deploy/operator/people.yaml')

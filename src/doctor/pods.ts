@@ -16,7 +16,7 @@ import {
   type Workload,
 } from './installation.ts'
 
-/** Without these, a pod ends at once or never gets ready. */
+/** Without these, a pod exits immediately or never becomes ready. */
 const NEEDS: readonly Check[] = ['aggregation', 'front-proxy', 'rights', 'network', 'certificate']
 const START_MS = 90_000
 const DAY_MS = 86_400_000
@@ -144,7 +144,7 @@ function describeOom(workload: Workload, hasRecovered = false): Remark {
   )
 }
 
-/** These settings are better left out than wrong. */
+/** For these settings, the default is safer than a wrong value. */
 const HAS_DEFAULT = /(MINTONCE_\w+): (?:there is no such setting|must be (?:one of|a whole number))/g
 
 /** Quotes only mintonce's own last message, which never holds a value. */

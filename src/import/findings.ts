@@ -42,5 +42,5 @@ export interface Findings {
   readonly takenNames: readonly string[]
 }
 
-/** `import` cannot go on. The message is safe to show, and says what to do. */
+/** `import` cannot continue. The message is safe to show and explains what to do. */
 export class ImportError extends ExplainedError {}

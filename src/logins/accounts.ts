@@ -18,7 +18,7 @@ export interface LoginAccount extends PasswordRef {
   readonly origin: string
   readonly history: Credential['status']['history']
   readonly applied: Omit<Condition, 'type'>
-  /** Every mint and revoke sends these, so it fails if the account has changed since the plan. */
+  /** Sent as preconditions when minting or revoking, so the request fails if the account has changed since the plan. */
   readonly preconditions: Preconditions
   /** The Login that its Secret names. Empty if there is none. */
   readonly deliverTo: string

@@ -47,7 +47,7 @@ export function createLoginMetrics(now: () => number) {
   })
   const degraded = probes.gauge({
     name: 'mintonce_login_degraded',
-    help: '1 if a workload has had no ready pod since its old password was revoked, and 0 otherwise.',
+    help: '1 if a workload has had no ready pod since its old password stopped working, and 0 otherwise.',
     labelNames: ['namespace', 'login'],
   })
   const readiness = {
@@ -58,7 +58,10 @@ export function createLoginMetrics(now: () => number) {
   /** When a scrape last saw each Login in its overlap, by uid. */
   const overlapSeenAt = new Map<string, number>()
 
-  /** An overlap is planned, and may last for days. So the time counts from its end, or from when a fault interrupted it. */
+  /**
+   * An overlap is planned and may last for days. The time therefore counts from its end, or from when a fault
+   * interrupted it.
+   */
   function isStuck(login: Login): boolean {
     const ready = readyCondition(login)
     if (ready?.status !== 'False' || ready.reason === 'Overlapping') return false

@@ -13,8 +13,8 @@ import {
 import type { Delivery, PasswordRef } from './secret/secret.ts'
 
 /**
- * The reasons of the condition Ready. `waiting` ends by itself. `blocked` needs a change elsewhere, which may be on its
- * way. `stalled` needs a person, so GitOps tools stop waiting.
+ * The reasons of the Ready condition. `waiting` resolves on its own. `blocked` needs a change elsewhere, which may
+ * already be in progress. `stalled` needs manual intervention, so GitOps tools stop waiting.
  */
 export const REASONS = {
   Delivered: 'ready',

@@ -47,7 +47,7 @@ export async function readFiles(
   }
   for (const { file, object } of all) if (isEncrypted(object.kind)) errors.set(file, ENCRYPTED)
 
-  /** Complains of each file that has added nothing to `used`. `wanted` names the kinds that it should have had. */
+  /** Prints an error for each file that has added nothing to `used`. `wanted` names the kinds that it should have had. */
   function areAllUsed(used: readonly Found[], wanted: string): boolean {
     const usedFiles = new Set(used.map(({ file }) => file))
     const useless = files.filter((file) => !usedFiles.has(file) && !postponed.has(file))
@@ -57,7 +57,7 @@ export async function readFiles(
   return { all, areAllUsed }
 }
 
-/** Finds the objects of one kind. Complains and returns undefined if a file is unreadable or has none. */
+/** Finds the objects of one kind. Prints an error and returns undefined if a file is unreadable or has none. */
 export async function readAll(
   options: DefinitionFileOptions,
   files: readonly string[],

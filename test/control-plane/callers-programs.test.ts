@@ -26,8 +26,8 @@ const CALLERS = [
     program: ['./go-client'],
     folder: 'examples/go-client',
     // Above it client-go says on its own account what broke.
-    unknown: /^nobody knows whether it was stored: /m,
-    refused: /^(?!.*nobody knows)/s,
+    unknown: /^the password may have been replaced: /m,
+    refused: /^(?!.*may have been replaced)/s,
   },
   {
     topic: 'python',

@@ -148,7 +148,7 @@ describe('the script by itself', () => {
       const bin = join(page.folder, `answers ${name}`)
       await answering(bin, aggregated.plane.binaries.kubectl, MINT, answer)
       const { code, stderr } = await script(bin)
-      expect([code, stderr]).toEqual([1, expect.stringContaining('no password came of the mint')])
+      expect([code, stderr]).toEqual([1, expect.stringContaining('the mint request returned no password')])
       expect((await admin.get(`${SECRETS}/orders-login`)).data).toEqual(data)
     },
   )

@@ -214,9 +214,9 @@ test('nothing is minted until the old login is drained, and then the rotation re
   expect(pods.counts.refused).toEqual({})
 })
 
-const BEFORE_THE_ENGINE = ['before', /somebody else has written it/] as const
+const BEFORE_THE_ENGINE = ['before', /another client has changed it/] as const
 /** The earlier one tries to log in for a minute. test/unit/docs/rotation.test.ts has that case in memory. */
-const AFTER_THE_ENGINE = ['after', /the engine still refuses web-a/] as const
+const AFTER_THE_ENGINE = ['after', /the engine still rejects web-a/] as const
 const OVERLAPS = sized({ usual: [BEFORE_THE_ENGINE], soak: [BEFORE_THE_ENGINE, AFTER_THE_ENGINE] })
 
 test.each(OVERLAPS)(

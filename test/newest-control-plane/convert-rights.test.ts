@@ -128,7 +128,7 @@ describe('the legacy Secret', () => {
     const more = { ...secret(NAME, 'Opaque'), data: { username: 'd2Vi', password: 'b2xk', more: 'b2xk' } }
     expect(await asJob('PUT', path(), more)).toMatchObject({
       status: 422,
-      message: expect.stringContaining('may add no key'),
+      message: expect.stringContaining('may not add a key'),
     })
     const less = { ...secret(NAME, 'Opaque'), data: { username: 'bmV3' } }
     expect(await asJob('PUT', path(), less)).toMatchObject({ status: 200, data: { username: 'bmV3' } })

@@ -31,7 +31,7 @@ spec:
         object == null ? '' : object.metadata.?annotations['credentials.cozystack.io/origin'].orValue('')
   validations:
     - expression: object != null
-      message: the hook of a conversion deletes nothing
+      message: the hook of a conversion may not delete Secrets
     - expression: >-
         object == null
         || (request.namespace.startsWith('tenant-') && object.metadata.name.endsWith('.account')

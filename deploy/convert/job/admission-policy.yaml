@@ -56,11 +56,11 @@ spec:
     - expression: >-
         request.operation == 'DELETE' || !variables.isAccount || (variables.origin == 'Migrated'
         && (oldObject == null || variables.originBefore in ['NotIssued', 'Migrated']))
-      message: the job of a conversion may write of account Secrets only seeds and what a conversion wrote itself
+      message: the job of a conversion may write only account Secrets that are seeds or that a conversion wrote itself
     - expression: >-
         request.operation != 'UPDATE' || !variables.isFromBefore
         || object.?data.orValue({}).all(key, key in oldObject.?data.orValue({}))
-      message: the job of a conversion may add no key to a Secret
+      message: the job of a conversion may not add a key to a Secret
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -132,7 +132,7 @@ spec:
         variables.specBefore.all(field, field in ['suspend', 'values']
         || variables.spec[?field] == variables.specBefore[?field])
         && variables.spec.all(field, field in ['suspend', 'values'] || field in variables.specBefore)
-      message: the job of a conversion may change nothing of a HelmRelease but suspend and the passwords in its values
+      message: the job of a conversion may change only suspend and the passwords in the values of a HelmRelease
     - expression: >-
         variables.values == variables.valuesBefore
         || (variables.valuesBefore.all(name, name == 'users'
@@ -146,7 +146,7 @@ spec:
         && variables.users[user].all(field, field != 'password' && field in variables.usersBefore[user])
         && variables.usersBefore[user].all(field, field == 'password'
         || variables.users[user][?field] == variables.usersBefore[user][?field])))))
-      message: the job of a conversion may change the values of a HelmRelease only by taking users.*.password out
+      message: the job of a conversion may change the values of a HelmRelease only by removing users.*.password
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -191,7 +191,7 @@ spec:
           exec 3<&0 0<&4 4<&-
           exec mariadb --defaults-extra-file=/dev/fd/3 --user=root --connect-timeout=10 --batch --skip-column-names
         }"""]
-      message: the job of a conversion may run no other command than the client of MariaDB, as it does
+      message: the job of a conversion may run only its own MariaDB client command
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

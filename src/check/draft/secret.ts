@@ -21,7 +21,7 @@ const knowsAll = ({ placeholders }: Draft, paths: readonly string[]): boolean =>
 export const knowsUser = (draft: Draft): boolean =>
   knowsAll(draft, ['data.username', 'stringData.username', annotationPath(USERNAME)])
 
-/** Whether it is known what a mint would store, and where. */
+/** Whether it is known what minting would store, and where. */
 export const knowsStorage = (draft: Draft): boolean =>
   knowsAll(draft, ['type', ...[FORMAT, KEY, HTPASSWD_KEY, TEMPLATE].map(annotationPath)])
 

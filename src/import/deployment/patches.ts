@@ -87,7 +87,7 @@ function patchContainers(
     const variables = changes.flatMap(({ container, place, source }) =>
       container.name === name && place.type === 'variable' ? { name: place.name, source } : [],
     )
-    // A variable can refer only to earlier ones. So the added ones come first, and the others keep their order.
+    // A variable can refer only to earlier ones, so the added ones come first and the others keep their order.
     const positionOf = (variable: { name: string }) =>
       existing?.findIndex((each) => each.name === variable.name) ?? -1
     const env = variables

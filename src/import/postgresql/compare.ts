@@ -160,7 +160,7 @@ async function compareIn(
   })
   const { database } = connection
   const isUnread = !server.openDatabases.includes(database)
-  const unread = `The admin user may not connect to the database ${database}, so only a login could compare its objects.`
+  const unread = `The admin user may not connect to the database ${database}, so only a test login could compare its objects.`
   return {
     differences: [...differences, ...fromCatalog],
     skipped: [...skipped, ...(isUnread ? [unread] : [])],

@@ -33,7 +33,7 @@ export function writeWarnings(
     handover?.isStep === false &&
       `${handover.administrator} is an administrator, so its later tables become readable only at the operator's next resync. Run handover.sql before you give any account access: owner.`,
     blockers.length > 0 &&
-      `handover.sql will stop at ${listOf(blockers)}, which would let the new owner run code as an administrator. It says what to do.`,
+      `handover.sql will stop at ${listOf(blockers)}, which would let the new owner run code as an administrator. Its error message explains what to do.`,
     forced.length > 0 &&
       `Row security is forced on ${listOf(forced)}. Its policies will apply to the application, which may bypass them today. "import verify" reports that.`,
     ...users.map((user) =>
@@ -44,7 +44,7 @@ export function writeWarnings(
   ].filter((warning) => typeof warning === 'string')
 }
 
-/** `definers` are the functions that would fail the user's revoke. Those of a role in `owners` do not. */
+/** `definers` are the functions that would make revoking the user fail. Those of a role in `owners` do not. */
 function describeUser({ name, isAdministrator }: Role, definers: readonly string[]): string | undefined {
   if (isAdministrator)
     return `${name} is an administrator, so no step revokes its password. Change it afterwards, because the application has known it. As owner, the application cannot create roles or most extensions.`

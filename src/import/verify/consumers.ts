@@ -75,7 +75,7 @@ function findProblems(state: State, application: ApplicationState, workload: Wor
   )
   if (oldPods.length > 0) {
     const isTransient = oldPods.every(isLeaving)
-    const advice = isTransient ? 'Wait until they have ended.' : adviseOnOldPods(workload)
+    const advice = isTransient ? 'Wait until they have terminated.' : adviseOnOldPods(workload)
     const message = `These pods of ${title} started with the old credentials: ${listOf(oldPods.map(({ name }) => name))}. ${advice}`
     findings.push({ id: `rollout:${title}`, message, isTransient })
   } else if (workload.isRollingOut) {

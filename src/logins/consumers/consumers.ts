@@ -44,7 +44,7 @@ export interface Consumer {
   readonly isScaledToZero?: boolean
   /** It still has pods from an earlier template. */
   readonly isRollingOut?: boolean
-  /** A Deployment whose new pods have not become ready within its deadline. */
+  /** A Deployment whose new pods have not become ready within its progress deadline. */
   readonly hasFailedRollout?: boolean
   readonly restartBlocker?: RestartBlocker | undefined
   /** Why the API server rejects the restart. */
@@ -76,7 +76,7 @@ export const isArgoRollout = ({ kind }: Consumer): boolean => kind === 'rollout'
 export const isReadyPod = ({ hasStarted, unreadySince }: Consumer): boolean =>
   hasStarted === true && unreadySince === undefined
 
-/** Each run of a Job starts with the current password, and ends by itself. */
+/** Each run of a Job starts with the current password and terminates on its own. */
 export const isBatch = ({ kind, controller }: Consumer): boolean =>
   kind === 'job' || kind === 'cronjob' || controller?.startsWith('job/') === true
 

@@ -18,7 +18,7 @@ import { createSurvey, fitsAll, largest, MAX_MIB } from './survey.ts'
 export interface ConsumerListOptions {
   /** The Secrets of all Logins in a namespace, so that one Login can reuse the lists that another has requested. */
   readonly secretsIn?: (namespace: string) => readonly string[]
-  /** Ends the watches. Without it, there are none. */
+  /** Stops the watches. Without it, there are none. */
   readonly signal?: AbortSignal
   readonly now?: () => number
 }
@@ -36,7 +36,10 @@ export function createConsumerLists(
   const surveysOf = (rounds: Iterable<Round>) => [...rounds].map(({ survey }) => survey)
   const hasRoom = () => fitsAll(surveysOf([...running.values(), ...finished.rounds()]))
 
-  /** Finished lists go first, because they can be read again. Then the namespace that takes the most loses a Secret. */
+  /**
+   * Evicts finished lists first, because they can be read again, and then a Secret of the namespace that uses the most
+   * memory.
+   */
   function makeRoom(): void {
     for (const namespace of finished.namespaces()) {
       if (hasRoom()) return
@@ -93,8 +96,8 @@ export function createConsumerLists(
 
   return {
     /**
-     * The unfinished pods, the workloads and the CronJobs that name the Secret. The lists are begun after this call, or at
-     * most `maxAgeMs` before it. A revoke relies on that.
+     * The unfinished pods, the workloads and the CronJobs that reference the Secret. The lists start after this call,
+     * or at most `maxAgeMs` before it. Safe revocation depends on that.
      */
     async findConsumers(secret: Name, maxAgeMs = 0): Promise<readonly Consumer[]> {
       const round = findRecent(secret, maxAgeMs) ?? joinNext(secret)

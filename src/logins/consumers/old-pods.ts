@@ -51,7 +51,7 @@ function hasReadNothing(consumer: Consumer, isStatusCurrent: boolean): boolean {
 }
 
 interface Advice {
-  /** False if the wait should end by itself. */
+  /** False if the wait should resolve without intervention. */
   readonly needsPerson: boolean
   readonly text: string
 }

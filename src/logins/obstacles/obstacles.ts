@@ -190,7 +190,7 @@ const findStaleKey: Rule = (consumer, { staleKeys = [] }) => {
 const ADD_ACCOUNT = 'add a second account to spec.credentials.names'
 
 /**
- * With one account, the password of the old pods stops working at the mint. With two, the rotation just waits for them.
+ * With one account, minting invalidates the password of the old pods. With two, the rotation just waits for them.
  */
 const findBlockedRestart: Rule = (consumer, { spec, accounts, passwordKeys, namespace, controllers }) => {
   const cause = describeRestartBlocker(consumer)
@@ -209,7 +209,7 @@ const findBlockedRestart: Rule = (consumer, { spec, accounts, passwordKeys, name
   const hasPods = !consumer.isScaledToZero || controllers.has(kubectlName(consumer))
   const keepsOldPassword =
     hasPods && takesAny(keysAtStart(consumer.uses), passwordKeys) && !consumer.hasReloader
-  // Knative ends idle pods, and another controller may watch the Secret.
+  // Knative terminates idle pods, and another controller may watch the Secret.
   const mayEndByItself = restartBlocker === 'Knative' || restartBlocker === 'foreign'
   return {
     reason,

@@ -60,7 +60,8 @@ function judgeNextRotation(
     }
   const more = others.length > 0 ? `. "mintonce doctor" lists ${others.length} more` : ''
   const { reason, blocks, message } = worst
-  // No workload has come through a rotation that is still under way. The warning that let it start stays until it ends.
+  // A rotation in progress proves nothing about the workloads yet. The warning that let it start stays until it
+  // finishes.
   const earlier = findCondition(observed.login, type)
   const staysWarning = isUnfinished(last) && earlier?.status === 'Unknown' && earlier.reason === reason
   return blocks && !staysWarning
@@ -110,7 +111,7 @@ function judgeLastRotation(
   }
 }
 
-/** The revoke of the old account, or else the delivery. */
+/** When the old account was revoked, or else the time of the delivery. */
 export function findEndOfOldPassword({ login, accounts }: ObservedState, last: Delivery): number {
   const revokes = listedAccounts(login, accounts)
     .filter(({ origin }) => origin === 'Revoked')

@@ -50,10 +50,10 @@ function hasTakenPart(workload: Consumer, login: Login, last: Delivery): boolean
   return workload.createdAt < Date.parse(last.at)
 }
 
-/** Whether only the other user had a password before the active one's mint, and has lost it since. */
+/** Whether only the other user had a password before the active one was minted, and has lost it since. */
 function hasTakenOverFrom(active: LoginAccount, other: LoginAccount): boolean {
   const [mint, beforeMint] = active.history
-  // Two mints in a row are a repair, or a rotation that was given up.
+  // Two consecutive mint operations indicate a repair or an abandoned rotation.
   if (!mint || beforeMint?.operation === 'Mint' || other.username === active.username) return false
   return other.history.some((revoke, index) => {
     const earlier = other.history[index + 1]

@@ -49,7 +49,7 @@ export function deliverNewPassword(
     minted.isListed &&
     !hasBetterAccount(observed, { account: minted, cause, last })
   ) {
-    // With one account, the mint has invalidated the password in the Secret, so by now every delivery looks like a
+    // With one account, minting has invalidated the password in the Secret, so by now every delivery looks like a
     // repair.
     const next = { account: minted, cause: held.cause ?? cause, last }
     return (

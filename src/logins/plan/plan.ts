@@ -59,7 +59,10 @@ function checkDelivery({ secret, accounts }: ObservedState, last: Delivery): Int
   return credentials && holds(active, last) ? { last, secret, credentials, active } : undefined
 }
 
-/** An edit of `spec.secret`, or of the account's address or CA, needs no mint: the Secret is rendered again from the password that it holds. */
+/**
+ * A change to `spec.secret`, or to the address or CA of the account, only renders the Secret again with its current
+ * password.
+ */
 function renderEdits(
   { login, hasRendered }: ObservedState,
   { last, secret, credentials, active }: IntactDelivery,

@@ -13,7 +13,7 @@ function findUnissued({ login, accounts }: ObservedState, except: Name | undefin
   return except ? unissued.filter((account) => fullName(account) !== fullName(except)) : unissued
 }
 
-/** Nobody can be using a password that the file does not have. A revoke of the active account would stop the Login. */
+/** No client can be using a password that is not in the file. Revoking the active account would stop the Login. */
 export function primeFile(observed: ObservedState, active: Name | undefined): LoginStep | undefined {
   const account = findUnissued(observed, active).find(({ inFile }) => inFile)
   return account && { do: 'prime', account }

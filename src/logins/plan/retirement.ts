@@ -1,4 +1,4 @@
-/** The second half of a rotation: restart the workloads, wait for the old pods to end, and revoke the old passwords. */
+/** The second half of a rotation: restart the workloads, wait for the old pods to terminate, and revoke the old passwords. */
 import { toTimestamp } from '../../core/text.ts'
 import { holds, type LoginAccount, toPasswordRef } from '../accounts.ts'
 import { type Consumer, isArgoRollout, isPod, isRestartable, kubectlName } from '../consumers/consumers.ts'
@@ -106,7 +106,7 @@ function revokeOldPassword(observed: ObservedState, intact: IntactDelivery): Log
   return unrevoked.some(({ isListed }) => isListed) ? awaitAccounts(observed) : undefined
 }
 
-/** Waits until the engine has applied each revoke. */
+/** Waits until the engine has applied each revocation. */
 function awaitRevokes({ accounts }: ObservedState, { last }: IntactDelivery): LoginStep | undefined {
   for (const password of last.retiring) {
     const account = accounts.get(fullName(password))

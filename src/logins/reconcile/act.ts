@@ -126,7 +126,7 @@ async function finish(context: Context, { secret, spared }: Step<'finish'>): Pro
 /** The mint service checks `deliverTo` again when it writes. It is empty only with `--consent rbac`. */
 const guards = ({ preconditions, deliverTo }: LoginAccount) => ({ preconditions, deliverTo })
 
-/** The API server finds the Secret invalid or too large, so another try would fail too. */
+/** The API server rejected the Secret as invalid or too large, so a retry would also fail. */
 export class SecretRejected extends Error {
   readonly state: State
 

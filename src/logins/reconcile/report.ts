@@ -85,7 +85,7 @@ export async function report(
   const last = lastDelivery(login, secret)
   const active = last && accounts?.get(fullName(last))
   const isLive = active?.consents && active.origin === 'Minted'
-  // After a revoke, keep the old observedRequest, so that a new request still differs from it.
+  // After a revocation, keep the old observedRequest, so that a new request still differs from it.
   const request = last && (isLive ? rotationRequest(login) : requestBeforeRevoke(login, last))
   const delivering = keepDelivering(login, last, accounts)
   const status = nextStatus(login, current, { last, delivering, request, findings, now: services.now() })
@@ -96,7 +96,7 @@ export async function report(
   return status
 }
 
-/** A reason gets an Event when it appears, unless it needs nobody's attention. */
+/** Emits an Event when a reason first appears, unless it requires no attention. */
 function findEvents(
   before: Login,
   current: State,
@@ -140,7 +140,7 @@ export async function reportFailure(
   return failed
 }
 
-/** Logs a step, and makes its Event. */
+/** Logs a step and emits its Event. */
 export async function announce(services: LoginServices, login: Login, content: EventContent): Promise<void> {
   const { namespace, name, uid } = login.metadata
   services.log(content.isWarning ? 'warn' : 'info', 'login', {

@@ -1,6 +1,6 @@
 /**
- * When a rollout may be judged from watches, and needs no new lists. A watch can be behind. That does no harm while it
- * shows an old pod, because the rotation then waits. But a revoke needs proof that no old pod is missing.
+ * Decides when watches are sufficient to evaluate a rollout without new lists. A watch can lag. That is harmless while
+ * it shows an old pod, because the rotation then waits, but revoking requires proof that no old pod was missed.
  */
 import { sleep } from '../../core/time-limit.ts'
 import type { Cluster } from '../cluster.ts'
@@ -29,7 +29,7 @@ export async function findRolloutConsumers(
   const watched = await awaitOwnRestarts(cluster, observed, memory)
   if (!watched) return undefined
 
-  // This comes before the restarts, so the end of an old pod takes the watch past this version.
+  // This comes before the restarts, so the termination of an old pod takes the watch past this version.
   if (memory.podsAfterDelivery?.id !== last.id)
     memory.podsAfterDelivery = {
       id: last.id,

@@ -21,7 +21,7 @@ export interface Memory {
   held?: ObservedState['held']
   /** What `quietMs` is about, and since when it has been so. */
   quiet?: { readonly fingerprint: string; readonly since: number }
-  /** Mints since the last rotation that was asked for. */
+  /** The passwords minted since the last requested rotation. */
   mints?: { readonly count: number; readonly at: number } | undefined
   /** The workloads restarted for the current password. An operator that undoes the restart must not start a fight. */
   restarted?: {

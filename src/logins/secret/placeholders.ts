@@ -42,7 +42,7 @@ export function fill(
   return template.replace(PLACEHOLDER, (_, name: string) => encode(name, values[name] ?? ''))
 }
 
-/** So that a value cannot change the structure of a URI. `{rawUsername}` is for files whose readers decode nothing. */
+/** Prevents a value from changing the structure of a URI. `{rawUsername}` is for file formats without percent-encoding. */
 function encode(name: string, value: string): string {
   if (name === 'rawUsername') return value
   const isIpv6 = name === 'host' && value.includes(':')
