@@ -19,7 +19,7 @@ type Users = readonly (string | undefined)[]
 
 type Finding = Pick<Reference, 'problem' | 'warning'>
 
-/** `guesses` are the warnings of a mint, which sees only the Secret. */
+/** `guesses` are the warnings of the mint service, which sees only the Secret. */
 export function compareWithOperators(
   account: DeclaredSecret,
   input: Input,
@@ -61,7 +61,7 @@ export function compareWithOperators(
   }
 }
 
-/** The fields that name the account's Secret, with what their operators say about this account. */
+/** The fields that reference the account Secret, with the findings of their engines for this account. */
 function findReferences(account: DeclaredSecret, input: Input): readonly Located[] {
   const { secret } = account
   return input.references(secret.metadata.name, readNamespace(secret)).flatMap((reference) => {
@@ -138,13 +138,13 @@ function findHints(account: DeclaredSecret, input: Input): readonly Sentence[] {
   ]
 }
 
-/** An "ok" says nothing about a kind that `src/engines` does not know. */
+/** An "ok" result does not cover kinds that `src/engines` does not know. */
 export function describeUnknownReaders(secret: Secret, input: Input): Sentence {
   const readers = input.unknownReaders(secret.metadata.name, readNamespace(secret), FEW)
   const names = readers.map(({ kind, name, apiVersion }) => `${kind} ${JSON.stringify(name)} (${apiVersion})`)
   return (
     names.length > 0 &&
-    `not checked against ${names.join(' and ')}, whose kind mintonce does not know: test that a mint and a revoke take effect`
+    `not checked against ${names.join(' and ')}, whose kind mintonce does not know: test that minting and revoking take effect`
   )
 }
 
@@ -161,7 +161,7 @@ function compareClient(
     return {
       warning:
         isMissing &&
-        `reads the key ${JSON.stringify(key)}, which the Secret lacks: a mint writes ${account.key}`,
+        `reads the key ${JSON.stringify(key)}, which the Secret lacks: minting writes ${account.key}`,
     }
   }
   if (account.isTemplated && (key === undefined || optional))

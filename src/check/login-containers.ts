@@ -7,7 +7,7 @@ import type { LoginManifest } from './login-manifest.ts'
 import { describeSavedPassword } from './saved-passwords.ts'
 import { entriesAt } from './secret-manifest.ts'
 
-/** `mayWrite` says whether the Login may put a key into its Secret. */
+/** `mayWrite` returns whether the Login may put a key into its Secret. */
 export function warnOfContainers(
   { secretName, namespace }: LoginManifest,
   mayWrite: (key: string) => boolean,
@@ -34,7 +34,7 @@ export function warnOfContainers(
     const repeated = containerInputs?.repeatedVariables.filter(({ secret }) => secret === secretName) ?? []
     return repeated.map(
       ({ variable }) =>
-        `a container of ${kind} ${quote(name)} has the variable ${quote(variable)} twice, which server-side apply refuses: remove one, or patch the chart's own ("A fixed user name" in docs/rotation-problems.md)`,
+        `a container of ${kind} ${quote(name)} has the variable ${quote(variable)} twice, which server-side apply rejects: remove one, or patch the chart's own ("A fixed user name" in docs/rotation-problems.md)`,
     )
   }
 

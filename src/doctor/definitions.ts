@@ -25,13 +25,13 @@ const NOT_CALLED: Webhooks = {
   ask: async () => ({ ok: false, why: 'doctor does not call webhooks' }),
 }
 
-/** Says nothing about a cluster that has neither a definition with accounts nor the Secret of one. */
+/** Reports nothing if the cluster has neither a definition with accounts nor a Secret of such an account. */
 export async function checkDefinitions(
   reader: ClusterReader,
   live: Live,
   namespace: string | undefined,
 ): Promise<readonly Remark[]> {
-  // RBAC denies a list before the API server says that its kind does not exist.
+  // RBAC denies a list before the API server reports that its kind does not exist.
   const served = await reader.path<V1APIResourceList>('/apis/cozystack.io/v1alpha1')
   const isServed = (plural: string) => served?.resources.some(({ name }) => name === plural)
   const listed = isServed('applicationdefinitions')
@@ -75,7 +75,7 @@ function describeLostBlock(kind: string, secrets: readonly StoredSecret[]): Rema
   const others = secrets.length > 1 ? ` and ${secrets.length - 1} more` : ''
   return warning(
     `kind ${kind}`,
-    `no ApplicationDefinition declares its accounts, so a mint gets 404 for Secret ${namespace}/${name}${others}. An upgrade of the platform removes spec.credentials`,
+    `no ApplicationDefinition declares its accounts, so minting fails with 404 for Secret ${namespace}/${name}${others}. An upgrade of the platform removes spec.credentials`,
     `put the block, as JSON, into the definition's annotation ${DEFINITION_ANNOTATION}, which an upgrade keeps (docs/cozystack.md)`,
   )
 }

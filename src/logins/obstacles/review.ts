@@ -56,11 +56,12 @@ function judgeNextRotation(
       type,
       status: 'True',
       reason: 'NoObstacle',
-      message: 'the helper sees no obstacle to a rotation',
+      message: 'the Login controller found nothing that would block a rotation',
     }
   const more = others.length > 0 ? `. "mintonce doctor" lists ${others.length} more` : ''
   const { reason, blocks, message } = worst
-  // No workload has come through a rotation that is still under way. The warning that let it start stays until it ends.
+  // A rotation in progress proves nothing about the workloads yet. The warning that let it start stays until it
+  // finishes.
   const earlier = findCondition(observed.login, type)
   const staysWarning = isUnfinished(last) && earlier?.status === 'Unknown' && earlier.reason === reason
   return blocks && !staysWarning
@@ -106,11 +107,11 @@ function judgeLastRotation(
     type: 'Degraded',
     status: 'True',
     reason: 'UnreadyAfterRotation',
-    message: `${workload}${more} has had no ready pod since the rotation: see "${logs}". If it cannot log in, restart it. If it has saved the old user name or password, first replace them with those in Secret ${secretName(observed.login)}`,
+    message: `${workload}${more} has had no ready pod since the rotation: see "${logs}". If it cannot log in, restart it. If it has saved the old username or password, first replace them with those in Secret ${secretName(observed.login)}`,
   }
 }
 
-/** The revoke of the old account, or else the delivery. */
+/** When the old account was revoked, or else the time of the delivery. */
 export function findEndOfOldPassword({ login, accounts }: ObservedState, last: Delivery): number {
   const revokes = listedAccounts(login, accounts)
     .filter(({ origin }) => origin === 'Revoked')

@@ -49,7 +49,7 @@ export function deliverNewPassword(
     minted.isListed &&
     !hasBetterAccount(observed, { account: minted, cause, last })
   ) {
-    // With one account, the mint has invalidated the password in the Secret, so by now every delivery looks like a
+    // With one account, minting has invalidated the password in the Secret, so by now every delivery looks like a
     // repair.
     const next = { account: minted, cause: held.cause ?? cause, last }
     return (
@@ -172,7 +172,7 @@ function awaitOtherClaim({
   const claim = findClaim(login, secret)
   const isClaimedByOther = claim !== undefined && claim.helper !== controllerId
   if (!isClaimedByOther || quietMs >= GRACE_MS) return undefined
-  return rest('WaitingForHelper', 'another helper has begun a delivery', { until: now + GRACE_MS - quietMs })
+  return rest('WaitingForHelper', 'another instance of the Login controller has started a delivery', { until: now + GRACE_MS - quietMs })
 }
 
 function backOff({ now, mayMintAt }: ObservedState, { account }: NextDelivery): LoginStep | undefined {
