@@ -9,12 +9,12 @@ import { sharedSecret } from './shared-secret.ts'
 import { workerConfig } from './worker-config.ts'
 import { findWranglerRegistry } from './wrangler-registry.ts'
 
-const HELP = `The service binding KUBE for "npx wrangler dev", until interrupted
+const HELP = `Provides the service binding KUBE for "npx wrangler dev", until interrupted
 
   npm run dev:kube
       uses the sandbox (the same as --sandbox)
   npm run dev:kube -- [--kubeconfig PATH] [--context NAME]
-      uses that cluster, with your own rights
+      uses that cluster, with your own permissions
 `
 
 /** Matches `service = "kube"` in wrangler.toml. */

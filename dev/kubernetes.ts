@@ -4,6 +4,7 @@ import type { Fetch } from '../src/core/deps.ts'
 import type { NamedCluster } from '../src/local-server/dev.ts'
 import { openExample } from '../src/local-server/example.ts'
 import { createDeps } from '../src/node/command-services.ts'
+import { quickStartObjects } from '../src/sandbox/quick-start.ts'
 import { orBadGateway } from './kube-binding.ts'
 import type { Options } from './options.ts'
 
@@ -22,7 +23,12 @@ export async function openKubernetes(
 ): Promise<Opened> {
   if (options.is === 'sandbox') {
     const { audiences } = config
-    const { kube } = await openExample({ deps: createDeps(config), rolesFolder: ROLES, audiences })
+    const { kube } = await openExample({
+      deps: createDeps(config),
+      rolesFolder: ROLES,
+      audiences,
+      moreObjects: quickStartObjects(),
+    })
     return { fetch: kube, cluster: undefined }
   }
   const cluster = await openCluster(options.cluster)

@@ -15,14 +15,14 @@ import { parseOptions } from './options.ts'
 import { run } from './run.ts'
 import { ISOLATED, workerConfig } from './worker-config.ts'
 
-const HELP = `The worker in workerd (Miniflare), in front of a Kubernetes API, until interrupted
+const HELP = `Runs the worker in workerd (Miniflare), in front of a Kubernetes API, until interrupted
 
   npm run dev:worker
       uses the sandbox (the same as --sandbox)
   npm run dev:worker -- [--kubeconfig PATH] [--context NAME]
-      uses that cluster, with your own rights
+      uses that cluster, with your own permissions
 
-It reads PORT, MINTONCE_LISTEN_ADDRESS and the settings that a worker has: see docs/worker.md.
+It reads PORT, MINTONCE_LISTEN_ADDRESS and the worker's settings: see docs/worker.md.
 `
 
 run(async (started) => {
@@ -54,7 +54,7 @@ run(async (started) => {
   const { group, audiences } = config
   process.stdout.write('src/worker.ts, bundled, in workerd.\n')
   process.stdout.write(`${invitationOf({ origin, group, audiences, cluster })}\n`)
-  // Ctrl-C also reaches workerd, and can end it during this probe.
+  // Ctrl-C also reaches workerd, and can stop it during this probe.
   await warnUnlessReady(origin, complain).catch(() => undefined)
   if ((process.env.MINTONCE_EXPIRY || 'tick') === 'tick') void tickEveryFewSeconds(miniflare)
 })

@@ -11,7 +11,7 @@ export function whyNotListening(error: unknown, where: string, setting = 'PORT')
   return `cannot listen on ${where}: ${String(code ?? error)}`
 }
 
-/** Where `serving` is reached from this machine. */
+/** The origin at which this machine can reach the server. */
 export function originOf({ address, port }: Pick<Serving, 'address' | 'port'>): string {
   const host = address === '0.0.0.0' || address === '::' ? 'localhost' : address
   return `http://${host.includes(':') ? `[${host}]` : host}:${port}`

@@ -12,13 +12,27 @@ import { type App, serve } from '../node/server.ts'
 import { openTls } from '../node/tls.ts'
 import { originOf, whyNotListening } from './address.ts'
 
-/** Serves the app, over HTTPS if a certificate is configured. `addWebUi` puts the sandbox's web UI in front of it. */
-export async function listen(config: Config, kube: Send, addWebUi?: (app: App) => App) {
+/**
+ * The API group of the sandbox's examples. Next to the default group, the sandbox serves the group of the standard
+ * installation, which the manual and the kubectl plugins use.
+ */
+export const sandboxGroupOf = ({ group }: Config): string =>
+  group === 'core.cozystack.io' ? 'credentials.cozystack.io' : group
+
+interface ListenOptions {
+  /** Puts the sandbox's web UI in front of the API. */
+  readonly addWebUi?: ((app: App) => App) | undefined
+  /** Served in addition to the configured API group. `/apis` and `/openapi` do not list it. */
+  readonly extraGroup?: string
+}
+
+/** Serves the app, over HTTPS if a certificate is configured. */
+export async function listen(config: Config, kube: Send, { addWebUi, extraGroup }: ListenOptions = {}) {
   const { group, port, listenAddress: address = '127.0.0.1' } = config
   const { now, log } = createDeps(config)
   const tls = config.tls && (await openTls({ ...config.tls, clientAuthority: () => undefined, now, log }))
   const services = servicesFor(config, kube)
-  const api = createApp(services)
+  const api = createApi(services, extraGroup)
   const app = addWebUi?.(api) ?? (await withWebUiIfOn(api, config, log))
   const serving = await serve({ app, group, port, address, drainMs: 0, log, tls }).catch((cause: unknown) => {
     throw new Error(whyNotListening(cause, `${address}:${port}`), { cause })
@@ -31,7 +45,19 @@ export async function listen(config: Config, kube: Send, addWebUi?: (app: App) =
   return { origin: originOf(serving).replace('http:', tls ? 'https:' : 'http:'), stop }
 }
 
-/** Only a warning: an unreachable cluster may come back. */
+function createApi(services: ReturnType<typeof servicesFor>, extraGroup = services.group): App {
+  const main = createApp(services)
+  if (extraGroup === services.group) return main
+  const extra = createApp({ ...services, group: extraGroup })
+  return {
+    fetch(request, bindings) {
+      const isExtra = `${new URL(request.url).pathname}/`.startsWith(`/apis/${extraGroup}/`)
+      return (isExtra ? extra : main).fetch(request, bindings)
+    },
+  }
+}
+
+/** This is only a warning, because an unreachable cluster can recover. */
 export async function warnUnlessReady(origin: string, complain: (text: string) => void): Promise<void> {
   // This process is probing its own port, and sends no credentials.
   const answer = await createHttpsClient(origin, { rejectUnauthorized: false }).fetch(
@@ -42,7 +68,7 @@ export async function warnUnlessReady(origin: string, complain: (text: string) =
 }
 
 export interface NamedCluster {
-  /** Undefined for kubectl's own file. */
+  /** Undefined for the default kubeconfig. */
   readonly path: string | undefined
   readonly context: string
   readonly server: string
@@ -62,17 +88,17 @@ export function invitationOf({ origin, group, audiences, cluster }: Invitation):
   const api = (namespace: string) => `${origin}/apis/${group}/v1alpha1/namespaces/${namespace}/credentials`
   if (cluster === undefined) {
     return [
-      `The sandbox is served on ${origin}. It protects nothing: its tokens are fixed.`,
-      `Open the page at ${origin}/ui/, or call the API:`,
+      `The sandbox is served on ${origin}. It is not secure, because its tokens are fixed.`,
+      `Open the web UI at ${origin}/ui/, or call the API:`,
       '',
-      `API=${api('tenant-acme')}`,
-      ...callsOf('tenant-admin', 'postgres-orders.web'),
+      `API=${api('db')}`,
+      ...callsOf('tenant-admin', 'orders.web'),
       '',
-      'Other credentials: orders.web, postgres-orders.report, mariadb-shop.app, clickhouse-events.etl, redis-cache.default',
-      'Other tokens: tenant-viewer (read-only), pipeline (a ServiceAccount that may mint), stranger (no permissions)',
-      'Except for orders.web, a credential is listed only after its first mint.',
+      'Other credentials: orders.web-a, orders.web-b, orders.analysts (a team)',
+      'Other tokens: tenant-viewer (read-only), pipeline (a ServiceAccount that can mint), stranger (no permissions)',
+      'Cozystack example, in the namespace tenant-acme (listed once minted): postgres-orders.web, postgres-orders.report, mariadb-shop.app, clickhouse-events.etl, redis-cache.default',
       'To use kubectl, see "Try it without a cluster" in docs/kubectl.md.',
-      ...(origin.startsWith('https:') ? ['Give curl the CA of your certificate with --cacert.'] : []),
+      ...(origin.startsWith('https:') ? ['Pass the CA of your certificate to curl with --cacert.'] : []),
       '',
     ].join('\n')
   }
@@ -80,8 +106,8 @@ export function invitationOf({ origin, group, audiences, cluster }: Invitation):
   const rule = { apiGroups: [group], resources: ['credentials'], verbs: ['get', 'list'] }
   const mint = { ...rule, resources: ['credentials/mint', 'credentials/revoke'], verbs: ['create'] }
   return [
-    `Served on ${origin}: context ${cluster.context} (${cluster.server}), with the rights of that context.`,
-    'These commands create a ServiceAccount that may mint in one namespace, and use the Secret $NAME.account:',
+    `Served on ${origin}: context ${cluster.context} (${cluster.server}), with the permissions of that context.`,
+    'These commands create a ServiceAccount that can mint in one namespace. They require the Secret $NAME.account:',
     '',
     `NAMESPACE=${shellWord(cluster.namespace)} NAME=orders.web`,
     `kube() { kubectl${file} --context ${shellWord(cluster.context)} -n "$NAMESPACE" "$@"; }`,

@@ -8,7 +8,7 @@ import { text } from '../handlers/answer.ts'
 import { redirect } from '../handlers/web-ui.ts'
 import type { App } from '../node/server.ts'
 
-/** Any port, so that `ssh -L` works. A page that points its own name at 127.0.0.1 still sends that name. */
+/** Any port, so that `ssh -L` works. A site that resolves its hostname to 127.0.0.1 still sends that hostname. */
 const LOOPBACK_HOST = /^(127\.0\.0\.1|localhost)(:\d+)?$/
 
 const newSecret = (): string => randomBytes(24).toString('base64url')
@@ -30,7 +30,7 @@ export function createGate(app: App) {
       return redirect(uiPath)
     }
     if (!(await isOneOf([secret], first)))
-      return text('Open the address that mintonce ui has printed. It changes with each start.\n', 403)
+      return text('Open the URL that mintonce ui printed. It changes on every start.\n', 403)
     url.pathname = `/${rest.join('/')}`
     const { method, headers, signal } = request
     return app.fetch(new Request(url, { method, headers, signal }), bindings)
@@ -38,7 +38,7 @@ export function createGate(app: App) {
   return {
     fetch,
     uiPath,
-    /** Leads to the web UI, once. It is for the browser's command line, which other users can read. */
+    /** A single-use redirect to the web UI, for the browser's command line, which other users can read. */
     ticketPath: `/${ticket}`,
   }
 }

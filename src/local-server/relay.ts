@@ -21,11 +21,11 @@ export function createRelay(cluster: Fetch, group: string): App {
       const { pathname, searchParams } = new URL(request.url)
       const hasKnownQuery = [...searchParams.keys()].every((name) => PARAMETERS.includes(name))
       if (!isAllowed(request.method, pathname) || !hasKnownQuery)
-        return forbid('mintonce ui passes on only the calls that its page makes')
+        return forbid('mintonce ui forwards only the requests that the web UI needs')
       const body = await readBody(request, bindings)
-      if (body === undefined) return forbid(`the body broke off, or is larger than ${MAX_BODY_BYTES} bytes`)
+      if (body === undefined) return forbid(`the body is incomplete or larger than ${MAX_BODY_BYTES} bytes`)
 
-      // None of the browser's headers is passed on: they could ask for impersonation.
+      // The browser's headers are not forwarded, because they could request impersonation.
       const headers = {
         Accept: 'application/json',
         'Content-Type': 'application/json',
@@ -64,14 +64,14 @@ function passBack({ status, headers, body }: Response): Response {
   })
 }
 
-/** The failure codes tell the web UI whether a mint may have been stored. */
+/** The failure codes tell the web UI whether the password may have changed. */
 function explainSilence(error: unknown): Response {
   const code = codeOf(error) ?? 'no reason'
   if (code === 'NO_CREDENTIALS')
     return statusResponse({
       code: 401,
       reason: 'Unauthorized',
-      message: 'logging in has failed: the terminal says why',
+      message: 'authentication to the cluster failed: see the terminal for details',
     })
   return statusResponse({
     code: 502,

@@ -14,6 +14,7 @@ import { KUBE_ORIGIN, sendOver } from '../k8s/send.ts'
 import { createDeps } from '../node/command-services.ts'
 import type { App } from '../node/server.ts'
 import { exampleMintService, exampleUsers } from '../sandbox/example.ts'
+import { DB, quickStartObjects } from '../sandbox/quick-start.ts'
 import type { Sandbox } from '../sandbox/sandbox.ts'
 import {
   AUTHORS,
@@ -38,17 +39,16 @@ const SANDBOX_WEB_UI: Omit<WebUiSettings, 'group'> = {
       { token: 'tenant-viewer', label: 'victor, who may only read' },
       { token: analyst.token, label: 'ana, who has only orders.ana' },
       { token: member.token, label: 'mia, who is in the team orders.analysts' },
-      { token: 'stranger', label: 'mallory, who has no rights' },
+      { token: 'stranger', label: 'mallory, who has no permissions' },
     ],
   },
 }
 
-const SECRETS = `/api/v1/namespaces/${SHOP}/secrets`
-const ACCOUNT_SETS = `/apis/${DELIVERY_API}/namespaces/${SHOP}/accountsets`
-/** Slow enough to see the mark turn green. */
+const secretsIn = (namespace: string) => `/api/v1/namespaces/${namespace}/secrets`
+/** Long enough for a user to see the status change in the web UI. */
 const OPERATOR_PAUSE_MS = 1500
 
-/** The example tenant and the showcase, with the mint service's connection to the sandbox and the web UI to put in front of it. */
+/** Starts the sandbox with all examples. Returns a connection for the mint service, and a wrapper that adds the web UI. */
 export async function openShowcase(config: Config, rolesFolder: URL) {
   const { group, audiences } = config
   const deps = createDeps(config)
@@ -56,20 +56,23 @@ export async function openShowcase(config: Config, rolesFolder: URL) {
     deps,
     rolesFolder,
     audiences,
-    moreObjects: showcaseObjects(deps.now()),
+    moreObjects: [...quickStartObjects(), ...showcaseObjects(deps.now())],
   })
   for (const user of [analyst, member]) sandbox.addToken(user.token, { ...user, audiences })
   await replayPast(sandbox, deps)
-  for (const [name, edit] of Object.entries(OUTSIDE_EDITS)) await patch(sandbox, `${SECRETS}/${name}`, edit)
-  await playOperator(sandbox)
-  setInterval(playOperator, OPERATOR_PAUSE_MS, sandbox).unref()
+  for (const [name, edit] of Object.entries(OUTSIDE_EDITS))
+    await patch(sandbox, `${secretsIn(SHOP)}/${name}`, edit)
+  for (const namespace of [DB, SHOP]) {
+    await playOperator(sandbox, namespace)
+    setInterval(playOperator, OPERATOR_PAUSE_MS, sandbox, namespace).unref()
+  }
   return {
     send: sendOver(sandbox.kube),
     addWebUi: (app: App) => withWebUi(withDelivery(app, sandbox), { group, ...SANDBOX_WEB_UI }, deps.log),
   }
 }
 
-/** Real mints and revokes, by a function whose clock is set back. */
+/** Creates the history by sending real requests to a mint service whose clock is set back. */
 async function replayPast(sandbox: Sandbox, deps: Deps): Promise<void> {
   const config = await readConfig({})
   const kube = sendOver(sandbox.fetchAs(exampleMintService))
@@ -90,9 +93,9 @@ async function replayPast(sandbox: Sandbox, deps: Deps): Promise<void> {
 }
 
 /** There is no database. This reports each Secret as applied, unless its server is meant to be down. */
-async function playOperator(sandbox: Sandbox): Promise<void> {
+async function playOperator(sandbox: Sandbox, namespace: string): Promise<void> {
   const listed = await sandbox.admin(
-    new Request(`${KUBE_ORIGIN}${SECRETS}?labelSelector=${ACCOUNT_SET_LABEL}`),
+    new Request(`${KUBE_ORIGIN}${secretsIn(namespace)}?labelSelector=${ACCOUNT_SET_LABEL}`),
   )
   const { items } = (await listed.json()) as { readonly items: readonly StoredSecret[] }
   for (const [set, secrets] of Map.groupBy(
@@ -125,7 +128,9 @@ async function playOperator(sandbox: Sandbox): Promise<void> {
       otherUsers,
       conditions: [{ type: 'Ready', ...ready }],
     }
-    await patch(sandbox, `${ACCOUNT_SETS}/${set}/status`, { status })
+    await patch(sandbox, `/apis/${DELIVERY_API}/namespaces/${namespace}/accountsets/${set}/status`, {
+      status,
+    })
   }
 }
 

@@ -12,7 +12,7 @@ import { createGate } from './gate.ts'
 import { createRelay } from './relay.ts'
 
 interface UiOptions {
-  /** The name of the kubeconfig's context, and calls as its user. */
+  /** The name of the kubeconfig context. `fetch` authenticates as its user. */
   readonly context: string
   readonly fetch: Fetch
   /** Undefined opens all namespaces. */
@@ -39,8 +39,8 @@ export async function serveUi(options: UiOptions): Promise<void> {
   )
 
   const origin = originOf(serving)
-  print(`The page for the context ${visible(context)} is at\n\n  ${origin}${gate.uiPath}\n`)
-  print('Whoever has this address can mint as you from this machine. Press Ctrl-C to stop.')
+  print(`The web UI for the context ${visible(context)} is at\n\n  ${origin}${gate.uiPath}\n`)
+  print('Anyone with this URL can mint as you from this machine. Press Ctrl-C to stop.')
   if (options.opensBrowser) openBrowser(`${origin}${gate.ticketPath}`, complain)
 }
 
@@ -49,6 +49,6 @@ const OPENERS: Partial<Record<NodeJS.Platform, string>> = { darwin: 'open', win3
 function openBrowser(url: string, complain: UiOptions['complain']): void {
   const opener = OPENERS[platform()] ?? 'xdg-open'
   spawn(opener, [url], { stdio: 'ignore', detached: true })
-    .on('error', () => complain(`cannot run ${opener}: open the address yourself`))
+    .on('error', () => complain(`cannot run ${opener}: open the URL manually`))
     .unref()
 }

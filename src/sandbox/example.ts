@@ -66,7 +66,7 @@ export const exampleSecret = {
   stringData: { username: 'web' },
 } as const
 
-/** What the platform stores when a tenant orders one more application: nothing of it is deployed yet. */
+/** The HelmRelease of an application that a tenant has just ordered, before Flux has deployed it. */
 export function orderedRelease(): object {
   const { status: _, ...ordered } = release('Postgres', 'ledger', { users: { web: {} } })
   return ordered
@@ -80,7 +80,7 @@ const serviceAccount = (within: string, name: string) => ({
 
 const namespace = (name: string) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
 
-/** One for each format: what a platform engineer writes once per engine. */
+/** One ApplicationDefinition per engine, each with a different format. */
 const definitions = (): readonly object[] => [
   definition('Postgres', 'postgreses', {
     format: { kind: 'BuiltIn', name: 'scram-sha-256' },
@@ -144,7 +144,7 @@ function definition(
   }
 }
 
-/** What the platform's own roles let a tenant's administrator do with applications. */
+/** The permissions on applications that the platform grants to a tenant administrator. */
 const applications = () => ({
   apiVersion: 'rbac.authorization.k8s.io/v1',
   kind: 'Role',
@@ -184,7 +184,7 @@ function release(kind: string, name: string, values: object) {
 
 const DEPLOYED_AT = '2026-10-01T08:00:00Z'
 
-/** What Flux reports of a release whose chart was installed. */
+/** The status that Flux reports after it has installed the chart. */
 const deployed = (name: string, chartName: string) => ({
   observedGeneration: 1,
   conditions: ['Ready', 'Released'].map((type) => ({
@@ -210,7 +210,7 @@ const deployed = (name: string, chartName: string) => ({
 })
 
 export const group = (name: string) => ({ apiGroup: 'rbac.authorization.k8s.io', kind: 'Group', name })
-const pipeline = { kind: 'ServiceAccount', name: 'pipeline', namespace: TENANT }
+export const pipeline = { kind: 'ServiceAccount', name: 'pipeline', namespace: TENANT }
 
 export const binding = (
   name: string,

@@ -76,7 +76,7 @@ export function listObjects(
       ? store.list(type, namespace).toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1))
       : snapshots.get(snapshot)
   if (objects === undefined) {
-    // Like kube-apiserver, offer a token for an inconsistent rest of the list.
+    // Like kube-apiserver, offer a token that continues the list at the latest version.
     const metadata = { continue: continueToken(LATEST, from.after) }
     throw new StatusError(410, 'Expired', 'the continue token is too old', { metadata })
   }
@@ -84,7 +84,7 @@ export function listObjects(
     .filter((object) => keyOf(object) > from.after && selects(object))
     .slice(0, limit > 0 ? limit : undefined)
   const last = items[limit - 1]
-  // kube-apiserver does not look whether any remaining object matches, so the next page may be empty.
+  // kube-apiserver does not check whether any remaining object matches, so the next page may be empty.
   const next = last && last !== objects.at(-1) ? continueToken(version, keyOf(last)) : undefined
   if (next) snapshots.set(snapshot, objects)
   for (const old of [...snapshots.keys()].slice(0, -MAX_SNAPSHOTS)) snapshots.delete(old)

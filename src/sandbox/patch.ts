@@ -25,7 +25,7 @@ function jsonPatch(target: unknown, patch: unknown): unknown {
   try {
     return patch.reduce(applyOne, target)
   } catch {
-    // kube-apiserver says neither where nor why.
+    // kube-apiserver reports neither the path nor the cause.
     throw new StatusError(422, 'Invalid', 'the patch does not apply', { details: {} })
   }
 }

@@ -20,7 +20,7 @@ export interface Sandbox {
   readonly addToken: (token: string, user: TokenUser) => void
   /** Runs the garbage collector. A delete also runs it. */
   readonly collect: () => void
-  /** Makes every `continue` token that was handed out answer 410. */
+  /** Expires all `continue` tokens. Requests that use them get 410. */
   readonly expireContinueTokens: () => void
   /** Sets whether the ApplicationDefinition CRD keeps `spec.credentials`, as with the shipped patch. */
   readonly setDefinitionPatched: (patched: boolean) => void

@@ -53,7 +53,7 @@ function route(
   const [, apiVersion, namespace = '', resource = '', name = '', subresource = ''] = PATH.exec(pathname) ?? []
   if (apiVersion === undefined) return undefined
   const verb = verbOf(method, name, query)
-  // For authorisation, a namespace is inside itself.
+  // For authorization, a namespace is inside itself.
   const scope = resource === 'namespaces' ? name : namespace
   enforceRbac(server.store, user, {
     verb,

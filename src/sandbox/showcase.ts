@@ -51,7 +51,7 @@ interface PastWrite {
 
 const toOrders = { deliverTo: 'shop/orders' }
 
-/** What has happened to each account, oldest first. */
+/** The history of each account, oldest first. */
 export const PAST_WRITES: readonly PastWrite[] = [
   { name: 'orders.web-b', verb: 'mint', by: 'loginController', agoMs: 61 * DAY_MS, spec: toOrders },
   { name: 'orders.web-a', verb: 'mint', by: 'loginController', agoMs: 30 * DAY_MS, spec: toOrders },
@@ -94,19 +94,19 @@ export const PAST_WRITES: readonly PastWrite[] = [
   },
 ]
 
-/** What other tools have done to the Secrets afterwards, as merge patches. */
+/** Later changes to the Secrets by other tools, as merge patches. */
 export const OUTSIDE_EDITS: Readonly<Record<string, object>> = {
   'events.etl.account': { stringData: { password: 'f'.repeat(64) } },
   // The expiry scan finds passwords by this label. Without it, the password stays overdue for the web UI to show.
   'orders.contractor.account': { metadata: { labels: { [`${PREFIX}/expires`]: null } } },
 }
 
-/** What the stand-in for the operator reports. An AccountSet that is not listed has no trouble. */
+/** The errors that the simulated operator reports, by AccountSet. Any other AccountSet is healthy. */
 export const OUTAGES: ReadonlyMap<string, string> = new Map([
   ['billing', 'cannot connect to billing.example.org:3306: the connection was refused'],
 ])
 
-/** Who else can get in, as the stand-in for the operator reports it. */
+/** The unmanaged database users that the simulated operator reports, by AccountSet. */
 export const OTHER_USERS: ReadonlyMap<string, readonly string[]> = new Map([
   ['orders', ['backup', 'metabase', 'postgres']],
 ])

@@ -57,7 +57,7 @@ export function createStore({ now, randomBytes }: Pick<Deps, 'now' | 'randomByte
     },
     remove: (type: ResourceType, object: KubeObject) => write(type, object, undefined),
     version: () => version,
-    /** Reports every change after a version, and returns how to stop. Undefined if the version is too old. */
+    /** Reports every change after a version, and returns a function that stops reporting. Undefined if the version is too old. */
     follow(after: number, listener: (change: Change) => void): (() => void) | undefined {
       if (after < version - changes.length) return undefined
       for (const change of changes) if (change.version > after) listener(change)

@@ -11,10 +11,18 @@ interface ExampleTeam {
   readonly set: string
   readonly name: string
   readonly address: string
+  /** True by default. */
+  readonly requiresReason?: boolean
 }
 
-/** A team on PostgreSQL, with `maxTTL: 8h` and `requireReason: true`. */
-export const teamSecret = ({ namespace, set, name, address }: ExampleTeam): object => ({
+/** A team on PostgreSQL, with `maxTTL: 8h`. */
+export const teamSecret = ({
+  namespace,
+  set,
+  name,
+  address,
+  requiresReason = true,
+}: ExampleTeam): object => ({
   apiVersion: 'v1',
   kind: 'Secret',
   metadata: {
@@ -26,7 +34,7 @@ export const teamSecret = ({ namespace, set, name, address }: ExampleTeam): obje
       [`${KEY}team-format`]: 'scram-sha-256',
       [`${KEY}address`]: address,
       [`${KEY}max-ttl`]: '8h',
-      [`${KEY}require-reason`]: 'true',
+      ...(requiresReason && { [`${KEY}require-reason`]: 'true' }),
     },
   },
 })

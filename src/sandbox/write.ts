@@ -15,7 +15,7 @@ import type { Store } from './store.ts'
 import { decode, validateObject } from './validation.ts'
 
 interface Write extends RequestPath {
-  /** Make every check, and store nothing. */
+  /** Run all checks without storing anything. */
   readonly dryRun?: boolean
   /** Write the status subresource. */
   readonly isStatus?: boolean
@@ -120,7 +120,7 @@ function startDeleting(store: Store, type: ResourceType, old: KubeObject): KubeO
   return store.put(type, type === NAMESPACES ? { ...marked, status: { phase: 'Terminating' } } : marked)
 }
 
-/** Does the work of the namespace controller and the garbage collector, until nothing changes any more. */
+/** Does the work of the namespace controller and the garbage collector, until nothing changes. */
 export function collectGarbage(store: Store): void {
   const version = store.version()
   for (const namespace of store.list(NAMESPACES)) {

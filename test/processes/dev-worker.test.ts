@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { answersTo, ended, pasteable, type Served, serveWorker } from '../support/processes/cli.ts'
 import { ROOT } from '../support/root.ts'
+import { QUICK_START_ITEMS } from './quick-start.ts'
 import { refusalOf } from './refusal.ts'
 
 /** Runs `npm run dev:worker -- …` until it ends by itself. */
@@ -29,7 +30,7 @@ describe('dev:worker, by default on the sandbox', () => {
   test('prints lines that list, mint, read and revoke when they are pasted', async () => {
     const answers = await answersTo(pasteable(sandbox.output()))
     expect(answers).toMatchObject([
-      { kind: 'CredentialList', items: [{ metadata: { name: 'orders.web' } }] },
+      { kind: 'CredentialList', items: QUICK_START_ITEMS },
       { kind: 'CredentialRequest', status: { username: 'web', password: expect.stringMatching(/^\w{32}$/) } },
       { kind: 'Credential', status: { password: { origin: 'Minted', by: 'jane@example.org' } } },
       { kind: 'CredentialRequest', status: { username: 'web' } },
@@ -75,7 +76,7 @@ test.each([
 
 test('dev:worker hands the settings of its environment on to the worker', async () => {
   const { origin, output } = await served({ MINTONCE_API_GROUP: 'credentials.cozystack.io' })
-  const path = '/apis/credentials.cozystack.io/v1alpha1/namespaces/tenant-acme/credentials'
+  const path = '/apis/credentials.cozystack.io/v1alpha1/namespaces/db/credentials'
   expect(output()).toContain(`API=${origin}${path}`)
   expect((await fetch(`${origin}${path}`)).status).toBe(401)
 })

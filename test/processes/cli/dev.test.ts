@@ -15,6 +15,7 @@ import {
   serveCommand,
 } from '../../support/processes/cli.ts'
 import { ROOT } from '../../support/root.ts'
+import { QUICK_START_ITEMS } from '../quick-start.ts'
 import { refusalOf } from '../refusal.ts'
 
 const CLUSTER = {
@@ -56,7 +57,7 @@ describe('dev', () => {
   test('prints lines that list, mint, read and revoke when they are pasted', async () => {
     const answers = await answersTo(pasteable(sandbox.output()))
     expect(answers).toMatchObject([
-      { kind: 'CredentialList', items: [{ metadata: { name: 'orders.web' } }] },
+      { kind: 'CredentialList', apiVersion: 'credentials.cozystack.io/v1alpha1', items: QUICK_START_ITEMS },
       { kind: 'CredentialRequest', status: { username: 'web', password: expect.stringMatching(/^\w{32}$/) } },
       { kind: 'Credential', status: { password: { origin: 'Minted', by: 'jane@example.org' } } },
       { kind: 'CredentialRequest', status: { username: 'web' } },
@@ -66,17 +67,27 @@ describe('dev', () => {
 
   test('the credentials and tokens that it prints work as described', async () => {
     const { output, origin } = sandbox
-    const api = `${origin}/apis/core.cozystack.io/v1alpha1/namespaces/tenant-acme/credentials`
-    const mint = async (credential: string, token: string) => {
-      const headers = { Authorization: `Bearer ${token}` }
-      return (await fetch(`${api}/${credential}/mint`, { method: 'POST', headers })).status
+    const examples = [
+      { namespace: 'db', line: /^Other credentials: (.*)/m, count: 3 },
+      { namespace: 'tenant-acme', line: /^Cozystack example.*: (.*)/m, count: 5 },
+    ]
+    for (const { namespace, line, count } of examples) {
+      const names = line.exec(output())?.[1]?.match(/[\w-]+\.[\w-]+/g) ?? []
+      expect(names).toHaveLength(count)
+      for (const group of ['credentials.cozystack.io', 'core.cozystack.io']) {
+        const api = `${origin}/apis/${group}/v1alpha1/namespaces/${namespace}/credentials`
+        const mint = async (name: string, token: string) => {
+          const headers = { Authorization: `Bearer ${token}` }
+          return (await fetch(`${api}/${name}/mint`, { method: 'POST', headers })).status
+        }
+        for (const name of names) {
+          expect(await mint(name, 'tenant-admin'), name).toBe(201)
+          expect(await mint(name, 'pipeline'), name).toBe(201)
+          expect(await mint(name, 'tenant-viewer'), name).toBe(403)
+          expect(await mint(name, 'stranger'), name).toBe(403)
+        }
+      }
     }
-    const credentials = /Other credentials: (.*)/.exec(output())?.[1]?.split(', ') ?? []
-    expect(await Promise.all(credentials.map((credential) => mint(credential, 'pipeline')))).toEqual(
-      Array(5).fill(201),
-    )
-    expect(await mint('postgres-orders.web', 'tenant-viewer')).toBe(403)
-    expect(await mint('postgres-orders.web', 'stranger')).toBe(403)
     for (const token of ['tenant-viewer', 'pipeline', 'stranger']) expect(output()).toContain(`${token} (`)
   })
 
@@ -85,11 +96,12 @@ describe('dev', () => {
   })
 
   test('serves the group and the audience that the environment names', async () => {
-    const { output } = await served([], {
+    const { origin, output } = await served([], {
       MINTONCE_API_GROUP: 'credentials.cozystack.io',
       MINTONCE_AUDIENCES: 'another',
     })
     expect(output()).toContain('/apis/credentials.cozystack.io/v1alpha1/')
+    expect((await fetch(`${origin}/apis/core.cozystack.io/v1alpha1`)).status).toBe(404)
     expect((await runInShell(pasteable(output()))).stdout).toContain('"password":"')
   })
 

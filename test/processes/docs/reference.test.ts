@@ -9,6 +9,7 @@ import { codesIn, keysOf, readPage, readText, rowsOf } from '../../support/pages
 import { answersTo, serveCommand } from '../../support/processes/cli.ts'
 import { ROOT } from '../../support/root.ts'
 import { kubeTable, table } from '../../support/samples/status-rows.ts'
+import { QUICK_START_ITEMS } from '../quick-start.ts'
 
 describe('docs/api.md', () => {
   test('the calls do what the comments above them say', async () => {
@@ -18,7 +19,7 @@ describe('docs/api.md', () => {
     const answers = await answersTo(script)
     expect(answers).toMatchObject([
       { status: { username: 'web', password: expect.stringMatching(/^[A-Za-z0-9]{32}$/) } },
-      { kind: 'CredentialList', items: [{ metadata: { name: 'orders.web' } }] },
+      { kind: 'CredentialList', items: QUICK_START_ITEMS },
       { kind: 'CredentialRequest', status: { username: 'web' } },
       { kind: 'Status', code: 409 },
       { kind: 'CredentialRequest', status: { username: 'web' } },
