@@ -1,7 +1,7 @@
 /** `mintonce dev` and `mintonce ui`: connect `src/local-server` to a cluster or to the sandbox. */
 import { openCluster } from '../../cluster/connect.ts'
 import type { Config } from '../../config/config.ts'
-import { invitationOf, listen, warnUnlessReady } from '../../local-server/dev.ts'
+import { invitationOf, listen, sandboxGroupOf, warnUnlessReady } from '../../local-server/dev.ts'
 import type { DevCommand, UiCommand } from '../flags/local.ts'
 import { complain, exitOnSignal, print, readSettings } from './process.ts'
 
@@ -16,8 +16,9 @@ export async function runDev({ cluster: options }: DevCommand, rolesFolder: URL)
   if (config.frontProxy || config.admission || config.metricsPort !== undefined) {
     complain('dev ignores MINTONCE_FRONT_PROXY, MINTONCE_ADMISSION_PORT and MINTONCE_METRICS_PORT')
   }
-  const { origin } = await listen(config, send, addWebUi)
-  print(invitationOf({ origin, group: config.group, audiences: config.audiences, cluster }))
+  const group = cluster ? config.group : sandboxGroupOf(config)
+  const { origin } = await listen(config, send, { addWebUi, extraGroup: group })
+  print(invitationOf({ origin, group, audiences: config.audiences, cluster }))
   await warnUnlessReady(origin, complain)
 }
 

@@ -144,7 +144,7 @@ const WARNINGS = [
   ['minting or revoking later has no effect', withKey('plaintext', 'GF_SECURITY_ADMIN_PASSWORD')],
   ['change it in Grafana', withKey('plaintext', 'admin-password')],
   ['does not name this Secret', PG, cluster(roles().replace('passwordSecret', 'passwordSecretRef'))],
-  ['which the Secret lacks: a mint writes auth', htpasswd(), deployment(ENV)],
+  ['which the Secret lacks: minting writes auth', htpasswd(), deployment(ENV)],
   [
     'two Secrets that set this password, so "db-app"',
     PG,
