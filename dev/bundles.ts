@@ -7,7 +7,7 @@ import { embedPageFiles } from './web-ui-files.ts'
 /** The bundles that ship. Each is built by itself, and shares no file with another. */
 export type BundleName = 'node' | 'cli' | 'worker' | 'client' | 'plugins'
 
-/** Those in `dist`. `cli` includes the kubectl plug-ins, and `plugins` has only them, for a release's archive. */
+/** Those in `dist`. `cli` includes the kubectl plugins, and `plugins` has only them, for a release's archive. */
 export const BUNDLES: readonly BundleName[] = ['node', 'cli', 'worker', 'client']
 
 const SERVER = 'src/node.ts'
@@ -88,7 +88,7 @@ export async function bundle(
   const { metafile } = await build(options)
   if (name !== 'cli') return metafile
 
-  // In one build with `mintonce`, a plug-in would start from two dozen chunks, and a person would wait for each.
+  // In one build with `mintonce`, a plugin would start from two dozen chunks, and a person would wait for each.
   const plugins = [borrowClient(metafile), ...(OPTIONS.plugins.plugins ?? [])]
   const { inputs, outputs } = await bundle('plugins', outdir, { ...changes, plugins })
   return { inputs: { ...inputs, ...metafile.inputs }, outputs: { ...outputs, ...metafile.outputs } }
@@ -145,7 +145,7 @@ export const optionsOf = (name: BundleName): BuildOptions => ({
 
 /**
  * Keeps all startup code in one chunk. esbuild makes a chunk for each set of dynamic imports that share code. This
- * plug-in makes every dynamic import also import the entry, so they all share the same code.
+ * plugin makes every dynamic import also import the entry, so they all share the same code.
  */
 function lazyBeside(entry: string): Plugin {
   const namespace = 'lazy'

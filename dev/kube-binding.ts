@@ -20,7 +20,7 @@ export const bindingTo =
 
 /**
  * Lets in who has the secret, and takes it off. Miniflare asks this process over a port on loopback, where every user
- * and every page in a browser of this machine could ask too, and would have the rights of the kubeconfig.
+ * and every page in a browser of this machine could ask too, and would have the permissions of the kubeconfig.
  */
 export const guardedBy = (secret: string, kube: Fetch): Fetch => {
   const expected = digest(`Bearer ${secret}`)
@@ -46,7 +46,7 @@ export const orBadGateway =
     try {
       return await kube(request)
     } catch (error) {
-      // The code alone: texts may quote what a plug-in has printed.
+      // The code alone: texts may quote what a plugin has printed.
       report(codeOf(error) ?? 'no answer')
       return new Response(null, { status: 502 })
     }

@@ -1,4 +1,4 @@
-// On Windows, krew installs a plug-in as a link to an .exe file. This one runs the script of the same name with Node.
+// On Windows, krew installs a plugin as a link to an .exe file. This one runs the script of the same name with Node.
 package main
 
 import (

@@ -11,7 +11,7 @@ const PLUGINS = {
   revoke: 'Replace a password with one that is never shown',
 }
 
-/** Writes the archives of the kubectl plug-ins into `out`, and a krew manifest for each plug-in. */
+/** Writes the archives of the kubectl plugins into `out`, and a krew manifest for each plugin. */
 export async function writePlugins(out: string, homepage: string): Promise<void> {
   await using scratch = await scratchFolder()
   const folder = scratch.path

@@ -58,7 +58,7 @@ test.each([
   ['the status of an earlier generation', { ...statusFor('Delivered'), observedGeneration: 1 }],
 ])('a Login with %s is Progressing', async (_, status) => {
   expect(await healthOf('Login', { ...login, status })).toBe(
-    'Progressing: the helper has not seen this change yet',
+    'Progressing: the Login controller has not seen this change yet',
   )
 })
 

@@ -200,7 +200,7 @@ function findRejection(input: PlanInput): string | undefined {
     return `${user} was adopted by the AccountSet ${marker.owner}. Remove the account here, or see "Who owns a user" in docs/account-sets-login.md.`
   }
   if (desired.adopt && !desired.isRemoved) return undefined
-  const rename = 'User names are shared by the whole server, so give this account another name'
+  const rename = 'Usernames are shared by the whole server, so give this account another name'
   if (marker)
     return `${user} belongs to the AccountSet ${marker.owner}. ${rename}. With adopt: true, anything that connects as that user now would be locked out.`
   return `${user} exists, and this AccountSet did not create it. ${rename}, or ${adviseOnAdoption(desired)}`

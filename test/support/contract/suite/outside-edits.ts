@@ -176,7 +176,7 @@ export function outsideEdits({ tenant }: Contract): void {
       const doubt = saying('may still log in')
       expect(await revokeAs('other')).toEqual([doubt, doubt, 'Unknown'])
       expect(await revokeAs('other')).toEqual([doubt, doubt, 'Unknown'])
-      const onlyFormat = expect.stringMatching(/^299 - "this account's format is plaintext[^"]*"$/)
+      const onlyFormat = expect.stringMatching(/^299 - "this account uses the plaintext format[^"]*"$/)
       expect(await revokeAs('web')).toEqual([onlyFormat, undefined, 'True'])
     })
 
