@@ -27,7 +27,7 @@ export const guardedBy = (secret: string, kube: Fetch): Fetch => {
   return async (request) => {
     const given = digest(request.headers.get('Authorization') ?? '')
     if (!timingSafeEqual(given, expected))
-      return new Response('no KUBE_TOKEN of this helper\n', { status: 401 })
+      return new Response('missing or invalid KUBE_TOKEN\n', { status: 401 })
     const headers = new Headers(request.headers)
     headers.delete('Authorization')
     return kube(new Request(request, { headers }))
