@@ -64,7 +64,6 @@ const CASES: readonly Case[] = [
   {
     name: 'hidden',
     owner: 'app',
-    owners: ['app'],
     schema: 'CREATE TABLE "Salaries" (); CREATE SEQUENCE ids; CREATE SCHEMA hr;',
     later: `REVOKE ALL ON "Salaries", ids FROM shop_read, shop_write, shop_mintonce;
       REVOKE ALL ON SCHEMA hr FROM shop_read, shop_write, shop_mintonce`,
@@ -219,7 +218,8 @@ describe('before the rollback', { timeout: 600_000 }, () => {
     for (const each of DATABASES.filter(({ followsGuide }) => followsGuide)) {
       const path = `${setsIn('default')}/${nameOf(each)}`
       await cluster.admin.change(path, ({ spec }) => void each.changeSpec?.(spec))
-      const script = codeOf('#rollback-keep-withheld').replace("'postgres', 'app'", `'${each.owner}'`)
+      const { owners = [] } = (await cluster.admin.get(path)).spec.server
+      const script = codeOf('#rollback-keep-withheld').replace('{postgres}', `{${owners}}`)
       for (const _ of [1, 2]) await runAsOwner(each, script)
     }
     await operator?.passes()
