@@ -10,7 +10,7 @@ spec:
     createDatabase: true
     tls: { mode: require } # the example's certificate is self-signed
   accounts:
-    - name: web # an application: orders.web-a and orders.web-b take turns
+    - name: web # an application: orders.web-a and orders.web-b alternate
       access: owner
       deliverTo: shop/orders
   teams:
