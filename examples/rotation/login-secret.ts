@@ -93,5 +93,7 @@ async function kubectl({ namespace }: Place, args: readonly string[], input?: st
   const [verb = ''] = args
   if (input === undefined) throw new Error(`kubectl ${verb}: ${said.trim()}`)
   const isConflict = /\((?:Conflict|AlreadyExists)\)/.test(said)
-  throw new Error(`kubectl ${verb} of the Secret failed${isConflict ? ': another client has changed it' : ''}`)
+  throw new Error(
+    `kubectl ${verb} of the Secret failed${isConflict ? ': another client has changed it' : ''}`,
+  )
 }

@@ -42,7 +42,8 @@ export function checkSecret(object: Json, input: Input, draft = asFinished(objec
   const undoing = findUndoing(draft.known, secret, key)
   const problem =
     (isComparable && rejectedByEngine(username, format, secret.metadata.labels)) ||
-    (secret.immutable === true && 'it is immutable: remove "immutable", so that the mint service can update it') ||
+    (secret.immutable === true &&
+      'it is immutable: remove "immutable", so that the mint service can update it') ||
     (obstacle && `${obstacle.why}: ${obstacle.advice}`) ||
     (undoing && `${undoing}: applying the manifest again would discard the minted password`) ||
     readMaxTtl(secret).problem ||

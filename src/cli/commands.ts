@@ -49,14 +49,7 @@ export type Command =
   | ConvertCommand
 
 const GROUPS = {
-  'Basic commands:': [
-    declareImport,
-    declareRotate,
-    declareRotateAdmin,
-    declareUi,
-    declareDemo,
-    declareDev,
-  ],
+  'Basic commands:': [declareImport, declareRotate, declareRotateAdmin, declareUi, declareDemo, declareDev],
   'Troubleshooting commands:': [declareCheck, declareDoctor],
   'Controllers and scheduled jobs:': [declareDeliver, declareOperator, declareExpire],
   'Platform commands:': [declareSweep, declareAdoptAndSeed, declareConvert, declareDefinitionCheck],
@@ -64,7 +57,9 @@ const GROUPS = {
 
 export function declareCommands(program: Parser, onParsed: OnParsed<Command>): void {
   program
-    .description('Short-lived database passwords for people and zero-downtime rotation for applications, on Kubernetes.')
+    .description(
+      'Short-lived database passwords for people and zero-downtime rotation for applications, on Kubernetes.',
+    )
     .version(`mintonce ${VERSION}`, '--version', 'show the version')
     .helpOption('-h, --help', 'show this help')
     .helpCommand(false)

@@ -81,7 +81,12 @@ function failureOf(code: number, body: unknown, text: string): ClientFailure {
   }
   const foreign = { kind: 'foreign', code } as const
   if (code === 503 && UNDELIVERED.test(text)) {
-    return { ...foreign, reason: 'NotReached', message: 'the mint service was not reached', undelivered: true }
+    return {
+      ...foreign,
+      reason: 'NotReached',
+      message: 'the mint service was not reached',
+      undelivered: true,
+    }
   }
   const what = isRedirect(code)
     ? `a redirect (code ${code}), which is not followed: baseUrl is not where the API is`

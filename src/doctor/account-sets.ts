@@ -104,7 +104,11 @@ function explainNoOperator(namespace: string, { operator, release }: Installatio
     const remedy = release
       ? upgrade(release, 'operator.enabled=true')
       : 'kubectl apply -k deploy/operator # with your image'
-    return error(object, 'is missing, so password changes and revocations do not reach the databases of the AccountSets', remedy)
+    return error(
+      object,
+      'is missing, so password changes and revocations do not reach the databases of the AccountSets',
+      remedy,
+    )
   }
   const served = servedNamespaces(operator)
   if (served.length === 0 || served.includes(namespace)) return undefined

@@ -47,7 +47,11 @@ export async function checkExpiry(
 
   if (mode === 'off' && limited > 0)
     found.push(
-      error(name, `MINTONCE_EXPIRY is off, but accounts have an expiry time or a max-ttl: ${limited}`, turnOn),
+      error(
+        name,
+        `MINTONCE_EXPIRY is off, but accounts have an expiry time or a max-ttl: ${limited}`,
+        turnOn,
+      ),
     )
   else if (mode === 'tick' && !expiry) {
     const problem = 'MINTONCE_EXPIRY is tick, but the CronJob mintonce-expiry is missing'

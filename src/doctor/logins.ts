@@ -96,7 +96,9 @@ function checkProgress(login: Login, installation: Installation | undefined): re
   if (absence) return [(ready ? warning : error)(absence.object, absence.problem, absence.remedy)]
   if (ready?.observedGeneration !== generation) {
     const remedy = `${KUBECTL} logs deployment/mintonce-logins`
-    return [(ready ? warning : error)(object, 'the Login controller has not seen its spec yet', remedy, ['helper'])]
+    return [
+      (ready ? warning : error)(object, 'the Login controller has not seen its spec yet', remedy, ['helper']),
+    ]
   }
   const { reason, message, lastTransitionTime } = ready
   const state = REASONS[reason as keyof typeof REASONS]

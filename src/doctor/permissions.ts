@@ -198,7 +198,7 @@ export async function checkTeamPermissions(
   for (const namespace of namespaces) {
     if (!(await findDenied(reader, installation, each('create', 'secrets'), namespace))) continue
     const problem =
-      "it has teams, but mintonce may not create Secrets there, so members cannot mint for the first time"
+      'it has teams, but mintonce may not create Secrets there, so members cannot mint for the first time'
     const remedy = (await hasPeopleRole(reader))
       ? bind(installation, PEOPLE, namespace)
       : restore(installation, 'kubectl apply -f deploy/operator/people.yaml')

@@ -192,7 +192,9 @@ const ERRORS: { readonly [R in Failure['reason']]: Row<R> } = {
   kube_forbidden: (failure) => {
     const { call, mayBeRestart } = failure
     const advice = adviseOnPermissions(failure)
-    const doubt = mayBeRestart ? 'the API server may be restarting, so try again. If the problem persists: ' : ''
+    const doubt = mayBeRestart
+      ? 'the API server may be restarting, so try again. If the problem persists: '
+      : ''
     return internal(`the Kubernetes API does not allow the mint service to ${call}: ${doubt}${advice}`)
   },
   kube_quota_exceeded: ({ quota }) => internal(`resource quota ${quota} is exceeded`),
@@ -203,13 +205,17 @@ const ERRORS: { readonly [R in Failure['reason']]: Row<R> } = {
       ? badRequest(
           `the Kubernetes API rejected the request to ${call}: check the selectors and the limit, or list again without continue`,
         )
-      : internal(`the Kubernetes API rejected the request to ${call}: the mint service sent an invalid request`),
+      : internal(
+          `the Kubernetes API rejected the request to ${call}: the mint service sent an invalid request`,
+        ),
   kube_expired: () =>
     expired('the resourceVersion or the continue parameter is too old: start the list again without it'),
   kube_overloaded: ({ retryAfterSeconds = 1 }) =>
     retryAfter(retryAfterSeconds, 'the Kubernetes API is overloaded: try again later'),
   kube_unauthenticated: () =>
-    internal('the Kubernetes API rejected the credentials of the mint service: check its ServiceAccount token'),
+    internal(
+      'the Kubernetes API rejected the credentials of the mint service: check its ServiceAccount token',
+    ),
   kube_not_served: ({ groupVersion }) =>
     internal(`the Kubernetes API does not serve ${groupVersion}: it is not installed in this cluster`),
   kube_error: ({ call, code }) =>

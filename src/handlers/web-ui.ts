@@ -63,7 +63,7 @@ const rejectOtherOrigin = (): Response =>
   statusResponse({
     code: 403,
     reason: 'Forbidden',
-    message: "forbidden: a browser sent this request from another origin. Use the mintonce web UI",
+    message: 'forbidden: a browser sent this request from another origin. Use the mintonce web UI',
   })
 
 export const redirect = (location: string): Response =>

@@ -354,7 +354,8 @@ function wrongDestination(given: Args): string | undefined {
     .map((name) => `--${name}`)
   if (argv.length > 0) chosen.push('a command')
   if (chosen.length > 1) return `the password goes to one place: choose ${oneOf(chosen)}`
-  if (values.has('output') && values.has('hold')) return '--hold prints the credentials in a fixed format: leave out -o'
+  if (values.has('output') && values.has('hold'))
+    return '--hold prints the credentials in a fixed format: leave out -o'
   if (values.has('output') && chosen.length > 0 && !values.has('to-file'))
     return `nothing is printed with ${chosen[0]}: leave out -o`
   const stray = ['forward', 'keep', 'local-port'].find((name) => values.has(name) && !hasSession(given))

@@ -25,20 +25,31 @@ function outputFlags(verb: PluginVerb): readonly Flag[] {
   const help = `output format: ${list}`
   return [
     { name: 'output', short: 'o', value: 'FORMAT', values: formats.map(([name]) => name), help },
-    ...formats.flatMap(([name, { flag }]) => (flag ? { ...flag, help: `with -o ${name}, ${flag.help}` } : [])),
+    ...formats.flatMap(([name, { flag }]) =>
+      flag ? { ...flag, help: `with -o ${name}, ${flag.help}` } : [],
+    ),
   ]
 }
 
 /** Passed on to kubectl unchanged. */
 export const KUBECTL_FLAGS: readonly Flag[] = [
   { name: 'context', value: 'NAME', help: 'name of the kubeconfig context to use' },
-  { name: 'kubeconfig', value: 'PATH', isFile: true, help: 'path to the kubeconfig file (default: $KUBECONFIG, then ~/.kube/config)' },
+  {
+    name: 'kubeconfig',
+    value: 'PATH',
+    isFile: true,
+    help: 'path to the kubeconfig file (default: $KUBECONFIG, then ~/.kube/config)',
+  },
   { name: 'cluster', value: 'NAME', help: 'name of the kubeconfig cluster to use' },
   { name: 'user', value: 'NAME', help: 'name of the kubeconfig user to use' },
   { name: 'as', value: 'USER', help: 'username to impersonate' },
   { name: 'as-group', value: 'GROUP', help: 'with --as, group to impersonate (can be repeated)' },
   { name: 'as-uid', value: 'UID', help: 'with --as, UID to impersonate' },
-  { name: 'as-user-extra', value: 'KEY=VALUE', help: 'with --as, extra to impersonate (can be repeated; requires kubectl 1.35)' },
+  {
+    name: 'as-user-extra',
+    value: 'KEY=VALUE',
+    help: 'with --as, extra to impersonate (can be repeated; requires kubectl 1.35)',
+  },
 ]
 
 /** Reads a flag back from the `--name=value` list that is passed on to kubectl. */
@@ -53,8 +64,16 @@ const sharedFlags: readonly Flag[] = [
     help: 'namespace of the Credential (default: from the current context)',
   },
   ...KUBECTL_FLAGS,
-  { name: 'reason', value: 'TEXT', help: 'one-line reason to record in the history, such as a ticket number' },
-  { name: 'resource-version', value: 'VERSION', help: 'fail unless the Credential still has this resource version' },
+  {
+    name: 'reason',
+    value: 'TEXT',
+    help: 'one-line reason to record in the history, such as a ticket number',
+  },
+  {
+    name: 'resource-version',
+    value: 'VERSION',
+    help: 'fail unless the Credential still has this resource version',
+  },
   { name: 'uid', value: 'UID', help: 'fail unless the Credential still has this UID' },
   {
     name: 'wait',
@@ -103,8 +122,16 @@ const mintFlags: readonly Flag[] = [
   { name: 'keep', help: 'with a command or --hold, do not revoke the password on exit' },
   { name: 'force', help: 'mint even if the password of this account is delivered to a Login' },
   { name: 'hold', help: 'print the credentials, keep the tunnel open and revoke on Ctrl-C' },
-  { name: 'local-port', value: 'PORT', help: 'port on 127.0.0.1 for the tunnel (default: a random free port)' },
-  { name: 'all-namespaces', short: 'A', help: 'without NAME, list the accounts that you can mint in all namespaces' },
+  {
+    name: 'local-port',
+    value: 'PORT',
+    help: 'port on 127.0.0.1 for the tunnel (default: a random free port)',
+  },
+  {
+    name: 'all-namespaces',
+    short: 'A',
+    help: 'without NAME, list the accounts that you can mint in all namespaces',
+  },
 ]
 
 const revokeFlags: readonly Flag[] = [

@@ -39,7 +39,9 @@ export async function holdCredentials({ status }: Issued, holding: Holding): Pro
     })
     return signalExitCode(signal.reason)
   } catch (error) {
-    say(`error: the password is stored, but the credentials could not be displayed (${codeOf(error) ?? 'no reason'})`)
+    say(
+      `error: the password is stored, but the credentials could not be displayed (${codeOf(error) ?? 'no reason'})`,
+    )
     return EXIT.unknown
   } finally {
     stopWatching()

@@ -138,7 +138,8 @@ export function prepareProgram([name = '', ...args]: readonly string[], prefix: 
     throw misuse(`${JSON.stringify(name)} is not an executable program: check its name and the PATH`)
   const program = findProgram(name, args)
   const rejected = args.find((arg) => program.rejects?.test(arg))
-  if (rejected) throw misuse(`${rejected} would hide the credentials from ${name}: put your options in ~/.my.cnf`)
+  if (rejected)
+    throw misuse(`${rejected} would hide the credentials from ${name}: put your options in ~/.my.cnf`)
   const files = program.file ? [namelessFile()] : []
   return (details: ConnectionDetails) => {
     for (const file of files) writeSync(file, program.file?.(details, name) ?? '', 0)

@@ -223,7 +223,8 @@ async function deliver(
   } catch (error) {
     const line = `error: the request succeeded, but ${visible(store?.name ?? 'the output')} could not be written (${codeOf(error) ?? 'no reason'})`
     if (dryRun) return { code: EXIT.failed, lines: [line] }
-    const result = verb === 'mint' ? `the password is lost. ${retryAdvice(command)}` : 'the revocation is stored.'
+    const result =
+      verb === 'mint' ? `the password is lost. ${retryAdvice(command)}` : 'the revocation is stored.'
     return { code: EXIT.unknown, lines: [`${line}: ${result}`] }
   }
 }

@@ -168,7 +168,11 @@ function stateMetrics(
     'When a scan for overdue passwords last covered every namespace.',
   )
   gauge('mintonce_expiry_info', 'Always 1: MINTONCE_EXPIRY is a label.', 'mode').set({ mode: expiry }, 1)
-  const ends = polled('mintonce_certificate_end_timestamp_seconds', 'When a certificate expires.', 'certificate')
+  const ends = polled(
+    'mintonce_certificate_end_timestamp_seconds',
+    'When a certificate expires.',
+    'certificate',
+  )
   const lifetimes = polled(
     'mintonce_certificate_lifetime_seconds',
     'The total validity period of a certificate.',

@@ -27,7 +27,7 @@ export function createMetricsApp({ sets, countRepairs, findAdminPasswordTime, is
   })
   const people = probes.gauge({
     name: 'mintonce_accountset_unapplied_people',
-    help: "Team members whose new password or revocation is Pending or Failed, up to 20. They do not affect readiness.",
+    help: 'Team members whose new password or revocation is Pending or Failed, up to 20. They do not affect readiness.',
     labelNames: ['namespace', 'accountset', 'team'],
   })
   const strays = probes.gauge({

@@ -8,7 +8,8 @@ import { EXIT, type RotateServices } from './services.ts'
 const PAUSE_MS = 500
 /** A running Login controller has usually written the status by then. */
 const SILENCE_MS = 15_000
-const NO_CONTROLLER = 'the Login controller has not reported on the request yet. If this persists, run: mintonce doctor'
+const NO_CONTROLLER =
+  'the Login controller has not reported on the request yet. If this persists, run: mintonce doctor'
 
 type Verdicts = Map<Revoke, Verdict>
 

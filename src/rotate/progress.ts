@@ -30,7 +30,8 @@ export function judgeProgress(requested: Login, current: Login): Progress {
 const REPLACED =
   'something has changed spec.rotation.request before the rotation finished. If a GitOps tool applies this Login, commit a new value there'
 const REVOKED = 'somebody has revoked the password meanwhile. To deliver a new one, run this command again'
-const BLOCKED = 'the Login requires manual intervention: see its last message. The rotation resumes automatically once the problem is fixed'
+const BLOCKED =
+  'the Login requires manual intervention: see its last message. The rotation resumes automatically once the problem is fixed'
 
 const hasSameRequest = (requested: Login, current: Login): boolean =>
   rotationRequest(current) === rotationRequest(requested)

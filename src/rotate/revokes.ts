@@ -107,7 +107,8 @@ export async function judgeRevoke({ mintonce }: RotateServices, revoke: Revoke):
 
   // The Login controller may have minted the account since. An AccountSet sets a password only after the preceding revocation.
   const result = judgeApplied(read.value, spec.accountSet)
-  if (typeof result === 'string') return { is: 'pending', text: `the revocation has not been applied yet: ${result}` }
+  if (typeof result === 'string')
+    return { is: 'pending', text: `the revocation has not been applied yet: ${result}` }
   if (result.code === PLUGIN_EXIT.notReported)
     return { is: 'unconfirmed', text: `the revocation is stored, but ${result.but}. ${OPEN_SESSIONS}` }
   if (result.code !== PLUGIN_EXIT.done)

@@ -69,7 +69,8 @@ export function explainRead(failure: Failure, what: string, caller: Caller): Exp
   if (failure.code === 404)
     return {
       title: `Cannot find ${what}`,
-      advice: 'This resource type is not available in the cluster. Run mintonce doctor to see what is installed.',
+      advice:
+        'This resource type is not available in the cluster. Run mintonce doctor to see what is installed.',
     }
   return explainOutage(failure, caller)
 }

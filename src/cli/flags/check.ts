@@ -13,7 +13,11 @@ export function declareCheck(parent: Parser, onParsed: OnParsed<CheckCommand>): 
     summary: 'Validate manifests without a cluster',
     details: 'Checks the AccountSets, Logins, account Secrets and ApplicationDefinitions in the given files.',
     example: 'orders.yaml',
-    exitCodes: { 0: 'No problems found', 1: 'Problems found', 2: 'Invalid command line, or no readable input to check' },
+    exitCodes: {
+      0: 'No problems found',
+      1: 'Problems found',
+      2: 'Invalid command line, or no readable input to check',
+    },
   })
     .argument('<FILE...>', 'YAML or JSON files to check, or - for standard input')
     .option('--release <FILE>', 'also show the accounts of the HelmReleases in this file')

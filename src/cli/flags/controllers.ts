@@ -47,12 +47,14 @@ export interface ExpireCommand {
 }
 
 const namespacesOption = (): Option =>
-  repeatable(new Option('-n, --namespace <NAME>', 'namespace to watch; can be repeated (default: all namespaces)')).argParser(
-    (name, before: string[] = []) => [...before, label(name)],
-  )
+  repeatable(
+    new Option('-n, --namespace <NAME>', 'namespace to watch; can be repeated (default: all namespaces)'),
+  ).argParser((name, before: string[] = []) => [...before, label(name)])
 
 const probesPortOption = (): Option =>
-  new Option('--port <PORT>', 'port on which to serve /livez, /readyz and /metrics').argParser(integer(0, 65_535))
+  new Option('--port <PORT>', 'port on which to serve /livez, /readyz and /metrics').argParser(
+    integer(0, 65_535),
+  )
 
 const toControllerOptions = (flags: OptionValues, defaultResyncMs: number): ControllerOptions => ({
   cluster: clusterOf(flags),
@@ -69,7 +71,11 @@ export function declareOperator(program: Parser, onParsed: OnParsed<OperatorComm
     exitCodes: { 0: 'Stopped by a signal', 1: 'Failed to start' },
   })
     .addOption(namespacesOption())
-    .option('--resync <TIME>', 'interval at which every database and admin Secret is checked (default: 30s)', duration)
+    .option(
+      '--resync <TIME>',
+      'interval at which every database and admin Secret is checked (default: 30s)',
+      duration,
+    )
     .addOption(probesPortOption())
     .action((flags) => onParsed({ is: 'operator', ...toControllerOptions(flags, 30_000) }))
 }
@@ -83,15 +89,27 @@ export function declareDeliver(program: Parser, onParsed: OnParsed<DeliverComman
   })
     .addOption(namespacesOption())
     .addOption(
-      new Option('--once', 'exit when every Login is ready or requires manual intervention').conflicts(['port', 'resync']),
+      new Option('--once', 'exit when every Login is ready or requires manual intervention').conflicts([
+        'port',
+        'resync',
+      ]),
     )
     .option('--timeout <TIME>', 'how long to wait with --once (default: 10m)', duration)
-    .option('--server <URL>', 'URL of the mint service, to call it directly instead of through the APIService')
+    .option(
+      '--server <URL>',
+      'URL of the mint service, to call it directly instead of through the APIService',
+    )
     .option('--token-file <PATH>', 'path to the bearer token for --server')
     .option('--ca-file <PATH>', 'path to the CA certificate for --server')
-    .option('--group <NAME>', 'API group of Credentials (default: credentials.cozystack.io, or core.cozystack.io with --server)')
+    .option(
+      '--group <NAME>',
+      'API group of Credentials (default: credentials.cozystack.io, or core.cozystack.io with --server)',
+    )
     .addOption(
-      new Option('--consent <HOW>', 'how accounts consent to delivery; with rbac, the deliver-to annotation is not required')
+      new Option(
+        '--consent <HOW>',
+        'how accounts consent to delivery; with rbac, the deliver-to annotation is not required',
+      )
         .choices(['annotation', 'rbac'])
         .default('annotation'),
     )

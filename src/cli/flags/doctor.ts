@@ -14,7 +14,8 @@ export interface DoctorCommand {
 export function declareDoctor(program: Parser, onParsed: OnParsed<DoctorCommand>): void {
   addClusterCommand(program, 'doctor', {
     summary: 'Diagnose problems in a cluster',
-    details: 'Run this command before and after installing mintonce. It does not modify the cluster. See docs/doctor.md.',
+    details:
+      'Run this command before and after installing mintonce. It does not modify the cluster. See docs/doctor.md.',
     example: '-n shop',
     exitCodes: { 0: 'No errors found', 1: 'Errors found, or the cluster is unreachable' },
   })

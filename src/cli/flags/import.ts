@@ -22,11 +22,16 @@ const REQUIRED_FLAGS = ['engine', 'admin-secret']
 export function declareImport(program: Parser, onParsed: OnParsed<ImportCommand>): void {
   const parser = addClusterCommand(program, 'import', {
     summary: 'Migrate an existing database to mintonce',
-    details: 'Without a subcommand, writes a migration plan to a directory and makes no other changes. Use the subcommands to verify and finish the migration. See docs/existing-database.md.',
+    details:
+      'Without a subcommand, writes a migration plan to a directory and makes no other changes. Use the subcommands to verify and finish the migration. See docs/existing-database.md.',
     example:
       '-n db --engine postgresql --admin-secret orders-admin --host orders --database app --name orders',
   })
-    .option('-n, --namespace <NAME>', 'namespace of the admin Secret (default: from the current context)', label)
+    .option(
+      '-n, --namespace <NAME>',
+      'namespace of the admin Secret (default: from the current context)',
+      label,
+    )
     .option('--name <NAME>', 'name of the AccountSet (default: the database name)', label)
     .option('-o, --output <FOLDER>', 'output directory (default: the AccountSet name)')
     .addOption(
@@ -103,7 +108,8 @@ function declareFolderCommands(parent: Parser, onParsed: OnParsed<ImportCommand>
 
   add('finish', {
     summary: 'Verify the migration and revoke the old password if it is no longer needed',
-    details: 'Nothing is changed unless all checks pass. It is safe to interrupt this command and run it again.',
+    details:
+      'Nothing is changed unless all checks pass. It is safe to interrupt this command and run it again.',
     exitCodes: { 0: 'Success', 1: 'A check failed, or an error occurred' },
   })
     .addOption(acceptOption())
@@ -154,26 +160,48 @@ function addSecretKey(text: string, before: object = {}): object {
 const serverOptions = (): readonly Option[] => [
   new Option('--engine <KIND>', 'database engine (required)').choices(['postgresql', 'mysql', 'mariadb']),
   new Option('--admin-secret <NAME>', 'name of the Secret that contains the admin credentials (required)'),
-  listOption('--admin-secret-keys <FIELD=KEY>', 'key in the admin Secret that holds FIELD, if it has a nonstandard name').argParser(addSecretKey),
+  listOption(
+    '--admin-secret-keys <FIELD=KEY>',
+    'key in the admin Secret that holds FIELD, if it has a nonstandard name',
+  ).argParser(addSecretKey),
   new Option('--admin-user <NAME>', 'admin username, if the Secret contains only a password'),
   new Option('--admin-auth <KIND>', 'type of credential in the admin Secret (default: password)').choices([
     'password',
     'token',
   ]),
   new Option('--host <HOST>', 'Service name or hostname of the server (default: from the admin Secret)'),
-  new Option('--port <PORT>', 'server port (default: from the admin Secret, or the standard port of the engine)').argParser(integer(1, 65_535)),
-  new Option('--tunnel-service <NAME>', 'Service that relays connections to a private server').argParser(label),
+  new Option(
+    '--port <PORT>',
+    'server port (default: from the admin Secret, or the standard port of the engine)',
+  ).argParser(integer(1, 65_535)),
+  new Option('--tunnel-service <NAME>', 'Service that relays connections to a private server').argParser(
+    label,
+  ),
   new Option('--tunnel-port <PORT>', 'port of the relay Service').argParser(integer(1, 65_535)),
   new Option('--database <NAME>', 'database that the application uses (default: from the admin Secret)'),
   listOption('--additional-databases <NAME>', 'additional database that the application uses'),
-  listOption('--owners <ROLE>', 'role that keeps ownership of its objects (PostgreSQL only; default: detected)'),
-  new Option('--admin-database <NAME>', 'database for the initial connection (PostgreSQL only; default: postgres)'),
+  listOption(
+    '--owners <ROLE>',
+    'role that keeps ownership of its objects (PostgreSQL only; default: detected)',
+  ),
+  new Option(
+    '--admin-database <NAME>',
+    'database for the initial connection (PostgreSQL only; default: postgres)',
+  ),
   new Option('--client-host <HOST>', 'host that clients connect to, such as a connection pooler'),
-  new Option('--pooler-auth-user <NAME>', 'PgBouncer auth_user for which to create a lookup table (PostgreSQL only)'),
+  new Option(
+    '--pooler-auth-user <NAME>',
+    'PgBouncer auth_user for which to create a lookup table (PostgreSQL only)',
+  ),
   listOption('--replicas <HOST>', 'replica on which revoked sessions must also be terminated'),
-  new Option('--cluster-name <NAME>', 'name of this Kubernetes cluster, if several clusters share the server'),
+  new Option(
+    '--cluster-name <NAME>',
+    'name of this Kubernetes cluster, if several clusters share the server',
+  ),
   new Option('--allow-open-sessions', 'allow an admin user that cannot terminate sessions'),
-  new Option('--tls-mode <MODE>', 'TLS mode for the admin connection (default: verify-full)').choices(TLS_MODES),
+  new Option('--tls-mode <MODE>', 'TLS mode for the admin connection (default: verify-full)').choices(
+    TLS_MODES,
+  ),
   new Option('--tls-ca-secret <NAME>', 'Secret that contains the ca.crt for the admin connection'),
   new Option('--client-tls-mode <MODE>', 'TLS mode for clients of the accounts').choices(TLS_MODES),
   new Option('--client-tls-ca-secret <NAME>', 'Secret that contains the ca.crt for clients'),

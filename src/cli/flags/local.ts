@@ -43,7 +43,8 @@ const apiGroup = textThat(isDnsSubdomain, 'Give an API group.')
 export function declareUi(program: Parser, onParsed: OnParsed<UiCommand>): void {
   addClusterCommand(program, 'ui', {
     summary: 'Open the web UI in your browser',
-    details: 'The web UI listens only on 127.0.0.1 and authenticates as the user in your kubeconfig. See docs/page.md.',
+    details:
+      'The web UI listens only on 127.0.0.1 and authenticates as the user in your kubeconfig. See docs/page.md.',
     example: '-n db',
     exitCodes: SERVER_EXIT_CODES,
   })
@@ -63,7 +64,10 @@ export function declareDemo(program: Parser, onParsed: OnParsed<DemoCommand>): v
     example: '',
     exitCodes: { 0: 'All steps passed', 1: 'A step failed' },
   })
-    .option('--platform', 'demonstrate the HTTP API with curl, and the accounts of an application on a platform')
+    .option(
+      '--platform',
+      'demonstrate the HTTP API with curl, and the accounts of an application on a platform',
+    )
     .action(({ platform = false }) => onParsed({ is: 'demo', platform }))
 }
 
@@ -74,6 +78,8 @@ export function declareDev(program: Parser, onParsed: OnParsed<DevCommand>): voi
     example: '--context kind-kind',
     exitCodes: SERVER_EXIT_CODES,
   })
-    .addOption(new Option('--sandbox', 'use the in-memory sandbox (default)').conflicts(['kubeconfig', 'context']))
+    .addOption(
+      new Option('--sandbox', 'use the in-memory sandbox (default)').conflicts(['kubeconfig', 'context']),
+    )
     .action((flags) => onParsed({ is: 'dev', cluster: clusterIfNamed(flags) }))
 }

@@ -67,7 +67,8 @@ const ADOPT_OR_SEED = {
   },
   seed: {
     summary: 'Create missing account Secrets after an outage',
-    details: 'The generated passwords are never displayed. Restore any lost Secrets first, because seeding replaces their passwords.',
+    details:
+      'The generated passwords are never displayed. Restore any lost Secrets first, because seeding replaces their passwords.',
   },
 }
 
@@ -104,7 +105,8 @@ const CONVERT_PARTS = {
   },
   job: {
     summary: 'Remove plaintext passwords after the charts are upgraded',
-    details: 'The job rotates the passwords that tenants could read. It fails as long as any release is skipped.',
+    details:
+      'The job rotates the passwords that tenants could read. It fails as long as any release is skipped.',
     definitions: 'for kinds whose definition in the cluster has no credentials block',
   },
 }
@@ -130,12 +132,21 @@ function declareConvertPart(convert: Parser, part: 'hook' | 'job', onParsed: OnP
     .addOption(outputOption())
     .argument('[FILE...]')
     .usage('[options]')
-    .option('--platform-namespace <NAME>', 'namespace in which to store the conversion record (required)', label)
+    .option(
+      '--platform-namespace <NAME>',
+      'namespace in which to store the conversion record (required)',
+      label,
+    )
     .option('--definitions <FILE...>', `files that contain ApplicationDefinitions (${help.definitions})`)
     .option('-n, --namespace <NAME>', 'convert only the releases in this namespace', label)
     .option('--concurrency <N>', 'number of releases to convert in parallel', integer(1, 64), 8)
   if (part === 'job')
-    parser.option('--deadline <SECONDS>', 'how long to wait for each release', integer(1, 86_400), DEFAULT_DEADLINE_SECONDS)
+    parser.option(
+      '--deadline <SECONDS>',
+      'how long to wait for each release',
+      integer(1, 86_400),
+      DEFAULT_DEADLINE_SECONDS,
+    )
 
   parser.action((files: string[], flags) => {
     const { definitions = [], platformNamespace, namespace, dryRun = false, output, concurrency } = flags

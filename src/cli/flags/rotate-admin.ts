@@ -19,12 +19,20 @@ const setName = textThat(isDnsSubdomain, 'Give only the name of an AccountSet, a
 export function declareRotateAdmin(program: Parser, onParsed: OnParsed<RotateAdminCommand>): void {
   addClusterCommand(program, 'rotate-admin', {
     summary: 'Rotate the admin password of an AccountSet',
-    details: 'If the command is interrupted, run it again to resume the rotation. See docs/admin-password.md.',
+    details:
+      'If the command is interrupted, run it again to resume the rotation. See docs/admin-password.md.',
     example: 'orders -n db',
   })
     .argument('<ACCOUNTSET>', 'name of the AccountSet', setName)
-    .option('-n, --namespace <NAME>', 'namespace of the AccountSet (default: from the current context)', label)
-    .option('--allow-superuser', "rotate even if the admin user is a superuser or a cloud provider's master user")
+    .option(
+      '-n, --namespace <NAME>',
+      'namespace of the AccountSet (default: from the current context)',
+      label,
+    )
+    .option(
+      '--allow-superuser',
+      "rotate even if the admin user is a superuser or a cloud provider's master user",
+    )
     .option('--no-tunnel', 'connect to the server directly, for example from a pod or over a VPN')
     .action((name, flags) =>
       onParsed({

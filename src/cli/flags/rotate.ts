@@ -20,14 +20,22 @@ const loginName = textThat(isDnsSubdomain, 'Give only the name of a Login, and i
 export function declareRotate(program: Parser, onParsed: OnParsed<RotateCommand>): void {
   const parser = addClusterCommand(program, 'rotate', {
     summary: 'Rotate the password of an application',
-    details: 'Requests an immediate rotation of a Login. See docs/logins.md. If the password has leaked, see docs/leak.md.',
+    details:
+      'Requests an immediate rotation of a Login. See docs/logins.md. If the password has leaked, see docs/leak.md.',
     example: 'orders -n shop --wait',
-    exitCodes: { 0: 'Success', 1: 'Failure or timeout', 3: 'Rotated, but the engine does not confirm revocations' },
+    exitCodes: {
+      0: 'Success',
+      1: 'Failure or timeout',
+      3: 'Rotated, but the engine does not confirm revocations',
+    },
   })
     .argument('<LOGIN>', 'name of the Login', loginName)
     .option('-n, --namespace <NAME>', 'namespace of the Login (default: from the current context)', label)
     .option('--wait', 'wait for the rotation to finish, printing each step')
-    .option('--leaked', 'revoke all accounts of the Login first, which locks the application out, then rotate and wait')
+    .option(
+      '--leaked',
+      'revoke all accounts of the Login first, which locks the application out, then rotate and wait',
+    )
     .option('--timeout <TIME>', 'how long to wait with --wait or --leaked (default: 10m)', duration)
     .option('--force', 'rotate even if the Login writes to the admin Secret of an AccountSet')
 

@@ -35,7 +35,7 @@ function chooseTtl(
   const seconds = requested ?? limit.seconds
   if (seconds && account.declaration.kind === 'CredentialTemplate') {
     const why =
-      "the platform manages the record of a CredentialTemplate account, which has no field for an expiry time"
+      'the platform manages the record of a CredentialTemplate account, which has no field for an expiry time'
     return fail({ reason: 'expiry_unavailable', name, why })
   }
   return ok(seconds)

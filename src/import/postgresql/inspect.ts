@@ -261,7 +261,9 @@ function requireDatabase(all: readonly Database[], name: string, admin: AdminUse
   }
   if (database.adminMayConnect) return database
   const grant = `GRANT CONNECT ON DATABASE ${quoteName(name)} TO ${quoteName(admin.name)};`
-  throw new ImportError(`the admin user may not connect to the database. Run as its owner: ${printSql([grant])}`)
+  throw new ImportError(
+    `the admin user may not connect to the database. Run as its owner: ${printSql([grant])}`,
+  )
 }
 
 /** Adds up the rows that several databases have for one role. */

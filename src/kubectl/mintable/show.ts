@@ -136,7 +136,9 @@ function listCaveats(all: readonly Found[]): string[] {
   if (all.some(({ accounts }) => accounts.some(isDelivered)))
     lines.push('Accounts whose passwords go to a Login are left out.')
   if (all.some(({ permissions }) => permissions.to === 'names' && !permissions.isComplete))
-    lines.push('This cluster lists only some of your permissions. A name that is missing here may still work.')
+    lines.push(
+      'This cluster lists only some of your permissions. A name that is missing here may still work.',
+    )
   if (all.some(({ permissions }) => permissions.to === 'unknown'))
     lines.push('This cluster does not list your permissions. To check a name, mint it with --dry-run=server.')
   return lines

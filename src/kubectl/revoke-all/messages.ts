@@ -113,6 +113,7 @@ function summarizePasswords(
   const count = failed === 0 ? `${revoked}` : `only ${revoked} of ${revoked + failed}`
   const noun = revoked + failed === 1 ? 'password' : 'passwords'
   const done = `${verb} ${count} ${noun} of ${subject}${search.allNamespaces ? '' : ` ${place}`}`
-  if (doubtful > 0) return `${done}, but ${doubtful} may still work: the engine has not confirmed the revocation.`
+  if (doubtful > 0)
+    return `${done}, but ${doubtful} may still work: the engine has not confirmed the revocation.`
   return hasWarned ? `${done}, but a way in may be left: see above.` : `${done}.`
 }

@@ -225,7 +225,8 @@ async function settleFailures(
   }
 }
 
-const GONE = 'its Credential was deleted before the password could be revoked. Check that the database has locked the user'
+const GONE =
+  'its Credential was deleted before the password could be revoked. Check that the database has locked the user'
 
 function isUnfinished(credential: Credential): boolean {
   const outcome = judgeApplied(credential, credential.spec.accountSet)

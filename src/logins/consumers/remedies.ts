@@ -24,8 +24,7 @@ export function describeRestartBlocker(workload: Consumer): string | undefined {
     return describeUnlistedRollout(kubectlName(workload))
   if (restartBlocker) return `${kubectlName(workload)} ${RESTART_BLOCKERS[restartBlocker]}`
   return (
-    restartRejection &&
-    `the API server rejects the restart of ${kubectlName(workload)} (${restartRejection})`
+    restartRejection && `the API server rejects the restart of ${kubectlName(workload)} (${restartRejection})`
   )
 }
 

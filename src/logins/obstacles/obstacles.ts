@@ -231,7 +231,9 @@ const findFailedRollout: Rule = (consumer, { spec, accounts, passwordKeys, ready
   if (spec.restart === false || !consumer.hasFailedRollout) return undefined
   const name = kubectlName(consumer)
   const hasOneAccount = accounts.length === 1
-  const effect = hasOneAccount ? 'of the only account invalidates the password of its working pods' : 'cannot finish'
+  const effect = hasOneAccount
+    ? 'of the only account invalidates the password of its working pods'
+    : 'cannot finish'
   return {
     reason: 'FailedRollout',
     blocks: hasOneAccount && readyWorkloads.has(name) && takesAny(keysAtStart(consumer.uses), passwordKeys),

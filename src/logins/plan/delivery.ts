@@ -172,7 +172,9 @@ function awaitOtherClaim({
   const claim = findClaim(login, secret)
   const isClaimedByOther = claim !== undefined && claim.helper !== controllerId
   if (!isClaimedByOther || quietMs >= GRACE_MS) return undefined
-  return rest('WaitingForHelper', 'another instance of the Login controller has started a delivery', { until: now + GRACE_MS - quietMs })
+  return rest('WaitingForHelper', 'another instance of the Login controller has started a delivery', {
+    until: now + GRACE_MS - quietMs,
+  })
 }
 
 function backOff({ now, mayMintAt }: ObservedState, { account }: NextDelivery): LoginStep | undefined {

@@ -136,6 +136,8 @@ async function terminateOnHost(connection: Connection, username: string): Promis
 const LEFT: Readonly<Record<Peer['is'], string>> = {
   known: 'has not ended yet. It may be rolling back.',
   starting: 'is still logging in, and could belong to this user. The operator waits for it.',
-  masked: 'may be in a stored program, which hides its user. Wait until it finishes, or terminate it with KILL.',
-  event: 'is a running event, which could belong to this user. Wait until it finishes, or terminate it with KILL.',
+  masked:
+    'may be in a stored program, which hides its user. Wait until it finishes, or terminate it with KILL.',
+  event:
+    'is a running event, which could belong to this user. Wait until it finishes, or terminate it with KILL.',
 }

@@ -80,7 +80,9 @@ function warnOfRevoke(facts: ServerFacts, outcome: SweptUser): readonly string[]
     const stay =
       'The user is locked, but its sessions remain open because the admin user cannot terminate them.'
     const isLocked = isRevoked(outcome.desired) && outcome.found?.isLocked
-    return isLocked ? [...warnings, `${stay} Terminate them by other means, or restart the server.`] : warnings
+    return isLocked
+      ? [...warnings, `${stay} Terminate them by other means, or restart the server.`]
+      : warnings
   }
 
   if (outcome.rejection === undefined) warnings.push(...warnOfReplicaOutage(facts))

@@ -77,8 +77,9 @@ function Details({ credential }: { readonly credential: Credential }) {
       {deliverTo && (
         <p class="notice">
           This password is managed by the Login{' '}
-          <DeliveryLink to={routeToLogin(deliverTo)}>{visible(deliverTo)}</DeliveryLink>. Minting it here would
-          lock the application out. To rotate it, change <code>spec.rotation.request</code> on the Login.
+          <DeliveryLink to={routeToLogin(deliverTo)}>{visible(deliverTo)}</DeliveryLink>. Minting it here
+          would lock the application out. To rotate it, change <code>spec.rotation.request</code> on the
+          Login.
         </p>
       )}
       {isTeam && <p class="muted">This is a team. Each member gets their own database user and password.</p>}
@@ -120,9 +121,7 @@ function Facts({ credential }: { readonly credential: Credential }) {
         <p class="muted">{visible(findApplied(credential)?.message ?? '')}</p>
       </Fact>
       {hasPassword(credential) && (
-        <Fact name="Expires">
-          {password.expiresAt ? <When at={password.expiresAt} /> : 'Never'}
-        </Fact>
+        <Fact name="Expires">{password.expiresAt ? <When at={password.expiresAt} /> : 'Never'}</Fact>
       )}
       {person && <Fact name="Person">{visible(person)}</Fact>}
       <Fact name="User">
@@ -136,7 +135,9 @@ function Facts({ credential }: { readonly credential: Credential }) {
       {format && (
         <Fact name="Format">
           <code>{format}</code>
-          {isPlaintext(credential) && <p class="muted">Anyone who can read the Secret can see the password.</p>}
+          {isPlaintext(credential) && (
+            <p class="muted">Anyone who can read the Secret can see the password.</p>
+          )}
         </Fact>
       )}
       {maxExpirationSeconds && <Fact name="Maximum TTL">{exactly(maxExpirationSeconds)}</Fact>}

@@ -23,7 +23,8 @@ const PAUSE_MS = 2000
 const TONES: Readonly<Record<string, Tone>> = { Applied: 'good', Failed: 'bad' }
 
 const readMessage = (set: AccountSet): string =>
-  findCondition(set, 'Ready')?.message ?? 'Not reconciled yet. Check that the AccountSet operator is installed.'
+  findCondition(set, 'Ready')?.message ??
+  'Not reconciled yet. Check that the AccountSet operator is installed.'
 
 export const AccountSetList = ({ namespace }: { readonly namespace: string }) => (
   <ResourceList<AccountSet>

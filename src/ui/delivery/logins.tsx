@@ -98,7 +98,8 @@ function Facts({ login }: { readonly login: Login }) {
 
 function Steps({ login }: { readonly login: Login }) {
   const message =
-    findCondition(login, 'Ready')?.message ?? 'Not reconciled yet. Check that the Login controller is installed.'
+    findCondition(login, 'Ready')?.message ??
+    'Not reconciled yet. Check that the Login controller is installed.'
   const waitingFor = login.status?.waitingFor
   const tones = { done: 'good', current: describeReadiness(login).tone, ahead: 'neutral' }
   return (

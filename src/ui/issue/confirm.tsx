@@ -82,7 +82,9 @@ export function Confirm({ request: { verb, shown }, isSent, onConfirm, onCancel 
           can read the Secret can still log in.
         </p>
       )}
-      {!isMint && <p>{endsSessions ? 'Open sessions will be terminated.' : 'Open sessions will not be terminated.'}</p>}
+      {!isMint && (
+        <p>{endsSessions ? 'Open sessions will be terminated.' : 'Open sessions will not be terminated.'}</p>
+      )}
       {!isMint && shown.status.clientHost && <p>{adviseOnPooler(shown.status.clientHost)}.</p>}
       {!isMint && deliverTo && hasPassword(shown) && (
         <p class="notice bad">

@@ -35,9 +35,7 @@ export function Result({ title, issued: { status }, warnings, progress, isStale,
       <div class="progress">
         <div role="status">
           <Mark {...progress} />
-          <p class="muted">
-            {isStale ? 'Unable to refresh the status.' : visible(progress.detail ?? '')}
-          </p>
+          <p class="muted">{isStale ? 'Unable to refresh the status.' : visible(progress.detail ?? '')}</p>
         </div>
         {expiresAt && <TimeLeft expiresAt={expiresAt} />}
       </div>

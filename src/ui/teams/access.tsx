@@ -29,8 +29,8 @@ export function TeamAccess({ team }: { readonly team: Credential }) {
         <People key={resourceVersion} team={team} onForbidden={() => setMayList(false)} />
       ) : (
         <p class="muted">
-          You can view only your own account. To view other members, you need permission to list Credentials in
-          namespace {namespace}.
+          You can view only your own account. To view other members, you need permission to list Credentials
+          in namespace {namespace}.
         </p>
       )}
     </section>

@@ -7,7 +7,24 @@ import { codeOf } from '../../support/pages/code.ts'
 import { buildReleases } from '../builds.ts'
 import { observe, SOON } from '../stored-server.ts'
 import { type Cluster, startCluster } from './cluster.ts'
-import { admits, canRead, changeSpec, delivered, deploy, expectPasswordsKept, expectRotated, mint, query, readLoginReady, readLoginSecret, readStatus, requestRotation, revokeAndMint, rotate, type Site } from './site.ts'
+import {
+  admits,
+  canRead,
+  changeSpec,
+  delivered,
+  deploy,
+  expectPasswordsKept,
+  expectRotated,
+  mint,
+  query,
+  readLoginReady,
+  readLoginSecret,
+  readStatus,
+  requestRotation,
+  revokeAndMint,
+  rotate,
+  type Site,
+} from './site.ts'
 
 const OLD = 'e474de5e'
 await buildReleases([OLD])
@@ -128,7 +145,9 @@ describe('the rollback', () => {
     const handOver = 'ALTER TABLE public.steps OWNER TO "app"'
     async function expectRejectionOf(account: string): Promise<void> {
       const message = expect.stringMatching(`^db/orders.${account}: .*${handOver}`)
-      await expect.poll(() => readLoginReady(postgresql), SOON).toMatchObject({ status: 'False', reason: 'EngineRefuses', message })
+      await expect
+        .poll(() => readLoginReady(postgresql), SOON)
+        .toMatchObject({ status: 'False', reason: 'EngineRefuses', message })
     }
     await expectRejectionOf('web-b')
     const old = await readLoginSecret(postgresql)

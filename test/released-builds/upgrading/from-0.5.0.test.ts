@@ -9,7 +9,16 @@ import { codeOf } from '../../support/pages/code.ts'
 import { buildReleases } from '../builds.ts'
 import { observe, SOON } from '../stored-server.ts'
 import { type Cluster, startCluster } from './cluster.ts'
-import { changeSpec, delivered, deploy, expectPasswordsKept, loginPathOf, revokeAndMint, rotate, type Site } from './site.ts'
+import {
+  changeSpec,
+  delivered,
+  deploy,
+  expectPasswordsKept,
+  loginPathOf,
+  revokeAndMint,
+  rotate,
+  type Site,
+} from './site.ts'
 
 const OLD = '4e1a3021'
 await buildReleases([OLD])
@@ -79,11 +88,19 @@ describe('the upgrade', () => {
 
   test('tunnel, {rawUsername} and the rotate-admin CronJob are accepted', async () => {
     await onEachSite(async (site) => {
-      await changeSpec(site, ({ server }) => Object.assign(server, { tunnel: { service: 'relay', port: 5432 } }))
+      await changeSpec(site, ({ server }) =>
+        Object.assign(server, { tunnel: { service: 'relay', port: 5432 } }),
+      )
       await expect.poll(() => readAnnotations(site), SOON).toHaveProperty([TUNNEL])
       expect(await render(site, 'raw {rawUsername}')).toBe('raw web-b')
     })
-    await succeed(cluster.plane, ['apply', '-n', 'db', '-k', join(cluster.newClone.folder, 'deploy/rotate-admin')])
+    await succeed(cluster.plane, [
+      'apply',
+      '-n',
+      'db',
+      '-k',
+      join(cluster.newClone.folder, 'deploy/rotate-admin'),
+    ])
     expect(await listCronJobs()).toHaveLength(1)
   })
 })

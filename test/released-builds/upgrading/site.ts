@@ -98,7 +98,10 @@ export const canRead = (site: Site, database: string, table: string): Promise<bo
   )
 
 /** Expects that the passwords from before `change` are still the current ones, and keep their privileges. */
-export async function expectPasswordsKept(sites: readonly Site[], change: () => Promise<void>): Promise<void> {
+export async function expectPasswordsKept(
+  sites: readonly Site[],
+  change: () => Promise<void>,
+): Promise<void> {
   const before = await Promise.all(sites.map(delivered))
   await change()
   expect(await Promise.all(sites.map(readLoginSecret))).toEqual(before)

@@ -95,7 +95,10 @@ const CASES: readonly Case[] = [
     owners: ['postgres'],
     schema: definer('verifier'),
     entry: { access: 'owner' },
-    privileges: ["has_database_privilege('shop_owner', 'shop', 'CREATE')", onSchema('shop_owner', 'public', 'CREATE')],
+    privileges: [
+      "has_database_privilege('shop_owner', 'shop', 'CREATE')",
+      onSchema('shop_owner', 'public', 'CREATE'),
+    ],
     changeSpec: removeEntry,
   },
   {
@@ -144,7 +147,8 @@ let server: DatabaseServer
 let operator: Operator | undefined
 
 const nameOf = ({ database }: Database) => database.replaceAll('_', '-')
-const connect = ({ database }: Database) => server.connect(SUPERUSER.username, SUPERUSER.password, { database })
+const connect = ({ database }: Database) =>
+  server.connect(SUPERUSER.username, SUPERUSER.password, { database })
 const localize = ({ database }: Database, text: string) =>
   text.replaceAll('shop-', `${database.replaceAll('_', '-')}-`).replaceAll('shop', database)
 
@@ -160,7 +164,10 @@ async function evaluate(each: Database, conditions: readonly string[]): Promise<
 
 function accountSetOf(each: Database) {
   const { database, owners, entry } = each
-  const accounts = [{ name: 'shop-reader', access: 'read' }, ...(entry ? [{ name: 'shop-extra', ...entry }] : [])]
+  const accounts = [
+    { name: 'shop-reader', access: 'read' },
+    ...(entry ? [{ name: 'shop-extra', ...entry }] : []),
+  ]
   return {
     apiVersion: 'delivery.credentials.cozystack.io/v1alpha1',
     kind: 'AccountSet',
@@ -192,7 +199,9 @@ beforeAll(async () => {
     await server.asAdmin(`CREATE DATABASE ${each.database} OWNER ${each.owner}`)
     await runAsOwner(each, `CREATE TABLE orders (); ${each.schema}`)
     const adminUser = each.owner === 'master' ? server.master : SUPERUSER
-    await createAdminSecret(cluster.admin, accountSetOf(each), { endpoint: { ...server.endpoint, ...adminUser } })
+    await createAdminSecret(cluster.admin, accountSetOf(each), {
+      endpoint: { ...server.endpoint, ...adminUser },
+    })
   }
   await cluster.plane.apply(SETS)
 }, 900_000)
@@ -238,8 +247,7 @@ describe('after the rollback', { timeout: 600_000 }, () => {
     (each) => expectPrivileges(each, true),
   )
 
-  test.each(DATABASES.filter(({ followsGuide }) => followsGuide))(
-    '$name: the steps prevent that',
-    (each) => expectPrivileges(each, false),
+  test.each(DATABASES.filter(({ followsGuide }) => followsGuide))('$name: the steps prevent that', (each) =>
+    expectPrivileges(each, false),
   )
 })

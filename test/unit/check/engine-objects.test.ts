@@ -196,7 +196,11 @@ const ERRORS = [
   ['credentials.cozystack.io/key: passwordHash', secret('rabbitmq-sha512', TOPOLOGY), RABBIT_USER],
   ['use the format rabbitmq-sha512', withKey('rabbitmq-sha256', 'passwordHash', TOPOLOGY)],
   ['plaintext only from the key password', withKey('plaintext', 'passwordHash', TOPOLOGY), RABBIT_USER],
-  ['ignores all password changes', RABBIT_PLAIN.replace('{username', '{passwordHash: "", username'), RABBIT_USER],
+  [
+    'ignores all password changes',
+    RABBIT_PLAIN.replace('{username', '{passwordHash: "", username'),
+    RABBIT_USER,
+  ],
   [
     'needs the key username',
     RABBIT.replace(/^(type|stringData).*/gm, '').replace(

@@ -91,7 +91,9 @@ describe('--person', () => {
 
   test('says which sessions stay open', async () => {
     const { stderr } = await revokeAmong([...two(), mintedBy('jane', 'c', { accountSet: undefined })], JANE)
-    expect(stderr).toContain('No AccountSet keeps db/c.\nRevoking a password does not terminate open sessions.')
+    expect(stderr).toContain(
+      'No AccountSet keeps db/c.\nRevoking a password does not terminate open sessions.',
+    )
   })
 
   test("ends a forced password of a Login's account, but not one that the Login holds", async () => {
@@ -144,7 +146,11 @@ describe('an account that somebody else has minted after the person', () => {
   })
 
   test.each([
-    [{ accountSet: undefined }, {}, /stop new logins.*\n.*\nRevoking a password does not terminate open sessions/],
+    [
+      { accountSet: undefined },
+      {},
+      /stop new logins.*\n.*\nRevoking a password does not terminate open sessions/,
+    ],
     [{}, { keepsSessions: true }, /stop new logins.*\n.*\nWith allowOpenSessions/],
     [{ deliverTo: 'shop/orders' }, {}, /and revoke the password of Login shop\/orders, run/],
   ])('gets the right advice with %j and %j', async (spec, status, advice) => {
@@ -230,7 +236,9 @@ describe.each([[JANE], [['--everyone', TEAM]]])('the advice after %j', (args) =>
 
 test('the advice on open sessions fits the engine', async () => {
   const item = mintedBy('jane', 'a', { accountSet: undefined, format: 'redis-acl' })
-  expect((await revokeAmong([item], JANE)).stderr).toContain('\nRevoking a password does not terminate open sessions.\n')
+  expect((await revokeAmong([item], JANE)).stderr).toContain(
+    '\nRevoking a password does not terminate open sessions.\n',
+  )
 })
 
 describe('--wait with an account that is already revoked', () => {
@@ -242,7 +250,9 @@ describe('--wait with an account that is already revoked', () => {
     expect(await revokeAmong([item], [...args, '--wait'])).toMatchObject({
       code: 0,
       stdout: '',
-      stderr: expect.stringContaining(`db/a: ${ENDED}.\nRepeated 1 earlier revocation. Nothing new to revoke`),
+      stderr: expect.stringContaining(
+        `db/a: ${ENDED}.\nRepeated 1 earlier revocation. Nothing new to revoke`,
+      ),
     })
     expect(operations(item)).toEqual(['Revoke', 'Revoke', 'Mint'])
   })

@@ -250,7 +250,8 @@ test.each(['mint', 'revoke'] as const)('the help of kubectl %s uses the full res
   expect(stdout.match(/(?<=kubectl get )credential\S*/g)).toEqual(['credentials.credentials.cozystack.io'])
 })
 
-const NOT_ENDED = /does not terminate open sessions.*PostgreSQL.*set a new password.*"Open sessions" in .*leak\.md/s
+const NOT_ENDED =
+  /does not terminate open sessions.*PostgreSQL.*set a new password.*"Open sessions" in .*leak\.md/s
 
 test('the help says what a revoke does not end', async () => {
   expect((await runWith(answer, { verb: 'revoke', args: ['--help'] })).stdout).toMatch(NOT_ENDED)

@@ -362,7 +362,9 @@ describe('--leaked', () => {
   test('without the right to patch, it says that the application is locked out', async () => {
     const { services, run } = await start()
     services.logins.setRequest = refuse(403)
-    expect(await run(LEAKED)).toMatchObject(fails(/permission to patch.*runs: mintonce rotate orders -n shop$/s))
+    expect(await run(LEAKED)).toMatchObject(
+      fails(/permission to patch.*runs: mintonce rotate orders -n shop$/s),
+    )
   })
 
   test('without a Login, it says that nothing was revoked', async () => {

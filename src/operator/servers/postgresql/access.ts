@@ -187,7 +187,10 @@ function requireConnectPrivilege(adminUser: AdminUser, { database, databaseName 
     )
   if (!database.adminMayConnect) {
     const grant = printSql([`GRANT CONNECT ON DATABASE ${name} TO ${identifier(adminUser.name)}`])
-    throw new Rejection('Failed', `The admin user is not allowed to connect to it. Run as its owner: ${grant}`)
+    throw new Rejection(
+      'Failed',
+      `The admin user is not allowed to connect to it. Run as its owner: ${grant}`,
+    )
   }
 }
 

@@ -157,6 +157,7 @@ async function findPreparedTransactions(query: Query): Promise<Rejection | undef
     ({ gid, database }) =>
       `in the database ${identifier(database)}: ${printSql([`ROLLBACK PREPARED ${literal(gid)}`])}`,
   )
-  const what = 'A prepared transaction that changes a role blocks this user, and the operator is not allowed to roll it back.'
+  const what =
+    'A prepared transaction that changes a role blocks this user, and the operator is not allowed to roll it back.'
   return new Blocked('Failed', `${what} Run in psql as a superuser, ${commands.join(' ')}`)
 }
