@@ -20,7 +20,7 @@ await buildReleases([OLD])
 interface Case {
   readonly name: string
   /** Owns the database and runs `schema`. */
-  readonly owner: 'postgres' | 'app' | 'master'
+  readonly owner: 'postgres' | 'tenant' | 'master'
   readonly schema: string
   /** Runs after the first grants. */
   readonly later?: string
@@ -51,7 +51,7 @@ const CASES: readonly Case[] = [
     owner: 'postgres',
     owners: ['postgres'],
     schema: `CREATE SCHEMA vault; ${definer('vault.verifier')} CREATE VIEW calling AS SELECT vault.verifier();
-      CREATE MATERIALIZED VIEW stored AS SELECT query_to_xml('TABLE pg_authid', true, true, '')::text;
+      CREATE MATERIALIZED VIEW stored AS SELECT query_to_xml('SELECT rolpassword FROM pg_authid', true, true, '')::text;
       CREATE EXTENSION file_fdw; CREATE SERVER files FOREIGN DATA WRAPPER file_fdw;
       CREATE TABLE logs (line text) PARTITION BY LIST (line);
       CREATE FOREIGN TABLE logs_file PARTITION OF logs DEFAULT SERVER files OPTIONS (filename 'PG_VERSION');
@@ -63,7 +63,7 @@ const CASES: readonly Case[] = [
   },
   {
     name: 'hidden',
-    owner: 'app',
+    owner: 'tenant',
     schema: 'CREATE TABLE "Salaries" (); CREATE SEQUENCE ids; CREATE SCHEMA hr;',
     later: `REVOKE ALL ON "Salaries", ids FROM shop_read, shop_write, shop_mintonce;
       REVOKE ALL ON SCHEMA hr FROM shop_read, shop_write, shop_mintonce`,
@@ -102,12 +102,12 @@ const CASES: readonly Case[] = [
     changeSpec: removeEntry,
   },
   {
-    // The role `app` also owns the databases of other cases.
+    // The role `tenant` also owns the databases of other cases.
     name: 'shared_owner',
-    owner: 'app',
+    owner: 'tenant',
     schema: '',
     entry: { access: 'owner' },
-    privileges: [isMemberOf('app')],
+    privileges: [isMemberOf('tenant')],
     changeSpec: removeEntry,
   },
   {
@@ -194,7 +194,9 @@ beforeAll(async () => {
   cluster = await startRealCluster()
   server = await startPostgresql('conda-forge', { imitatesRds: true })
   await cluster.install('today')
-  await server.asAdmin(`CREATE ROLE root SUPERUSER LOGIN PASSWORD '${SUPERUSER.password}'; CREATE ROLE app`)
+  await server.asAdmin(
+    `CREATE ROLE root SUPERUSER LOGIN PASSWORD '${SUPERUSER.password}'; CREATE ROLE tenant`,
+  )
   for (const each of DATABASES) {
     await server.asAdmin(`CREATE DATABASE ${each.database} OWNER ${each.owner}`)
     await runAsOwner(each, `CREATE TABLE orders (); ${each.schema}`)

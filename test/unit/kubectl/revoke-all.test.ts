@@ -161,7 +161,7 @@ describe('an account that somebody else has minted after the person', () => {
 
   test('is named as unknown once the history has lost her mint', async () => {
     expect(await said(mintTimes(afterJane(), 8))).toMatch(
-      /^warning: jane has minted shop\/web,[^\n]*\nTo end/,
+      /^warning: jane has minted shop\/web,[^\n]*\nTo terminate/,
     )
     const cut = /warning: mintonce cannot tell whether jane has a session of shop\/web: /
     expect(await revokeAmong([mintTimes(afterJane(), 9)], [...JANE, '-A'])).toMatchObject({
