@@ -7,10 +7,11 @@ export default {
   root: 'input',
   outDir: 'dist',
   title: 'mintonce',
-  description: 'Database passwords on Kubernetes, each shown once',
+  description: 'Short-lived database passwords and zero-downtime rotation on Kubernetes',
   logoText: `mintonce ${VERSION}`,
   llms: false,
   globalUIComponents: [join(import.meta.dirname, 'diagrams.js')],
+  globalStyles: join(import.meta.dirname, 'diagrams.css'),
   themeConfig: {
     nav: [
       { text: 'All pages', link: '/docs/' },

@@ -35,6 +35,12 @@ async function open(path: string) {
 test.each([
   ['leaked', '/docs/leak', 'A leaked password'],
   ['existing database', '/docs/existing-database', 'Your existing database'],
+  ['troubleshooting', '/docs/troubleshooting', 'Troubleshooting'],
+  ['permissions', '/docs/security', 'Security'],
+  ['high availability', '/docs/high-availability', 'High availability'],
+  ['least privilege', '/docs/security', 'Security'],
+  ['PgBouncer', '/docs/pgbouncer', 'PgBouncer'],
+  ['Knative', '/docs/platform/knative', 'Running on Knative'],
 ])('the first result for "%s" is %s', async (words, path, title) => {
   const page = await open('/')
   await page
@@ -56,7 +62,16 @@ test('the first page is the README, with its picture and without the marks for t
   expect(text).not.toContain('#readme-try-it')
 })
 
-test('a diagram is drawn', async () => {
+test('a diagram is drawn, and its labels are not clipped', async () => {
   const page = await open('/docs/architecture.html')
-  await page.locator('[data-diagram] svg').first().getByText('the operator').first().waitFor()
+  const diagram = page.locator('[data-diagram] svg').first()
+  await diagram.getByText('AccountSet operator').waitFor()
+  const clipped = await diagram
+    .locator('foreignObject')
+    .evaluateAll((labels) =>
+      labels
+        .filter((label) => label.firstElementChild.offsetHeight > label.height.baseVal.value + 1)
+        .map((label) => label.textContent),
+    )
+  expect(clipped).toEqual([])
 })

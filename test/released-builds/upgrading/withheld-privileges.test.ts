@@ -25,6 +25,7 @@ interface Case {
   /** Runs after the first grants. */
   readonly later?: string
   readonly owners?: readonly string[]
+  /** Added to the AccountSet after the first grants. */
   readonly entry?: object
   /** SQL conditions, each of which is true once a privilege has been granted. */
   readonly privileges: readonly string[]
@@ -147,6 +148,7 @@ let server: DatabaseServer
 let operator: Operator | undefined
 
 const nameOf = ({ database }: Database) => database.replaceAll('_', '-')
+const pathOf = (each: Database) => `${setsIn('default')}/${nameOf(each)}`
 const connect = ({ database }: Database) =>
   server.connect(SUPERUSER.username, SUPERUSER.password, { database })
 const localize = ({ database }: Database, text: string) =>
@@ -163,18 +165,14 @@ async function evaluate(each: Database, conditions: readonly string[]): Promise<
 }
 
 function accountSetOf(each: Database) {
-  const { database, owners, entry } = each
-  const accounts = [
-    { name: 'shop-reader', access: 'read' },
-    ...(entry ? [{ name: 'shop-extra', ...entry }] : []),
-  ]
+  const { database, owners } = each
   return {
     apiVersion: 'delivery.credentials.cozystack.io/v1alpha1',
     kind: 'AccountSet',
     metadata: { name: nameOf(each), namespace: 'default' },
     spec: {
       server: { engine: 'postgresql', adminSecret: `${nameOf(each)}-admin`, database, owners },
-      accounts: JSON.parse(localize(each, JSON.stringify(accounts))),
+      accounts: [{ name: `${nameOf(each)}-reader`, access: 'read' }],
     },
   }
 }
@@ -214,22 +212,28 @@ afterAll(async () => {
 })
 
 const expectPrivileges = (each: Database, areGranted: boolean) =>
-  expect.poll(() => evaluate(each, each.privileges), SOON).toEqual(each.privileges.map(() => areGranted))
+  expect
+    .poll(() => evaluate(each, each.privileges), { ...SOON, message: each.database })
+    .toEqual(each.privileges.map(() => areGranted))
 
 describe('before the rollback', { timeout: 600_000 }, () => {
   test('the current operator withholds each privilege', async () => {
     const first = await reconcileWith('today', 'orders')
     await first.stop()
-    for (const each of DATABASES) await runAsOwner(each, `${each.later ?? ''}; CREATE TABLE second ()`)
+    for (const each of DATABASES) {
+      await runAsOwner(each, `${each.later ?? ''}; CREATE TABLE second ()`)
+      if (!each.entry) continue
+      const entry = JSON.parse(localize(each, JSON.stringify({ name: 'shop-extra', ...each.entry })))
+      await cluster.admin.change(pathOf(each), ({ spec }) => void spec.accounts.push(entry))
+    }
     await reconcileWith('today', 'second')
     for (const each of DATABASES) await expectPrivileges(each, false)
   })
 
   test('the steps can be followed, and the script can be repeated', async () => {
     for (const each of DATABASES.filter(({ followsGuide }) => followsGuide)) {
-      const path = `${setsIn('default')}/${nameOf(each)}`
-      await cluster.admin.change(path, ({ spec }) => void each.changeSpec?.(spec))
-      const { owners = [] } = (await cluster.admin.get(path)).spec.server
+      await cluster.admin.change(pathOf(each), ({ spec }) => void each.changeSpec?.(spec))
+      const { owners = [] } = (await cluster.admin.get(pathOf(each))).spec.server
       const script = codeOf('#rollback-keep-withheld').replace('{postgres}', `{${owners}}`)
       for (const _ of [1, 2]) await runAsOwner(each, script)
     }

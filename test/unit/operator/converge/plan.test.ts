@@ -124,7 +124,7 @@ const REJECTIONS: readonly Row[] = [
   ['a reserved name', { username: 'pg_jane' }, undefined, 'is reserved'],
   ['a malformed verifier', { password: { ...live, verifier: `${SCRAM}'` } }, locked(), 'well-formed'],
   ["another server's verifier", { password: onMariadb }, locked(), 'well-formed'],
-  ['a malformed deadline', { password: { ...live, expiresAt: 'soon' } }, locked(), 'deadline'],
+  ['a malformed deadline', { password: { ...live, expiresAt: 'soon' } }, locked(), 'expiry time'],
   ['a role whose name would be cut', { role: 'x'.repeat(64) }, serving(), '63 bytes'],
   ['privileges on PostgreSQL', { privileges: ['SELECT'] }, serving(), 'use role or memberOf'],
   ['role on MariaDB', { password: onMariadb, role: 'app' }, serving(), 'does not support role', { server: MARIADB }],
