@@ -261,7 +261,7 @@ function wrongSelection({ values, positionals }: Args): string | undefined {
 
 function wrongName(verb: PluginVerb, { positionals, startsWithDashes }: Args): string | undefined {
   const [name, another] = positionals
-  if (name === undefined) return 'a credential is missing: give its name, such as postgres-orders.web'
+  if (name === undefined) return 'a credential is missing: give its name, such as orders.web'
   if (another !== undefined) {
     const tooMany = `one credential at a time: ${JSON.stringify(another)} is one too many`
     if (verb !== 'mint') return tooMany

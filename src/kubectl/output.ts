@@ -66,8 +66,8 @@ export function renderText(issued: Issued, verb: string, name: string, dryRun: b
 
 /** Advice for standard error. */
 export const WHAT_NEXT = {
-  mint: 'Shown this once. It works once the engine has applied the change; until then any old one does.',
-  revoke: 'Logins stop once the engine has applied the change.',
+  mint: 'The password is shown only once. It replaces the previous password as soon as the engine applies the change.',
+  revoke: 'The password stops working once the engine applies the change.',
 }
 
 function checkTemplate(template: string | undefined): string | undefined {

@@ -158,13 +158,13 @@ test('warnings are shown', async () => {
   expect(await mint()).toEqual({ ...MINTED, stderr: 'Warning: suspended\n' })
 })
 
-test('a warning about a revoke is shown once, and replaces "Logins stop"', async () => {
+test('a warning about a revoke is shown once, and replaces "The password stops working"', async () => {
   const { revoke } = await server((response) =>
     answerJson(response.setHeader('Warning', '299 - "\\"web\\" may still work"'), ISSUED, 201),
   )
   const { stderr } = await revoke()
   expect(stderr.match(/^Warning: .*/gm)).toEqual(['Warning: "web" may still work'])
-  expect(stderr).not.toContain('Logins stop')
+  expect(stderr).not.toContain('The password stops working')
 })
 
 test.each<[string, Setup, number, string]>([

@@ -198,7 +198,7 @@ test('a denied tunnel names the missing permission', async () => {
 test('a revoke mentions the pooler, with and without --wait', async () => {
   const pooler = 'If orders.db.svc:5432 is a connection pooler, restart it'
   const { stderr } = await asMaria('kubectl revoke -n db orders.analysts')
-  expect(stderr).toContain(`Logins stop once the engine has applied the change.\n${pooler}`)
+  expect(stderr).toContain(`The password stops working once the engine applies the change.\n${pooler}`)
   expect((await asMaria('kubectl revoke -n db orders.analysts --wait=2m')).stderr).toContain(pooler)
 })
 

@@ -234,7 +234,7 @@ describe('before the rollback', { timeout: 600_000 }, () => {
     for (const each of DATABASES.filter(({ followsGuide }) => followsGuide)) {
       await cluster.admin.change(pathOf(each), ({ spec }) => void each.changeSpec?.(spec))
       const { owners = [] } = (await cluster.admin.get(pathOf(each))).spec.server
-      const script = codeOf('#rollback-keep-withheld').replace('{postgres}', `{${owners}}`)
+      const script = codeOf('#rollback-keep-withheld').replace("ARRAY['postgres']", `'{${owners}}'`)
       for (const _ of [1, 2]) await runAsOwner(each, script)
     }
     await operator?.passes()

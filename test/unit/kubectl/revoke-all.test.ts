@@ -27,7 +27,7 @@ describe('--person', () => {
         'warning: jane has minted db/taken-over, and somebody has replaced that password since. They may still have a session, which can set a new password.',
         'To terminate all sessions of db/taken-over and revoke the password of bob, run:',
         '  kubectl revoke taken-over -n db',
-        'Logins stop once the engine has applied the change.',
+        'The password stops working once the engine applies the change.',
         'Revoked 3 passwords of jane in the namespace db, but a way in may be left: see above.\n',
       ].join('\n'),
     })
@@ -194,7 +194,7 @@ describe('the last line does not call a password dead', () => {
     ).toMatchObject({
       code,
       stderr: expect.stringMatching(
-        /^(?!Logins stop)(.*\n)*Revoked 2 passwords .*, but 1 may still work: .*\n$/,
+        /^(?!The password stops working)(.*\n)*Revoked 2 passwords .*, but 1 may still work: .*\n$/,
       ),
     })
   })
@@ -215,16 +215,16 @@ describe('the last line does not call a password dead', () => {
 })
 
 describe.each([[JANE], [['--everyone', TEAM]]])('the advice after %j', (args) => {
-  test('omits "Logins stop" if the server has warned', async () => {
+  test('omits "The password stops working" if the server has warned', async () => {
     const { stderr } = await revokeAmong([member('jane', 'a')], args, { warning: 'it may still work' })
     expect(stderr).toMatch(/^Warning: it may still work\nRevoked 1 .* a way in may be left: see above.\n$/)
   })
 
-  test('omits "Logins stop" if a revoke has failed', async () => {
+  test('omits "The password stops working" if a revoke has failed', async () => {
     const onRevoke = ({ metadata }: Anything) =>
       metadata.name === 'b' ? statusOf(403, 'No', 'no') : undefined
     const { stderr } = await revokeAmong([member('jane', 'a'), member('jane', 'b')], args, { onRevoke })
-    expect(stderr).not.toContain('Logins stop')
+    expect(stderr).not.toContain('The password stops working')
   })
 
   test('mentions each pooler once', async () => {

@@ -268,7 +268,7 @@ describe('standard error', () => {
   })
 
   test('says what happens next only with the default output', async () => {
-    expect((await runWith(answer)).stderr).toMatch(/^Shown this once\. /)
+    expect((await runWith(answer)).stderr).toMatch(/^The password is shown only once\. /)
     expect((await runWith(answer, { args: [NAME, '-o', 'json'] })).stderr).toBe('')
   })
 
@@ -305,15 +305,15 @@ describe('standard error', () => {
     const { stderr } = await runWith(answerWith({ accountSet: 'orders', clientHost: 'pooler' }), {
       verb: 'revoke',
     })
-    expect(stderr).toMatch(/^Logins stop.*\nIf pooler is a connection pooler, restart it.*\n$/)
+    expect(stderr).toMatch(/^The password stops working.*\nIf pooler is a connection pooler, restart it.*\n$/)
   })
 
   test('does not say that logins stop if the server has warned of the revoke', async () => {
     const headers = { Warning: '299 - "this revoke has no effect"' }
     const warned = await runWith(() => Response.json(ISSUED, { status: 201, headers }), { verb: 'revoke' })
     expect(warned.stderr).toContain('Warning: this revoke has no effect')
-    expect(warned.stderr).not.toContain('Logins stop')
-    expect((await runWith(answer, { verb: 'revoke' })).stderr).toContain('Logins stop')
+    expect(warned.stderr).not.toContain('The password stops working')
+    expect((await runWith(answer, { verb: 'revoke' })).stderr).toContain('The password stops working')
   })
 
   test.each([403, 404])('says after a %i that a command may have been taken for the name', async (code) => {
