@@ -291,7 +291,7 @@ describe('the schema', () => {
     ['spec.accounts[0].name', [{ name: 'Web_1' }]],
     ['Duplicate value', [{ name: 'web' }, { name: 'web' }]],
     ['takes the names NAME-a and NAME-b', [{ name: 'web', deliverTo: 'a/b' }, { name: 'web-a' }]],
-    ['the same user name', [{ name: 'web' }, { name: 'api', username: 'web' }]],
+    ['the same username', [{ name: 'web' }, { name: 'api', username: 'web' }]],
     ['dualPassword is not for PostgreSQL', account({ dualPassword: true })],
     ['dualPassword and users', account({ dualPassword: true, users: 1 }), { engine: 'mysql' }],
     [
