@@ -23,6 +23,9 @@ beforeAll(async () => {
   const texts = await Promise.all((await shippedFolders()).map((folder) => build(folder, plane)))
   // Many folders build the same objects.
   const objects = [...new Map(texts.flatMap(objectsIn).map((each) => [JSON.stringify(each), each])).values()]
+  // deploy/rotate-admin leaves the namespace to an overlay. Here, its objects go into the restricted one.
+  for (const { metadata } of objects.filter(({ metadata }) => metadata.name === 'mintonce-rotate-admin'))
+    Object.assign(metadata, { namespace: 'mintonce' })
   await plane.apply(objects.filter(({ kind }) => kind === 'ServiceAccount'))
   policies = objects.filter(({ kind, spec }: Anything) => kind === 'NetworkPolicy' && spec.egress)
   templates = objects.flatMap(({ kind, metadata: { name, namespace }, spec }) =>
