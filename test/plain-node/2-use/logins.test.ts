@@ -173,7 +173,11 @@ test('MariaDB, which does not report, is rotated without a refused login', async
       envFrom: [{ secretRef: { name: 'cart' } }],
     }),
   ])
-  onTestFinished(async () => void (await kubectl('-n shop scale --replicas=0 deployment cart')))
+  onTestFinished(async () => {
+    await kubectl('-n shop delete deployment/cart login/cart')
+    // The accounts outlive the namespace `shop`, and `doctor` would warn about a password without a Login.
+    for (const name of spec.credentials.names) await kubectl(`revoke ${name}`)
+  })
   await kubectl('-n shop rollout status deployment/cart --timeout=3m')
   const old = await delivered('-n shop secret cart')
   await rotate('-n shop login/cart', 1)
