@@ -1,6 +1,6 @@
 /** The manual's running example: the namespace `db`, with the accounts of the README's quick start and `orders.web`. */
-import { ACCOUNT_SET_LABEL } from '../core/labels.ts'
 import { DELIVERY_API } from '../core/web-ui.ts'
+import { accountSecret } from './account.ts'
 import { binding, exampleSecret, group, pipeline } from './example.ts'
 import { teamSecret } from './team.ts'
 
@@ -30,17 +30,11 @@ const bind = (role: string, subjects: readonly object[]) => ({
   metadata: { name: role, namespace: DB },
 })
 
-const account = (username: string) => ({
-  apiVersion: 'v1',
-  kind: 'Secret',
-  metadata: {
-    name: `${SET}.${username}.account`,
+const account = (username: string) =>
+  accountSecret({
     namespace: DB,
-    labels: { 'credentials.cozystack.io/account': 'true', [ACCOUNT_SET_LABEL]: SET },
-    annotations: {
-      'credentials.cozystack.io/format': 'scram-sha-256',
-      'credentials.cozystack.io/address': ADDRESS,
-    },
-  },
-  stringData: { username },
-})
+    server: SET,
+    username,
+    isManaged: true,
+    annotations: { format: 'scram-sha-256', address: ADDRESS },
+  })

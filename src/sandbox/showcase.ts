@@ -2,9 +2,10 @@
  * The namespace that the web UI opens in the sandbox: accounts in every state and a team, with their Logins and
  * AccountSets.
  */
-import { ACCOUNT_SET_LABEL } from '../core/labels.ts'
+
 import { toTimestamp } from '../core/text.ts'
 import { DELIVERY_API } from '../core/web-ui.ts'
+import { accountSecret } from './account.ts'
 import { binding, group } from './example.ts'
 import { teamSecret } from './team.ts'
 
@@ -152,21 +153,8 @@ function account(
   username: string,
   more: Readonly<Record<string, string>> = {},
 ) {
-  const annotations = Object.entries({ ...SERVERS[server], ...more })
-  return {
-    apiVersion: 'v1',
-    kind: 'Secret',
-    metadata: {
-      name: `${server}.${username}.account`,
-      namespace: SHOP,
-      labels: {
-        [`${PREFIX}/account`]: 'true',
-        ...(server in ACCOUNT_SETS && { [ACCOUNT_SET_LABEL]: server }),
-      },
-      annotations: Object.fromEntries(annotations.map(([name, value]) => [`${PREFIX}/${name}`, value])),
-    },
-    stringData: { username },
-  }
+  const annotations = { ...SERVERS[server], ...more }
+  return accountSecret({ namespace: SHOP, server, username, isManaged: server in ACCOUNT_SETS, annotations })
 }
 
 /** The Login controller does not run in the sandbox, so these stay as they are. */
