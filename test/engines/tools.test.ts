@@ -23,7 +23,7 @@ async function openShop(server: DatabaseServer) {
   const shop = await createShop(
     createKit(server.endpoint.engine, () => server),
     {
-      database: 'shop',
+      database: 'app',
       createDatabase: true,
     },
   )
@@ -86,12 +86,12 @@ test('on PostgreSQL, an owner restores a dump, which shows a hidden table again'
   const { owner, write, read } = sessions
   const whoReads = async () => [await may(read, 'TABLE salaries'), await may(write, 'TABLE salaries')]
   await owner.query('CREATE TABLE salaries AS SELECT 42 AS amount')
-  await owner.query('REVOKE ALL ON salaries FROM shop_read')
+  await owner.query('REVOKE ALL ON salaries FROM app_read')
   expect(await whoReads()).toEqual([false, true])
   await owner.query(codeOf('#access-hide-table'))
   expect(await whoReads()).toEqual([false, false])
 
-  const dump = [join(bin, 'pg_dump'), '--format=custom', '--file=shop.dump', 'shop']
+  const dump = [join(bin, 'pg_dump'), '--format=custom', '--file=app.dump', 'app']
   expect(await runAs(levels.owner, dump)).toMatchObject({ code: 0, stderr: '' })
   await owner.query('DELETE FROM salaries')
   const restore = [join(bin, 'pg_restore'), ...argumentsIn('#tools-pg-restore')]

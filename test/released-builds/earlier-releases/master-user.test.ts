@@ -39,7 +39,7 @@ test("the guide's SQL keeps 0.4.0 from granting hidden tables and views of the c
   }
 
   // The second database does not get the SQL.
-  const sets = [setFor('shop'), setFor('control')]
+  const sets = [setFor('app'), setFor('control')]
   await cluster.install('today')
   for (const set of sets) {
     const { database } = set.spec.server
@@ -55,11 +55,11 @@ test("the guide's SQL keeps 0.4.0 from granting hidden tables and views of the c
   }
   await cluster.plane.apply(sets)
   const today = await startOperator(cluster, 'today', { sets })
-  for (const database of ['shop', 'control']) {
+  for (const database of ['app', 'control']) {
     await expect.poll(() => readableIn(database), SOON).toEqual(['orders', 'salaries'])
     await runOnce(await connect(database), `REVOKE ALL ON salaries FROM ${database}_read, ${database}_write`)
   }
-  await runOnce(await connect('shop'), codeOf('#rollback-keep-master-closed'))
+  await runOnce(await connect('app'), codeOf('#rollback-keep-master-closed'))
   await today.stop()
 
   const old = await startOperator(cluster, OLD, { sets })
@@ -67,7 +67,7 @@ test("the guide's SQL keeps 0.4.0 from granting hidden tables and views of the c
   await expect.poll(() => readableIn('control'), SOON).toEqual(['orders', 'roles', 'salaries'])
   // 0.4.0 words its warning differently, which shows that it has looked into the database.
   const readWarnings = async () =>
-    (await cluster.admin.get(`${setsIn('default')}/shop`)).status.users[0].warnings?.join()
+    (await cluster.admin.get(`${setsIn('default')}/app`)).status.users[0].warnings?.join()
   await expect.poll(readWarnings, SOON).toMatch(/^(?!.*psql).*cannot read/)
-  expect(await readableIn('shop')).toEqual(['orders'])
+  expect(await readableIn('app')).toEqual(['orders'])
 })

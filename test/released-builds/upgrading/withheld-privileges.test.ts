@@ -151,8 +151,8 @@ const nameOf = ({ database }: Database) => database.replaceAll('_', '-')
 const pathOf = (each: Database) => `${setsIn('default')}/${nameOf(each)}`
 const connect = ({ database }: Database) =>
   server.connect(SUPERUSER.username, SUPERUSER.password, { database })
-const localize = ({ database }: Database, text: string) =>
-  text.replaceAll('shop-', `${database.replaceAll('_', '-')}-`).replaceAll('shop', database)
+const localize = (each: Database, text: string) =>
+  text.replaceAll('shop-', `${nameOf(each)}-`).replaceAll('shop', each.database)
 
 async function runAsOwner(each: Database, sql: string): Promise<void> {
   await runOnce(await connect(each), `SET ROLE ${each.owner}`, localize(each, sql))
@@ -234,7 +234,9 @@ describe('before the rollback', { timeout: 600_000 }, () => {
     for (const each of DATABASES.filter(({ followsGuide }) => followsGuide)) {
       await cluster.admin.change(pathOf(each), ({ spec }) => void each.changeSpec?.(spec))
       const { owners = [] } = (await cluster.admin.get(pathOf(each))).spec.server
-      const script = codeOf('#rollback-keep-withheld').replace("ARRAY['postgres']", `'{${owners}}'`)
+      const script = codeOf('#rollback-keep-withheld')
+        .replace('app_mintonce', 'shop_mintonce')
+        .replace("ARRAY['postgres']", `'{${owners}}'`)
       for (const _ of [1, 2]) await runAsOwner(each, script)
     }
     await operator?.passes()
