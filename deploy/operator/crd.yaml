@@ -683,8 +683,8 @@ spec:
                               type: string
                 strayUsers:
                   description: >-
-                    Up to 20 users that can log in without an entry, and have this AccountSet's ownership marker or a name in
-                    `status.removed`. See docs/guarantees.md#a-removed-user-that-comes-back.
+                    Up to 20 users that can log in without an entry, and have this AccountSet's ownership marker or the name of
+                    one of its former users. See docs/guarantees.md#a-removed-user-that-comes-back.
                   type: array
                   items:
                     type: object

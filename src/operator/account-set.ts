@@ -177,7 +177,7 @@ export interface RepairedUser {
   readonly repairedAt: string
 }
 
-/** A user without an entry that can log in, and has this AccountSet's ownership marker or a name that it has removed. */
+/** A user without an entry that can log in, and has this AccountSet's ownership marker or the name of a former user. */
 export interface StrayUser {
   readonly username: string
   /** Only if the operator has tried to lock the user, and could not. */

@@ -122,8 +122,11 @@ export interface OpenUser {
   readonly passwordIds?: readonly string[] | undefined
   /** It is locked and its revocation is finished, but it has a session. */
   readonly hasOnlySessions?: true
-  /** It lacks this AccountSet's ownership marker, but has a removed user's name. The SQL locks it. */
-  readonly foreign?: { readonly lockSql: string }
+  /**
+   * It lacks this AccountSet's ownership marker, but has the name of a user that `wasRemoved`, or of a marked user at
+   * another host. The SQL locks it.
+   */
+  readonly foreign?: { readonly wasRemoved: boolean; readonly lockSql: string }
 }
 
 export interface OpenPerson extends OpenUser {
@@ -290,7 +293,7 @@ export interface ReconcileOptions {
   /** The answer then has `openUsers`. */
   readonly searchScope?: Scope
   readonly searchPeople?: readonly PeopleFilter[]
-  /** The answer then has `otherUsers`. With a `directory`, `openUsers` also covers removed names and leftover sessions. */
+  /** The answer then has `otherUsers`. With a `directory`, `openUsers` also covers former names and leftover sessions. */
   readonly countsOtherUsers?: boolean
   readonly directory?: UserDirectory
   readonly observer?: Observer

@@ -32,7 +32,7 @@ export function createMetricsApp({ sets, countRepairs, findAdminPasswordTime, is
   })
   const strays = probes.gauge({
     name: 'mintonce_accountset_stray_users',
-    help: "The users without an entry that can log in, and have an AccountSet's ownership marker or a removed name, up to 20.",
+    help: "The users without an entry that can log in, and have an AccountSet's ownership marker or the name of a former user, up to 20.",
     labelNames: ['namespace', 'accountset'],
   })
   const repairs = probes.counter({

@@ -133,7 +133,7 @@ export const METRICS = {
       type: 'gauge',
       labels: ['namespace', 'accountset'],
       meaning:
-        "How many users can log in [without an entry](../guarantees.md#a-removed-user-that-comes-back), and have the AccountSet's ownership marker or the name of a removed user, up to 20.",
+        "How many users can log in [without an entry](../guarantees.md#a-removed-user-that-comes-back), and have the AccountSet's ownership marker or the name of a former user, up to 20.",
     },
     mintonce_accountset_repairs_total: {
       type: 'counter',

@@ -20,7 +20,8 @@ export async function findOpenUsers(
   if (!countsOtherUsers || directory === undefined) return marked
 
   const withSessions = await findUsersWithSessions(sweep)
-  const names = [...new Set([...directory.removed, ...withSessions])].filter(
+  const formerNames = new Set([...directory.removed, ...(await findMovedNames(input, marked))])
+  const names = [...new Set([...formerNames, ...withSessions])].filter(
     (name) =>
       name !== input.endpoint.username &&
       !directory.isListed(name) &&
@@ -31,10 +32,19 @@ export async function findOpenUsers(
     const isKnown = marked.some((user) => user.username === username)
     return [
       ...(withSessions.has(username) && !isKnown ? toLockedWithSessions(owner, rows) : []),
-      ...(directory.removed.includes(username) ? toForeign(sweep, directory, username, rows) : []),
+      ...(formerNames.has(username) ? toForeign(sweep, directory, username, rows) : []),
     ]
   })
   return [...marked, ...more]
+}
+
+/**
+ * The marked names that can log in only at another host. `status.removed` lacks single team members, and accounts whose
+ * entry was lost.
+ */
+async function findMovedNames({ primary, owner }: SweepInput, marked: readonly OpenUser[]) {
+  const names = (await primary.findNamesAtOtherHosts?.(owner)) ?? []
+  return names.filter((name) => !marked.some(({ username, canLogIn }) => username === name && canLogIn))
 }
 
 /** On the primary, and on each replica that answers. Empty if the admin user cannot terminate sessions. */
@@ -67,7 +77,10 @@ function toLockedWithSessions(owner: string, rows: readonly AccountRow[]): reado
   })
 }
 
-/** A restore from before the adoption brings a removed user back without its ownership marker. */
+/**
+ * The accounts with a former user's name that lack the ownership marker. A restore from before the adoption brings a
+ * user back without it, and so does a rename to another host.
+ */
 function toForeign(
   { owner, server }: Sweep,
   directory: UserDirectory,
@@ -83,7 +96,10 @@ function toForeign(
   })
   if (open.length === 0) return []
   const hosts = open.flatMap(({ host }) => host ?? [])
-  return [{ username, canLogIn: true, foreign: { lockSql: SERVERS[server.engine].lockSql(username, hosts) } }]
+  const lockSql = SERVERS[server.engine].lockSql(username, hosts)
+  return [
+    { username, canLogIn: true, foreign: { wasRemoved: directory.removed.includes(username), lockSql } },
+  ]
 }
 
 /** This is only informational, so a rejected query must not delay a revocation. */

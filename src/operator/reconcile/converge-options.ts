@@ -15,8 +15,8 @@ import { NO_TEAMS, type TeamWork } from './teams/teams.ts'
 
 /** What a process remembers about an AccountSet's server. */
 export interface ServerMemory {
-  /** When the database last counted its other users. */
-  countedAt?: number | undefined
+  /** The last thorough search whose result is in the status, and the usernames that were listed then. */
+  lastSearch?: { readonly at: number; readonly usernames: readonly string[] } | undefined
   lastServer?: LastServer | undefined
 }
 
@@ -36,15 +36,15 @@ export function prepareConvergeRequest(
   work: Work,
 ): ConvergeRequest {
   const { cluster } = services
-  const { items, teamWork, memory, onRepair } = work
+  const { items, teamWork, onRepair } = work
   const served = items.filter(isServed)
   const lastStatus = byCredential(set.status?.users)
   const usernames = new Set(items.map(({ username }) => username))
-  const isListed = (username: string) => usernames.has(username) || teamWork.hasUser(username)
+  const isListed = (username: string) => usernames.has(username) || teamWork.getUsernames().has(username)
   const revoking = [...findRevokingAccounts(cluster, served, lastStatus), ...teamWork.revoking]
 
   const isUrgent = teamWork.isAwaited || served.some((item) => isAwaited(item, lastStatus))
-  const isThorough = needsThoroughSearch(services, set, memory, isUrgent)
+  const isThorough = needsThoroughSearch(services, set, work, { isUrgent, isListed })
   if ('problem' in server) return { isListed, revoking, isThorough, onRepair, converge: async () => server }
 
   const options: ReconcileOptions = {
@@ -64,19 +64,23 @@ export function prepareConvergeRequest(
   return { isListed, revoking, isThorough, onRepair, converge }
 }
 
-/** A thorough search also counts the server's other users and checks the removed names. That takes more queries. */
+/** A thorough search also counts the server's other users and checks the names of former users. That takes more queries. */
 function needsThoroughSearch(
   { now, resyncMs }: OperatorServices,
   { metadata, status }: AccountSet,
-  { countedAt }: ServerMemory,
-  isUrgent: boolean,
+  { memory: { lastSearch }, teamWork }: Work,
+  { isUrgent, isListed }: { readonly isUrgent: boolean; readonly isListed: UserDirectory['isListed'] },
 ): boolean {
   const hasNewSpec = status?.observedGeneration !== metadata.generation
   const hasUnlockedStray = status?.strayUsers?.some(({ state }) => state !== undefined)
   if (hasNewSpec || hasUnlockedStray) return true
   // A new password or a revocation must not wait for the periodic search.
   if (isUrgent) return false
-  return !isFresh(countedAt, resyncMs / 2, now())
+  if (!isFresh(lastSearch?.at, resyncMs / 2, now())) return true
+  // A team's members are locked in batches, and one search after the last batch is enough.
+  if (teamWork.people.some(({ isRemoved }) => isRemoved)) return false
+  // A user's warnings disappear with its entry. If it can still log in, it is a stray user from then on.
+  return lastSearch?.usernames.some((username) => !isListed(username)) ?? true
 }
 
 /** A removed team's members may have come back, and the user of a member who is being revoked may have been renamed. */

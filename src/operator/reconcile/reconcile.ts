@@ -83,13 +83,15 @@ async function apply(
   if (!converged) memory.lastServer ??= { serverId: undefined, seenAt: services.now() }
   const results = converged?.results ?? []
   const openUsers = converged?.openUsers ?? []
-  const otherUsers = converged?.otherUsers
   const statuses = statusOfServed(observed.set, served, answer)
 
+  const searched = converged?.otherUsers && [
+    ...items.map(({ username }) => username),
+    ...teamWork.getUsernames(),
+  ]
   const teams = await teamWork.finish(answer)
   const set = await rememberLocked(services, observed.set, served, statuses, results)
   const users = await finishAccounts(services, set, items, statuses)
-  if (otherUsers) memory.countedAt = services.now()
   const removed = nextRemovals(set, { items, teams, openUsers }, services.now())
   const repairs = listRepairs(set, repairLog, services.now())
   const found = {
@@ -98,7 +100,7 @@ async function apply(
     strayUsers,
     removed,
     repairs,
-    otherUsers: otherUsers ?? set.status?.otherUsers,
+    otherUsers: converged?.otherUsers ?? set.status?.otherUsers,
     poolerAuth: set.spec.server.poolerAuth && (converged ?? set.status)?.poolerAuth,
   }
 
@@ -106,6 +108,7 @@ async function apply(
   const failure = failures.find((error) => !isConflict(error) || memory.retries >= QUIET_RETRIES)
   const problem = findProblem(observed, answer, failure, rows)
   const written = await report(services, set, nextStatus(set, found, problem, services.now()))
+  if (searched) memory.lastSearch = { at: services.now(), usernames: searched }
 
   const mustRetry = problem || failures.length > 0 || rows.some(({ state }) => state === 'Pending')
   memory.retries = mustRetry ? memory.retries + 1 : 0

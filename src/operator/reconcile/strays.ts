@@ -29,7 +29,7 @@ export interface ConvergeRequest {
   readonly converge: (more: readonly DesiredUser[]) => Promise<Answer>
   readonly isListed: (username: string) => boolean
   readonly revoking: readonly Revoking[]
-  /** Whether the answer covers the names in `status.removed`. */
+  /** Whether the answer covers the accounts that have only the name of a former user. */
   readonly isThorough: boolean
   readonly onRepair: (repair: Repair) => void
 }
@@ -162,7 +162,9 @@ async function reportLock(
   await announce(services, set, { reason: 'UserLockedAgain', note, isWarning: true })
 }
 
-const FOREIGN = 'This AccountSet has removed a user of that name, but the name can log in again.'
+const REMOVED_NAME = 'This AccountSet has removed a user of that name, but the name can log in again.'
+const AT_OTHER_HOST =
+  "This AccountSet used to manage a user of that name, and the name can log in at a host other than '%'."
 
 /** Only some reconciliations search for these, so that applying a password does not wait for the search. */
 const listLastForeign = (
@@ -170,16 +172,23 @@ const listLastForeign = (
   isListed: ConvergeRequest['isListed'],
 ): readonly StrayUser[] =>
   (status?.strayUsers ?? []).filter(
-    ({ username, message }) => message.startsWith(FOREIGN) && !isListed(username),
+    ({ username, message }) =>
+      [REMOVED_NAME, AT_OTHER_HOST].some((start) => message.startsWith(start)) && !isListed(username),
   )
 
-function toWarning({ username, identity, foreign }: OpenUser): StrayUser {
-  if (foreign) {
-    const why = "It lacks this AccountSet's ownership marker, so the operator leaves it alone."
-    const unrelated = 'If it is an unrelated user, see docs/guarantees.md#a-removed-user-that-comes-back.'
-    const remedy = `If a restore has brought the old user back, lock it as an administrator: ${foreign.lockSql}`
-    return { username, message: `${FOREIGN} ${why} ${unrelated} ${remedy}` }
+function describeForeign({ wasRemoved, lockSql }: NonNullable<OpenUser['foreign']>): string {
+  const unrelated = 'If it is an unrelated user, see docs/guarantees.md#a-removed-user-that-comes-back.'
+  if (!wasRemoved) {
+    const why = 'The operator cannot tell whether that account is the same user.'
+    return `${AT_OTHER_HOST} ${why} ${unrelated} Otherwise, lock it as an administrator: ${lockSql}`
   }
+  const why = "It lacks this AccountSet's ownership marker, so the operator leaves it alone."
+  const remedy = `If a restore has brought the old user back, lock it as an administrator: ${lockSql}`
+  return `${REMOVED_NAME} ${why} ${unrelated} ${remedy}`
+}
+
+function toWarning({ username, identity, foreign }: OpenUser): StrayUser {
+  if (foreign) return { username, message: describeForeign(foreign) }
   const remedy = identity
     ? `list its team ${identity.team} again: the operator then locks each person who has no Secret`
     : `add an entry with username: ${JSON.stringify(username)}, and remove that entry again`

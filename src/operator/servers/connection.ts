@@ -272,6 +272,8 @@ export interface Connection extends AccessCalls {
   ) => Promise<readonly MarkerRow[]>
   /** Much cheaper than `findUsers`. */
   readonly findAccounts: (usernames: readonly string[]) => Promise<readonly AccountRow[]>
+  /** For servers with hosts: the names that have this owner's marker and are unlocked at a host other than '%'. */
+  readonly findNamesAtOtherHosts?: (owner: string) => Promise<readonly string[]>
   /** The users without this owner's marker that can log in to one of the databases. Without any database, to the server. */
   readonly findOtherUsers: (owner: string, databases: readonly string[]) => Promise<readonly OtherUserRow[]>
   /**

@@ -135,4 +135,59 @@ function testOtherHosts(kit: Kit): void {
     ])
     expect(set.events.map(({ reason }) => reason)).toEqual(['UserWarning'])
   })
+
+  const moveToOtherHost = (username: string) => asAdmin(`RENAME USER ${username}@'%' TO ${username}@'127.%'`)
+
+  test('reports a former team member who can log in at another host, until the printed SQL has run', async () => {
+    const set = await createSet(kit)
+    const jane = await set.mintPerson('jane')
+    set.edit({ teams: [{ name: 'support', maxTTL: '1h' }] })
+    await set.settle()
+    await asAdmin(outsideChanges(kit).setPassword(jane.username, jane.password))
+    await moveToOtherHost(jane.username)
+    expect([await set.resync(), await jane.works()]).toEqual([[], true])
+    // A new password does not wait for the search, and must not clear its result.
+    await set.mint()
+    const { strayUsers, otherUsers } = set.status()
+    expect(strayUsers).toEqual([
+      { username: jane.username, message: expect.stringContaining("other than '%'") },
+    ])
+    expect(otherUsers?.names).not.toContain(`${jane.username}@127.%`)
+
+    await asAdmin(printedSql(strayUsers?.[0]?.message))
+    await set.resync()
+    expect([await jane.works(), set.status().strayUsers]).toEqual([false, undefined])
+  })
+
+  test('reports a user at another host whose entry and Secret were lost, until its marker is deleted', async () => {
+    const lost = await createSet(kit)
+    const credentials = await lost.mint()
+    await moveToOtherHost(lost.username)
+    const restored = await createSet(kit, { name: lost.name, account: { username: `${lost.name}_other` } })
+    expect([await credentials.works(), restored.status().strayUsers]).toEqual([
+      true,
+      [{ username: lost.username, message: expect.stringContaining("other than '%'") }],
+    ])
+
+    await asAdmin(outsideChanges(kit).eraseMarker(lost.username))
+    await restored.resync()
+    expect([await credentials.works(), restored.status().strayUsers]).toEqual([true, undefined])
+  })
+
+  test('does not wait for a resync to report an account at another host when its warning disappears', async () => {
+    const set = await createSet(kit)
+    const jane = await set.mintPerson('jane')
+    jane.revoke()
+    await set.settle()
+    await createLocalUser(jane.username)
+    await set.resync()
+    expect(set.status()).toMatchObject({ teams: [{ warnings: [expect.stringContaining('another host')] }] })
+    expect(set.status().strayUsers).toBeUndefined()
+
+    set.edit({ teams: [] })
+    await set.settle()
+    // The deletion of the member's Secret triggers this reconciliation.
+    await set.reconcile()
+    expect(set.status().strayUsers).toMatchObject([{ username: jane.username }])
+  })
 }

@@ -60,8 +60,8 @@ export interface TeamWork {
   readonly isAwaited: boolean
   /** The people whose revocation is not applied yet. */
   readonly revoking: readonly Revoking[]
-  /** Whether any member has that username, even one outside this batch. */
-  readonly hasUser: (username: string) => boolean
+  /** The usernames of all members, including those outside this batch. */
+  readonly getUsernames: () => ReadonlySet<string>
   readonly finish: (answer: Answer) => Promise<readonly TeamStatus[]>
 }
 
@@ -70,7 +70,7 @@ export const NO_TEAMS: TeamWork = {
   people: [],
   isAwaited: false,
   revoking: [],
-  hasUser: () => false,
+  getUsernames: () => new Set(),
   finish: async () => [],
 }
 
@@ -109,7 +109,7 @@ export async function beginTeams(
     desired: withAppliedVersion(set, member, toDesiredPerson(cluster, set, member, now)),
     isLeaving: isLeaving(set, member, now),
   }))
-  let usernames: ReadonlySet<string | undefined> | undefined
+  let usernames: ReadonlySet<string> | undefined
 
   return {
     teams: teams.map(({ spec }) => ({ name: spec.name, ...privilegesOf(spec) })),
@@ -119,9 +119,9 @@ export async function beginTeams(
       const isRevoking = secret?.password.is === 'revoked' && finding?.state !== 'Applied'
       return user && isRevoking ? toRevokingPerson(user.username, user.identity) : []
     }),
-    hasUser(username) {
-      usernames ??= new Set(scheduler.all().map(({ user }) => user?.username))
-      return usernames.has(username)
+    getUsernames() {
+      usernames ??= new Set(scheduler.all().flatMap(({ user }) => user?.username ?? []))
+      return usernames
     },
     async finish(answer) {
       if ('results' in answer) await finishTurns(context, turns, answer)

@@ -12,7 +12,7 @@ import { type AdminCapabilities, createAdminUserCheck, requireWritable } from '.
 import { applyChange } from './alter-user.ts'
 import { identifier, openClient, type Query } from './client.ts'
 import { findOpenMarkers, withMarkerTable } from './marker-table.ts'
-import { findAccounts, findOtherUsers } from './other-users.ts'
+import { findAccounts, findNamesAtOtherHosts, findOtherUsers } from './other-users.ts'
 import { findRoles, findUsers } from './read-users.ts'
 import { followRenames } from './renames.ts'
 import type { Dialect, Server } from './server.ts'
@@ -118,6 +118,7 @@ function operations(server: Server): Omit<Connection, 'serverId' | 'close'> {
     findUsers: (usernames) => withMarkerTable(server, () => findUsers(server, usernames)),
     findOpenMarkers: (owner, scope, people) => findOpenMarkers(server, owner, scope, people),
     findAccounts: (usernames) => findAccounts(server, usernames),
+    findNamesAtOtherHosts: (owner) => findNamesAtOtherHosts(server, owner),
     followRenames: (owner, usernames) => followRenames(server, owner, usernames),
     findOtherUsers: (owner, databases) => findOtherUsers(server, owner, databases),
     findRoles: (names) => findRoles(server, names),

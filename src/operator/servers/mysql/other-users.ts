@@ -85,3 +85,11 @@ export function findAccounts({ query, dialect }: Server, usernames: readonly str
     FROM (SELECT User, Host FROM ${dialect.accounts} AND User IN (?)) account`
   return query<AccountRow>(sql, [usernames, usernames])
 }
+
+export async function findNamesAtOtherHosts({ query, dialect }: Server, owner: string) {
+  const sql = `
+    SELECT CONVERT(username USING utf8mb4) AS username FROM mintonce.users
+    WHERE username IN (SELECT ${bytes('User')} FROM ${dialect.unlocked} AND Host <> '%') AND LOCATE(?, note) > 0`
+  const rows = await query<{ username: string }>(sql, [ownerInMarker(owner)])
+  return rows.map(({ username }) => username)
+}

@@ -10,6 +10,7 @@ import {
   IN,
   type Member,
   OUT,
+  readyTeam,
   reasonsOf,
   removeTeam,
   TEAM_SECRET,
@@ -221,4 +222,22 @@ test("a person's user that somebody has renamed is locked, and the person gets t
     true,
     true,
   ])
+})
+
+test('searches for stray users once after the last batch of a removed team, and not between batches', async () => {
+  const world = await readyTeam()
+  world.crowd(100)
+  await world.settle()
+  removeTeam(world)
+  // Every change of the spec causes a search.
+  await world.reconcile()
+  world.db.calls.length = 0
+  const countSearches = () => world.db.calls.filter((call) => call.startsWith('findOtherUsers')).length
+
+  await world.settle()
+  expect(countSearches()).toBe(0)
+  // The deletion of the last Secret triggers the first of these.
+  await world.reconcile()
+  await world.reconcile()
+  expect(countSearches()).toBe(1)
 })
