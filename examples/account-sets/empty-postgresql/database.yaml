@@ -6,7 +6,8 @@ metadata:
   name: db
 ---
 # This account and Login generate the Secret orders-admin with a random password, which keeps it out of the manifests.
-# You can also create the Secret in any other way. Do not rotate it: the image reads the password only on first startup.
+# You can also create the Secret in any other way. Do not rotate, edit or delete it: the image reads the password only
+# on first startup.
 apiVersion: v1
 kind: Secret
 type: Opaque

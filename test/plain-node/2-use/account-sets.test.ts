@@ -10,6 +10,7 @@ import { readObjects } from '../../support/pages/page.ts'
 import { sized } from '../../support/soak.ts'
 import { openAfterReadme, withPlugins } from '../states.ts'
 import { expectConfinedAndWorking } from './chosen-namespaces.ts'
+import { testOverwrittenAdminSecret } from './overwritten-admin-secret.ts'
 import { testTeamsPage } from './teams.ts'
 import { followTutorialForPeople, followTutorialRotation } from './tutorial.ts'
 
@@ -171,6 +172,8 @@ test('no password or verifier is in a log, an Event or a status', async () => {
   const secrets = [...passwords, 'SCRAM-SHA-256$']
   expect(secrets.filter((each) => texts.join().includes(each))).toEqual([])
 })
+
+describe('after a Login has overwritten the admin Secret', testOverwrittenAdminSecret)
 
 test('confined to chosen namespaces, all three programs work, and can read no other', async () => {
   await expectConfinedAndWorking(page)

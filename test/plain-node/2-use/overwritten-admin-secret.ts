@@ -1,0 +1,59 @@
+/** The two ways in which docs/operations.md recovers the admin password of the quick start. */
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { get, kubectl, patch, retry } from '../../support/node/cluster.ts'
+import { open } from '../../support/node/install.ts'
+import type { Followed } from '../../support/pages/follow.ts'
+
+const SECRET = '-n db secret orders-admin'
+const LOGIN = '-n db login/orders-admin'
+const EDITED = 'edited-manually'
+
+const readPassword = async () => atob((await get(SECRET)).data.password)
+
+const loginIsReady = () => kubectl(`wait --for=condition=Ready --timeout=3m ${LOGIN}`)
+
+async function isAccepted(password: string): Promise<boolean> {
+  await kubectl('-n db rollout status statefulset/orders --timeout=3m')
+  const uri = `postgresql://postgres:${password}@127.0.0.1/app`
+  const output = await kubectl(`-n db exec orders-0 -- psql ${uri} -qAtc`, "select 'accepted'").catch(String)
+  expect(output).toMatch(/^accepted|password authentication failed/)
+  return output.startsWith('accepted')
+}
+
+/** Edits the Secret, and returns the password that the Login delivers in response. */
+async function overwrite(): Promise<string> {
+  const readPodUid = async () => (await get('-n db pod orders-0')).metadata.uid
+  const [before, podBefore] = [await readPassword(), await readPodUid()]
+  await patch(SECRET, { stringData: { password: EDITED } })
+  await retry(async () => expect([before, EDITED]).not.toContain(await readPassword()))
+  await retry(async () => expect(await readPodUid()).not.toBe(podBefore))
+  await loginIsReady()
+  const delivered = await readPassword()
+  expect(await isAccepted(delivered)).toBe(false)
+  return delivered
+}
+
+export function testOverwrittenAdminSecret(): void {
+  let page: Followed
+  beforeAll(async () => {
+    page = await open('docs/operations.md')
+  })
+  afterAll(() => page?.remove())
+
+  test('a restore brings the original password back, and the Login keeps it', async () => {
+    const original = await readPassword()
+    await page.run('#operations-back-up')
+    await overwrite()
+
+    await page.run('#restore-delete-login', '#operations-restore')
+    await loginIsReady()
+    expect([(await readPassword()) === original, await isAccepted(original)]).toEqual([true, true])
+  })
+
+  test('the server can be given the new password', async () => {
+    const delivered = await overwrite()
+    await page.run('#restore-admin-password')
+    expect(await isAccepted(delivered)).toBe(true)
+    expect(page.left('restore')).toEqual([])
+  })
+}
