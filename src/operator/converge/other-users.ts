@@ -1,4 +1,4 @@
-/** Finds the users that the AccountSet does not list, so that everyone who can log in appears in exactly one list. */
+/** Finds the users that the AccountSet does not list, so that everyone who can log in appears in the status. */
 import type { OtherUsers } from '../account-set.ts'
 import type { OpenUser, UserDirectory } from '../database.ts'
 import type { AccountRow, Connection, OtherUserRow } from '../servers/connection.ts'
@@ -111,7 +111,8 @@ export async function findOtherUsers(
     const rows = await input.primary.findOtherUsers(input.owner, listDatabases(input))
     const strays = new Set(openUsers.filter(({ foreign }) => foreign).map(({ username }) => username))
     return summarize(
-      rows.filter(({ username }) => !strays.has(username)),
+      // Access reviews read `otherUsers`, and only this list names the host.
+      rows.filter((row) => isAtOtherHost(row) || !strays.has(row.username)),
       input.directory,
     )
   } catch (error) {
@@ -120,10 +121,13 @@ export async function findOtherUsers(
   }
 }
 
+const isAtOtherHost = ({ host = '%' }: OtherUserRow): boolean => host !== '%'
+
 function summarize(rows: readonly OtherUserRow[], directory: UserDirectory | undefined): OtherUsers {
-  const others = rows.flatMap(({ username, host, note }) => {
+  const others = rows.flatMap((row) => {
+    const { username, host, note } = row
     const accountSet = readMarker(note)?.owner
-    const hasEntry = (host ?? '%') === '%' && directory?.isListed(username)
+    const hasEntry = !isAtOtherHost(row) && directory?.isListed(username)
     if (hasEntry || (accountSet !== undefined && directory?.managesServer(accountSet))) return []
     return { name: host === undefined ? username : `${username}@${host}`, accountSet }
   })

@@ -1,4 +1,4 @@
-/** Every user who can log in appears in exactly one list of the status. */
+/** Every user who can log in appears in one list of the status. A stray account at another host is in two. */
 import { describe, expect, test } from 'vitest'
 import { createShop } from './access-kit.ts'
 import { admits, isAlive, type Kit, OWNER } from './kit.ts'
@@ -143,6 +143,7 @@ function testOtherHosts(kit: Kit): void {
     const jane = await set.mintPerson('jane')
     set.edit({ teams: [{ name: 'support', maxTTL: '1h' }] })
     await set.settle()
+    const countBefore = set.status().otherUsers?.count ?? 0
     await asAdmin(outsideChanges(kit).setPassword(jane.username, jane.password))
     await moveToOtherHost(jane.username)
     expect([await set.resync(), await jane.works()]).toEqual([[], true])
@@ -152,7 +153,7 @@ function testOtherHosts(kit: Kit): void {
     expect(strayUsers).toEqual([
       { username: jane.username, message: expect.stringContaining("other than '%'") },
     ])
-    expect(otherUsers?.names).not.toContain(`${jane.username}@127.%`)
+    expect(otherUsers?.count).toBe(countBefore + 1)
 
     await asAdmin(printedSql(strayUsers?.[0]?.message))
     await set.resync()
