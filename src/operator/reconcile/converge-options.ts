@@ -76,11 +76,11 @@ function needsThoroughSearch(
   if (hasNewSpec || hasUnlockedStray) return true
   // A new password or a revocation must not wait for the periodic search.
   if (isUrgent) return false
-  if (!isFresh(lastSearch?.at, resyncMs / 2, now())) return true
+  if (!lastSearch || !isFresh(lastSearch.at, resyncMs / 2, now())) return true
   // A team's members are locked in batches, and one search after the last batch is enough.
   if (teamWork.people.some(({ isRemoved }) => isRemoved)) return false
   // A user's warnings disappear with its entry. If it can still log in, it is a stray user from then on.
-  return lastSearch?.usernames.some((username) => !isListed(username)) ?? true
+  return lastSearch.usernames.some((username) => !isListed(username))
 }
 
 /** A removed team's members may have come back, and the user of a member who is being revoked may have been renamed. */
