@@ -1,6 +1,6 @@
 import { Miniflare } from 'miniflare'
+import { invitationOf } from '../src/cli/local-server/dev.ts'
 import { readConfig } from '../src/config/config.ts'
-import { invitationOf } from '../src/local-server/dev.ts'
 import { bindingTo, guardedBy } from './kube-binding.ts'
 import { openKubernetes } from './kubernetes.ts'
 import { parseOptions } from './options.ts'

@@ -9,9 +9,9 @@ const ACCOUNTS = `${BASE} definitions credentials`
 const HANDLERS = `${ACCOUNTS} engines auth hono hono/*`
 const PLATFORM = 'platform/accounts platform/sync platform/trust-anchor'
 const CONTROLLER = 'core k8s node:* hono prom-client'
-const DATABASE = 'core operator/account-set.ts operator/database.ts'
-const RESOURCES = 'core k8s logins/login.ts operator/account-set.ts'
-const INSPECTION = `${RESOURCES} ${ACCOUNTS} engines handlers logins platform/accounts`
+const DATABASE = 'core k8s/crds/account-set.ts databases/database.ts'
+const RESOURCES = 'core k8s k8s/crds/login.ts k8s/crds/account-set.ts'
+const INSPECTION = `${RESOURCES} ${ACCOUNTS} engines handlers controllers/logins platform/accounts`
 const LOCAL = `${ACCOUNTS} client config k8s/node-* node sandbox version.ts node:* yaml`
 export const ANYTHING = '*'
 
@@ -43,20 +43,20 @@ export const LAYERS: Readonly<Record<string, string>> = {
   client: 'core',
   ui: 'core client hono hono/*',
   kubectl: 'core client k8s k8s/node-* version.ts node:* ws',
-  controller: `${CONTROLLER} version.ts @kubernetes/*`,
-  'logins/login.ts': 'croner',
-  logins: `${CONTROLLER} logins/login.ts controller client engines version.ts @kubernetes/* croner`,
+  'controllers/runtime': `${CONTROLLER} version.ts @kubernetes/*`,
+  'k8s/crds/login.ts': 'croner',
+  'controllers/logins': `${CONTROLLER} k8s/crds/login.ts controllers/runtime client engines version.ts @kubernetes/* croner`,
 
   // The operator. Only its servers log in to a database, and nothing below `operator/kubernetes` calls Kubernetes.
-  'operator/account-set.ts': 'core',
-  'operator/database.ts': 'core operator/account-set.ts',
-  'operator/servers': `${DATABASE} formats credentials node:* pg mysql2 mysql2/*`,
-  'operator/admin-secret': `${DATABASE} operator/servers k8s node:*`,
-  'operator/converge': `${DATABASE} operator/servers credentials node:util`,
-  'operator/connections': `${DATABASE} operator/servers operator/admin-secret operator/converge node:*`,
-  'operator/kubernetes': `${DATABASE} operator/servers operator/admin-secret credentials k8s controller node:*`,
-  'operator/reconcile': `${DATABASE} operator/servers operator/admin-secret operator/kubernetes credentials k8s controller node:*`,
-  operator: `${DATABASE} operator/admin-secret operator/kubernetes operator/reconcile controller hono`,
+  'k8s/crds/account-set.ts': 'core',
+  'databases/database.ts': 'core k8s/crds/account-set.ts',
+  databases: `${DATABASE} formats credentials node:* pg mysql2 mysql2/*`,
+  'databases/admin-secret': `${DATABASE} databases k8s node:*`,
+  'controllers/operator/converge': `${DATABASE} databases credentials node:util`,
+  'controllers/operator/connections': `${DATABASE} databases databases/admin-secret controllers/operator/converge node:*`,
+  'controllers/operator/kubernetes': `${DATABASE} databases databases/admin-secret credentials k8s controllers/runtime node:*`,
+  'controllers/operator/reconcile': `${DATABASE} databases databases/admin-secret controllers/operator/kubernetes credentials k8s controllers/runtime node:*`,
+  'controllers/operator': `${DATABASE} databases/admin-secret controllers/operator/kubernetes controllers/operator/reconcile controllers/runtime hono`,
 
   sandbox: 'core k8s immutable-json-patch',
 
@@ -64,24 +64,24 @@ export const LAYERS: Readonly<Record<string, string>> = {
   node: `${HANDLERS} handlers ${PLATFORM} platform platform/sync/routes config services.ts k8s/node-* kubectl node:* @hono/* prom-client ws`,
 
   // What the commands share: objects from files, and objects from a cluster.
-  manifests: 'core k8s k8s/node-* engines operator/account-set.ts node:* @bufbuild/* yaml',
-  cluster: `${RESOURCES} k8s/node-* config controller @kubernetes/*`,
+  'cli/shared/manifests': 'core k8s k8s/node-* engines k8s/crds/account-set.ts node:* @bufbuild/* yaml',
+  'cli/shared/cluster': `${RESOURCES} k8s/node-* config controllers/runtime @kubernetes/*`,
 
   // The table of public Helm charts.
-  charts: 'core',
+  'cli/shared/charts': 'core',
 
   // The commands. Of these, only `import` and `rotate-admin` log in to a database.
-  check: `${INSPECTION} charts manifests operator/servers operator/admin-secret node:path`,
-  doctor: `${INSPECTION} check manifests operator/admin-secret cluster config kubectl node platform/sync node:net @kubernetes/*`,
-  import: `${RESOURCES} ${DATABASE} charts client controller formats operator/converge pg yaml operator/servers operator/admin-secret k8s/node-* cluster engines formats manifests kubectl logins node:* @kubernetes/*`,
-  rotate: `${RESOURCES} client controller kubectl logins`,
-  'rotate-admin': `${DATABASE} k8s controller credentials formats logins operator/servers operator/admin-secret operator/connections node:util`,
+  'cli/check': `${INSPECTION} cli/shared/charts cli/shared/manifests databases databases/admin-secret node:path`,
+  'cli/doctor': `${INSPECTION} cli/check cli/shared/manifests databases/admin-secret cli/shared/cluster config kubectl node platform/sync node:net @kubernetes/*`,
+  'cli/import': `${RESOURCES} ${DATABASE} cli/shared/charts client controllers/runtime formats controllers/operator/converge pg yaml databases databases/admin-secret k8s/node-* cli/shared/cluster engines formats cli/shared/manifests kubectl controllers/logins node:* @kubernetes/*`,
+  'cli/rotate': `${RESOURCES} client controllers/runtime kubectl controllers/logins`,
+  'cli/rotate-admin': `${DATABASE} k8s controllers/runtime credentials formats controllers/logins databases databases/admin-secret controllers/operator/connections node:util`,
   'platform/jobs': `${ACCOUNTS} ${PLATFORM} platform platform/conversion`,
-  'local-server': `${LOCAL} handlers app.ts services.ts`,
-  demo: `${LOCAL} local-server kubectl`,
+  'cli/local-server': `${LOCAL} handlers app.ts services.ts`,
+  'cli/demo': `${LOCAL} cli/local-server kubectl`,
 
   // The command line only parses. It takes the types of each command's options from the command.
-  cli: 'core k8s cluster import rotate kubectl operator/account-set.ts version.ts node:util commander',
+  cli: 'core k8s cli/shared/cluster cli/import cli/rotate kubectl k8s/crds/account-set.ts version.ts node:util commander',
 
   // The entries, and the files that connect each command to this process.
   'cli/run': ANYTHING,

@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util'
-import type { ClusterOptions } from '../src/cluster/connect.ts'
+import type { ClusterOptions } from '../src/cli/shared/cluster/connect.ts'
 
 /** What stands behind the worker. */
 export type Options =

@@ -37,7 +37,7 @@ async function main(args: readonly string[]): Promise<number | undefined> {
       return undefined
     }
     case 'demo': {
-      const { runDemo } = await import('./demo/demo.ts')
+      const { runDemo } = await import('./cli/demo/demo.ts')
       return (await runDemo(command, ROLES, print)) ? 0 : 1
     }
     case 'dev': {

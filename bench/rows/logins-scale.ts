@@ -1,6 +1,6 @@
 /** Rotations in and beside very large namespaces. No engine reports here, and the benchmark plays the rollouts. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { readyCondition } from '../../src/logins/login.ts'
+import { readyCondition } from '../../src/k8s/crds/login.ts'
 import { API_VERSION, accountSecret, type Place } from '../../test/support/control-plane/logins-place.ts'
 import type { Anything } from '../../test/support/kube.ts'
 import type { Figure } from '../figures.ts'

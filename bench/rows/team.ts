@@ -1,7 +1,7 @@
 /** A team whose people all have a password. */
 import { createClient, type IssueOptions } from '../../src/client/client.ts'
+import { ACCOUNT_SET_API_VERSION, type AccountSet } from '../../src/k8s/crds/account-set.ts'
 import { KUBE_ORIGIN } from '../../src/k8s/send.ts'
-import { ACCOUNT_SET_API_VERSION, type AccountSet } from '../../src/operator/account-set.ts'
 import { type AccountSetPlace, setsIn } from '../../test/support/control-plane/account-set-place.ts'
 import { GROUP } from '../../test/support/control-plane/aggregated.ts'
 import { type Bench, forEach, numbered, until } from '../measure.ts'

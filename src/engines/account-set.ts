@@ -1,5 +1,6 @@
-/** The AccountSet operator. It reports on each user in the AccountSet status: see `src/operator/account-set.ts`. */
+/** The AccountSet operator. It reports on each user in the AccountSet status: see `src/k8s/crds/account-set.ts`. */
 import { adviseOnPooler } from '../core/pooler.ts'
+import { NAMED, oncePerObject, read, type Shaped } from '../core/shape.ts'
 import { describeUnchecked } from '../core/unchecked-replicas.ts'
 import {
   applied,
@@ -11,7 +12,6 @@ import {
   type Stored,
   unknown,
 } from './engine.ts'
-import { NAMED, oncePerObject, read, type Shaped } from './shape.ts'
 
 const ACCOUNT_SETS = {
   apiVersion: 'delivery.credentials.cozystack.io/v1alpha1',

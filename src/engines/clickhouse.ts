@@ -1,8 +1,8 @@
 /** Altinity's operator for ClickHouse, 0.25 to 0.27. It does not watch Secrets. */
 import { own, parseJson } from '../core/json.ts'
+import { oncePerObject, read, SECRET_KEY } from '../core/shape.ts'
 import { sha256 } from '../formats/sha256.ts'
 import { applied, type Engine, pending, type Reference, unknown } from './engine.ts'
-import { oncePerObject, read, SECRET_KEY } from './shape.ts'
 
 const INSTALLATION = { spec: { configuration: { users: Object } } }
 const SETTING = /^([^/]+)\/(k8s_secret_(?:env_)?)?password(_sha256_hex|_double_sha1_hex)?$/

@@ -1,8 +1,8 @@
 /** The roles that CloudNativePG's objects declare, and how they relate to each other. */
 import { filledAt, type Json, own, textsOf } from '../core/json.ts'
+import { NAMED, oncePerList, oncePerObject, read, SECRET_KEY, type Shaped } from '../core/shape.ts'
 import type { Reference } from './engine.ts'
 import { indexBy, keyOf } from './lookup.ts'
-import { NAMED, oncePerList, oncePerObject, read, SECRET_KEY, type Shaped } from './shape.ts'
 
 export const FORMAT = 'scram-sha-256'
 

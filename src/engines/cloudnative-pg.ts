@@ -1,5 +1,6 @@
 /** CloudNativePG 1.30, and the `password` block that is proposed for the DatabaseRole of 1.31. */
 import { own, parseJson, textsOf } from '../core/json.ts'
+import { NAMED, read } from '../core/shape.ts'
 import {
   type Cluster,
   clusterSources,
@@ -24,7 +25,6 @@ import {
   type Stored,
   unknown,
 } from './engine.ts'
-import { NAMED, read } from './shape.ts'
 
 const apiVersion = 'postgresql.cnpg.io/v1'
 const CLUSTERS = { apiVersion, kind: 'Cluster', plural: 'clusters' }

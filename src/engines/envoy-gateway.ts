@@ -1,6 +1,7 @@
 /** Envoy Gateway 1.9. It does not report a status. */
+
+import { read } from '../core/shape.ts'
 import type { DeclaredSecret, EngineOperator, Reference, Sentence } from './engine.ts'
-import { read } from './shape.ts'
 
 const SECRET = { name: String, namespace: String }
 const POLICY = { basicAuth: { users: SECRET }, apiKeyAuth: { credentialRefs: [SECRET] } }

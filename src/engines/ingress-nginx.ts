@@ -1,6 +1,7 @@
 /** ingress-nginx. It does not report a status. */
+
+import { read } from '../core/shape.ts'
 import type { EngineOperator } from './engine.ts'
-import { read } from './shape.ts'
 
 const PREFIX = 'nginx.ingress.kubernetes.io'
 

@@ -1,7 +1,8 @@
 /** mariadb-operator 0.38 to 26.6. */
+
+import { NAMED, oncePerList, oncePerObject, read, SECRET_KEY, type Shaped } from '../core/shape.ts'
 import { client, type Engine, judgeSpec, pending, type Reference, reportsFailure, unknown } from './engine.ts'
 import { indexBy } from './lookup.ts'
-import { NAMED, oncePerList, oncePerObject, read, SECRET_KEY, type Shaped } from './shape.ts'
 
 const USERS = { apiVersion: 'k8s.mariadb.com/v1alpha1', kind: 'User', plural: 'users' }
 const FORMAT = 'mysql-native'

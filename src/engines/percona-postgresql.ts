@@ -1,6 +1,7 @@
 /** Percona's operator for PostgreSQL. It does not report which password it applied. */
+
+import { read } from '../core/shape.ts'
 import type { EngineOperator, Reference } from './engine.ts'
-import { read } from './shape.ts'
 
 const SPEC = { users: [{ name: String, secretName: String }] }
 const KEY = 'verifier'

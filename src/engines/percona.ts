@@ -1,8 +1,8 @@
 /** Percona's operators for MongoDB and XtraDB Cluster. */
 import { sha256 } from '#digests'
+import { read, SECRET_KEY } from '../core/shape.ts'
 import { toHex, utf8 } from '../core/text.ts'
 import { applied, cannotWork, type Engine, pending } from './engine.ts'
-import { read, SECRET_KEY } from './shape.ts'
 
 const WHO = "Percona's operator"
 const PREFIX = 'percona.com/'

@@ -1,6 +1,7 @@
 /** Crossplane's provider-sql: a PostgreSQL Role and a MySQL User. It does not report which password it applied. */
+
+import { NAMED, read, SECRET_KEY } from '../core/shape.ts'
 import type { EngineOperator } from './engine.ts'
-import { NAMED, read, SECRET_KEY } from './shape.ts'
 
 const EXTERNAL_NAME = 'crossplane.io/external-name'
 const RESOURCE = {

@@ -1,7 +1,7 @@
 /** RabbitMQ's Messaging Topology Operator 1.20. It does not report which password it applied. */
 import { own } from '../core/json.ts'
+import { NAMED, read } from '../core/shape.ts'
 import type { DeclaredSecret, EngineOperator, Sentence } from './engine.ts'
-import { NAMED, read } from './shape.ts'
 
 const OPERATOR = "RabbitMQ's topology operator"
 const LABEL = 'rabbitmq.com/topology-operator'

@@ -1,6 +1,6 @@
 /** External Secrets, Sealed Secrets and sops-secrets-operator. They manage a Secret and revert changes made by others. */
 import type { Json } from '../core/json.ts'
-import { NAMED, read } from './shape.ts'
+import { NAMED, read } from '../core/shape.ts'
 
 export const WRITER_KINDS = ['ExternalSecret', 'ClusterExternalSecret', 'SealedSecret', 'SopsSecret']
 

@@ -1,6 +1,7 @@
 /** Strimzi's user operator 1.2, for Kafka. It does not accept hashes or report which password it applied. */
+
+import { read, SECRET_KEY } from '../core/shape.ts'
 import type { EngineOperator } from './engine.ts'
-import { read, SECRET_KEY } from './shape.ts'
 
 /** Strimzi copies each user's password into a Secret with the name of this object. */
 export const KAFKA_USER = 'KafkaUser'

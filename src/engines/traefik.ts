@@ -1,7 +1,7 @@
 /** Traefik 3. It does not report a status. */
 import { own } from '../core/json.ts'
+import { read } from '../core/shape.ts'
 import type { DeclaredSecret, EngineOperator, Reference } from './engine.ts'
-import { read } from './shape.ts'
 
 const BASIC_AUTH = 'kubernetes.io/basic-auth'
 const MIDDLEWARE = { basicAuth: { secret: String }, digestAuth: { secret: String } }

@@ -1,6 +1,7 @@
 /** Pods, and the objects that create them. Most are clients, which need the password itself. */
+
+import { NAMED, read, SECRET_KEY, type Shaped } from '../core/shape.ts'
 import type { EngineOperator, Reference } from './engine.ts'
-import { NAMED, read, SECRET_KEY, type Shaped } from './shape.ts'
 
 export const HASH_CANNOT_LOG_IN =
   'a hash cannot log in, so a client needs a Login, which puts the password into another Secret: see docs/logins.md'

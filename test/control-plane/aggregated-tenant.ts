@@ -1,4 +1,4 @@
-import { releaseOf } from '../support/contract/tenant.ts'
+import { releaseOf } from '../contract/tenant.ts'
 import { type Aggregated, GROUP } from '../support/control-plane/aggregated.ts'
 import { type Admin, type Anything, adminOf } from '../support/kube.ts'
 import type { Finished } from '../support/processes/command.ts'

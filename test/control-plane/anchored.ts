@@ -1,5 +1,5 @@
+import { PROJECTION, projectionOf, SOURCE } from '../contract/anchoring.ts'
 import { SETTINGS } from '../support/backends/settings.ts'
-import { PROJECTION, projectionOf, SOURCE } from '../support/contract/anchoring.ts'
 import { type Aggregated, GROUP, startAggregated } from '../support/control-plane/aggregated.ts'
 import { buildOverlay } from '../support/control-plane/shipped.ts'
 import { eventually } from '../support/eventually.ts'

@@ -1,8 +1,8 @@
 /** `mintonce check` and the API server judge alike: valid manifests are changed at random, and sent as dry runs. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { findRejections } from '../../src/cli/shared/manifests/crd/validate.ts'
 import { isObject } from '../../src/core/json.ts'
-import { findRejections } from '../../src/manifests/crd/validate.ts'
-import { ACCOUNT_SET_API_VERSION } from '../../src/operator/account-set.ts'
+import { ACCOUNT_SET_API_VERSION } from '../../src/k8s/crds/account-set.ts'
 import { type ControlPlane, startControlPlane } from '../support/control-plane/start.ts'
 import { type Random, seeded } from '../support/fuzz/http.ts'
 import { pickFrom } from '../support/fuzz/reviews.ts'

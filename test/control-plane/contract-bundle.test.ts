@@ -1,5 +1,5 @@
+import { contract } from '../contract/contract.ts'
 import { imageBundle } from '../support/backends/bundle.ts'
 import { startRealApiServer } from '../support/backends/real-api-server.ts'
-import { contract } from '../support/contract/contract.ts'
 
 contract("as the image's bundle, on kube-apiserver", async () => imageBundle(await startRealApiServer()))

@@ -1,7 +1,7 @@
-/** `doctor` on what the real helper and a real API server write. test/unit/doctor/accounts.test.ts has the many cases. */
+/** `doctor` on what the real helper and a real API server write. test/unit/cli/doctor/accounts.test.ts has the many cases. */
 import { delimiter, dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { examine } from '../../src/doctor/doctor.ts'
+import { examine } from '../../src/cli/doctor/doctor.ts'
 import { openKubeconfig } from '../../src/k8s/node-kubeconfig.ts'
 import { type Place, runningShop, startPlace } from '../support/control-plane/logins-place.ts'
 import { command } from '../support/processes/command.ts'

@@ -2,7 +2,7 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { delimiter, dirname, join, relative, resolve } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { examine } from '../../src/doctor/doctor.ts'
+import { examine } from '../../src/cli/doctor/doctor.ts'
 import { openKubeconfig } from '../../src/k8s/node-kubeconfig.ts'
 import { applyForeignCrds } from '../support/control-plane/crds.ts'
 import { issueCertificate, succeed } from '../support/control-plane/stand-ins.ts'

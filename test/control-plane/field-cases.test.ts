@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { expect, test } from 'vitest'
+import { releaseOf } from '../contract/tenant.ts'
 import { EVENTS_KEY } from '../support/backends/settings.ts'
-import { releaseOf } from '../support/contract/tenant.ts'
 import { UNDECLARED_SINCE, users } from '../support/in-memory/sync-place.ts'
 import { decode } from '../support/kube.ts'
 import { binary } from '../support/samples/cloud-events.ts'

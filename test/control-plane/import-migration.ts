@@ -1,7 +1,7 @@
 /** One running application that a test takes through an import, for each way in which an old password is revoked. */
 import { readFile } from 'node:fs/promises'
 import { afterAll, beforeAll, expect, onTestFinished } from 'vitest'
-import { LOGIN_API_VERSION } from '../../src/logins/login.ts'
+import { LOGIN_API_VERSION } from '../../src/k8s/crds/login.ts'
 import { type Login, runOnce } from '../support/databases/server.ts'
 import type { Anything } from '../support/kube.ts'
 import { type PrintedStep, stepsIn } from '../support/pages/import-steps.ts'

@@ -1,9 +1,9 @@
 /**
  * The helper stops after each of its calls in turn: for good, or while a second helper takes over. One scenario always
- * runs here, and the others need `SOAK=1`. `test/unit/logins/interrupted.test.ts` always runs all of them in memory.
+ * runs here, and the others need `SOAK=1`. `test/unit/controllers/logins/interrupted.test.ts` always runs all of them in memory.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import type { State } from '../../src/logins/status.ts'
+import type { State } from '../../src/controllers/logins/status.ts'
 import {
   createHelper,
   type Helper,

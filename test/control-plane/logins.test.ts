@@ -1,8 +1,8 @@
 /** What the helper does in each situation of docs/logins.md and docs/guarantees.md. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { reconcileLogin } from '../../src/controllers/logins/reconcile/reconcile.ts'
 import { ADDRESS } from '../../src/credentials/secret/address.ts'
 import { TLS_CA } from '../../src/credentials/secret/tls.ts'
-import { reconcileLogin } from '../../src/logins/reconcile/reconcile.ts'
 import {
   accountSecret,
   createHelper,

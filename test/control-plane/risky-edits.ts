@@ -1,7 +1,7 @@
 /** The admission policies of deploy/operator/risky-edits.yaml. */
 import { beforeAll, expect, test, vi } from 'vitest'
 import { PROTECTED_LABEL } from '../../src/core/labels.ts'
-import { ACCOUNT_SET_API_VERSION } from '../../src/operator/account-set.ts'
+import { ACCOUNT_SET_API_VERSION } from '../../src/k8s/crds/account-set.ts'
 import { setsIn } from '../support/control-plane/account-set-place.ts'
 import type { ControlPlane } from '../support/control-plane/start.ts'
 import { adminOf } from '../support/kube.ts'

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { createTenant, releaseOf } from '../contract/tenant.ts'
 import { SETTINGS } from '../support/backends/settings.ts'
-import { createTenant, releaseOf } from '../support/contract/tenant.ts'
 import { eventually } from '../support/eventually.ts'
 import { GRACE_MS } from '../support/in-memory/sync-cluster.ts'
 import { marks } from '../support/in-memory/sync-fixture.ts'

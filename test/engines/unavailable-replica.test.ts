@@ -1,7 +1,7 @@
 /** The operator's SQL with real replication, while the replica is unreachable, behind or promoted. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import type { Database, DesiredUser } from '../../src/operator/database.ts'
-import { resultFor } from '../../src/operator/reconcile/status.ts'
+import { resultFor } from '../../src/controllers/operator/reconcile/status.ts'
+import type { Database, DesiredUser } from '../../src/databases/database.ts'
 import { startMariadb } from '../support/databases/mysql.ts'
 import { startPartition } from '../support/databases/partition.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'

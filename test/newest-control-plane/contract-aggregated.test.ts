@@ -1,7 +1,7 @@
 import { createHttpsClient } from '../../src/k8s/node-https.ts'
+import { type Backend, GROUP } from '../contract/backend.ts'
+import { contractBehindProxy } from '../contract/contract.ts'
 import { sendLines } from '../support/backends/send-lines.ts'
-import { type Backend, GROUP } from '../support/contract/backend.ts'
-import { contractBehindProxy } from '../support/contract/contract.ts'
 import { startAggregated } from '../support/control-plane/aggregated.ts'
 
 contractBehindProxy('behind the aggregation layer of kube-apiserver', async (): Promise<Backend> => {

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { releaseOf } from '../support/contract/tenant.ts'
+import { releaseOf } from '../contract/tenant.ts'
 import { wiringOf } from '../support/samples/wiring.ts'
 
 /** What is unusual about a release. */

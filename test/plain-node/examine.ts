@@ -1,6 +1,6 @@
 /** Runs the checks of `mintonce doctor` in this process, and records what it asked and said. */
-import { examine } from '../../src/doctor/doctor.ts'
-import type { Finding } from '../../src/doctor/finding.ts'
+import { examine } from '../../src/cli/doctor/doctor.ts'
+import type { Finding } from '../../src/cli/doctor/finding.ts'
 import { openKubeconfig } from '../../src/k8s/node-kubeconfig.ts'
 
 export function startDoctor() {

@@ -1,7 +1,7 @@
 import { beforeAll, expect, test } from 'vitest'
 import { isObject, type Json } from '../../src/core/json.ts'
 import type { StoredSecret } from '../../src/k8s/objects.ts'
-import { releaseOf } from '../support/contract/tenant.ts'
+import { releaseOf } from '../contract/tenant.ts'
 import { seeded } from '../support/fuzz/http.ts'
 import { fuzzedReview, PASSWORD, pickFrom } from '../support/fuzz/reviews.ts'
 import { RELEASES, type SyncPlace, syncPlace } from '../support/in-memory/sync-place.ts'

@@ -1,7 +1,7 @@
 import { describe } from 'vitest'
+import { contract } from '../contract/contract.ts'
 import { imageBundle } from '../support/backends/bundle.ts'
 import { startSandboxApiServer } from '../support/backends/sandbox-api-server.ts'
-import { contract } from '../support/contract/contract.ts'
 import { IS_SOAK } from '../support/soak.ts'
 
 // Every run has the bundle on kube-apiserver, and the sandbox in process.

@@ -1,11 +1,11 @@
 import { createHmac, pbkdf2Sync } from 'node:crypto'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import type { Backend } from '../contract/backend.ts'
+import { createSyncing } from '../contract/syncing.ts'
+import { createTenant, type Tenant } from '../contract/tenant.ts'
 import { nodeProcess } from '../support/backends/node-process.ts'
 import { startSandboxApiServer } from '../support/backends/sandbox-api-server.ts'
-import type { Backend } from '../support/contract/backend.ts'
-import { createSyncing } from '../support/contract/syncing.ts'
-import { createTenant, type Tenant } from '../support/contract/tenant.ts'
 import { adminOf, decode } from '../support/kube.ts'
 import {
   answering,

@@ -1,11 +1,11 @@
 import { once } from 'node:events'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { WebSocket } from 'ws'
+import { ETL, withClickHouse } from '../contract/suite/applied.ts'
+import { createTenant, type Tenant } from '../contract/tenant.ts'
 import type { ApiServer } from '../support/backends/api-server.ts'
 import { backendOf } from '../support/backends/node-process.ts'
 import { startSandboxApiServer } from '../support/backends/sandbox-api-server.ts'
-import { ETL, withClickHouse } from '../support/contract/suite/applied.ts'
-import { createTenant, type Tenant } from '../support/contract/tenant.ts'
 import { type RunningEntry, startEntry } from '../support/processes/entry.ts'
 
 let api: ApiServer

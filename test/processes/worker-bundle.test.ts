@@ -62,7 +62,7 @@ test.each([
 
 test('the command line contains no development tools', async () => {
   const { inputs } = await bundled('cli', 'cli.js')
-  expect(inputs).toContain('src/local-server/dev.ts')
+  expect(inputs).toContain('src/cli/local-server/dev.ts')
   expect(inputs.filter((path) => /^dev\/|miniflare|wrangler|esbuild/.test(path))).toEqual([])
 })
 

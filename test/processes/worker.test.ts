@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import theWorker from '../../src/worker.ts'
+import { createAnchoring } from '../contract/anchoring.ts'
+import { createTenant, type Tenant } from '../contract/tenant.ts'
 import { startSandboxApiServer } from '../support/backends/sandbox-api-server.ts'
 import { type Workerd, workerd } from '../support/backends/workerd.ts'
-import { createAnchoring } from '../support/contract/anchoring.ts'
-import { createTenant, type Tenant } from '../support/contract/tenant.ts'
 import { decode } from '../support/kube.ts'
 
 let worker: Workerd

@@ -1,5 +1,5 @@
+import { contract } from '../contract/contract.ts'
 import { inProcess } from '../support/backends/in-process.ts'
 import { startSandboxApiServer } from '../support/backends/sandbox-api-server.ts'
-import { contract } from '../support/contract/contract.ts'
 
 contract('in process, on the sandbox', async () => inProcess(await startSandboxApiServer()))

@@ -1,7 +1,8 @@
 /** A Login's conditions, and their reasons. */
-import type { LoginCondition } from '../../../src/logins/login.ts'
-import type { Obstacle } from '../../../src/logins/obstacles/obstacles.ts'
-import type { State } from '../../../src/logins/status.ts'
+
+import type { Obstacle } from '../../../src/controllers/logins/obstacles/obstacles.ts'
+import type { State } from '../../../src/controllers/logins/status.ts'
+import type { LoginCondition } from '../../../src/k8s/crds/login.ts'
 
 type Advice = readonly [meaning: string, whatToDo: string]
 type Finding = readonly [seen: string, blocks: string, whatToDo: string]

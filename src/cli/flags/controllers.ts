@@ -1,8 +1,8 @@
 /** The flags and help of the commands that run in a cluster: `deliver`, `operator` and `expire`. */
 import { Option, type OptionValues, type Command as Parser } from 'commander'
-import type { ClusterOptions } from '../../cluster/connect.ts'
 import { isDnsSubdomain } from '../../k8s/names.ts'
 import { AGGREGATED_GROUP } from '../../kubectl/flags.ts'
+import type { ClusterOptions } from '../shared/cluster/connect.ts'
 import {
   addClusterCommand,
   clusterIfNamed,

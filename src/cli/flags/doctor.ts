@@ -1,6 +1,6 @@
 /** The flags and help of `mintonce doctor`. */
 import type { Command as Parser } from 'commander'
-import type { ClusterOptions } from '../../cluster/connect.ts'
+import type { ClusterOptions } from '../shared/cluster/connect.ts'
 import { addClusterCommand, clusterOf, label, type OnParsed, outputOption } from './shared.ts'
 
 export interface DoctorCommand {

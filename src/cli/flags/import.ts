@@ -1,10 +1,10 @@
 /** The flags and help of `mintonce import`. Most flags are the fields of an AccountSet's `spec.server`. */
 import { InvalidArgumentError, Option, type OptionValues, type Command as Parser } from 'commander'
-import type { ClusterOptions } from '../../cluster/connect.ts'
-import type { ImportAction } from '../../import/commands.ts'
-import type { ImportOptions } from '../../import/import.ts'
-import type { StrategyChoice } from '../../import/plan.ts'
-import type { ServerSpec } from '../../operator/account-set.ts'
+import type { ServerSpec } from '../../k8s/crds/account-set.ts'
+import type { ImportAction } from '../import/commands.ts'
+import type { ImportOptions } from '../import/import.ts'
+import type { StrategyChoice } from '../import/plan.ts'
+import type { ClusterOptions } from '../shared/cluster/connect.ts'
 import {
   addClusterCommand,
   clusterOf,

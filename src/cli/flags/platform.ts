@@ -1,6 +1,6 @@
 /** The flags and help of the jobs that a platform runs: `sweep`, `adopt`, `seed` and `convert`. */
 import { Option, type Command as Parser } from 'commander'
-import type { ClusterOptions } from '../../cluster/connect.ts'
+import type { ClusterOptions } from '../shared/cluster/connect.ts'
 import {
   addClusterCommand,
   addCommand,

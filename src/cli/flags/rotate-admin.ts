@@ -1,7 +1,7 @@
 /** The flags and help of `mintonce rotate-admin`. */
 import type { Command as Parser } from 'commander'
-import type { ClusterOptions } from '../../cluster/connect.ts'
 import { isDnsSubdomain } from '../../k8s/names.ts'
+import type { ClusterOptions } from '../shared/cluster/connect.ts'
 import { addClusterCommand, clusterOf, label, type OnParsed, textThat } from './shared.ts'
 
 export interface RotateAdminCommand {

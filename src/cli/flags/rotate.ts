@@ -1,8 +1,8 @@
 /** The flags and help of `mintonce rotate`. */
 import type { Command as Parser } from 'commander'
-import type { ClusterOptions } from '../../cluster/connect.ts'
 import { isDnsSubdomain } from '../../k8s/names.ts'
-import type { RotateOptions } from '../../rotate/rotate.ts'
+import type { RotateOptions } from '../rotate/rotate.ts'
+import type { ClusterOptions } from '../shared/cluster/connect.ts'
 import { addClusterCommand, clusterOf, duration, label, type OnParsed, textThat } from './shared.ts'
 
 export interface RotateCommand extends RotateOptions {

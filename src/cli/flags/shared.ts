@@ -1,8 +1,8 @@
 /** Shared by all command declarations: the help format, common flags and value parsers. */
 import { InvalidArgumentError, Option, type Command as Parser } from 'commander'
-import type { ClusterOptions } from '../../cluster/connect.ts'
 import { parseDuration } from '../../core/text.ts'
 import { isDnsLabel } from '../../k8s/names.ts'
+import type { ClusterOptions } from '../shared/cluster/connect.ts'
 
 /** Receives the parsed command. */
 export type OnParsed<Command> = (command: Command) => void

@@ -1,9 +1,10 @@
-/** `mintonce check`: connects `src/check` to files and to standard input. */
-import { runDefinitionCheck } from '../../check/check.ts'
+/** `mintonce check`: connects `src/cli/check` to files and to standard input. */
+
 import { readWebhookHosts } from '../../config/config.ts'
 import { createVariableReader } from '../../config/reader.ts'
-import { readDocuments } from '../../manifests/documents.ts'
+import { runDefinitionCheck } from '../check/check.ts'
 import type { CheckCommand } from '../flags/check.ts'
+import { readDocuments } from '../shared/manifests/documents.ts'
 import { complain, print } from './process.ts'
 
 /** Of the settings, only the allowed webhook hosts affect the result. */

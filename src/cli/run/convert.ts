@@ -1,17 +1,17 @@
 /** `mintonce convert`: connects the conversion to a cluster, to files and to this process. */
 import { hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { connect, connectForExec } from '../../cluster/connect.ts'
 import { createKube } from '../../k8s/adapter.ts'
 import { createConversionKube } from '../../k8s/conversion-kube.ts'
 import { createExec } from '../../k8s/node-exec.ts'
-import { readDocuments } from '../../manifests/documents.ts'
-import { definitionOf, readAll } from '../../manifests/files.ts'
 import { createDeps } from '../../node/command-services.ts'
 import type { JobServices } from '../../platform/conversion/services.ts'
 import { convertHook, convertJob } from '../../platform/jobs/convert.ts'
 import { createConvertOutput } from '../../platform/jobs/convert-output.ts'
 import type { ConvertCommand } from '../flags/platform.ts'
+import { connect, connectForExec } from '../shared/cluster/connect.ts'
+import { readDocuments } from '../shared/manifests/documents.ts'
+import { definitionOf, readAll } from '../shared/manifests/files.ts'
 import { listenForStop, print, readSettings } from './process.ts'
 
 /** Limits for one run of a database client in a pod. */

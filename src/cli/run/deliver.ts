@@ -1,9 +1,15 @@
 /** `mintonce deliver`: connects the Login controller to a cluster, to the mint service and to this process. */
 
 import { createClient } from '../../client/client.ts'
-import { openCluster } from '../../cluster/connect.ts'
-import { withUserAgent } from '../../controller/client.ts'
-import { IDLE_CONNECTION_MS } from '../../controller/watch.ts'
+import {
+  isLoginReady,
+  type LoginControllerOptions,
+  runOnce,
+  startLoginController,
+} from '../../controllers/logins/controller.ts'
+import { createLoginMetrics } from '../../controllers/logins/metrics.ts'
+import { withUserAgent } from '../../controllers/runtime/client.ts'
+import { IDLE_CONNECTION_MS } from '../../controllers/runtime/watch.ts'
 import { formatColumns } from '../../core/columns.ts'
 import type { Fetch } from '../../core/deps.ts'
 import { codeOf } from '../../core/error-code.ts'
@@ -13,14 +19,8 @@ import { readText } from '../../k8s/node-files.ts'
 import { createHttpsClient } from '../../k8s/node-https.ts'
 import { parseTokenFile } from '../../k8s/node-in-cluster.ts'
 import { KUBE_ORIGIN } from '../../k8s/send.ts'
-import {
-  isLoginReady,
-  type LoginControllerOptions,
-  runOnce,
-  startLoginController,
-} from '../../logins/controller.ts'
-import { createLoginMetrics } from '../../logins/metrics.ts'
 import type { DeliverCommand } from '../flags/controllers.ts'
+import { openCluster } from '../shared/cluster/connect.ts'
 import { nameInstance, serveUntilStopped } from './controller-process.ts'
 import { listenForStop, print, readSettings } from './process.ts'
 

@@ -1,9 +1,10 @@
-/** `mintonce doctor`: connects `src/doctor` to a cluster. */
-import { openCluster } from '../../cluster/connect.ts'
-import { examine } from '../../doctor/doctor.ts'
-import { formatTable } from '../../doctor/finding.ts'
-import { selectCluster } from '../../doctor/select-cluster.ts'
+/** `mintonce doctor`: connects `src/cli/doctor` to a cluster. */
+
+import { examine } from '../doctor/doctor.ts'
+import { formatTable } from '../doctor/finding.ts'
+import { selectCluster } from '../doctor/select-cluster.ts'
 import type { DoctorCommand } from '../flags/doctor.ts'
+import { openCluster } from '../shared/cluster/connect.ts'
 
 export async function runDoctor(
   { cluster, namespace, output }: Omit<DoctorCommand, 'is'>,

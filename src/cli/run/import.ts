@@ -1,14 +1,14 @@
 /** Connects `mintonce import` to the cluster of a kubeconfig, and to the plugin's tunnel. */
 
 import { createClient } from '../../client/client.ts'
-import { openCluster } from '../../cluster/connect.ts'
 import { sleep } from '../../core/time-limit.ts'
-import { runImportCommand } from '../../import/commands.ts'
-import { serversThrough } from '../../import/open-server.ts'
-import type { ImportServices } from '../../import/services.ts'
 import { KUBE_ORIGIN } from '../../k8s/send.ts'
 import { AGGREGATED_GROUP } from '../../kubectl/flags.ts'
 import type { ImportCommand } from '../flags/import.ts'
+import { runImportCommand } from '../import/commands.ts'
+import { serversThrough } from '../import/open-server.ts'
+import type { ImportServices } from '../import/services.ts'
+import { openCluster } from '../shared/cluster/connect.ts'
 import { complain, print } from './process.ts'
 import { startProgress } from './progress.ts'
 import { tunnelsThrough } from './tunnel.ts'

@@ -1,5 +1,5 @@
 /** `mintonce expire`, `sweep`, `adopt` and `seed`: connect these jobs to a cluster. Each returns the exit code. */
-import { connect, openCluster } from '../../cluster/connect.ts'
+
 import { servicesFor } from '../../node/command-services.ts'
 import { runAdopt } from '../../platform/jobs/adopt.ts'
 import { runExpire } from '../../platform/jobs/expire.ts'
@@ -7,6 +7,7 @@ import { runSeed } from '../../platform/jobs/seed.ts'
 import { runSweep } from '../../platform/jobs/sweep.ts'
 import type { ExpireCommand } from '../flags/controllers.ts'
 import type { AdoptOrSeedCommand, SweepCommand } from '../flags/platform.ts'
+import { connect, openCluster } from '../shared/cluster/connect.ts'
 import { complain, listenForStop, print, readSettings } from './process.ts'
 
 export async function expire({ cluster }: ExpireCommand): Promise<number> {

@@ -1,8 +1,9 @@
-/** `mintonce dev` and `mintonce ui`: connect `src/local-server` to a cluster or to the sandbox. */
-import { openCluster } from '../../cluster/connect.ts'
+/** `mintonce dev` and `mintonce ui`: connect `src/cli/local-server` to a cluster or to the sandbox. */
+
 import type { Config } from '../../config/config.ts'
-import { invitationOf, listen, sandboxGroupOf, warnUnlessReady } from '../../local-server/dev.ts'
 import type { DevCommand, UiCommand } from '../flags/local.ts'
+import { invitationOf, listen, sandboxGroupOf, warnUnlessReady } from '../local-server/dev.ts'
+import { openCluster } from '../shared/cluster/connect.ts'
 import { complain, exitOnSignal, print, readSettings } from './process.ts'
 
 /** Resolves when the server listens. */
@@ -23,13 +24,13 @@ export async function runDev({ cluster: options }: DevCommand, rolesFolder: URL)
 }
 
 async function openSandbox(config: Config, rolesFolder: URL) {
-  const { openShowcase } = await import('../../local-server/showcase.ts')
+  const { openShowcase } = await import('../local-server/showcase.ts')
   return openShowcase(config, rolesFolder)
 }
 
 /** Resolves when the server listens. */
 export async function runUi(command: UiCommand): Promise<void> {
-  const { serveUi } = await import('../../local-server/ui.ts')
+  const { serveUi } = await import('../local-server/ui.ts')
   exitOnSignal()
   const { context, fetch } = await openCluster(command.cluster)
   await serveUi({ ...command, context, fetch, print, complain })

@@ -1,15 +1,15 @@
 /** `mintonce operator`: connects the AccountSet operator to a cluster, to the database drivers and to this process. */
 
-import { openCluster } from '../../cluster/connect.ts'
-import { withUserAgent } from '../../controller/client.ts'
-import { IDLE_CONNECTION_MS } from '../../controller/watch.ts'
+import { openDatabase } from '../../controllers/operator/connections/open-database.ts'
+import { createCluster } from '../../controllers/operator/kubernetes/cluster.ts'
+import { createMetricsApp } from '../../controllers/operator/metrics.ts'
+import { startOperator } from '../../controllers/operator/operator.ts'
+import { withUserAgent } from '../../controllers/runtime/client.ts'
+import { IDLE_CONNECTION_MS } from '../../controllers/runtime/watch.ts'
 import { createLog } from '../../core/log.ts'
-import { openDatabase } from '../../operator/connections/open-database.ts'
-import { createCluster } from '../../operator/kubernetes/cluster.ts'
-import { createMetricsApp } from '../../operator/metrics.ts'
-import { startOperator } from '../../operator/operator.ts'
-import { findUsernameProblem } from '../../operator/servers/index.ts'
+import { findUsernameProblem } from '../../databases/index.ts'
 import type { OperatorCommand } from '../flags/controllers.ts'
+import { openCluster } from '../shared/cluster/connect.ts'
 import { nameInstance, serveUntilStopped } from './controller-process.ts'
 import { listenForStop, readSettings } from './process.ts'
 

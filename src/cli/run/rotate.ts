@@ -1,17 +1,17 @@
-/** `mintonce rotate`: connects `src/rotate` to a cluster. */
+/** `mintonce rotate`: connects `src/cli/rotate` to a cluster. */
 
 import { randomUUID } from 'node:crypto'
 import { createClient } from '../../client/client.ts'
-import { openCluster } from '../../cluster/connect.ts'
 import type { Fetch } from '../../core/deps.ts'
 import { toTimestamp } from '../../core/text.ts'
 import { sleep } from '../../core/time-limit.ts'
 import { KUBE_ORIGIN } from '../../k8s/send.ts'
 import { AGGREGATED_GROUP } from '../../kubectl/flags.ts'
-import { createLoginApi } from '../../rotate/login-api.ts'
-import { rotate } from '../../rotate/rotate.ts'
-import type { RotateServices } from '../../rotate/services.ts'
 import type { RotateCommand } from '../flags/rotate.ts'
+import { createLoginApi } from '../rotate/login-api.ts'
+import { rotate } from '../rotate/rotate.ts'
+import type { RotateServices } from '../rotate/services.ts'
+import { openCluster } from '../shared/cluster/connect.ts'
 import { complain, print } from './process.ts'
 
 /** Returns the exit code. */

@@ -1,12 +1,13 @@
 /** Provides the kubectl plugin's tunnel to commands that connect to a database. */
-import type { ClusterOptions } from '../../cluster/connect.ts'
+
 import { fieldAt, message } from '../../core/message.ts'
-import type { OpenTunnel } from '../../import/connect.ts'
-import { ImportError } from '../../import/findings.ts'
 import { KubectlError } from '../../kubectl/exit-codes.ts'
 import { openKubectl } from '../../kubectl/kubectl.ts'
 import { TunnelError } from '../../kubectl/tunnel/port-forward.ts'
 import { openTunnel } from '../../kubectl/tunnel/tunnel.ts'
+import type { OpenTunnel } from '../import/connect.ts'
+import { ImportError } from '../import/findings.ts'
+import type { ClusterOptions } from '../shared/cluster/connect.ts'
 import { complain } from './process.ts'
 
 export function tunnelsThrough({ path, context }: ClusterOptions): OpenTunnel {

@@ -1,6 +1,6 @@
 /** An AccountSet with `access` or `createDatabase`, for a database that no other test uses. */
 import { expect } from 'vitest'
-import type { Converged, Database, Endpoint, ReconcileOptions } from '../../../src/operator/database.ts'
+import type { Converged, Database, Endpoint, ReconcileOptions } from '../../../src/databases/database.ts'
 import { type Client, type Login, newPassword } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
 import { codeOf } from '../../support/pages/code.ts'

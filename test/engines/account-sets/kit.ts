@@ -1,19 +1,19 @@
 /** What the tests of this folder share. It also checks every answer of `converge` for secrets, and for SQL that is unsafe to paste. */
 import { randomBytes } from 'node:crypto'
 import { expect, onTestFinished } from 'vitest'
-import { formats } from '../../../src/formats/index.ts'
-import { openDatabase } from '../../../src/operator/connections/open-database.ts'
-import type { Resolve } from '../../../src/operator/connections/replicas.ts'
-import type { Timing } from '../../../src/operator/converge/preparation.ts'
+import { openDatabase } from '../../../src/controllers/operator/connections/open-database.ts'
+import type { Resolve } from '../../../src/controllers/operator/connections/replicas.ts'
+import type { Timing } from '../../../src/controllers/operator/converge/preparation.ts'
+import type { Driver } from '../../../src/databases/connection.ts'
 import type {
   Database,
   DesiredPassword,
   DesiredUser,
   Endpoint,
   UserResult,
-} from '../../../src/operator/database.ts'
-import type { Driver } from '../../../src/operator/servers/connection.ts'
-import { SERVERS } from '../../../src/operator/servers/index.ts'
+} from '../../../src/databases/database.ts'
+import { SERVERS } from '../../../src/databases/index.ts'
+import { formats } from '../../../src/formats/index.ts'
 import {
   type Client,
   type ClientOptions,

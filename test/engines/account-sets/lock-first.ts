@@ -1,8 +1,8 @@
 /** Nothing that has gone wrong keeps a revoked user unlocked. */
 import { expect, test } from 'vitest'
-import { ABANDONED_SECONDS } from '../../../src/operator/converge/mutex.ts'
-import type { Driver } from '../../../src/operator/servers/connection.ts'
-import { SERVERS } from '../../../src/operator/servers/index.ts'
+import { ABANDONED_SECONDS } from '../../../src/controllers/operator/converge/mutex.ts'
+import type { Driver } from '../../../src/databases/connection.ts'
+import { SERVERS } from '../../../src/databases/index.ts'
 import { eventually } from '../../support/eventually.ts'
 import { isAlive, type Kit, OWNER } from './kit.ts'
 import { startProxy } from './proxy.ts'

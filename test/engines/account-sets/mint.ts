@@ -1,4 +1,4 @@
-/** A mint on a real server. test/unit/operator/converge/mint.test.ts has the order of its calls. */
+/** A mint on a real server. test/unit/controllers/operator/converge/mint.test.ts has the order of its calls. */
 import { expect, test } from 'vitest'
 import { isAlive, type Kit, OWNER } from './kit.ts'
 

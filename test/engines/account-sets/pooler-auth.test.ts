@@ -1,7 +1,7 @@
 /** The schema behind `spec.server.poolerAuth`. test/control-plane/pgbouncer.test.ts adds a real PgBouncer. */
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import type { AccountSpec } from '../../../src/operator/account-set.ts'
-import type { Endpoint } from '../../../src/operator/database.ts'
+import type { Endpoint } from '../../../src/databases/database.ts'
+import type { AccountSpec } from '../../../src/k8s/crds/account-set.ts'
 import { IS_USUAL_RUN } from '../../sizes.ts'
 import { asAdministrator, createLookupUser } from '../../support/databases/pgbouncer.ts'
 import { startPostgresql } from '../../support/databases/postgresql.ts'

@@ -1,7 +1,7 @@
 /** What only PostgreSQL has. */
 import { expect, onTestFinished, test } from 'vitest'
 import { toTimestamp } from '../../../src/core/text.ts'
-import { openClient } from '../../../src/operator/servers/postgresql/client.ts'
+import { openClient } from '../../../src/databases/postgresql/client.ts'
 import type { Client } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
 import { type Account, isAlive, type Kit, OWNER } from './kit.ts'

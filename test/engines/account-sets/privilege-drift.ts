@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises'
 import { expect, onTestFinished, test } from 'vitest'
 import { visible } from '../../../src/core/text.ts'
-import type { Repair } from '../../../src/operator/database.ts'
+import type { Repair } from '../../../src/databases/database.ts'
 import { addLevels, allowedOf, createShop, may, type Shop, superuserOf } from './access-kit.ts'
 import { existingShop, versionOf } from './access-postgresql.ts'
 import type { Kit } from './kit.ts'

@@ -1,8 +1,8 @@
 /** A team's people on a real server. These tests run the operator's whole pass, with Kubernetes in memory. */
 import { rename, writeFile } from 'node:fs/promises'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import type { TeamSpec } from '../../../src/operator/account-set.ts'
-import type { Database } from '../../../src/operator/database.ts'
+import type { Database } from '../../../src/databases/database.ts'
+import type { TeamSpec } from '../../../src/k8s/crds/account-set.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import { RESYNC_MS } from '../../support/in-memory/operator-world.ts'
 import { createTeamWorld, DAY_MS } from '../../support/in-memory/team-world.ts'

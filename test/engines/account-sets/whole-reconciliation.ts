@@ -1,7 +1,7 @@
 /** An AccountSet on a real server, with the operator's whole reconciliation and with Kubernetes in memory. */
 import { expect } from 'vitest'
-import type { AccountSetStatus, AccountSpec } from '../../../src/operator/account-set.ts'
-import type { Endpoint } from '../../../src/operator/database.ts'
+import type { Endpoint } from '../../../src/databases/database.ts'
+import type { AccountSetStatus, AccountSpec } from '../../../src/k8s/crds/account-set.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import { RESYNC_MS } from '../../support/in-memory/operator-world.ts'
 import { createTeamWorld } from '../../support/in-memory/team-world.ts'

@@ -3,9 +3,9 @@
  * Login's Secret and kubectl's patches are real. The controllers' loops and the rollouts are imitated.
  */
 import type { Client } from '../../../src/client/client.ts'
-import { render } from '../../../src/logins/secret/secret.ts'
-import { listCredentials } from '../../../src/operator/account-set.ts'
-import type { DesiredUser, Endpoint } from '../../../src/operator/database.ts'
+import { render } from '../../../src/controllers/logins/secret/secret.ts'
+import type { DesiredUser, Endpoint } from '../../../src/databases/database.ts'
+import { listCredentials } from '../../../src/k8s/crds/account-set.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
 import { fetchOver } from '../../support/in-memory/import-world.ts'

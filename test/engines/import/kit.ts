@@ -1,8 +1,8 @@
 /** What the tests of this folder share: a run of `import` against a real server, and the operator for its AccountSet. */
 import { expect } from 'vitest'
-import { serversThrough } from '../../../src/import/open-server.ts'
+import { serversThrough } from '../../../src/cli/import/open-server.ts'
+import { type AccountSet, type AccountSpec, listCredentials } from '../../../src/k8s/crds/account-set.ts'
 import { parseManifests } from '../../../src/k8s/node-yaml.ts'
-import { type AccountSet, type AccountSpec, listCredentials } from '../../../src/operator/account-set.ts'
 import type { DatabaseServer, Login } from '../../support/databases/server.ts'
 import { databaseService, importFrom, secret } from '../../support/in-memory/import-world.ts'
 import { stepsIn } from '../../support/pages/import-steps.ts'

@@ -1,6 +1,6 @@
 /** Gives each test of `mysql.test.ts` its own databases and username on a shared server. */
 import { onTestFinished } from 'vitest'
-import type { AccountSpec } from '../../../src/operator/account-set.ts'
+import type { AccountSpec } from '../../../src/k8s/crds/account-set.ts'
 import { type Login, newPassword } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
 import { deployment, toEnv } from '../../support/in-memory/import-world.ts'

@@ -1,9 +1,9 @@
 /** A replica that has not received the last `mintonce rotate-admin` is promoted. */
 import { expect, onTestFinished, test } from 'vitest'
-import { indexInput } from '../../../src/check/input.ts'
-import { checkAccountSets } from '../../../src/doctor/account-sets.ts'
-import { formatTable } from '../../../src/doctor/finding.ts'
-import type { AccountSet } from '../../../src/operator/account-set.ts'
+import { indexInput } from '../../../src/cli/check/input.ts'
+import { checkAccountSets } from '../../../src/cli/doctor/account-sets.ts'
+import { formatTable } from '../../../src/cli/doctor/finding.ts'
+import type { AccountSet } from '../../../src/k8s/crds/account-set.ts'
 import { FIELD_SERVERS } from '../../support/databases/field.ts'
 import type { DatabaseServer, Replica } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'

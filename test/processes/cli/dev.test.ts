@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { invitationOf } from '../../../src/local-server/dev.ts'
+import { invitationOf } from '../../../src/cli/local-server/dev.ts'
 import type { ApiServer } from '../../support/backends/api-server.ts'
 import { startSandboxApiServer } from '../../support/backends/sandbox-api-server.ts'
 import {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { parse } from 'yaml'
-import { answerOf } from '../../support/contract/tenant.ts'
+import { answerOf } from '../../contract/tenant.ts'
 import {
   AUDIENCE,
   type CiPlace,

@@ -1,6 +1,6 @@
 /** Released clients read the words of a 500 or 504 to decide whether anything was stored. */
 import { expect, test } from 'vitest'
-import { releaseOf } from '../../support/contract/tenant.ts'
+import { releaseOf } from '../../contract/tenant.ts'
 import { type Rule, statusBody } from '../../support/in-memory/faults.ts'
 import { IS_SOAK } from '../../support/soak.ts'
 import type { Release, Version } from '../../support/tools/releases.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { backdate } from '../../support/contract/suite/expiry.ts'
+import { backdate } from '../../contract/suite/expiry.ts'
 import { fixture, loaderOf } from '../../support/fixtures.ts'
 import { type Anything, decode } from '../../support/kube.ts'
 import { logins } from '../../support/passwords/verify.ts'

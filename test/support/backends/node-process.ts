@@ -1,4 +1,4 @@
-import type { Backend } from '../contract/backend.ts'
+import type { Backend } from '../../contract/backend.ts'
 import { type RunningEntry, startEntry } from '../processes/entry.ts'
 import type { ApiServer } from './api-server.ts'
 import { sendLines } from './send-lines.ts'

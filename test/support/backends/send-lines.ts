@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { type IncomingMessage, request } from 'node:http'
-import type { HeaderLine } from '../contract/backend.ts'
+import type { HeaderLine } from '../../contract/backend.ts'
 
 /** Encodes each UTF-8 byte as one character, which is how Node represents raw headers. */
 export const rawLinesOf = (lines: readonly HeaderLine[]): string[] =>

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { onTestFinished } from 'vitest'
 import { parseCommandLine } from '../../../src/cli/command-line.ts'
+import { runImportCommand } from '../../../src/cli/import/commands.ts'
+import type { ImportServices } from '../../../src/cli/import/services.ts'
 import { encodeData } from '../../../src/core/text.ts'
-import { runImportCommand } from '../../../src/import/commands.ts'
-import type { ImportServices } from '../../../src/import/services.ts'
 import type { Anything } from '../kube.ts'
 
 export const secret = (namespace: string, name: string, values: Readonly<Record<string, string>>) => ({

@@ -1,12 +1,16 @@
 /** One AccountSet, with a Kubernetes API and a database in memory. */
 import { isDeepStrictEqual } from 'node:util'
-import { CallError } from '../../../src/controller/call-error.ts'
+import { summarizeSecret } from '../../../src/controllers/operator/kubernetes/account-secret.ts'
+import type { Cluster } from '../../../src/controllers/operator/kubernetes/cluster.ts'
+import { createDatabaseCache } from '../../../src/controllers/operator/reconcile/database-cache.ts'
+import type { Watched } from '../../../src/controllers/operator/reconcile/observe.ts'
+import { reconcileAccountSet } from '../../../src/controllers/operator/reconcile/reconcile.ts'
+import type { OperatorServices } from '../../../src/controllers/operator/reconcile/services.ts'
+import { CallError } from '../../../src/controllers/runtime/call-error.ts'
 import { encodeData } from '../../../src/core/text.ts'
 import { FORMAT } from '../../../src/credentials/secret/ownership.ts'
 import { addEntry, readRecord, writeRecord } from '../../../src/credentials/secret/record.ts'
 import { valueId } from '../../../src/credentials/secret/value-location.ts'
-import type { KubeEvent } from '../../../src/k8s/objects.ts'
-import type { AccountSet, AccountSpec } from '../../../src/operator/account-set.ts'
 import type {
   Converged,
   Database,
@@ -16,13 +20,9 @@ import type {
   ReconcileOptions,
   ServerProblem,
   UserResult,
-} from '../../../src/operator/database.ts'
-import { summarizeSecret } from '../../../src/operator/kubernetes/account-secret.ts'
-import type { Cluster } from '../../../src/operator/kubernetes/cluster.ts'
-import { createDatabaseCache } from '../../../src/operator/reconcile/database-cache.ts'
-import type { Watched } from '../../../src/operator/reconcile/observe.ts'
-import { reconcileAccountSet } from '../../../src/operator/reconcile/reconcile.ts'
-import type { OperatorServices } from '../../../src/operator/reconcile/services.ts'
+} from '../../../src/databases/database.ts'
+import type { AccountSet, AccountSpec } from '../../../src/k8s/crds/account-set.ts'
+import type { KubeEvent } from '../../../src/k8s/objects.ts'
 import { type Anything, decode } from '../kube.ts'
 
 export const WEB = { name: 'web', role: 'app', deliverTo: 'shop/orders' }

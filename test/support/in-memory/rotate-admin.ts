@@ -1,12 +1,12 @@
 /** Runs `mintonce rotate-admin` against the Kubernetes API of an operator world, and can stop it at any of its calls. */
 import { randomBytes } from 'node:crypto'
 import { expect, onTestFinished } from 'vitest'
-import { CallError } from '../../../src/controller/call-error.ts'
+import { rotateAdmin } from '../../../src/cli/rotate-admin/rotate-admin.ts'
+import type { OpenSession, Session } from '../../../src/cli/rotate-admin/servers/session.ts'
+import type { RotateAdminServices } from '../../../src/cli/rotate-admin/services.ts'
+import { CallError } from '../../../src/controllers/runtime/call-error.ts'
 import { sleep } from '../../../src/core/time-limit.ts'
-import type { AccountSet } from '../../../src/operator/account-set.ts'
-import { rotateAdmin } from '../../../src/rotate-admin/rotate-admin.ts'
-import type { OpenSession, Session } from '../../../src/rotate-admin/servers/session.ts'
-import type { RotateAdminServices } from '../../../src/rotate-admin/services.ts'
+import type { AccountSet } from '../../../src/k8s/crds/account-set.ts'
 import { decode } from '../kube.ts'
 import type { World } from './operator-world.ts'
 

@@ -1,7 +1,7 @@
 import { vi } from 'vitest'
 import { ok } from '../../../src/core/result.ts'
 import { type SweepReport, sweep } from '../../../src/platform/sync/sweep.ts'
-import { releaseOf } from '../contract/tenant.ts'
+import { releaseOf } from '../../contract/tenant.ts'
 import type { Anything } from '../kube.ts'
 import type { Rule } from './faults.ts'
 import { BY, NOTHING_SWEPT, TENANT } from './sync-cluster.ts'

@@ -1,4 +1,4 @@
-import { runDefinitionCheck } from '../../../src/check/check.ts'
+import { runDefinitionCheck } from '../../../src/cli/check/check.ts'
 import { parseManifests } from '../../../src/k8s/node-yaml.ts'
 
 type Files = Pick<Parameters<typeof runDefinitionCheck>[0], 'files' | 'release' | 'readDocuments'>

@@ -1,5 +1,5 @@
 /** Any number of healthy applications, for the test and the benchmark of how `check` and `doctor` grow. */
-import { LOGIN_API_VERSION } from '../../../src/logins/login.ts'
+import { LOGIN_API_VERSION } from '../../../src/k8s/crds/login.ts'
 import type { Anything } from '../kube.ts'
 
 const PREFIX = 'credentials.cozystack.io/'

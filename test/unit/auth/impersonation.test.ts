@@ -5,7 +5,7 @@ import type { Access } from '../../../src/core/failure.ts'
 import { linesOf } from '../../../src/core/headers.ts'
 import { fail, ok, type Result } from '../../../src/core/result.ts'
 
-// `test/support/contract/suite/impersonation.ts` has the rest: a missing or second user, anonymous users, joined headers.
+// `test/contract/suite/impersonation.ts` has the rest: a missing or second user, anonymous users, joined headers.
 
 const bob: Caller = { username: 'bob', uid: 'uid-bob', groups: ['ops'], extra: { scopes: ['all'] } }
 

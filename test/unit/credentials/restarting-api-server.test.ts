@@ -2,7 +2,7 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { runExpire } from '../../../src/platform/jobs/expire.ts'
 import { sweepOnce } from '../../../src/platform/sweep-once.ts'
-import { declare } from '../../support/contract/suite/self-declared.ts'
+import { declare } from '../../contract/suite/self-declared.ts'
 import { type Rule, statusBody } from '../../support/in-memory/faults.ts'
 import { startFunction } from '../../support/in-memory/running-function.ts'
 import { syncCluster, TENANT } from '../../support/in-memory/sync-cluster.ts'

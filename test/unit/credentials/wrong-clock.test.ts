@@ -1,7 +1,7 @@
 /** Deadlines and records follow the API server's clock, whatever the pod's says. */
 import { describe, expect, test } from 'vitest'
 import { sweepOnce } from '../../../src/platform/sweep-once.ts'
-import { declare, KEY } from '../../support/contract/suite/self-declared.ts'
+import { declare, KEY } from '../../contract/suite/self-declared.ts'
 import { startFunction } from '../../support/in-memory/running-function.ts'
 import { syncCluster, TENANT } from '../../support/in-memory/sync-cluster.ts'
 import type { Anything } from '../../support/kube.ts'

@@ -87,7 +87,7 @@ test('the log events are those that the code logs', () => {
 const METRIC_NAME = /(?<=')mintonce_(?!auth|pooler)\w+(?=')/g
 
 test('the metrics are those that the code creates', () => {
-  const created = sourceOf('src/{node,controller,logins,operator}').match(METRIC_NAME)
+  const created = sourceOf('src/{node,controllers}').match(METRIC_NAME)
   expect(new Set(namesIn(...Object.values(METRICS))), 'correct dev/reference/tables/metrics.ts').toEqual(
     new Set(created),
   )
@@ -107,12 +107,16 @@ describe.each([
     others: [...namesIn(ANCHOR_REASONS, ...Object.values(FAILURE_CODES)), ...OF_KUBERNETES],
   },
   {
-    folders: 'src/logins',
+    folders: 'src/controllers/logins',
     own: namesIn(login, READY_REASONS, ROTATABLE_REASONS, DEGRADED_REASONS),
     others: namesIn(APPLIED_REASONS),
   },
   // NotStarted is only the value of a metric's label.
-  { folders: 'src/operator', own: namesIn(accountSet, ACCOUNT_SET_REASONS), others: ['NotStarted'] },
+  {
+    folders: 'src/{controllers/operator,databases}',
+    own: namesIn(accountSet, ACCOUNT_SET_REASONS),
+    others: ['NotStarted'],
+  },
 ])('the reasons in $folders', ({ folders, own, others }) => {
   const text = sourceOf(folders)
 

@@ -1,10 +1,10 @@
 /** The parts of the example in docs/tls.md fit together. */
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { readAccountSet } from '../../../src/check/account-set-manifest.ts'
+import { readAccountSet } from '../../../src/cli/check/account-set-manifest.ts'
+import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
+import { render } from '../../../src/controllers/logins/secret/secret.ts'
 import { decodeData } from '../../../src/core/text.ts'
-import { render } from '../../../src/logins/secret/secret.ts'
-import { findRejections } from '../../../src/manifests/crd/validate.ts'
 import { codeOf } from '../../support/pages/code.ts'
 
 const accountSet = parse(codeOf('#tls-account-set'))

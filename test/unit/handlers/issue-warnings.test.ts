@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { checkRevoke } from '../../../src/handlers/issue-warnings.ts'
-import { declare } from '../../support/contract/suite/self-declared.ts'
+import { declare } from '../../contract/suite/self-declared.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
 import { syncCluster, TENANT } from '../../support/in-memory/sync-cluster.ts'
 import { declareTeam } from '../../support/in-memory/team-secret.ts'

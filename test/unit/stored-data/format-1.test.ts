@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from 'vitest'
 import { sweep } from '../../../src/platform/sync/sweep.ts'
 import { sweepAnchors } from '../../../src/platform/trust-anchor/sweep.ts'
-import { releaseOf } from '../../support/contract/tenant.ts'
+import { releaseOf } from '../../contract/tenant.ts'
 import { collectionOf, fixture, loaderOf } from '../../support/fixtures.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
 import { withFaults } from '../../support/in-memory/faults.ts'

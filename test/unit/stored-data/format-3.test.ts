@@ -1,12 +1,17 @@
 import { beforeEach, describe, expect, test } from 'vitest'
+import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
+import {
+  readClaim,
+  readDelivery,
+  readUserCredentials,
+  render,
+} from '../../../src/controllers/logins/secret/secret.ts'
 import { noMetrics } from '../../../src/core/deps.ts'
 import { createExpiry } from '../../../src/credentials/expiry/expiry.ts'
-import { accountNames, findScheduleProblem, nextScheduled, secretName } from '../../../src/logins/login.ts'
-import { readClaim, readDelivery, readUserCredentials, render } from '../../../src/logins/secret/secret.ts'
-import { findRejections } from '../../../src/manifests/crd/validate.ts'
+import { accountNames, findScheduleProblem, nextScheduled, secretName } from '../../../src/k8s/crds/login.ts'
 import { createPlatformAccounts } from '../../../src/platform/accounts/platform-accounts.ts'
 import { sweep } from '../../../src/platform/sync/sweep.ts'
-import { historyIn } from '../../support/contract/template-controller.ts'
+import { historyIn } from '../../contract/template-controller.ts'
 import { collectionOf, fixture, loaderOf } from '../../support/fixtures.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
 import { BY } from '../../support/in-memory/sync-cluster.ts'

@@ -1,8 +1,8 @@
 /** test/released-builds/checks/format-5.ts runs the operator and the helper on the same samples, with real servers. */
 import { beforeAll, describe, expect, test } from 'vitest'
+import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
+import { readDelivery, readUserCredentials, render } from '../../../src/controllers/logins/secret/secret.ts'
 import { namePerson } from '../../../src/credentials/team/names.ts'
-import { readDelivery, readUserCredentials, render } from '../../../src/logins/secret/secret.ts'
-import { findRejections } from '../../../src/manifests/crd/validate.ts'
 import { collectionOf } from '../../support/fixtures.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
 import { type SyncPlace, syncPlace } from '../../support/in-memory/sync-place.ts'

@@ -1,7 +1,7 @@
 /** test/released-builds/checks/format-6.ts runs the operator and the Login controller on the same samples, with real servers. */
 import { describe, expect, test } from 'vitest'
-import { readDelivery, readUserCredentials, render } from '../../../src/logins/secret/secret.ts'
-import { findRejections } from '../../../src/manifests/crd/validate.ts'
+import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
+import { readDelivery, readUserCredentials, render } from '../../../src/controllers/logins/secret/secret.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
 import { syncPlace } from '../../support/in-memory/sync-place.ts'
 import type { Anything } from '../../support/kube.ts'

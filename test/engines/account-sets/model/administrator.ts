@@ -1,5 +1,5 @@
 /** What an administrator does directly on the server. Every name here is one of the test's own. */
-import type { Access } from '../../../../src/operator/account-set.ts'
+import type { Access } from '../../../../src/k8s/crds/account-set.ts'
 import { type Login, runOnce } from '../../../support/databases/server.ts'
 import { codeOf } from '../../../support/pages/code.ts'
 import type { Kit } from '../kit.ts'

@@ -2,7 +2,7 @@
  * Draws a history while it is played, so that each step has something to act on. The same seed and the same operator
  * give the same history.
  */
-import { ACCESS_LEVELS, type Access } from '../../../../src/operator/account-set.ts'
+import { ACCESS_LEVELS, type Access } from '../../../../src/k8s/crds/account-set.ts'
 import { pick, type Random, seeded } from '../../../support/fuzz/http.ts'
 import type { ServerUser } from './administrator.ts'
 import { type AdminUser, ENTRIES, type Entry, entryOf, HOLDERS, type Holder, type Step } from './history.ts'

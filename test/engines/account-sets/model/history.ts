@@ -1,5 +1,5 @@
 /** A history is a list of steps. This file has the steps, and `draw.ts` chooses among them. */
-import type { Access } from '../../../../src/operator/account-set.ts'
+import type { Access } from '../../../../src/k8s/crds/account-set.ts'
 
 /** Few names, so that the steps of a short history affect each other. */
 const ACCOUNTS = ['web', 'bob'] as const

@@ -1,5 +1,5 @@
 /** Tries every password and session of a history, and compares what they can do with the AccountSet and its status. */
-import { ACCESS_LEVELS, type Access } from '../../../../src/operator/account-set.ts'
+import { ACCESS_LEVELS, type Access } from '../../../../src/k8s/crds/account-set.ts'
 import { allowedOf } from '../access-kit.ts'
 import { HOLDERS, type Holder, type Step } from './history.ts'
 import type { Password, Session } from './passwords.ts'

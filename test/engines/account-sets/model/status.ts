@@ -1,5 +1,5 @@
 /** What the status reports about one user. It reads fields and names, and does not depend on the wording of a message. */
-import type { AccountSetStatus } from '../../../../src/operator/account-set.ts'
+import type { AccountSetStatus } from '../../../../src/k8s/crds/account-set.ts'
 import { type Cluster, DATABASE, TEAM } from './cluster.ts'
 import { type Holder, isPerson } from './history.ts'
 

@@ -1,9 +1,9 @@
 /** The fields of a Credential that the page needs. */
 import { afterAll, expect, test } from 'vitest'
+import { declare, KEY } from '../../../contract/suite/self-declared.ts'
+import { createTenant } from '../../../contract/tenant.ts'
 import { inProcess } from '../../../support/backends/in-process.ts'
 import { startSandboxApiServer } from '../../../support/backends/sandbox-api-server.ts'
-import { declare, KEY } from '../../../support/contract/suite/self-declared.ts'
-import { createTenant } from '../../../support/contract/tenant.ts'
 import type { Anything } from '../../../support/kube.ts'
 
 const NAME = 'orders.web'

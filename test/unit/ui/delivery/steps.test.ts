@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { REASONS } from '../../../../src/logins/status.ts'
+import type { REASONS } from '../../../../src/controllers/logins/status.ts'
 import { describeReadiness, type Login } from '../../../../src/ui/delivery/resources.ts'
 import { listSteps } from '../../../../src/ui/delivery/steps.ts'
 

@@ -1,8 +1,0 @@
-import { filledAt } from '../core/json.ts'
-import { mayEqual } from '../manifests/placeholder.ts'
-
-export const readNamespace = (object: unknown) => filledAt(object, 'metadata', 'namespace')
-
-/** A manifest without a namespace could be applied to any. */
-export const mayBeSame = (one: string | undefined, other: string | undefined): boolean =>
-  !one || !other || mayEqual(one, other)

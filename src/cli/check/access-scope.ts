@@ -1,0 +1,34 @@
+/** `owners` and `additionalDatabases` define the scope of an `access`. Finds lists that cover less than they appear to. */
+import type { Sentence } from '../../engines/engine.ts'
+import { quote } from '../shared/manifests/sentences.ts'
+import type { AccountSetManifest } from './account-set-manifest.ts'
+
+export function warnOfAccessScope(set: AccountSetManifest): readonly Sentence[] {
+  const { server, accounts, teams } = set.spec
+  const hasAccess = [...accounts, ...teams].some(({ access }) => access !== '')
+  return [
+    !hasAccess && warnOfUnusedOwners(set),
+    !hasAccess && warnOfUnusedDatabases(set),
+    ...server.owners.map(warnOfPredefinedOwner),
+  ]
+}
+
+const warnOfUnusedOwners = ({ spec }: AccountSetManifest): Sentence =>
+  spec.server.owners.length > 0 &&
+  'spec.server.owners grants no privileges, because no account or team has access: set access, or remove the list'
+
+function warnOfUnusedDatabases({ spec, mayCreateDatabase }: AccountSetManifest): Sentence {
+  if (spec.server.additionalDatabases.length === 0) return undefined
+  const hasPrivileges = [...spec.accounts, ...spec.teams].some(({ privileges }) => privileges.length > 0)
+  if (hasPrivileges)
+    return 'privileges hold only in spec.server.database, and not in spec.server.additionalDatabases: use access, or remove the list'
+  return (
+    !mayCreateDatabase &&
+    'spec.server.additionalDatabases grants no privileges, because no account or team has access: set access, or remove the list'
+  )
+}
+
+/** psql shows pg_database_owner as the owner of the schema public, so people take it for the owner of the tables. */
+const warnOfPredefinedOwner = (role: string): Sentence =>
+  role.startsWith('pg_') &&
+  `spec.server.owners has ${quote(role)}, but names that start with pg_ are PostgreSQL's predefined roles: name the role that owns the tables, which psql shows with \\dt`

@@ -1,0 +1,141 @@
+/** Reads the manifest of an AccountSet, and finds the problems that it has by itself. */
+import { checksCertificate } from '../../core/client-tls.ts'
+import { type Json, textAt } from '../../core/json.ts'
+import { read, type Shaped } from '../../core/shape.ts'
+import { teamCredential } from '../../credentials/team/names.ts'
+import { findPrivilegeProblem, SERVERS, type ServerKind } from '../../databases/index.ts'
+import type { Sentence } from '../../engines/engine.ts'
+import { listCredentials } from '../../k8s/crds/account-set.ts'
+import { findRejections } from '../shared/manifests/crd/validate.ts'
+import { hasPlaceholder } from '../shared/manifests/placeholder.ts'
+import { distinct, quote } from '../shared/manifests/sentences.ts'
+import { asFinished } from './draft/draft.ts'
+import { readNamespace } from './namespaces.ts'
+
+/** Only the fields that the checks read. The CRD has all of them. */
+const SERVER = {
+  engine: String,
+  host: String,
+  replicas: [String],
+  clientHost: String,
+  poolerAuth: { user: String },
+  adminSecret: String,
+  adminSecretKeys: { password: String },
+  adminAuth: String,
+  tunnel: { service: String, port: Number },
+  database: String,
+  createDatabase: Boolean,
+  additionalDatabases: [String],
+  owners: [String],
+  clientTLS: { mode: String },
+}
+const ACCOUNT = {
+  name: String,
+  username: String,
+  users: Number,
+  access: String,
+  role: String,
+  memberOf: [String],
+  privileges: [String],
+  deliverTo: String,
+  maxTTL: String,
+  adopt: Boolean,
+  dualPassword: Boolean,
+}
+const TEAM = { name: String, access: String, role: String, memberOf: [String], privileges: [String] }
+const SPEC = { server: SERVER, accounts: [ACCOUNT], teams: [TEAM] }
+
+type Account = Shaped<typeof ACCOUNT>
+
+/** A user in the database, for which the operator creates an account Secret. */
+export interface DeclaredUser {
+  readonly namespace: string | undefined
+  readonly credential: string
+  readonly username: string
+  readonly accountSet: string
+  readonly account: Account
+  readonly server: ServerKind | undefined
+  /** Its clients check the server's certificate, so they may get a CA. */
+  readonly mayHaveCa: boolean
+}
+
+/** A Login that lists this account revokes the adopted password at its first delivery, so no message may advise that. */
+export const holdsAdoptedPassword = ({ credential, account }: Pick<DeclaredUser, 'credential' | 'account'>) =>
+  account.adopt && account.dualPassword && credential.endsWith('-a')
+
+/** The APIService's group, or no group, is a mistake that the check names. */
+export const isAccountSet = (object: Json): boolean =>
+  object.kind === 'AccountSet' &&
+  /^((delivery\.)?credentials\.cozystack\.io(\/|$)|$)/.test(textAt(object, 'apiVersion') ?? '')
+
+export function readAccountSet(object: Json, { known, isPatch } = asFinished(object)) {
+  const name = textAt(object, 'metadata', 'name') ?? ''
+  const namespace = readNamespace(object)
+  const spec = read(SPEC, object.spec)
+  const server = new Map(Object.entries(SERVERS)).get(spec.server.engine)
+  const tlsMode = spec.server.clientTLS.mode
+  const allUsers = spec.accounts.flatMap((account) =>
+    listCredentials(name, account).map(
+      (names): DeclaredUser => ({
+        namespace,
+        ...names,
+        accountSet: name,
+        account,
+        server,
+        mayHaveCa: checksCertificate(tlsMode) || hasPlaceholder(tlsMode),
+      }),
+    ),
+  )
+  const uncounted = findUncounted(object, spec.accounts)
+  const users = allUsers.filter(({ account }) => !uncounted.includes(account))
+  const teams = spec.teams.map((team) => ({
+    namespace,
+    credential: teamCredential({ set: name, name: team.name }),
+    accountSet: name,
+  }))
+  const problems = distinct([
+    ...findRejections('AccountSet', known, isPatch),
+    ...findPrivilegeProblems(spec.server.engine, 'spec.accounts', spec.accounts),
+    ...findPrivilegeProblems(spec.server.engine, 'spec.teams', spec.teams),
+    ...findDuplicates(users, 'credential', 'choose another name'),
+    ...findDuplicates(users, 'username', 'choose another name or username'),
+  ])
+  const credentials = allUsers.map(({ credential }) => credential)
+  const mayCreateDatabase =
+    spec.server.createDatabase || hasPlaceholder(textAt(object, 'spec', 'server', 'createDatabase'))
+  return { name, namespace, spec, credentials, users, teams, mayCreateDatabase, problems }
+}
+export type AccountSetManifest = ReturnType<typeof readAccountSet>
+
+/** The accounts where a placeholder decides whether there are one or two Credentials, and so their names. */
+function findUncounted(object: Json, accounts: readonly Account[]): readonly Account[] {
+  const asText = read({ accounts: [{ users: String, dualPassword: String }] }, object.spec).accounts
+  return accounts.filter((_, index) => Object.values(asText[index] ?? {}).some(hasPlaceholder))
+}
+
+function findPrivilegeProblems(
+  engine: string,
+  path: string,
+  entries: readonly Pick<Account, 'privileges'>[],
+): readonly Sentence[] {
+  if (engine !== 'mysql' && engine !== 'mariadb') return []
+  return entries.flatMap(({ privileges }, index) =>
+    privileges.map((privilege) => {
+      const problem = !hasPlaceholder(privilege) && findPrivilegeProblem(engine, privilege)
+      return problem && `${path}[${index}].privileges: ${quote(privilege)} ${problem}`
+    }),
+  )
+}
+
+/** The CRD's rules find only some of these, and cannot say which name it is. */
+function findDuplicates(
+  users: readonly DeclaredUser[],
+  field: 'credential' | 'username',
+  advice: string,
+): readonly Sentence[] {
+  return [...Map.groupBy(users, (user) => user[field])].map(
+    ([value, same]) =>
+      new Set(same.map((user) => user.account)).size > 1 &&
+      `spec.accounts: two accounts have the ${field} ${quote(value)}: ${advice}`,
+  )
+}

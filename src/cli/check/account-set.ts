@@ -1,0 +1,169 @@
+/** Checks an AccountSet against the other objects in the input, and a Login against the AccountSets. */
+import { at } from '../../core/json.ts'
+import { SECRET_SUFFIX } from '../../credentials/naming.ts'
+import { warnOfDatabaseName } from '../../databases/access.ts'
+import { warnOfBroadRole } from '../../databases/broad-roles.ts'
+import type { Sentence } from '../../engines/engine.ts'
+import { hasTwoUsers } from '../../k8s/crds/account-set.ts'
+import { mayEqual } from '../shared/manifests/placeholder.ts'
+import { distinct, quote } from '../shared/manifests/sentences.ts'
+import { warnOfAccessScope } from './access-scope.ts'
+import { type AccountSetManifest, type DeclaredUser, holdsAdoptedPassword } from './account-set-manifest.ts'
+import { warnOfAdminRotation } from './admin-rotation.ts'
+import { warnOfOverwrittenToken, warnOfTokenWithReplicas } from './admin-token.ts'
+import type { Input } from './input.ts'
+import { fullName, isNamedBy, type LoginManifest } from './login-manifest.ts'
+import { warnOfManagedAdminUser } from './managed-admin-user.ts'
+import { mayBeSame } from './namespaces.ts'
+import { failed, type Outcome } from './outcome.ts'
+import { warnOfPooler } from './pooler.ts'
+import { warnOfTunnel } from './tunnel.ts'
+
+export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome {
+  if (set.problems.length > 0) return failed(set.problems)
+  const { server, accounts, teams } = set.spec
+  const problems = distinct([
+    server.adminSecret.endsWith(SECRET_SUFFIX) &&
+      "spec.server.adminSecret names an account Secret, whose verifier cannot log in: name a Login's Secret",
+    ...[...set.users, ...set.teams].map((each) => findSecretManifest(each, input)),
+  ])
+  if (problems.length > 0) return failed(problems)
+
+  const withoutRole = accounts.filter(
+    (account) => server.engine === 'postgresql' && hasTwoUsers(account) && ownsItsTables(account),
+  )
+  return {
+    problems: [],
+    summary: summarize(set),
+    warnings: distinct([
+      ...withoutRole.map(
+        ({ name }) =>
+          `account ${name} has two users and no role, so PostgreSQL denies each the tables that the other creates: set role to the owner of the tables, or use access`,
+      ),
+      ...accounts.map(warnOfAdoptedPair),
+      ...teams.map(warnOfNoPrivileges),
+      ...(server.engine === 'postgresql'
+        ? accounts.flatMap((each) => warnOfBroadRoles('account', each))
+        : []),
+      ...(server.engine === 'postgresql' ? teams.flatMap((each) => warnOfBroadRoles('team', each)) : []),
+      // In a cluster, such a user may have been granted its privileges manually.
+      ...(input.isLive ? [] : accounts.map(warnOfAccountWithoutPrivileges)),
+      warnOfDatabaseName(server.database, 'spec.server.database'),
+      ...server.additionalDatabases.map((name) =>
+        warnOfDatabaseName(name, 'spec.server.additionalDatabases'),
+      ),
+      ...warnOfAccessScope(set),
+      ...warnOfPooler(set),
+      warnOfManagedAdminUser(set, input),
+      warnOfRotatedAdminSecret(set, input),
+      ...warnOfAdminRotation(set, input),
+      warnOfOverwrittenToken(set, input),
+      warnOfTokenWithReplicas(set),
+      warnOfTunnel(set, input),
+      ...set.users.map((user) => findUnlisted(user, input)),
+    ]),
+  }
+}
+
+function summarize({ spec, credentials, teams }: AccountSetManifest): string {
+  const all = [...credentials, ...teams.map(({ credential }) => `${credential} (team)`)]
+  return `${spec.server.engine}, credentials ${all.join(', ') || 'none'}`
+}
+
+/** With `access`, a user acts as the owner's role, or may not create tables. */
+const ownsItsTables = ({ role, access }: DeclaredUser['account']): boolean => role === '' && access === ''
+
+type Team = AccountSetManifest['spec']['teams'][number]
+
+const hasPrivileges = ({ access, role, memberOf, privileges }: Team | DeclaredUser['account']): boolean =>
+  [access, role, memberOf, privileges].some(({ length }) => length > 0)
+
+const warnOfNoPrivileges = (team: Team): Sentence =>
+  !hasPrivileges(team) &&
+  `team ${team.name} has no privileges, so its members cannot read any table: set access, such as access: read`
+
+/** An adopted user keeps its privileges. */
+const warnOfAccountWithoutPrivileges = (account: DeclaredUser['account']): Sentence =>
+  !account.adopt &&
+  !hasPrivileges(account) &&
+  `account ${account.name} has no privileges, so it cannot read any table until you grant them manually: set access, such as access: read`
+
+/** The Login controller cannot read AccountSets, so nothing would stop this rotation. */
+function warnOfRotatedAdminSecret({ spec, namespace }: AccountSetManifest, input: Input): Sentence {
+  const [login] = input.loginsBySecret(spec.server.adminSecret, namespace, 1)
+  if (!login?.spec.rotation.schedule) return undefined
+  const hasApplier = login.accounts.some(
+    (name) => input.references(name + SECRET_SUFFIX, login.accountNamespace, 1).length > 0,
+  )
+  return (
+    !hasApplier &&
+    `Login ${quote(login.name)} rotates the admin Secret on a schedule, which locks the operator out unless the server applies each new password: see "If a Login delivers the admin Secret" in docs/leak.md`
+  )
+}
+
+function warnOfAdoptedPair(account: DeclaredUser['account']): Sentence {
+  const user = account.username || account.name
+  return (
+    account.adopt &&
+    hasTwoUsers(account) &&
+    `account ${account.name} adopts the users ${user}-a and ${user}-b, and not ${user}: see docs/existing-database.md`
+  )
+}
+
+function warnOfBroadRoles(
+  kind: 'account' | 'team',
+  { name, role, memberOf }: Pick<DeclaredUser['account'], 'name' | 'role' | 'memberOf'>,
+): readonly Sentence[] {
+  return [role, ...memberOf].map((each) => {
+    const warning = warnOfBroadRole(each)
+    return warning && `${kind} ${name}: ${warning}`
+  })
+}
+
+function findSecretManifest(
+  { credential, namespace }: Pick<DeclaredUser, 'credential' | 'namespace'>,
+  input: Input,
+): Sentence {
+  const name = credential + SECRET_SUFFIX
+  // A Secret with a UID was read from a cluster.
+  const hasManifest = input.secrets(name, namespace).some(({ object }) => !at(object, 'metadata', 'uid'))
+  return (
+    hasManifest &&
+    `the input has a manifest of Secret "${name}", which the operator must create itself: remove that manifest, or choose another account name`
+  )
+}
+
+/** Only a warning: while an account is added or renamed, its Login does not list it yet. */
+function findUnlisted({ credential, namespace, account }: DeclaredUser, input: Input): Sentence {
+  if (holdsAdoptedPassword({ credential, account })) return undefined
+  const [loginNamespace, name = ''] = account.deliverTo.split('/')
+  const [login] = input.loginsByName(name, loginNamespace, 1)
+  if (!login) return undefined
+  const where = `account ${account.name} names Login "${account.deliverTo}"`
+  if (!login.accounts.some((listed) => mayEqual(listed, credential)))
+    return `${where}, which does not list ${credential}: add it to spec.credentials.names`
+  return (
+    !mayBeSame(namespace, login.accountNamespace ?? loginNamespace) &&
+    `${where}, which looks in another namespace: set its spec.credentials.namespace to ${namespace}`
+  )
+}
+
+/** The problem of one of a Login's accounts, if an AccountSet in the input should have it. */
+export function findDeclarationProblem(login: LoginManifest, credential: string, input: Input): Sentence {
+  const namespace = login.accountNamespace
+  // The Secret itself records its consent.
+  if (input.secrets(credential + SECRET_SUFFIX, namespace, 1).length > 0) return undefined
+  const users = input.declaredUsers(credential, namespace)
+  const [user] = users
+  if (!user) {
+    const [first] = input.declaredUsers(`${credential}-a`, namespace, 1)
+    return (
+      first &&
+      `account ${first.account.name} of AccountSet ${quote(first.accountSet)} has two ${first.account.dualPassword ? 'passwords' : 'users'}: use ${credential}-a and ${credential}-b in spec.credentials.names`
+    )
+  }
+  return (
+    !users.some(({ account }) => isNamedBy(login, account.deliverTo)) &&
+    `account ${user.account.name} of AccountSet ${quote(user.accountSet)} does not name this Login: set its deliverTo to ${fullName(login, 'NAMESPACE')}`
+  )
+}

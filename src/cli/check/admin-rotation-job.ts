@@ -1,0 +1,41 @@
+/** Recognizes a CronJob that runs `mintonce rotate-admin`. */
+import { at, type Json } from '../../core/json.ts'
+import { read } from '../../core/shape.ts'
+import { readNamespace } from './namespaces.ts'
+
+export interface AdminRotation {
+  readonly cronJob: string
+  /** The AccountSet's. */
+  readonly namespace: string | undefined
+  readonly accountSet: string
+  /** Its last scheduled run has ended without success. */
+  readonly hasFailed: boolean
+}
+
+const POD = { containers: [{ command: [String], args: [String] }] }
+const CRON_JOB = {
+  metadata: { name: String },
+  status: { lastScheduleTime: String, lastSuccessfulTime: String, active: [{ name: String }] },
+}
+const NAMESPACE_FLAGS = ['-n', '--namespace']
+
+export function readAdminRotation(object: Json): AdminRotation | undefined {
+  if (object.kind !== 'CronJob') return undefined
+  const { containers } = read(POD, at(object, 'spec', 'jobTemplate', 'spec', 'template', 'spec'))
+  const line = containers
+    .map(({ command, args }) => [...command, ...args])
+    .find((each) => each.includes('rotate-admin'))
+  if (!line) return undefined
+
+  const words = line.slice(line.indexOf('rotate-admin') + 1).flatMap((word) => word.split('='))
+  const isNamespace = (_word: string, index: number) => NAMESPACE_FLAGS.includes(words[index - 1] ?? '')
+  const accountSet = words.find((word, index) => !word.startsWith('-') && !isNamespace(word, index))
+  if (accountSet === undefined) return undefined
+  const { metadata, status } = read(CRON_JOB, object)
+  return {
+    cronJob: metadata.name,
+    namespace: words.find(isNamespace) ?? readNamespace(object),
+    accountSet,
+    hasFailed: status.active.length === 0 && status.lastSuccessfulTime < status.lastScheduleTime,
+  }
+}

@@ -1,0 +1,49 @@
+/** Warns about an unfinished admin password rotation, and about problems that would make a scheduled rotation fail. */
+import { at, textAt } from '../../core/json.ts'
+import { ROTATION_STARTED_AT } from '../../databases/admin-secret/rotation.ts'
+import type { Sentence } from '../../engines/engine.ts'
+import { quote } from '../shared/manifests/sentences.ts'
+import type { AccountSetManifest } from './account-set-manifest.ts'
+import { FEW, type Input } from './input.ts'
+
+export function warnOfAdminRotation(set: AccountSetManifest, input: Input): readonly Sentence[] {
+  const obstacle = findObstacle(set, input)
+  const ofCronJobs = input.adminRotations(set.name, set.namespace, FEW).map(({ cronJob, hasFailed }) => {
+    if (obstacle) return `CronJob ${quote(cronJob)} cannot rotate its admin password, because ${obstacle}`
+    return (
+      hasFailed &&
+      `the last run of CronJob ${quote(cronJob)} did not rotate its admin password: read the log of that Job (see "Troubleshooting" in docs/admin-password.md)`
+    )
+  })
+  return [warnOfUnfinishedRotation(set, input), ...ofCronJobs]
+}
+
+function warnOfUnfinishedRotation({ name, namespace, spec }: AccountSetManifest, input: Input): Sentence {
+  const [secret] = input.secrets(spec.server.adminSecret, namespace, 1)
+  const startedAt = textAt(secret?.object, 'metadata', 'annotations', ROTATION_STARTED_AT)
+  return (
+    startedAt &&
+    `the rotation of its admin password that started at ${startedAt} has not finished: run mintonce rotate-admin ${name} -n ${namespace ?? 'NAMESPACE'}`
+  )
+}
+
+/** The cause, a colon and the remedy. */
+function findObstacle({ namespace, spec }: AccountSetManifest, input: Input): Sentence {
+  const { adminAuth, adminSecret, adminSecretKeys } = spec.server
+  if (adminAuth === 'token') return 'adminAuth is token: remove the CronJob'
+
+  const secret = `Secret ${quote(adminSecret)}`
+  const remedy = 'use a Secret that nothing else writes (see "Prerequisites" in docs/admin-password.md)'
+  const [login] = input.loginsBySecret(adminSecret, namespace, 1)
+  if (login) return `Login ${quote(login.name)} writes ${secret}: ${remedy}`
+  const [writer] = input.writers(adminSecret, namespace, 1)
+  if (writer) return `${writer.kind} ${quote(writer.name)} writes ${secret}: ${remedy}`
+
+  const key = adminSecretKeys.password || 'password'
+  const setsPassword = input
+    .secrets(adminSecret, namespace, FEW)
+    // A Secret with a UID was read from a cluster.
+    .filter(({ object }) => !at(object, 'metadata', 'uid'))
+    .some(({ object }) => (at(object, 'data', key) ?? at(object, 'stringData', key)) !== undefined)
+  return setsPassword && `the manifest of ${secret} would restore the old password: ${remedy}`
+}

@@ -1,0 +1,33 @@
+/** Warns about manifests that don't work with `adminAuth: token`. */
+import { at } from '../../core/json.ts'
+import type { Sentence } from '../../engines/engine.ts'
+import { quote } from '../shared/manifests/sentences.ts'
+import type { AccountSetManifest } from './account-set-manifest.ts'
+import { FEW, type Input } from './input.ts'
+
+/** A CronJob writes the password of the admin Secret. Nothing else may write it. */
+export function warnOfOverwrittenToken({ spec, namespace }: AccountSetManifest, input: Input): Sentence {
+  const { adminAuth, adminSecret, adminSecretKeys } = spec.server
+  if (adminAuth !== 'token') return undefined
+  const key = adminSecretKeys.password || 'password'
+  const setsToken = input
+    .secrets(adminSecret, namespace, FEW)
+    // A Secret with a UID was read from a cluster.
+    .filter(({ object }) => !at(object, 'metadata', 'uid'))
+    .some(({ object }) => (at(object, 'data', key) ?? at(object, 'stringData', key)) !== undefined)
+  return (
+    setsToken &&
+    `adminAuth is token, but the manifest of Secret ${quote(adminSecret)} has the key ${key}, so applying it overwrites the current token: remove that key (see docs/admin-tokens.md)`
+  )
+}
+
+/** Azure, Cloud SQL, or an IP address, which is not stable on RDS. Any other name may be an alias of an RDS endpoint. */
+const NOT_RDS = /(\.database\.azure\.com|\.sql(-psa|-psc)?\.goog|^[\d.]+)\.?(:\d+)?$/i
+
+export function warnOfTokenWithReplicas({ spec: { server } }: AccountSetManifest): Sentence {
+  return (
+    server.adminAuth === 'token' &&
+    server.replicas.some((replica) => !NOT_RDS.test(replica)) &&
+    'adminAuth is token, and Amazon RDS signs a token for one host, so the operator could not terminate sessions on spec.server.replicas: on RDS, use an admin password (see "Limitations" in docs/admin-tokens.md)'
+  )
+}

@@ -1,0 +1,101 @@
+/**
+ * `check` reads manifests before Flux, Helm, SOPS or kustomize has worked on them. It judges only the parts that these
+ * tools leave as they are. `doctor` reads objects from a cluster, and judges every part.
+ */
+import { isObject, type Json } from '../../../core/json.ts'
+import { ADDRESS } from '../../../credentials/secret/address.ts'
+import { TEMPLATE } from '../../../credentials/secret/ownership.ts'
+import type { Sentence } from '../../../engines/engine.ts'
+import { hasPlaceholder, Unknown } from '../../shared/manifests/placeholder.ts'
+import { quote } from '../../shared/manifests/sentences.ts'
+
+export interface Draft {
+  /** The object, with a stand-in for each value that has a placeholder. */
+  readonly known: Json
+  /** The paths of those values. */
+  readonly placeholders: readonly string[]
+  /** kustomize merges it into another manifest, so any field may be missing. */
+  readonly isPatch: boolean
+}
+
+export const asFinished = (object: Json): Draft => ({ known: object, placeholders: [], isPatch: false })
+
+/** The keys that tell kustomize how to merge a patch. */
+const DIRECTIVE = /^\$(patch$|retainKeys$|setElementOrder\/|deleteFromPrimitiveList\/)/
+
+/** In a Login's `secret.data`, these are mistakes for {password} and its like. No tool will replace them. */
+const MISWRITTEN = /(\$\{|\{\{ *\.?)(username|rawUsername|password|host|port|dbname) *\}/
+
+/** Such as {pasword}: it has the form of the Login controller's placeholders, and is not one of them. */
+const UNKNOWN_TO_CONTROLLER = /(?<![${])\{(?!(username|rawUsername|password|host|port|dbname)\}) *[-.\w]+ *\}/
+
+/** An address must not have a user or a password, whatever their values will be. */
+const WITH_LOGIN = /:\/\/[^/]*@/
+
+/** A value is not pending if it has a mistake that stays after its placeholders are replaced. */
+function isPending(value: string, path: string): boolean {
+  if (!hasPlaceholder(value)) return false
+  if (path.startsWith('spec.secret.data'))
+    return !MISWRITTEN.test(value) && !UNKNOWN_TO_CONTROLLER.test(value)
+  if (path === pathTo('metadata.annotations', ADDRESS)) return !WITH_LOGIN.test(value)
+  // An account's template is a file for a server, where "$" and braces are usual.
+  return !(path === pathTo('metadata.annotations', TEMPLATE) && value.includes('{value}'))
+}
+
+/** Each stand-in is an `Unknown`. The block of SOPS, the directives of kustomize and keys with a placeholder are left out. */
+export function readDraft({ sops: _, status: __, ...object }: Json): Draft {
+  const placeholders: string[] = []
+  let hasDirective = false
+  // YAML's aliases can make cycles.
+  const ancestors = new Set<unknown>()
+
+  function visit(value: unknown, path: string): unknown {
+    if (typeof value === 'string' && isPending(value, path)) {
+      placeholders.push(path)
+      return new Unknown(value)
+    }
+    if (ancestors.has(value)) return value
+    ancestors.add(value)
+    const known = Array.isArray(value) ? visitList(value, path) : visitMap(value, path)
+    ancestors.delete(value)
+    return known
+  }
+
+  function visitList(items: readonly unknown[], path: string): readonly unknown[] {
+    const visited = items.map((item, index) => visit(item, `${path}[${index}]`))
+    return visited.filter((_item, index) => !isDirectiveItem(items[index]))
+  }
+
+  function visitMap(value: unknown, path: string): unknown {
+    if (!isObject(value)) return value
+    const known: [string, unknown][] = []
+    for (const [key, part] of Object.entries(value)) {
+      if (DIRECTIVE.test(key)) hasDirective = true
+      else if (hasPlaceholder(key)) placeholders.push(pathTo(path, key))
+      else known.push([key, visit(part, pathTo(path, key))])
+    }
+    return Object.fromEntries(known)
+  }
+
+  const known = visit(object, '') as Json
+  return { known, placeholders, isPatch: hasDirective && object.$patch !== 'replace' }
+}
+
+/** Such as `- $patch: replace`, which speaks of the whole list. */
+const isDirectiveItem = (item: unknown): boolean =>
+  isObject(item) && Object.keys(item).length === 1 && Object.hasOwn(item, '$patch')
+
+export function pathTo(path: string, key: string): string {
+  if (!/^[\w-]+$/.test(key)) return `${path}[${quote(key)}]`
+  return path ? `${path}.${key}` : key
+}
+
+export function warnOfDraft({ placeholders, isPatch }: Draft): readonly Sentence[] {
+  const verbs = placeholders.length === 1 ? 'has a placeholder, and was' : 'have placeholders, and were'
+  return [
+    placeholders.length > 0 &&
+      `${placeholders.join(', ')} still ${verbs} not checked: check the rendered or decrypted manifest too`,
+    isPatch &&
+      'it is a patch for kustomize, so only its own fields were checked: check the output of "kustomize build" too',
+  ]
+}

@@ -1,0 +1,82 @@
+/**
+ * The input of `check` or `doctor`, indexed once. A check asks it by name and never scans it, so the time grows in
+ * proportion to the input.
+ */
+import type { Json } from '../../core/json.ts'
+import type { EngineOperator } from '../../engines/engine.ts'
+import { indexBy, keyOf } from '../../engines/lookup.ts'
+import { findTargets } from '../../engines/secret-writers.ts'
+import type { Entry } from './entry.ts'
+import { ANY, SELF } from './role-statements.ts'
+
+/** The limit for a question that many objects can answer. Without it, the messages would grow with the square of the input. */
+export const FEW = 4
+
+export type Input = ReturnType<typeof indexInput>
+
+interface Origin {
+  /** The objects come from a cluster, not from manifests. */
+  readonly isLive: boolean
+  /** The application's workloads would be among the objects, if it had any. */
+  readonly hasWorkloads: boolean
+}
+
+export function indexInput(entries: readonly Entry[], origin: Origin) {
+  const secrets = indexBy(entries, ({ kind, name }) => (kind === 'Secret' ? [name] : []))
+  const references = entries.flatMap((entry) => entry.references)
+  const ofServers = references.filter(({ client, isUnused }) => !client && !isUnused)
+  const dangling = ofServers.filter(({ name, namespace }) => secrets(name, namespace, 1).length === 0)
+  const logins = entries.flatMap(({ login }) => (login?.problems.length === 0 ? login : []))
+  const listings = logins.map((login) => ({ login, namespace: login.accountNamespace }))
+  const declaredUsers = entries.flatMap(({ accountSet }) => accountSet?.users ?? [])
+  const declaredTeams = entries.flatMap(({ accountSet }) => accountSet?.teams ?? [])
+  const rotations = entries.flatMap(({ adminRotation }) => adminRotation ?? [])
+  const byOperator = Map.groupBy(entries, ({ operator }) => operator)
+  const lists = new Map([...byOperator].map(([operator, own]) => [operator, groupByKind(own)]))
+
+  return {
+    ...origin,
+    /** By name. */
+    secrets,
+    /** The objects of the operators, by `keyOf(kind, name)`. */
+    objects: indexBy(entries, ({ operator, kind, name }) => (operator ? [keyOf(kind, name)] : [])),
+    list: (operator: EngineOperator, kind: string): readonly Json[] => lists.get(operator)?.get(kind) ?? [],
+
+    // By the name of a Secret:
+    references: indexBy(references, ({ name }) => [name]),
+    workloads: indexBy(entries, ({ consumers }) => consumers.keys()),
+    unknownReaders: indexBy(entries, ({ mentions }) => mentions),
+    writers: indexBy(entries, ({ object }) => findTargets(object).map(({ name }) => name)),
+
+    /** The references of servers to a Secret that is missing, by `keyOf(name, username)`. */
+    dangling: indexBy(dangling, ({ name, username }) => [keyOf(name, username)]),
+    /** The references of servers, by `keyOf(username, best format)`. */
+    users: indexBy(ofServers, ({ username, takes }) => [keyOf(username, takes?.[0])]),
+    /** The objects that have ALTER ROLE … SET role, by the role's name. */
+    roleScripts: indexBy(entries, findScriptedRoles),
+
+    /** The users of AccountSets, by the name of their Credential. */
+    declaredUsers: indexBy(declaredUsers, ({ credential }) => [credential]),
+    /** The teams of AccountSets, likewise. */
+    declaredTeams: indexBy(declaredTeams, ({ credential }) => [credential]),
+
+    /** The CronJobs that run `mintonce rotate-admin`, by the name of their AccountSet. */
+    adminRotations: indexBy(rotations, ({ accountSet }) => [accountSet]),
+
+    // The valid Logins:
+    loginsByName: indexBy(logins, ({ name }) => [name]),
+    loginsBySecret: indexBy(logins, ({ secretName }) => [secretName]),
+    loginsByAccount: indexBy(listings, ({ login }) => login.accounts),
+  }
+}
+
+/** An operator object applies only to its own roles. A script in a ConfigMap may run as any account. */
+function findScriptedRoles({ operator, isWorkload, alteredRoles }: Entry): Iterable<string> {
+  if (isWorkload) return alteredRoles
+  return operator ? [] : [...alteredRoles].map((role) => (role === SELF ? ANY : role))
+}
+
+function groupByKind(entries: readonly Entry[]): ReadonlyMap<string, readonly Json[]> {
+  const groups = [...Map.groupBy(entries, ({ kind }) => kind)]
+  return new Map(groups.map(([kind, group]) => [kind, group.map(({ object }) => object)]))
+}

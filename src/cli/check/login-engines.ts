@@ -1,0 +1,45 @@
+/** Warns if the engine of a Login's accounts is slower than the Login expects, or overwrites its Secret. */
+
+import { SETTLE_SECONDS } from '../../controllers/logins/plan/waits.ts'
+import { at } from '../../core/json.ts'
+import { SECRET_SUFFIX } from '../../credentials/naming.ts'
+import { HTPASSWD_KEY, TEMPLATE } from '../../credentials/secret/ownership.ts'
+import type { Sentence } from '../../engines/engine.ts'
+import { keyOf } from '../../engines/lookup.ts'
+import { KAFKA_USER } from '../../engines/strimzi.ts'
+import { quote } from '../shared/manifests/sentences.ts'
+import type { Located } from './entry.ts'
+import type { Input } from './input.ts'
+import type { LoginManifest } from './login-manifest.ts'
+
+export const warnOfEngines = (login: LoginManifest, input: Input): readonly Sentence[] => [
+  warnOfDelay(login, input),
+  warnOfKafkaUser(login, input),
+]
+
+/** Any value in the spec is accepted, because an administrator can shorten these delays. */
+function warnOfDelay({ object, accounts, accountNamespace }: LoginManifest, input: Input): Sentence {
+  if (at(object, 'spec', 'settleSeconds') !== undefined) return undefined
+  const servers = accounts.flatMap((name) => findServers(name + SECRET_SUFFIX, accountNamespace, input))
+  const slow = servers.find(({ delay }) => delay)
+  return (
+    slow?.delay &&
+    `it delivers a password after ${SETTLE_SECONDS} seconds, before that reaches ${slow.where}, because ${slow.delay.why}: set spec.settleSeconds to ${slow.delay.settleSeconds} or more`
+  )
+}
+
+/** A pod counts as a server if the account's Secret holds a whole file of users. */
+function findServers(secretName: string, namespace: string | undefined, input: Input): readonly Located[] {
+  const [secret] = input.secrets(secretName, namespace, 1)
+  const isFile = [TEMPLATE, HTPASSWD_KEY].some((key) => at(secret?.object, 'metadata', 'annotations', key))
+  return input.references(secretName, namespace).filter(({ client }) => !client || isFile)
+}
+
+/** Not an error, because Strimzi can be told to give its Secrets a prefix. */
+function warnOfKafkaUser({ secretName, namespace }: LoginManifest, input: Input): Sentence {
+  const hasNamesake = input.objects(keyOf(KAFKA_USER, secretName), namespace, 1).length > 0
+  return (
+    hasNamesake &&
+    `Strimzi overwrites Secret ${quote(secretName)}, because a ${KAFKA_USER} has that name: choose another spec.secret.name`
+  )
+}

@@ -1,0 +1,76 @@
+/** Parses a Login manifest and reports the problems that do not depend on other objects. */
+import { type Json, textAt } from '../../core/json.ts'
+import { read } from '../../core/shape.ts'
+import { findScheduleProblem } from '../../k8s/crds/login.ts'
+import { findLabelProblems } from '../shared/manifests/crd/metadata.ts'
+import { findRejections } from '../shared/manifests/crd/validate.ts'
+import { hasPlaceholder, mayEqual } from '../shared/manifests/placeholder.ts'
+import { distinct } from '../shared/manifests/sentences.ts'
+import { asFinished } from './draft/draft.ts'
+import { mayBeSame, readNamespace } from './namespaces.ts'
+
+const METADATA = { name: String, labels: Object, annotations: Object }
+const SPEC = {
+  credentials: { namespace: String, names: [String] },
+  secret: { ...METADATA, type: String, data: Object },
+  rotation: { schedule: String, timeZone: String, suspend: Boolean, skipChecks: Boolean },
+  restart: Boolean,
+}
+
+const STATUS = {
+  active: { revision: Number },
+  conditions: [{ type: String, status: String, reason: String, observedGeneration: Number }],
+}
+
+/** Other projects have a kind Login, too. The APIService's group, or no group, is a mistake that the check names. */
+export const isLogin = (object: Json): boolean =>
+  object.kind === 'Login' &&
+  /^((delivery\.)?credentials\.cozystack\.io(\/|$)|$)/.test(textAt(object, 'apiVersion') ?? '')
+
+/** A manifest with its defaults filled in. An undefined namespace could be any. */
+export function readLogin(object: Json, { known, placeholders, isPatch } = asFinished(object)) {
+  const { metadata, spec } = read({ metadata: METADATA, spec: SPEC }, object)
+  const namespace = readNamespace(object)
+  const rejections = findRejections('Login', known, isPatch)
+  // The API server drops a key whose value is null.
+  const templates = Object.entries(spec.secret.data).filter(([, text]) => text !== null)
+  return {
+    object,
+    spec,
+    name: metadata.name,
+    namespace,
+    accounts: spec.credentials.names,
+    accountNamespace: spec.credentials.namespace || namespace,
+    secretName: spec.secret.name || metadata.name,
+    data: Object.fromEntries(templates.map(([key, text]) => [key, read(String, text)])),
+    placeholders,
+    problems: rejections.length > 0 ? rejections : findUnworkable(known),
+  }
+}
+export type LoginManifest = ReturnType<typeof readLogin>
+
+/** What the API server accepts, but the Login controller cannot use. */
+function findUnworkable(login: Json): readonly string[] {
+  const { secret, rotation } = read(SPEC, login.spec)
+  const { schedule, timeZone } = rotation
+  return distinct([...findLabelProblems('spec.secret', secret), findScheduleProblem({ schedule, timeZone })])
+}
+
+/** Whether an account's `deliverTo` can be this Login. */
+export function isNamedBy(login: LoginManifest, deliverTo: string): boolean {
+  if (hasPlaceholder(deliverTo)) return true
+  const [namespace, name] = deliverTo.split('/')
+  return name !== undefined && mayEqual(name, login.name) && mayBeSame(login.namespace, namespace)
+}
+
+export const fullName = ({ namespace, name }: LoginManifest, fallback?: string): string =>
+  [namespace ?? fallback, name].filter(Boolean).join('/')
+
+/** For a Login that was read from a cluster: it has rotated, and the Login controller only warns about the next rotation. */
+export function isClearedByController({ object }: LoginManifest): boolean {
+  const { metadata, status } = read({ metadata: { generation: Number }, status: STATUS }, object)
+  const rotatable = status.conditions.find(({ type }) => type === 'Rotatable')
+  const hasRotated = (status.active.revision ?? 0) > 1
+  const isWarning = rotatable?.status === 'Unknown' && rotatable.reason !== 'NotChecked'
+  return hasRotated && isWarning && rotatable.observedGeneration === metadata.generation
+}

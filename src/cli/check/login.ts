@@ -1,0 +1,204 @@
+/** Checks a Login against the other objects in the input. */
+
+import { linkRollouts } from '../../controllers/logins/consumers/argo-rollouts.ts'
+import { ALL_ROLLOUTS } from '../../controllers/logins/consumers/consumers.ts'
+import { adviseDualPassword, allowsDualPassword } from '../../controllers/logins/obstacles/fixed-username.ts'
+import { findObstacles, type Obstacle } from '../../controllers/logins/obstacles/obstacles.ts'
+import { describeBlock } from '../../controllers/logins/obstacles/review.ts'
+import { findAddressProblem } from '../../controllers/logins/secret/placeholders.ts'
+import { CA_KEY } from '../../core/client-tls.ts'
+import { at } from '../../core/json.ts'
+import { ADDRESS_KEYS, addressTemplates } from '../../core/server-address.ts'
+import type { Sentence } from '../../engines/engine.ts'
+import { findTargets } from '../../engines/secret-writers.ts'
+import { hasPlaceholder, mayEqual } from '../shared/manifests/placeholder.ts'
+import { distinct, quote } from '../shared/manifests/sentences.ts'
+import { findDeclarationProblem } from './account-set.ts'
+import { findConsentProblem } from './consent.ts'
+import { type Entry, findHookWeight, type Located } from './entry.ts'
+import { type Account, findAccounts } from './find-accounts.ts'
+import { FEW, type Input } from './input.ts'
+import { warnOfContainers, warnOfSavedPasswords } from './login-containers.ts'
+import { warnOfEngines } from './login-engines.ts'
+import { fullName, isClearedByController, type LoginManifest } from './login-manifest.ts'
+import { mayBeSame } from './namespaces.ts'
+import { failed, type Outcome } from './outcome.ts'
+import { warnOfEncodedUsername } from './service-file.ts'
+import { checkTableOwner } from './table-owner.ts'
+
+export function checkLogin(login: LoginManifest, input: Input): Outcome {
+  if (login.problems.length > 0) return failed(login.problems)
+  const { accounts: names, secretName, namespace, spec } = login
+  const clients = input.references(secretName, namespace).filter(({ client }) => client)
+  const accounts = findAccounts(login, input)
+  const keys = findKeys(login, accounts)
+  const tableOwner = checkTableOwner(login, accounts, input)
+  const obstacles = findRotationObstacles(login, accounts, input)
+  const isScheduled = spec.rotation.schedule !== '' && !spec.rotation.suspend
+  const blocksFail = isScheduled && !isClearedByController(login) && !mayClearObstacles(login)
+
+  const problems = distinct([
+    ...names.map((account) => findConsentProblem(login, account, input)),
+    ...names.map((account) => findDeclarationProblem(login, account, input)),
+    ...findAddressProblems(login, accounts),
+    ...findConflicts(login, input),
+    ...findOtherSources(login, input),
+    ...clients.map((client) => findMissingKey(client, keys, accounts)),
+    ...tableOwner.problems,
+    ...obstacles.map((obstacle) => obstacle.blocks && blocksFail && describeBlock(obstacle)),
+  ])
+  if (problems.length > 0) return failed(problems)
+
+  const credentials = `credential${names.length > 1 ? 's' : ''} ${names.join(' and ')}`
+  return {
+    problems: [],
+    summary: `${credentials}, Secret ${secretName}, keys ${keys.join(', ')}`,
+    warnings: distinct([
+      spec.rotation.schedule && names.length === 1 && warnOfOneAccount(login, accounts, input),
+      warnOfLargeRequest(login),
+      ...warnOfEncodedUsername(login, accounts),
+      ...warnOfEngines(login, input),
+      ...tableOwner.warnings,
+      ...obstacles.map(({ message }) => message),
+      ...warnOfSavedPasswords(login, input),
+      // Of a cluster's other Secrets, `doctor` does not know the keys.
+      ...(input.isLive ? [] : warnOfContainers(login, (key) => mayWrite(key, keys, accounts), input)),
+      // In a cluster, the Login exists already.
+      ...(input.isLive ? [] : clients.map((client) => warnOfEarlyHook(client, findHookWeight(login.object)))),
+    ]),
+  }
+}
+
+/** The real value of a placeholder in one of these fields could let the rotation go on. */
+const mayClearObstacles = ({ placeholders }: LoginManifest): boolean =>
+  placeholders.some((path) => /^spec\.(restart|rotation\.(suspend|skipChecks)|secret\.data)/.test(path))
+
+/** The Login controller reads the number from JSON, where JavaScript rounds it. */
+function warnOfLargeRequest({ object }: LoginManifest): Sentence {
+  const request = at(object, 'spec', 'rotation', 'request')
+  return (
+    typeof request === 'number' &&
+    !Number.isSafeInteger(request) &&
+    'spec.rotation.request is so large that the Login controller rounds it and may miss a change in its last four digits: use quotes around the next value'
+  )
+}
+
+/** The keys that `render` in `logins/secret/secret.ts` writes. */
+function findKeys({ spec, data }: LoginManifest, [account]: readonly Account[]): readonly string[] {
+  const ofAddress = Object.keys(addressTemplates(account?.address))
+  const ca = account?.hasCa ? [CA_KEY] : []
+  const { type } = spec.secret
+  const binding = type.startsWith('servicebinding.io/') || hasPlaceholder(type) ? ['type'] : []
+  return distinct(['username', 'password', ...binding, ...ofAddress, ...ca, ...Object.keys(data)])
+}
+
+/** An account that is not in the input may have an address and a CA. */
+const mayWrite = (key: string, keys: readonly string[], [account]: readonly Account[]): boolean =>
+  keys.some((written) => mayEqual(written, key)) ||
+  (account?.format === undefined && [...ADDRESS_KEYS, CA_KEY].includes(key))
+
+function findMissingKey(
+  { where, key, optional }: Located,
+  keys: readonly string[],
+  accounts: readonly Account[],
+): Sentence {
+  if (!key || optional || mayWrite(key, keys, accounts)) return undefined
+  return `${where} reads the key ${quote(key)}, which this Login does not write: add it to spec.secret.data, or use one of ${keys.join(', ')}`
+}
+
+/** An account that is not in the input may have an address. */
+const findAddressProblems = (
+  { data, accounts: names }: LoginManifest,
+  accounts: readonly Account[],
+): readonly Sentence[] =>
+  accounts.map(
+    ({ format, address }, index) =>
+      format !== undefined && findAddressProblem(data, names[index] ?? '', address),
+  )
+
+function findConflicts(login: LoginManifest, input: Input): readonly string[] {
+  // The same Login, or a second copy of its manifest, is not a rival.
+  const isRival = ({ name, namespace }: LoginManifest) =>
+    name !== login.name || !mayBeSame(namespace, login.namespace)
+  const overSecret = input
+    .loginsBySecret(login.secretName, login.namespace, FEW)
+    .filter(isRival)
+    .map(
+      (other) =>
+        `Login "${fullName(other)}" also writes Secret "${login.secretName}": give each Login its own spec.secret.name`,
+    )
+  const overAccounts = login.accounts.flatMap((account) =>
+    input
+      .loginsByAccount(account, login.accountNamespace, FEW)
+      .map((listing) => listing.login)
+      .filter(isRival)
+      .map((other) => `Login "${fullName(other)}" also lists ${account}: give each Login its own accounts`),
+  )
+  return [...overSecret, ...overAccounts]
+}
+
+/** The other objects that would create the login Secret. */
+function findOtherSources({ namespace, secretName }: LoginManifest, input: Input): readonly Sentence[] {
+  const advice = 'remove that manifest, or choose another spec.secret.name'
+  // A Secret with a UID was read from a cluster.
+  const hasManifest = input
+    .secrets(secretName, namespace)
+    .some(({ object }) => at(object, 'metadata', 'uid') === undefined)
+  const isOwner = ({ object }: Entry) =>
+    findTargets(object).some(({ name, mergedKeys }) => name === secretName && !mergedKeys?.(undefined))
+  return [
+    hasManifest &&
+      `the input has a manifest of Secret "${secretName}", which the Login controller creates and which must not be in Git: ${advice}`,
+    ...input
+      .writers(secretName, namespace)
+      .filter(isOwner)
+      .map(
+        ({ kind, name }) =>
+          `${kind} ${quote(name)} would own Secret "${secretName}", and overwrite the password: ${advice}`,
+      ),
+  ]
+}
+
+const warnOfOneAccount = (login: LoginManifest, accounts: readonly Account[], input: Input): string =>
+  `it has a schedule and only one account, so logins fail during each rotation: ${adviseOnOneAccount(login, accounts, input)}`
+
+/** A second user does not help an application with a fixed username. */
+function adviseOnOneAccount(login: LoginManifest, accounts: readonly Account[], input: Input): string {
+  const second = accounts.map((account) => ({ ...account, username: `${account.username}-b` }))
+  const obstacles = findRotationObstacles(login, [...accounts, ...second], input)
+  const hasFixedUsername = obstacles.some(({ reason }) => reason === 'FixedUsername')
+  if (!hasFixedUsername) return 'add a second account to spec.credentials.names'
+  if (allowsDualPassword(accounts)) return adviseDualPassword(accounts[0]?.username)
+  return 'choose a quiet time for it, because an application with a fixed username cannot use two accounts'
+}
+
+/** Checks whether a rotation can finish, with the Login controller's own code. */
+function findRotationObstacles(
+  { namespace, secretName, spec, data }: LoginManifest,
+  accounts: readonly Account[],
+  input: Input,
+): readonly Obstacle[] {
+  const consumersOf = (name: string) =>
+    input.workloads(name, namespace).flatMap((entry) => entry.consumers.get(name) ?? [])
+  const consumers = linkRollouts(consumersOf(secretName), consumersOf(ALL_ROLLOUTS))
+  const obstacles = findObstacles({
+    namespace,
+    secretName,
+    spec: {
+      secret: { data },
+      restart: spec.restart ?? true,
+      rotation: { skipChecks: spec.rotation.skipChecks ?? false },
+    },
+    accounts,
+    consumers,
+  })
+  return obstacles.filter(({ reason }) => reason !== 'NoReaders' || input.hasWorkloads)
+}
+
+/** Helm creates the ordinary objects of a release only after its pre-install hooks have finished. */
+function warnOfEarlyHook({ entry, optional }: Located, loginWeight: number | undefined): Sentence {
+  const { kind, name, hookWeight } = entry
+  if (hookWeight === undefined || optional) return undefined
+  if (loginWeight !== undefined && loginWeight < hookWeight) return undefined
+  return `${kind} ${quote(name)} is a pre-install hook and reads the Secret, so if this Login is in the same chart, Helm waits for the hook and never creates the Login: make the Login a pre-install hook with a helm.sh/hook-weight below ${hookWeight} ("With Helm" in docs/deploying-a-login.md)`
+}

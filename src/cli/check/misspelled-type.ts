@@ -1,0 +1,62 @@
+/** Detects a typo in `kind` or `apiVersion` that would make the checks skip an object as unrelated. */
+import { editDistance } from '../../core/edit-distance.ts'
+import { at, type Json, textAt } from '../../core/json.ts'
+import { ACCOUNT_SET_API_VERSION } from '../../k8s/crds/account-set.ts'
+import { hasPlaceholder } from '../shared/manifests/placeholder.ts'
+import { isAccountSet } from './account-set-manifest.ts'
+import { findIntendedKind, groupOf } from './kinds.ts'
+import { isLogin } from './login-manifest.ts'
+
+const [OUR_GROUP = ''] = ACCOUNT_SET_API_VERSION.split('/')
+const API_SERVICE_GROUP = 'credentials.cozystack.io'
+
+const OUR_KINDS = ['AccountSet', 'Login'] as const
+
+/** The core group, Cozystack's groups and guesses at ours. Other projects have a kind Login too. */
+const LIKELY_MISTAKES = /^$|cozystack\.io$|mintonce/
+
+/** No other kind in these groups has a similar name. */
+const OTHER_KINDS = [
+  { kind: 'Secret', group: '' },
+  { kind: 'ApplicationDefinition', group: 'cozystack.io' },
+] as const
+
+const MAX_TYPOS = 2
+
+const isSimilar = (written: string, correct: string): boolean =>
+  editDistance(written.toLowerCase(), correct.toLowerCase()) <= MAX_TYPOS
+
+export function findTypeProblem(object: Json): string | undefined {
+  // Their own checks report a wrong version.
+  if (isAccountSet(object) || isLogin(object)) return undefined
+  if (['kind', 'apiVersion'].some((field) => hasPlaceholder(textAt(object, field)))) return undefined
+  const ours = findOurKind(object)
+  if (ours !== undefined && ours === object.kind) return `apiVersion: must be ${ACCOUNT_SET_API_VERSION}`
+  const intended = ours ?? findIntendedKind(object) ?? findOtherKind(object)
+  if (intended !== undefined) return `kind: must be ${intended}`
+  return hasOurGroup(object) ? 'kind: must be AccountSet or Login' : undefined
+}
+
+/** The version may be missing. */
+const hasOurGroup = (object: Json): boolean =>
+  isSimilar(textAt(object, 'apiVersion')?.split('/')[0] ?? '', OUR_GROUP)
+
+function findOurKind(object: Json): string | undefined {
+  const written = textAt(object, 'kind') ?? ''
+  const similar = OUR_KINDS.find((kind) => isSimilar(written, kind))
+  if (!similar) return undefined
+  const group = groupOf(object)
+  const isMeant =
+    hasOurGroup(object) ||
+    group === API_SERVICE_GROUP ||
+    at(object, 'spec', 'server', 'adminSecret') !== undefined ||
+    (written === similar && LIKELY_MISTAKES.test(group))
+  return isMeant ? similar : undefined
+}
+
+function findOtherKind(object: Json): string | undefined {
+  const written = textAt(object, 'kind') ?? ''
+  return OTHER_KINDS.find(
+    ({ kind, group }) => group === groupOf(object) && written !== kind && isSimilar(written, kind),
+  )?.kind
+}

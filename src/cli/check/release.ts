@@ -1,0 +1,75 @@
+/** Checks a HelmRelease against the definition of its kind. */
+
+import { formatColumns } from '../../core/columns.ts'
+import { isObject, type Json, textAt } from '../../core/json.ts'
+import { toCredentialName } from '../../credentials/naming.ts'
+import { readApplication } from '../../credentials/secret/application.ts'
+import type { Definitions } from '../../definitions/lookup.ts'
+import { resolveDeclared } from '../../definitions/resolve.ts'
+import { isDnsSubdomain } from '../../k8s/names.ts'
+import type { HelmRelease } from '../../k8s/objects.ts'
+import { findChartNameProblems } from '../../platform/accounts/chart-names.ts'
+import { legacyNameOf } from '../../platform/accounts/legacy.ts'
+import { nameAccounts, reservedNames } from '../../platform/accounts/release-accounts.ts'
+import { findLegacyPasswords, findMissingWiring } from '../../platform/accounts/unused-accounts.ts'
+import { metadataOf } from '../shared/manifests/files.ts'
+import type { Input } from './input.ts'
+import { readNamespace } from './namespaces.ts'
+import { failed, type Outcome } from './outcome.ts'
+import { toSecret } from './secret-manifest.ts'
+
+export const BAD_NAME = 'metadata.name: required, in lower-case letters, digits, "-" and "."'
+export const NOT_ASKED = 'this check does not call webhooks'
+
+/** Prints the accounts of a release, and returns what is wrong with it. */
+export async function checkRelease(
+  object: Json,
+  { kinds, rulesFor }: Definitions,
+  input: Input,
+  print: (text: string) => void,
+): Promise<Outcome> {
+  const spec = isObject(object.spec) ? object.spec : {}
+  const release: HelmRelease = { metadata: { ...metadataOf(object.metadata), uid: '' }, spec }
+  const application = readApplication(release)
+  if (application === undefined) return failed(['lacks the application labels'])
+  if (!isDnsSubdomain(release.metadata.name)) return failed([BAD_NAME])
+  if (!kinds.includes(application.kind))
+    return failed([`no definition of its kind ${application.kind} was given`])
+  const rules = rulesFor(application.kind)
+  if (!rules.ok) return failed([`its kind ${application.kind} is not served while its definition is wrong`])
+  if (rules.value === undefined) return failed([`its kind ${application.kind} has no minted credentials`])
+
+  const declared = await resolveDeclared(rules.value, release)
+  const { accounts, problems } = nameAccounts(declared, release.metadata.name)
+  const platform = declared.accounts.filter(({ owner }) => owner === 'platform')
+  print(
+    formatColumns([
+      ['CREDENTIAL', 'USERNAME', 'OWNER'],
+      ...accounts.map(({ name, username }) => [toCredentialName(name), username, 'tenant']),
+      ...platform.map(({ username }) => ['-', username, 'platform']),
+    ]),
+  )
+  if (declared.valuesFrom.length > 0) {
+    print(`values that it takes from references (${declared.valuesFrom.join(', ')}) are not read`)
+  }
+  const hasWebhook = rules.value.sources.some(({ kind }) => kind === 'Webhook')
+  if (hasWebhook) print(`${NOT_ASKED}: the accounts that a Webhook source would return are not shown`)
+  const all = [
+    ...problems,
+    ...reservedNames(declared),
+    ...findChartNameProblems(rules.value, release, accounts),
+  ]
+  const messages = [...all.map(({ cause }) => cause), ...declared.causes]
+    .filter(({ message }) => !message.endsWith(NOT_ASKED))
+    .map(({ field, message }) => (field === undefined ? message : `${field}: ${message}`))
+
+  const served = { release, rules: rules.value }
+  const [legacy] = input.secrets(legacyNameOf(served), readNamespace(object), 1)
+  // Admission adds the entries of `valuesFrom`, so only a release that was read from a cluster can lack them.
+  const isFromCluster = textAt(object, 'metadata', 'uid') !== undefined
+  const unused = [
+    ...findLegacyPasswords(served, accounts, legacy && toSecret(legacy.object)),
+    ...(isFromCluster ? await findMissingWiring(served, accounts) : []),
+  ]
+  return { problems: messages, warnings: unused.map(({ problem, remedy }) => `${problem}: ${remedy}`) }
+}

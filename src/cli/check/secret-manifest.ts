@@ -1,0 +1,48 @@
+/** Parses a Secret manifest. */
+import { at, isObject, type Json, textAt } from '../../core/json.ts'
+import { read } from '../../core/shape.ts'
+import { encodeData, fromBase64 } from '../../core/text.ts'
+import { SECRET_SUFFIX } from '../../credentials/naming.ts'
+import { readPerson, readTeam } from '../../credentials/team/secrets.ts'
+import type { Secret } from '../../k8s/objects.ts'
+import { metadataOf } from '../shared/manifests/files.ts'
+
+export const entriesAt = (object: Json, ...path: readonly string[]) => {
+  const map = at(object, ...path)
+  return Object.entries(isObject(map) ? map : {})
+}
+
+/** As Go decodes it: with padding, and ignoring line breaks. */
+const isBase64 = (text: string): boolean =>
+  text.replace(/[\r\n]/g, '').length % 4 === 0 && fromBase64(text) !== undefined
+
+/** A chart renders other Secrets too. */
+export const isMeantAsAccount = (object: Json): boolean =>
+  textAt(object, 'metadata', 'name')?.endsWith(SECRET_SUFFIX) ||
+  ['labels', 'annotations'].some((map) =>
+    entriesAt(object, 'metadata', map).some(([key]) => key.startsWith('credentials.cozystack.io/')),
+  )
+
+/** Whether this is the Secret of a team, or of one of its people. */
+export const belongsToTeam = (secret: Secret): boolean => Boolean(readTeam(secret) ?? readPerson(secret))
+
+/** What keeps a manifest from being read as a Secret. */
+export function findSyntaxProblems(object: Json): readonly string[] {
+  if ((object.apiVersion ?? 'v1') !== 'v1') return ['apiVersion: must be v1']
+  const values = ['metadata.labels', 'metadata.annotations', 'stringData', 'data'].flatMap((map) =>
+    entriesAt(object, ...map.split('.')).map(([key, value]) => ({ map, key, value: value ?? '' })),
+  )
+  return values.flatMap(({ map, key, value }) => {
+    const field = `${map}[${JSON.stringify(key)}]`
+    if (typeof value !== 'string') return `${field} must be a string: quote it`
+    return map === 'data' && !isBase64(value) ? `${field} is not base64: use stringData` : []
+  })
+}
+
+export function toSecret(object: Json): Secret {
+  const data = Object.fromEntries([
+    ...entriesAt(object, 'data').map(([key, value]) => [key, read(String, value)]),
+    ...entriesAt(object, 'stringData').map(([key, value]) => [key, encodeData(read(String, value))]),
+  ])
+  return { ...object, apiVersion: 'v1', kind: 'Secret', metadata: metadataOf(object.metadata), data }
+}

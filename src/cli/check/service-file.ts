@@ -1,0 +1,26 @@
+/** Checks a PostgreSQL connection service file in a Login's `spec.secret.data`. */
+import { percentEncode } from '../../core/template.ts'
+import { hasPlaceholder } from '../shared/manifests/placeholder.ts'
+import { quote } from '../shared/manifests/sentences.ts'
+import type { Account } from './find-accounts.ts'
+import type { LoginManifest } from './login-manifest.ts'
+
+const SECTION = /^ *\[.+\] *$/m
+const ENCODED_USER = /^ *user *= *\{username\} *$/m
+
+/** The clients that read such a file decode nothing. */
+export function warnOfEncodedUsername(
+  { data }: LoginManifest,
+  accounts: readonly Account[],
+): readonly string[] {
+  const affected = accounts.find(
+    ({ username }) => !hasPlaceholder(username) && percentEncode(username) !== username,
+  )
+  if (!affected) return []
+  return Object.entries(data)
+    .filter(([, template]) => SECTION.test(template) && ENCODED_USER.test(template))
+    .map(
+      ([key]) =>
+        `spec.secret.data[${quote(key)}] looks like a service file, but {username} percent-encodes ${quote(affected.username)}, so the server would reject it: use {rawUsername} instead`,
+    )
+}

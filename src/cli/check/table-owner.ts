@@ -1,0 +1,129 @@
+/**
+ * In PostgreSQL, a table belongs to the role that created it. Two alternating accounts must therefore act as the same
+ * role (docs/postgresql-roles.md).
+ */
+import { textAt } from '../../core/json.ts'
+import type { Sentence } from '../../engines/engine.ts'
+import { keyOf } from '../../engines/lookup.ts'
+import { distinct, quote } from '../shared/manifests/sentences.ts'
+import type { Entry } from './entry.ts'
+import type { Account } from './find-accounts.ts'
+import type { Input } from './input.ts'
+import type { LoginManifest } from './login-manifest.ts'
+import { failed, type Outcome } from './outcome.ts'
+import { ANY, SELF } from './role-statements.ts'
+
+const PAGE = '(docs/postgresql-roles.md)'
+
+/** On a Login: the users whose role was set where no manifest shows it, with commas between them. */
+const ROLE_SET_FOR = 'delivery.credentials.cozystack.io/role-set-for'
+
+export function checkTableOwner(login: LoginManifest, accounts: readonly Account[], input: Input): Outcome {
+  const unset = accounts.filter(
+    (account) => !account.isOfAccountSet && !hasDefaultRole(account, login, input),
+  )
+  const statements = unset.map(
+    ({ username }) => `ALTER ROLE ${identifier(username)} SET role = ${findOwner(accounts)}`,
+  )
+  const run = `run ${statements.join('; ')}`
+  const dropped = findDroppedOptions(login, input)
+  if (unset.length === 0)
+    return {
+      problems: [],
+      warnings: dropped.map((cause) => `${cause}: remove that option, since the database sets the role`),
+    }
+  if (dropped.length > 0)
+    return failed(
+      dropped.map(
+        (cause) => `${cause}, so new tables may get the wrong owner: remove that option, and ${run} ${PAGE}`,
+      ),
+    )
+
+  const takeTurns = accounts.length > 1 && accounts.every(isInPostgres)
+  if (!takeTurns || setsRoleOnConnect(login)) return { problems: [], warnings: [] }
+  const warning = `no ${input.isLive ? 'object in the cluster' : 'manifest'} shows that the accounts act as one role. Unless the database has that setting, PostgreSQL denies each account the tables that the other creates: ${run} ${PAGE}`
+  return { problems: [], warnings: [warning] }
+}
+
+const isInPostgres = ({ format, roles }: Account): boolean => format === 'scram-sha-256' || roles.length > 0
+
+const identifier = (name: string): string => `"${name.replaceAll('"', '""')}"`
+
+/** The role that all accounts belong to, if there is exactly one. PostgreSQL's predefined roles own no tables. */
+function findOwner(accounts: readonly Account[]): string {
+  const [first = [], ...others] = accounts.map(({ roles }) =>
+    roles.flatMap(({ postgres }) => postgres?.memberOf ?? []),
+  )
+  const common = distinct(first).filter(
+    (role) => !role.startsWith('pg_') && others.every((memberOf) => memberOf.includes(role)),
+  )
+  const [owner] = common
+  return owner && common.length === 1 ? identifier(owner) : 'OWNER'
+}
+
+/** Whether the input shows that the database sets the role for this account. */
+function hasDefaultRole({ username, roles }: Account, login: LoginManifest, input: Input): boolean {
+  const alters = ({ alteredRoles }: Entry) => alteredRoles.has(username) || alteredRoles.has(ANY)
+  const isSetByOperator = roles.some(({ postgres, entry, namespace }) => {
+    const clusters = input.objects(keyOf('Cluster', postgres?.cluster), namespace, 1)
+    return postgres?.hasDefaultRole || [entry, ...clusters].some(alters)
+  })
+  const isSetByScript = [login.namespace, login.accountNamespace].some((namespace) =>
+    [username, ANY].some((role) => input.roleScripts(role, namespace, 1).length > 0),
+  )
+  const isSetByApplication = input
+    .workloads(login.secretName, login.namespace)
+    .some(({ alteredRoles }) => alteredRoles.has(SELF))
+  return isSetByOperator || isSetByScript || isSetByApplication || readRoleSetFor(login).includes(username)
+}
+
+function readRoleSetFor({ object }: LoginManifest): readonly string[] {
+  const list = textAt(object, 'metadata', 'annotations', ROLE_SET_FOR) ?? ''
+  return list.split(',').map((username) => username.trim())
+}
+
+const POSTGRES_URL = /^(?:jdbc:)?postgres(?:ql)?(?:\+\w+)?:\/\/(?:[^/?]*@)?([^/?]*)/
+const SETS_ROLE = /(\b|%20|-c)role(=|%3D)/i
+
+/** A URI or a connection string has `options`. A value by itself, as for PGOPTIONS, starts with a dash. */
+const hasRoleOption = (value: string): boolean => SETS_ROLE.test(value) && /options=|^\s*-/i.test(value)
+
+/** The hosts in a URI, a connection string, or a key such as PGHOST. */
+function findHosts(key: string, value: string): readonly string[] {
+  const lists = [
+    POSTGRES_URL.exec(value)?.[1],
+    /(?:^|[\s?&;])host\s*=\s*'?([\w.,:-]+)/i.exec(value)?.[1],
+    /host|server|addr/i.test(key) && /^[\w.,:-]+$/.test(value) && value,
+  ]
+  return distinct(lists).flatMap((list) => list.split(',').map((host) => host.replace(/:\d*$/, '')))
+}
+
+/** Whether the client asks for the role in every connection, as earlier versions advised. */
+function setsRoleOnConnect({ data }: LoginManifest): boolean {
+  const values = Object.values(data)
+  const urls = values.filter((value) => POSTGRES_URL.test(value))
+  const hasOther = values.some((value) => !POSTGRES_URL.test(value) && hasRoleOption(value))
+  return hasOther || (urls.length > 0 && urls.every(hasRoleOption))
+}
+
+/** CloudNativePG tells PgBouncer to ignore `options`, so the client gets no error. */
+function findDroppedOptions({ data, namespace }: LoginManifest, input: Input): readonly string[] {
+  const allHosts = Object.entries(data).flatMap(([key, value]) => findHosts(key, value))
+  const findCause = ([key, value]: readonly [string, string]): Sentence => {
+    if (!hasRoleOption(value)) return undefined
+    const ownHosts = findHosts(key, value)
+    const hosts = ownHosts.length > 0 ? ownHosts : allHosts
+    const [pooler] = hosts.flatMap((host) => findPoolers(host, namespace, input))
+    return (
+      pooler &&
+      `spec.secret.data[${quote(key)}] sets the role with an option that Pooler ${quote(pooler.name)} silently drops`
+    )
+  }
+  return distinct(Object.entries(data).map(findCause))
+}
+
+/** A Pooler has a Service with its name: NAME, NAME.NAMESPACE, or NAME.NAMESPACE.svc with any domain. */
+function findPoolers(host: string, ownNamespace: string | undefined, input: Input): readonly Entry[] {
+  const [name, namespace = ownNamespace, zone = 'svc'] = host.toLowerCase().split('.')
+  return zone === 'svc' ? input.objects(keyOf('Pooler', name), namespace, 1) : []
+}

@@ -1,0 +1,137 @@
+/** Runs the checks of `check` on the live AccountSets, and reports the problems in their status. */
+
+import { textAt } from '../../core/json.ts'
+import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
+import type { AccountSet } from '../../k8s/crds/account-set.ts'
+import type { StoredSecret } from '../../k8s/objects.ts'
+import { checkAccountSet } from '../check/account-set.ts'
+import { readAccountSet } from '../check/account-set-manifest.ts'
+import { age } from '../shared/cluster/reader.ts'
+import { quote } from '../shared/manifests/sentences.ts'
+import { error, fine, orOk, PATIENCE_MS, type Remark, warning } from './finding.ts'
+import { type Installation, KUBECTL, servedNamespaces, upgrade } from './installation.ts'
+import type { Live } from './live.ts'
+import { toRemarks } from './remarks.ts'
+
+/** `installation` is undefined if the user may not see it. */
+export function checkAccountSets(
+  { accountSets, accounts, input, entries }: Live,
+  installation: Installation | undefined,
+): readonly Remark[] {
+  const manifestOf = (set: AccountSet) => entries.get(set)?.accountSet ?? readAccountSet({ ...set })
+  const found = [
+    ...accountSets.flatMap((set) => [
+      ...checkProgress(set, installation),
+      ...warnOfStrayUsers(set),
+      ...warnOfRepeatedRepairs(set),
+      ...toRemarks('accountset', set.metadata, checkAccountSet(manifestOf(set), input)),
+    ]),
+    ...findMissingSets(accounts, accountSets),
+  ]
+  if (accountSets.length === 0) return found
+  return [...orOk(`AccountSets: ${accountSets.length}`, found), ...accountSets.flatMap(listOtherUsers)]
+}
+
+const nameOf = ({ name, namespace }: AccountSet['metadata']): string => `accountset/${name} in ${namespace}`
+
+function checkProgress({ metadata, spec, status }: AccountSet, installation: Installation | undefined) {
+  const { namespace, generation } = metadata
+  const object = nameOf(metadata)
+  const absence = installation && explainNoOperator(namespace, installation)
+  if (absence) return [absence]
+
+  const ready = status?.conditions?.find(({ type }) => type === 'Ready')
+  if (ready?.observedGeneration !== generation) {
+    const remedy = `${KUBECTL} logs deployment/mintonce-operator`
+    return [(ready ? warning : error)(object, 'no operator has seen its spec yet', remedy, ['operator'])]
+  }
+  if (spec.teams?.length && ready.status === 'True' && !status?.teams) {
+    const problem = 'its operator does not know teams, so their members cannot mint'
+    return [error(object, problem, 'upgrade the operator to the version of this command')]
+  }
+  if (spec.server.poolerAuth && ready.status === 'True' && !status?.poolerAuth) {
+    const problem = 'its operator does not support poolerAuth, so PgBouncer rejects every new password'
+    return [error(object, problem, 'upgrade the operator to the version of this command')]
+  }
+  const remedy = 'follow the message, or see "The status" in docs/account-sets.md'
+  const rows = [...(status?.users ?? []), ...(status?.teams ?? [])]
+  const warnings = rows.flatMap(({ credential, warnings = [] }) =>
+    warnings.map((text) => warning(object, `${credential}: ${text}`, remedy)),
+  )
+  if (ready.status === 'True') return warnings
+  // A new server may still be starting.
+  const mayPass = ready.reason !== 'UserFailed' && age(ready.lastTransitionTime) < PATIENCE_MS
+  const problem = `${ready.reason} since ${ready.lastTransitionTime}: ${ready.message}`
+  return [(mayPass ? warning : error)(object, problem, remedy), ...warnings]
+}
+
+/** The operator's message has the remedy. */
+const warnOfStrayUsers = ({ metadata, status }: AccountSet): readonly Remark[] =>
+  (status?.strayUsers ?? []).map(({ username, message }) =>
+    warning(nameOf(metadata), `its user ${quote(username)} can still log in, but has no entry`, message),
+  )
+
+function warnOfRepeatedRepairs({ metadata, status }: AccountSet): readonly Remark[] {
+  const condition = status?.conditions?.find(({ type }) => type === 'RepeatedRepairs')
+  if (condition?.status !== 'True') return []
+  return [
+    warning(
+      nameOf(metadata),
+      `something keeps changing its users since ${condition.lastTransitionTime}`,
+      condition.message,
+    ),
+  ]
+}
+
+/** Not a warning, because every server has some, and another cluster may manage those with an ownership marker. */
+function listOtherUsers({ metadata, status }: AccountSet): readonly Remark[] {
+  if (!status?.otherUsers) return []
+  const { count, names = [], orphaned = [] } = status.otherUsers
+  const rest = count > names.length ? [`and ${count - names.length} more`] : []
+  const list = names.length > 0 ? ` (${[...names.map(quote), ...rest].join(', ')})` : ''
+  const byOwner = [...Map.groupBy(orphaned, ({ accountSet }) => accountSet)].map(([owner, users]) => {
+    const quoted = users.map(({ name }) => quote(name)).join(', ')
+    return fine(
+      `${nameOf(metadata)}, other users of AccountSet ${quote(owner)}, which does not manage this server from this cluster: ${quoted}`,
+    )
+  })
+  return [fine(`${nameOf(metadata)}, other users that can log in: ${count}${list}`), ...byOwner]
+}
+
+function explainNoOperator(namespace: string, { operator, release }: Installation): Remark | undefined {
+  const object = 'deployment/mintonce-operator'
+  if (!operator) {
+    const remedy = release
+      ? upgrade(release, 'operator.enabled=true')
+      : 'kubectl apply -k deploy/operator # with your image'
+    return error(
+      object,
+      'is missing, so password changes and revocations do not reach the databases of the AccountSets',
+      remedy,
+    )
+  }
+  const served = servedNamespaces(operator)
+  if (served.length === 0 || served.includes(namespace)) return undefined
+  const remedy = release
+    ? upgrade(release, `operator.namespaces={${[...served, namespace]}}`)
+    : `add --namespace=${namespace} to its args, and bind its role there ("Chosen namespaces only" in docs/install.md)`
+  return error(object, `does not serve the AccountSets in namespace ${namespace}`, remedy)
+}
+
+/** Deleting an AccountSet leaves its users and their Secrets as they are. */
+function findMissingSets(accounts: readonly StoredSecret[], sets: readonly AccountSet[]): readonly Remark[] {
+  const existing = new Set(sets.map(({ metadata }) => `${metadata.name} in ${metadata.namespace}`))
+  const named = accounts.flatMap(({ metadata }) => {
+    const name = textAt(metadata.labels, ACCOUNT_SET_LABEL)
+    return name ? `${name} in ${metadata.namespace}` : []
+  })
+  return [...new Set(named)]
+    .filter((each) => !existing.has(each))
+    .map((each) =>
+      warning(
+        `accountset/${each}`,
+        'is gone, but its account Secrets remain. Their passwords may still work, and password changes and revocations do not reach the database',
+        `create the AccountSet again. If its server is gone too, delete that namespace's Secrets with the label ${ACCOUNT_SET_LABEL}=${each.split(' ')[0]}`,
+      ),
+    )
+}

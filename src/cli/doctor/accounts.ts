@@ -1,0 +1,74 @@
+/** Runs the `check` rules on live accounts, plus the checks that require a cluster. */
+
+import type { Json } from '../../core/json.ts'
+import { identifyDeclarer } from '../../credentials/secret/ownership.ts'
+import { readCredential, type StoredCredential } from '../../credentials/view/view.ts'
+import type { Objects } from '../../engines/engine.ts'
+import { judge } from '../../engines/index.ts'
+import { keyOf } from '../../engines/lookup.ts'
+import { checkSecret, checkWriter } from '../check/secret.ts'
+import { age, type ClusterReader } from '../shared/cluster/reader.ts'
+import { error, orOk, PATIENCE_MS, type Remark, warning } from './finding.ts'
+import type { Live } from './live.ts'
+import { toRemark, toRemarks } from './remarks.ts'
+
+export async function checkAccounts(reader: ClusterReader, live: Live): Promise<readonly Remark[]> {
+  const { accounts, neighbors, input } = live
+  const objectsIn = serveObjects(reader, live)
+  const found: Remark[] = []
+  for (const secret of accounts) {
+    const credential = readCredential(secret)
+    const isSelfDeclared = credential
+      ? credential.stored.isSelfDeclared
+      : (identifyDeclarer(secret) ?? 'secret') === 'secret'
+    const remarks = isSelfDeclared
+      ? toRemarks('secret', secret.metadata, checkSecret({ ...secret }, input))
+      : []
+    found.push(...remarks)
+    if (credential && !remarks.some(({ level }) => level === 'error'))
+      found.push(...(await checkCredential(credential, objectsIn(credential.stored.namespace))))
+  }
+  for (const entry of neighbors)
+    found.push(...toRemarks(entry.kind.toLowerCase(), entry, checkWriter(entry.object, input)))
+  return orOk(`accounts: ${accounts.length}`, found)
+}
+
+/** Gives the engines what the server would read for them. All accounts of a namespace share its lists and ConfigMaps. */
+function serveObjects(reader: ClusterReader, { neighbors }: Live): (namespace: string) => Objects {
+  const groups = Map.groupBy(neighbors, ({ namespace, apiVersion, kind }) =>
+    keyOf(namespace, apiVersion, kind),
+  )
+  const lists = new Map([...groups].map(([key, entries]) => [key, entries.map(({ object }) => object)]))
+  const configMaps = new Map<string, Json | undefined>()
+  return (namespace) => ({
+    now: Date.now,
+    list: async ({ apiVersion, kind }) => lists.get(keyOf(namespace, apiVersion, kind)) ?? [],
+    async configMap(name) {
+      const key = keyOf(namespace, name)
+      if (!configMaps.has(key)) {
+        const map = await reader.get('v1/configmaps', name, namespace).catch(() => undefined)
+        configMaps.set(key, map?.data)
+      }
+      return configMaps.get(key)
+    },
+  })
+}
+
+/** The server's own verdict, from the objects that the user can read. This works on Knative too. */
+async function checkCredential(
+  { stored, view }: StoredCredential,
+  objects: Objects,
+): Promise<readonly Remark[]> {
+  const object = `credential/${view.metadata.name} in ${stored.namespace}`
+  const note = view.status.password.message
+  const found = note ? [toRemark(warning, 'credential', view.metadata, note)] : []
+  const { reason, message } = await judge(stored, { ...objects, failures: [] })
+  if (reason === 'Failed') {
+    const remedy = 'correct the object that this message names (docs/credentials.md#the-condition)'
+    found.push(error(object, `the password is not applied: ${message}`, remedy))
+  } else if (reason === 'Pending' && stored.at && age(stored.at) > PATIENCE_MS) {
+    const remedy = 'check that the operator and the database are running (docs/credentials.md#the-condition)'
+    found.push(warning(object, `since ${stored.at}, ${message}`, remedy))
+  }
+  return found
+}

@@ -1,0 +1,130 @@
+/** Checks a platform: that its definitions still declare its accounts, and that its charts use them. */
+import type { V1APIResourceList } from '@kubernetes/client-node'
+import { forEachLimited } from '../../core/concurrency.ts'
+import { textAt } from '../../core/json.ts'
+import { SECRET_SUFFIX } from '../../credentials/naming.ts'
+import { APPLICATION_GROUP, GROUP_LABEL, KIND_LABEL } from '../../credentials/secret/application.ts'
+import { identifyDeclarer } from '../../credentials/secret/ownership.ts'
+import { DEFINITION_ANNOTATION } from '../../definitions/block.ts'
+import { type Definitions, indexDefinitions } from '../../definitions/lookup.ts'
+import { resolveDeclared } from '../../definitions/resolve.ts'
+import type { Webhooks } from '../../definitions/webhook.ts'
+import { CLUSTER_SERVICES } from '../../definitions/webhook-hosts.ts'
+import { toStatus } from '../../handlers/status.ts'
+import type { StoredSecret } from '../../k8s/objects.ts'
+import { legacyNameOf, type ReleaseWithRules } from '../../platform/accounts/legacy.ts'
+import { nameAccounts } from '../../platform/accounts/release-accounts.ts'
+import { findLegacyPasswords, findMissingWiring } from '../../platform/accounts/unused-accounts.ts'
+import { findRules } from '../../platform/sync/served.ts'
+import type { ClusterReader } from '../shared/cluster/reader.ts'
+import { error, orOk, type Remark, warning } from './finding.ts'
+import type { Live } from './live.ts'
+
+const NOT_CALLED: Webhooks = {
+  hosts: CLUSTER_SERVICES,
+  ask: async () => ({ ok: false, why: 'doctor does not call webhooks' }),
+}
+
+/** Reports nothing if the cluster has neither a definition with accounts nor a Secret of such an account. */
+export async function checkDefinitions(
+  reader: ClusterReader,
+  live: Live,
+  namespace: string | undefined,
+): Promise<readonly Remark[]> {
+  // RBAC denies a list before the API server reports that its kind does not exist.
+  const served = await reader.path<V1APIResourceList>('/apis/cozystack.io/v1alpha1')
+  const isServed = (plural: string) => served?.resources.some(({ name }) => name === plural)
+  const listed = isServed('applicationdefinitions')
+    ? await reader.list('cozystack.io/v1alpha1/applicationdefinitions', undefined)
+    : []
+  const definitions = indexDefinitions(listed, NOT_CALLED)
+
+  const undeclared = live.accounts.filter((secret) => hasLostDefinition(secret, definitions))
+  const hasTemplates = undeclared.length > 0 && isServed('credentialtemplates')
+  const lost = hasTemplates ? await withoutTemplate(reader, undeclared, namespace) : undeclared
+  const found = [
+    ...definitions.kinds.flatMap((kind) => describeWrongDefinition(kind, definitions)),
+    ...[...Map.groupBy(lost, kindOf)].map(([kind, secrets]) => describeLostBlock(kind, secrets)),
+  ]
+  const kinds = definitions.kinds.map(definitions.rulesFor).filter((rules) => rules.ok && rules.value)
+  if (kinds.length === 0) return found
+  const ofReleases = await checkReleases(reader, live, definitions, namespace)
+  return orOk(`kinds with accounts: ${kinds.length}`, [...found, ...ofReleases])
+}
+
+const kindOf = ({ metadata }: StoredSecret): string => textAt(metadata.labels, KIND_LABEL) ?? ''
+
+function hasLostDefinition(secret: StoredSecret, { rulesFor }: Definitions): boolean {
+  if (identifyDeclarer(secret) !== 'definition' || kindOf(secret) === '') return false
+  const rules = rulesFor(kindOf(secret))
+  return rules.ok && rules.value === undefined
+}
+
+/** A CredentialTemplate serves the account of its name, and takes the Secret over at the next mint. */
+async function withoutTemplate(reader: ClusterReader, secrets: readonly StoredSecret[], namespace?: string) {
+  const templates = await reader.list('cozystack.io/v1alpha1/credentialtemplates', namespace)
+  const names = new Set(
+    templates.map(({ metadata }) => `${metadata?.namespace}/${metadata?.name}${SECRET_SUFFIX}`),
+  )
+  return secrets.filter(({ metadata }) => !names.has(`${metadata.namespace}/${metadata.name}`))
+}
+
+/** Only a warning: during a conversion, the hook writes the Secrets before the definition has its block. */
+function describeLostBlock(kind: string, secrets: readonly StoredSecret[]): Remark {
+  const { name, namespace } = secrets[0]?.metadata ?? {}
+  const others = secrets.length > 1 ? ` and ${secrets.length - 1} more` : ''
+  return warning(
+    `kind ${kind}`,
+    `no ApplicationDefinition declares its accounts, so minting fails with 404 for Secret ${namespace}/${name}${others}. An upgrade of the platform removes spec.credentials`,
+    `put the block, as JSON, into the definition's annotation ${DEFINITION_ANNOTATION}, which an upgrade keeps (docs/cozystack.md)`,
+  )
+}
+
+function describeWrongDefinition(kind: string, { rulesFor }: Definitions): readonly Remark[] {
+  const rules = rulesFor(kind)
+  if (rules.ok || rules.failure.reason !== 'definition_wrong') return []
+  // The server may allow more hosts for webhooks than doctor assumes.
+  if (rules.failure.field.includes('.webhook.')) return []
+  const remedy = 'correct the definition, and try it with "mintonce check"'
+  return [error(`kind ${kind}`, toStatus(rules.failure, '').message, remedy)]
+}
+
+async function checkReleases(
+  reader: ClusterReader,
+  live: Live,
+  definitions: Definitions,
+  namespace?: string,
+) {
+  const options = { labelSelector: `${GROUP_LABEL}=${APPLICATION_GROUP}` }
+  const releases = await reader.collect(
+    'helm.toolkit.fluxcd.io/v2/helmreleases',
+    namespace,
+    options,
+    (release) => {
+      const served = findRules(release, { ok: true, value: definitions })
+      return served.ok && 'rules' in served.value ? served.value : undefined
+    },
+  )
+  const results: (readonly Remark[])[] = []
+  await forEachLimited([...releases.entries()], 4, async ([index, served]) => {
+    results[index] = await checkRelease(reader, live, served)
+  })
+  return results.flat()
+}
+
+async function checkRelease(
+  reader: ClusterReader,
+  { input }: Live,
+  served: ReleaseWithRules,
+): Promise<readonly Remark[]> {
+  const { name, namespace } = served.release.metadata
+  const { accounts } = nameAccounts(await resolveDeclared(served.rules, served.release), name)
+  const legacyName = legacyNameOf(served)
+  const mayHoldPassword = accounts.length > 0 && input.secrets(legacyName, namespace, 1).length > 0
+  const legacy = mayHoldPassword ? await reader.get('v1/secrets', legacyName, namespace) : undefined
+  const unused = [
+    ...findLegacyPasswords(served, accounts, legacy),
+    ...(await findMissingWiring(served, accounts)),
+  ]
+  return unused.map(({ problem, remedy }) => warning(`helmrelease/${name} in ${namespace}`, problem, remedy))
+}

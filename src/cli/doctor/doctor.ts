@@ -1,0 +1,219 @@
+/** `mintonce doctor`: reads a cluster, and reports what is wrong and how to fix it (docs/doctor.md). */
+
+import type { VersionInfo } from '@kubernetes/client-node'
+import type { Fetch } from '../../core/deps.ts'
+import { describeCrash } from '../../core/error-code.ts'
+import { AGGREGATED_GROUP } from '../../kubectl/flags.ts'
+import { type ClusterReader, createClusterReader, ReadError } from '../shared/cluster/reader.ts'
+import { checkAccountSets } from './account-sets.ts'
+import { checkAccounts } from './accounts.ts'
+import { checkAdminLogin } from './admin-logins.ts'
+import { checkAdminToken } from './admin-tokens.ts'
+import { checkClientHost } from './client-hosts.ts'
+import {
+  checkAggregation,
+  checkAuthorization,
+  checkFrontProxy,
+  checkKubernetes,
+  checkNetwork,
+  checkProvider,
+} from './cluster.ts'
+import { checkDefinitions } from './definitions.ts'
+import { checkExpiry, checkOverdue } from './expiry.ts'
+import { arrange, type Check, error, type Finding, fine, type Remark, skipped } from './finding.ts'
+import { checkHelm } from './helm.ts'
+import { API_SERVICES, findInstallation, type Installation, NAMESPACE } from './installation.ts'
+import { namespacesOf, readAccountSets, readLive, readLogins, readSecrets } from './live.ts'
+import { checkLogins } from './logins.ts'
+import { checkOrphans } from './orphans.ts'
+import {
+  checkAccountSetPermissions,
+  checkNamespaces,
+  checkPermissions,
+  checkPolicies,
+  checkTeamPermissions,
+} from './permissions.ts'
+import { checkDeployment, checkMintService } from './pods.ts'
+import { checkProtection } from './protection.ts'
+import { checkApi, checkCaBundles, checkCertificate, checkRequest } from './serving.ts'
+import { checkTunnel } from './tunnels.ts'
+import { findUnguardedServiceAccounts } from './unguarded.ts'
+
+/** Collects findings. A call that fails aborts only its own check. */
+function createReport() {
+  const findings: Finding[] = []
+  async function attempt<T>(check: Check, work: () => Promise<T>): Promise<T | undefined> {
+    try {
+      return await work()
+    } catch (cause) {
+      if (!(cause instanceof ReadError)) {
+        // The message may quote a value.
+        const { error: name, code } = describeCrash(cause)
+        findings.push({
+          check,
+          ...error('doctor', `this check crashed: ${code ?? name}`, 'please report it'),
+        })
+        return undefined
+      }
+      const narrow = /^list .* in the cluster$/.test(cause.permission ?? '')
+        ? ', or name a namespace with -n'
+        : ''
+      const remark = cause.permission
+        ? skipped('your permissions', `you may not ${cause.permission}`, `ask for that permission${narrow}`)
+        : error(
+            'the cluster',
+            cause.message,
+            'check that "kubectl version" works with this kubeconfig, and try again',
+          )
+      findings.push({ check, ...remark })
+      return undefined
+    }
+  }
+  async function run(
+    check: Check,
+    work: () => Promise<readonly Remark[]> | readonly Remark[],
+  ): Promise<void> {
+    for (const remark of (await attempt(check, async () => work())) ?? []) findings.push({ check, ...remark })
+  }
+  return { findings, attempt, run }
+}
+type Report = ReturnType<typeof createReport>
+
+export async function examine(fetch: Fetch, namespace: string | undefined): Promise<readonly Finding[]> {
+  const [reader, report] = [createClusterReader(fetch), createReport()]
+  const { findings, attempt, run } = report
+  const version = await attempt('kubernetes', async () => {
+    const answer = await reader.path<VersionInfo>('/version').catch((cause: Error) => {
+      // Everybody may read this path, so a rejection is not caused by missing permissions.
+      throw new ReadError(cause.message)
+    })
+    if (!answer?.gitVersion) throw new ReadError('the server is not Kubernetes')
+    return answer
+  })
+  if (!version) return arrange(findings)
+
+  const search = await attempt('installation', async () => ({ installation: await findInstallation(reader) }))
+  const installation = search?.installation
+  await run('kubernetes', () => checkKubernetes(reader, version, Boolean(installation?.knative)))
+  if (search) await examineCluster(reader, report, installation)
+  if (installation) await examineMintService(reader, report, installation, namespace)
+  else if (search) {
+    await run('installation', () => checkLeftovers(reader))
+    await run('installation', () => checkHelm(reader, undefined))
+    await run('installation', () => checkProvider(reader, version))
+  } else await run('api', () => checkRequest(reader, AGGREGATED_GROUP, namespace))
+  await examineAccounts(reader, report, installation, namespace)
+  return arrange(findings)
+}
+
+async function examineCluster(
+  reader: ClusterReader,
+  { run }: Report,
+  installation: Installation | undefined,
+) {
+  await run('authorization', () => checkAuthorization(reader))
+  if (!installation?.knative) {
+    await run('aggregation', () => checkAggregation(reader))
+    await run('front-proxy', () => checkFrontProxy(reader, installation))
+  }
+  await run('network', () => checkNetwork(reader, installation))
+  await run('policies', () => findUnguardedServiceAccounts(reader))
+}
+
+async function checkLeftovers(reader: ClusterReader): Promise<readonly Remark[]> {
+  const name = `v1alpha1.${AGGREGATED_GROUP}`
+  const apiService = await reader.get(API_SERVICES, name)
+  if (!apiService) return [fine('none in this cluster')]
+  const { namespace, name: service = '' } = apiService.spec?.service ?? {}
+  const isAvailable = apiService.status?.conditions?.some(
+    ({ type, status }) => type === 'Available' && status === 'True',
+  )
+  if (isAvailable || (namespace && namespace !== NAMESPACE)) {
+    const problem = `doctor knows only the shipped names, and this installation is behind the Service ${namespace}/${service}`
+    return [
+      skipped(`apiservice/${name}`, problem, 'check its pods manually'),
+      ...(await checkRequest(reader, AGGREGATED_GROUP)),
+    ]
+  }
+  const problem =
+    'the Deployment mintonce/mintonce-apiserver is missing, and an APIService without pods keeps namespaces from being deleted'
+  return [
+    error(`apiservice/${name}`, problem, `kubectl delete apiservice ${name} # or install mintonce again`),
+  ]
+}
+
+async function examineMintService(
+  reader: ClusterReader,
+  { findings, run }: Report,
+  installation: Installation,
+  namespace?: string,
+) {
+  const { name, release, deployment, loginController, operator } = installation
+  await run('installation', () => [fine(release ? `${name}, Helm release ${release}` : name)])
+  if (release) await run('installation', () => checkHelm(reader, release))
+  await run('rights', () => checkPermissions(reader, installation))
+  const hasUselessPolicy = findings.some(({ check, level }) => check === 'policies' && level === 'error')
+  await run('policies', async () => {
+    const remarks = await checkPolicies(reader, installation)
+    return hasUselessPolicy ? remarks.filter(({ level }) => level !== 'ok') : remarks
+  })
+  await run('pods', () => checkMintService(reader, installation))
+  if (deployment) {
+    await run('certificate', () => checkCertificate(reader, installation))
+    await run('ca-bundle', () => checkCaBundles(reader, installation))
+    await run('api', () => checkApi(reader, installation, deployment, namespace))
+  }
+  if (loginController) await run('helper', () => checkDeployment(reader, loginController))
+  if (operator) await run('operator', () => checkDeployment(reader, operator))
+}
+
+async function examineAccounts(
+  reader: ClusterReader,
+  { attempt, run }: Report,
+  installation?: Installation,
+  namespace?: string,
+) {
+  const secrets = await attempt('accounts', () => readSecrets(reader, namespace))
+  const logins = await attempt('logins', () => readLogins(reader, namespace))
+  const accountSets = await attempt('account-sets', () => readAccountSets(reader, namespace))
+  const { accounts = [], names = [] } = secrets ?? {}
+  if (namespace && accounts.length === 0) {
+    const missing = error(`namespace/${namespace}`, 'does not exist', 'correct the name after -n')
+    await run('namespaces', async () => ((await reader.get('v1/namespaces', namespace)) ? [] : [missing]))
+  }
+  if (installation) {
+    await run('namespaces', () => checkNamespaces(reader, installation, namespacesOf(accounts)))
+    await run('expiry', () => checkExpiry(reader, installation, accounts))
+    await run('account-sets', () =>
+      checkAccountSetPermissions(reader, installation, namespacesOf(accountSets ?? [])),
+    )
+    const withTeams = (accountSets ?? []).filter(({ spec }) => spec.teams?.length)
+    await run('account-sets', () => checkTeamPermissions(reader, installation, namespacesOf(withTeams)))
+    await run('account-sets', () => checkProtection(reader, installation, accountSets ?? []))
+  }
+  await run('overdue', () => checkOverdue(accounts))
+  const subjects = {
+    accounts,
+    names,
+    logins: logins ?? [],
+    accountSets: accountSets ?? [],
+    isWholeCluster: !namespace,
+  }
+  const live = await attempt('accounts', () =>
+    readLive(reader, subjects, (read) => attempt('accounts', read)),
+  )
+  if (!live) return
+  if (secrets) await run('accounts', () => checkAccounts(reader, live))
+  if (secrets) await run('definitions', () => checkDefinitions(reader, live, namespace))
+  if (accountSets) await run('account-sets', () => checkAccountSets(live, installation))
+  for (const set of accountSets ?? []) {
+    await run('account-sets', () => checkTunnel(reader, set))
+    await run('account-sets', () => checkAdminToken(reader, set))
+    await run('account-sets', () => checkClientHost(reader, set))
+    await run('account-sets', () => checkAdminLogin(set, live.input))
+  }
+  await run('logins', () => checkLogins(live, installation))
+  await run('logins', () =>
+    checkOrphans(reader, accounts, { namespace, logins }, (read) => attempt('logins', read)),
+  )
+}

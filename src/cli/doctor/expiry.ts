@@ -1,0 +1,127 @@
+/** Checks that passwords are revoked at their expiry time (docs/expiry.md) and that the sweep runs. */
+
+import type { V1CronJob } from '@kubernetes/client-node'
+import { shellWord } from '../../core/text.ts'
+import { credentialNamedBy } from '../../credentials/naming.ts'
+import { readExpiryTime, readMaxTtl } from '../../credentials/secret/expiry-time.ts'
+import { findScheduleProblem, nextScheduled } from '../../k8s/crds/login.ts'
+import type { StoredSecret } from '../../k8s/objects.ts'
+import { age, type ClusterReader } from '../shared/cluster/reader.ts'
+import { error, fine, type Remark, warning } from './finding.ts'
+import {
+  change,
+  type Installation,
+  KUBECTL,
+  mainContainer,
+  NAMESPACE,
+  restore,
+  setting,
+  toWorkload,
+} from './installation.ts'
+import { checkPods } from './pods.ts'
+import { SERVING } from './serving.ts'
+
+/** How late a run may be: a pod has to start, and clocks differ. */
+const SLACK_MS = 180_000
+
+export async function checkExpiry(
+  reader: ClusterReader,
+  installation: Installation,
+  secrets: readonly StoredSecret[],
+) {
+  const { name, knative } = installation
+  const mode = setting(installation, 'MINTONCE_EXPIRY') ?? (knative ? 'off' : 'timer')
+  const jobs = await reader.list('batch/v1/cronjobs', NAMESPACE)
+  const [expiry, sweep] = ['mintonce-expiry', 'mintonce-sweep'].map((job) =>
+    jobs.find(({ metadata }) => metadata?.name === job),
+  )
+  const found: Remark[] = []
+  const wanted = knative ? 'tick' : 'timer'
+  const turnOn = change(
+    installation,
+    [`env.MINTONCE_EXPIRY=${wanted}`],
+    'set env',
+    `MINTONCE_EXPIRY=${wanted}`,
+  )
+  const limited = secrets.filter((secret) => readExpiryTime(secret) ?? readMaxTtl(secret).seconds).length
+
+  if (mode === 'off' && limited > 0)
+    found.push(
+      error(
+        name,
+        `MINTONCE_EXPIRY is off, but accounts have an expiry time or a max-ttl: ${limited}`,
+        turnOn,
+      ),
+    )
+  else if (mode === 'tick' && !expiry) {
+    const problem = 'MINTONCE_EXPIRY is tick, but the CronJob mintonce-expiry is missing'
+    found.push(
+      knative
+        ? error(name, problem, restore(installation))
+        : warning(name, `${problem}: unless you send the tick yourself, no password expires`, turnOn),
+    )
+  } else if (!expiry) found.push(fine(`MINTONCE_EXPIRY=${mode}`))
+  // The manifests that have the webhooks have the sweep too.
+  if (!sweep && setting(installation, 'MINTONCE_ADMISSION_PORT'))
+    found.push(
+      warning(
+        'cronjob/mintonce-sweep',
+        'is missing, so the Secrets of removed accounts stay',
+        restore(installation),
+      ),
+    )
+  for (const job of [expiry, sweep]) {
+    if (job && knative) found.push(...checkImage(job, installation))
+    if (job) found.push(...(await checkCronJob(reader, job)))
+  }
+  return found
+}
+
+/** `kn service update`, or a patch for the Service, leaves the CronJob with the old image. */
+function checkImage({ metadata, spec }: V1CronJob, installation: Installation): readonly Remark[] {
+  const job = toWorkload('cronjob', metadata, spec?.jobTemplate.spec?.template)
+  const [own, wanted] = [mainContainer(job), mainContainer(installation)]
+  if (!own || !wanted?.image || own.image === wanted.image) return []
+  return [
+    warning(
+      job.name,
+      `it has the image ${own.image}, but ${installation.name} has ${wanted.image}, so its runs may fail or follow another version`,
+      `${KUBECTL} set image ${job.name} ${shellWord(`${own.name}=${wanted.image}`)} # and in your overlay`,
+    ),
+  ]
+}
+
+async function checkCronJob(
+  reader: ClusterReader,
+  { metadata, spec, status }: V1CronJob,
+): Promise<readonly Remark[]> {
+  const workload = toWorkload('cronjob', metadata, spec?.jobTemplate.spec?.template)
+  const { name } = workload
+  if (spec?.suspend && metadata?.name === 'mintonce-sweep')
+    return [warning(name, 'is suspended', 'resume it once no backup or restore is under way')]
+  if (spec?.suspend)
+    return [error(name, 'is suspended', `${KUBECTL} patch ${name} -p '{"spec":{"suspend":false}}'`)]
+  const { lastScheduleTime, lastSuccessfulTime, active = [] } = status ?? {}
+  const since = Date.now() - age(lastSuccessfulTime ?? metadata?.creationTimestamp)
+  const due = findScheduleProblem(spec) ? undefined : nextScheduled(spec, since)
+  const hasFailed = active.length === 0 && age(lastScheduleTime) < age(lastSuccessfulTime) - 1000
+  if (!hasFailed && Date.now() < (due ?? Number.POSITIVE_INFINITY) + SLACK_MS) return [fine(name)]
+  const causes = (await checkPods(reader, workload)).filter(({ level }) => level === 'error')
+  if (causes.length > 0) return causes
+  const problem = `${hasFailed ? 'its last run failed' : 'it is late'}; the last success: ${lastSuccessfulTime ?? 'never'}`
+  return [error(name, problem, `${KUBECTL} describe ${name}`, ['rights', 'network'])]
+}
+
+export const checkOverdue = (secrets: readonly StoredSecret[]): readonly Remark[] =>
+  secrets.flatMap((secret) => {
+    const [deadline, name] = [readExpiryTime(secret), credentialNamedBy(secret.metadata.name)]
+    if (!deadline || !name || age(deadline) < SLACK_MS) return []
+    const { namespace } = secret.metadata
+    const problem = `its password should have expired at ${deadline}, but still works`
+    return error(`credential/${name} in ${namespace}`, problem, `kubectl revoke -n ${namespace} ${name}`, [
+      ...SERVING,
+      'api',
+      'namespaces',
+      'expiry',
+    ])
+  })

@@ -1,0 +1,110 @@
+/** The findings of the checks, and how they are formatted as a report. */
+
+import { formatColumns } from '../../core/columns.ts'
+import { cutBytes, visible } from '../../core/text.ts'
+
+export type Check =
+  | 'kubernetes'
+  | 'authorization'
+  | 'aggregation'
+  | 'front-proxy'
+  | 'installation'
+  | 'network'
+  | 'rights'
+  | 'policies'
+  | 'certificate'
+  | 'pods'
+  | 'ca-bundle'
+  | 'api'
+  | 'namespaces'
+  | 'expiry'
+  | 'overdue'
+  | 'accounts'
+  | 'helper'
+  | 'logins'
+  | 'operator'
+  | 'account-sets'
+  | 'definitions'
+
+export interface Remark {
+  readonly level: 'ok' | 'warning' | 'error' | 'skipped'
+  readonly object: string
+  readonly problem: string
+  /** Either one line for a shell, which starts with `kubectl` or `helm`, or words. */
+  readonly remedy: string
+  /** An error of one of these checks would explain this one. */
+  readonly follows?: readonly Check[]
+}
+
+export interface Finding extends Remark {
+  readonly check: Check
+}
+
+/** An operator, a rollout or Helm may take this long. */
+export const PATIENCE_MS = 900_000
+
+export const fine = (object: string): Remark => ({ level: 'ok', object, problem: '', remedy: '' })
+
+const remark =
+  (level: Remark['level']) =>
+  (object: string, problem: string, remedy: string, follows: readonly Check[] = []): Remark => ({
+    level,
+    object,
+    problem,
+    remedy,
+    follows,
+  })
+
+export const [error, warning, skipped] = [remark('error'), remark('warning'), remark('skipped')]
+
+export const orOk = (object: string, remarks: readonly Remark[]): readonly Remark[] =>
+  remarks.length > 0 ? remarks : [fine(object)]
+
+/** Leaves only causes as errors, puts them first, and makes all text safe for a terminal. */
+export function arrange(all: readonly Finding[]): readonly Finding[] {
+  const findCause = ({ follows }: Finding, among: readonly Finding[]): Finding | undefined => {
+    const cause = among.find(({ check }) => follows?.includes(check))
+    return cause && (findCause(cause, among) ?? cause)
+  }
+  const errors = findFirstErrors(all)
+  // Not every cluster enforces NetworkPolicies. One is an error only if nothing else explains a failure.
+  const isBlocked = all.some(
+    (each) => each.level === 'error' && each.follows?.includes('network') && !findCause(each, errors),
+  )
+  const findings = all.map(
+    (each): Finding =>
+      isBlocked && each.check === 'network' && each.level === 'warning' ? { ...each, level: 'error' } : each,
+  )
+  const causes = findFirstErrors(findings)
+  const clean = (text: string) => cutBytes(visible(text), 2000)
+  const arranged = findings.map((finding): Finding => {
+    const cause = findCause(finding, causes)
+    return {
+      check: finding.check,
+      level: cause ? 'warning' : finding.level,
+      object: clean(finding.object),
+      problem: clean(finding.problem),
+      remedy: cause ? `first fix the error under "${cause.check}"` : clean(finding.remedy),
+    }
+  })
+  // Each replica of a pod has the same problem.
+  const distinct = [...new Map(arranged.map((each) => [JSON.stringify(each), each])).values()]
+  return LEVELS.flatMap((level) => distinct.filter((each) => each.level === level))
+}
+
+/** The first error of each check. Only these can be named as a cause. */
+function findFirstErrors(findings: readonly Finding[]): readonly Finding[] {
+  const errors = findings.filter(({ level }) => level === 'error')
+  return [...Map.groupBy(errors, ({ check }) => check).values()].flatMap(([first]) => first ?? [])
+}
+
+const LEVELS = ['error', 'warning', 'skipped', 'ok'] as const
+
+export function formatTable(findings: readonly Finding[]): string {
+  const heads = formatColumns(findings.map(({ level, check, object }) => [level, check, object])).split('\n')
+  const blocks = findings.map(({ level, problem, remedy }, index) =>
+    level === 'ok' ? heads[index] : `${heads[index]}\n  problem: ${problem}\n  remedy:  ${remedy}\n`,
+  )
+  const counts = LEVELS.map((level) => `${level}: ${findings.filter((each) => each.level === level).length}`)
+  return `${blocks.join('\n').trimEnd()}\n\n${counts.join(', ')}`
+}

@@ -1,0 +1,104 @@
+/** Detects how mintonce was installed, which determines what to check and which fixes to suggest. */
+
+import type { V1APIService, V1Deployment, V1ObjectMeta, V1PodTemplateSpec } from '@kubernetes/client-node'
+import { shellWord } from '../../core/text.ts'
+import { AGGREGATED_GROUP } from '../../kubectl/flags.ts'
+import type { ClusterReader, KnativeService } from '../shared/cluster/reader.ts'
+
+/** The shipped admission policies name this namespace. */
+export const NAMESPACE = 'mintonce'
+export const API_SERVICES = 'apiregistration.k8s.io/v1/apiservices'
+
+/** An object that makes pods. */
+export interface Workload {
+  /** As kubectl takes it, such as deployment/mintonce-apiserver. */
+  readonly name: string
+  readonly template: V1PodTemplateSpec
+  /** The Helm release that manages it. */
+  readonly release: string | undefined
+  /** Somebody changed it with kubectl, which Helm would not undo. */
+  readonly isEdited: boolean
+}
+
+export interface Installation extends Workload {
+  /** The mint service is one of these two. */
+  readonly deployment: V1Deployment | undefined
+  readonly knative: KnativeService | undefined
+  readonly apiService: V1APIService | undefined
+  readonly loginController: V1Deployment | undefined
+  readonly operator: V1Deployment | undefined
+  readonly group: string
+}
+
+export const toWorkload = (
+  kind: string,
+  metadata: V1ObjectMeta = {},
+  template: V1PodTemplateSpec = {},
+): Workload => ({
+  name: `${kind}/${metadata.name}`,
+  template,
+  // Upgrading a parent's release with our chart would remove the parent's other objects.
+  release: metadata.annotations?.['credentials.cozystack.io/subchart']
+    ? undefined
+    : metadata.annotations?.['meta.helm.sh/release-name'],
+  isEdited: (metadata.managedFields ?? []).some(({ manager = '' }) =>
+    // `rollout undo` and `scale` write as kubectl.
+    /^kubectl(-set|-edit|-patch)?$/.test(manager),
+  ),
+})
+
+/** Undefined if the mint service is not installed. */
+export async function findInstallation(reader: ClusterReader): Promise<Installation | undefined> {
+  const deployment = await reader.get('apps/v1/deployments', 'mintonce-apiserver', NAMESPACE)
+  const knative = deployment
+    ? undefined
+    : await reader.get('serving.knative.dev/v1/services', 'mintonce', NAMESPACE)
+  const found = deployment ?? knative
+  if (!found) return undefined
+  const workload = toWorkload(deployment ? 'deployment' : 'ksvc', found.metadata, found.spec?.template)
+  const named = setting(workload, 'MINTONCE_API_GROUP') ?? ''
+  const group = /^[\w-]+(\.[\w-]+)+$/.test(named) ? named : AGGREGATED_GROUP
+  const apiService = deployment && (await reader.get(API_SERVICES, `v1alpha1.${group}`))
+  const loginController = await reader.get('apps/v1/deployments', 'mintonce-logins', NAMESPACE)
+  const operator = await reader.get('apps/v1/deployments', 'mintonce-operator', NAMESPACE)
+  return { ...workload, deployment, knative, apiService, loginController, operator, group }
+}
+
+/** The namespaces in the arguments of the Login controller or the operator. Empty if it serves all. */
+export function servedNamespaces({ spec }: V1Deployment): readonly string[] {
+  const args = spec?.template.spec?.containers.flatMap(({ args }) => args ?? []).join(' ') ?? ''
+  return [...args.matchAll(/(?<!\S)(?:--namespace|-n)[= ](\S+)/g)].map(([, name = '']) => name)
+}
+
+/** A service mesh may put its own container first. */
+export const mainContainer = ({ template }: Workload) =>
+  template.spec?.containers.find(({ name }) => name === 'mintonce') ?? template.spec?.containers[0]
+
+export const setting = (workload: Workload, name: string): string | undefined =>
+  mainContainer(workload)?.env?.findLast((each) => each.name === name)?.value || undefined
+
+export const KUBECTL = `kubectl -n ${NAMESPACE}`
+
+/** Unlike --reuse-values, this flag lets null remove a value. */
+export const upgrade = (release: string, ...values: readonly string[]): string =>
+  [
+    `helm upgrade ${shellWord(release)} release/mintonce-chart.tgz -n ${NAMESPACE} --reset-then-reuse-values`,
+    ...values.map((value) => `--set ${shellWord(value)}`),
+  ].join(' ')
+
+/** Brings back what was deleted. Without Helm, the default is not a command: plain manifests would undo an overlay. */
+export const restore = ({ release }: Workload, command?: string): string =>
+  release ? upgrade(release) : (command ?? "apply mintonce's overlay or install file again")
+
+/** Changes a field: by the chart's values, or by a kubectl command, which works only on a Deployment. */
+export function change(
+  { name, release, isEdited }: Workload,
+  values: readonly string[],
+  verb: string,
+  args: string,
+): string {
+  if (release && !isEdited) return upgrade(release, ...values)
+  return name.startsWith('deployment/')
+    ? `${KUBECTL} ${verb} ${name} ${args} # and in your ${release ? 'values' : 'overlay'}, if it is from there`
+    : `in your overlay, change ${name} as "kubectl ${verb} ${args}" would`
+}

@@ -1,0 +1,138 @@
+/** Runs the checks of `check` on the live Logins, and reports the problems in their status. */
+
+import { REASONS } from '../../controllers/logins/status.ts'
+import { shellWord } from '../../core/text.ts'
+import { findCondition, type Login, type LoginCondition, readyCondition } from '../../k8s/crds/login.ts'
+import { checkLogin } from '../check/login.ts'
+import { readLogin } from '../check/login-manifest.ts'
+import { age } from '../shared/cluster/reader.ts'
+import { error, orOk, PATIENCE_MS, type Remark, warning } from './finding.ts'
+import { type Installation, KUBECTL, servedNamespaces, upgrade } from './installation.ts'
+import type { Live } from './live.ts'
+import { toRemark } from './remarks.ts'
+import { SERVING } from './serving.ts'
+
+/** `installation` is undefined if the user may not see it. */
+export function checkLogins(live: Live, installation: Installation | undefined): readonly Remark[] {
+  const { logins } = live
+  const found = logins.flatMap((login) => examineLogin(login, live, installation))
+  return logins.length > 0 ? orOk(`Logins: ${logins.length}`, found) : []
+}
+
+/** A remark, and the message that it was made from. */
+interface Said {
+  readonly remark: Remark
+  readonly message: string
+}
+
+/** The checks find these causes too, and give a more exact remedy than the status. */
+const EXPLAINED_BY_CHECKS = ['WaitingForAccount', 'SecretUnusable', 'Invalid']
+
+function examineLogin(
+  login: Login,
+  { entries, input }: Live,
+  installation: Installation | undefined,
+): readonly Remark[] {
+  const { problems, warnings } = checkLogin(entries.get(login)?.login ?? readLogin({ ...login }), input)
+  const ready = readyCondition(login)
+  const isExplained = problems.length > 0 && EXPLAINED_BY_CHECKS.includes(ready?.reason ?? '')
+  const progress = isExplained ? [] : checkProgress(login, installation)
+  const say = (level: typeof error) => (message: string) => ({
+    message,
+    remark: toRemark(level, 'login', login.metadata, message),
+  })
+  const fromReady = progress.map((remark) => ({ remark, message: remark.problem }))
+  const fromStatus = addNew(fromReady, [...checkRotatable(login), ...checkDegraded(login)])
+  const all = addNew(fromStatus, [...problems.map(say(error)), ...warnings.map(say(warning))])
+  return all.map(({ remark }) => remark)
+}
+
+const addNew = (said: readonly Said[], more: readonly Said[]): readonly Said[] => [
+  ...said,
+  ...more.filter((each) => !said.some((earlier) => repeats(each, earlier))),
+]
+
+/** The Login controller runs the same checks, and Ready repeats their result while it blocks a rotation. */
+function repeats({ message, remark }: Said, earlier: Said): boolean {
+  const [cause = ''] = message.split(': ')
+  const isGraver = remark.level === 'error' && earlier.remark.level !== 'error'
+  return earlier.message.includes(cause) && !isGraver
+}
+
+/** A condition about an earlier spec may no longer hold. */
+function findCurrent(login: Login, type: LoginCondition['type']): LoginCondition | undefined {
+  const condition = findCondition(login, type)
+  return condition?.observedGeneration === login.metadata.generation ? condition : undefined
+}
+
+function checkRotatable(login: Login): readonly Said[] {
+  const condition = findCurrent(login, 'Rotatable')
+  if (!condition || condition.status === 'True') return []
+  const { status, message } = condition
+  const { schedule, suspend } = login.spec.rotation ?? {}
+  const level = status === 'False' && schedule && !suspend ? error : warning
+  return [{ message, remark: fromCondition(level, login, condition) }]
+}
+
+function checkDegraded(login: Login): readonly Said[] {
+  const condition = findCurrent(login, 'Degraded')
+  if (condition?.status !== 'True') return []
+  return [{ message: condition.message, remark: fromCondition(warning, login, condition) }]
+}
+
+const fromCondition = (level: typeof error, { metadata }: Login, condition: LoginCondition): Remark =>
+  level(
+    `login/${metadata.name} in ${metadata.namespace}`,
+    `${condition.type} is ${condition.status} (${condition.reason}): ${condition.message}`,
+    'follow the message, or see docs/rotation-problems.md',
+  )
+
+function checkProgress(login: Login, installation: Installation | undefined): readonly Remark[] {
+  const { name, namespace, generation } = login.metadata
+  const object = `login/${name} in ${namespace}`
+  const ready = readyCondition(login)
+  const absence = installation && explainMissingController(namespace, installation)
+  // A pipeline may run the Login controller: "mintonce deliver --once".
+  if (absence) return [(ready ? warning : error)(absence.object, absence.problem, absence.remedy)]
+  if (ready?.observedGeneration !== generation) {
+    const remedy = `${KUBECTL} logs deployment/mintonce-logins`
+    return [
+      (ready ? warning : error)(object, 'the Login controller has not seen its spec yet', remedy, ['helper']),
+    ]
+  }
+  const { reason, message, lastTransitionTime } = ready
+  const state = REASONS[reason as keyof typeof REASONS]
+  const isPatient = state === 'waiting' && age(lastTransitionTime) < findPatience(login, reason)
+  if (state === 'ready' || isPatient) return []
+  const request = JSON.stringify({ spec: { rotation: { request: `after-revoke-${generation}` } } })
+  const remedy =
+    reason === 'Revoked'
+      ? `kubectl -n ${namespace} patch login ${shellWord(name)} --type=merge -p ${shellWord(request)} # delivers a new password`
+      : `follow the message, or the row ${reason} in docs/reference/login.md`
+  const follows = reason === 'CallFailed' ? ([...SERVING, 'api', 'namespaces', 'helper'] as const) : []
+  const level = state === 'waiting' ? warning : error
+  return [level(object, `${reason} since ${lastTransitionTime}: ${message}`, remedy, follows)]
+}
+
+/** How long Ready may be false before the Login counts as stuck. The waits that its spec asks for do not count. */
+function findPatience({ spec }: Login, reason: string): number {
+  if (reason === 'Overlapping') return Number.POSITIVE_INFINITY
+  const { settleSeconds = 0, standbyLagSeconds = 0 } = spec
+  return PATIENCE_MS + 1000 * (settleSeconds + standbyLagSeconds)
+}
+
+function explainMissingController(namespace: string, { loginController, release, knative }: Installation) {
+  const object = 'deployment/mintonce-logins'
+  if (!loginController) {
+    const remedy = release
+      ? upgrade(release, 'logins.enabled=true')
+      : `kubectl apply -k ${knative ? 'knative' : 'deploy'}/logins # with your image`
+    return { object, problem: 'is missing, so no Login controller in this cluster serves the Logins', remedy }
+  }
+  const served = servedNamespaces(loginController)
+  if (served.length === 0 || served.includes(namespace)) return undefined
+  const remedy = release
+    ? upgrade(release, `logins.namespaces={${[...served, namespace]}}`)
+    : `add --namespace=${namespace} to its args, and bind its roles there ("Chosen namespaces only" in docs/install.md)`
+  return { object, problem: `does not serve the Logins in namespace ${namespace}`, remedy }
+}

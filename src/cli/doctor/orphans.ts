@@ -1,0 +1,71 @@
+/** Finds valid passwords whose Login no longer exists. Deleting a Login or its namespace does not revoke its passwords. */
+
+import { forEachLimited } from '../../core/concurrency.ts'
+import { shellWord } from '../../core/text.ts'
+import { DELIVER_TO, isLoginName } from '../../credentials/secret/consent.ts'
+import { readCredential, type StoredCredential } from '../../credentials/view/view.ts'
+import { fullName, type Login } from '../../k8s/crds/login.ts'
+import type { StoredSecret } from '../../k8s/objects.ts'
+import type { ClusterReader } from '../shared/cluster/reader.ts'
+import { type Remark, warning } from './finding.ts'
+import { type Attempt, readLogins } from './live.ts'
+
+/** The Logins that `doctor` has read, and from where. No namespace stands for the whole cluster. */
+interface Listed {
+  readonly namespace: string | undefined
+  readonly logins: readonly Login[] | undefined
+}
+
+export async function checkOrphans(
+  reader: ClusterReader,
+  accounts: readonly StoredSecret[],
+  listed: Listed,
+  attempt: Attempt,
+): Promise<readonly Remark[]> {
+  const delivered = accounts.flatMap((secret) => readCredential(secret) ?? []).filter(isDelivered)
+  const byNamespace = Map.groupBy(delivered, (credential) => loginOf(credential).split('/')[0])
+  const existing = new Set(listed.logins?.map(({ metadata }) => fullName(metadata)))
+  const wasRead = new Map(
+    [...byNamespace.keys()].map((namespace) => [namespace, listed.logins !== undefined]),
+  )
+  // With -n, a Login is often in another namespace than its accounts.
+  const others = [...byNamespace.keys()].filter((namespace) => (listed.namespace ?? namespace) !== namespace)
+  await forEachLimited(others, 4, async (namespace) => {
+    const logins = await attempt(() => readLogins(reader, namespace))
+    wasRead.set(namespace, logins !== undefined)
+    for (const { metadata } of logins ?? []) existing.add(fullName(metadata))
+  })
+  return [...byNamespace]
+    .flatMap(([namespace, credentials]) => (wasRead.get(namespace) ? credentials : []))
+    .filter((credential) => !existing.has(loginOf(credential)))
+    .map(describeOrphan)
+}
+
+const loginOf = ({ view }: StoredCredential): string => view.spec.deliverTo ?? ''
+
+const isDelivered = (credential: StoredCredential): boolean =>
+  isLoginName(loginOf(credential)) &&
+  credential.stored.value !== '' &&
+  !['Revoked', 'NotIssued'].includes(credential.view.status.password.origin)
+
+/** Only a warning: the Login may be in another cluster, which `doctor` cannot see. */
+function describeOrphan(credential: StoredCredential): Remark {
+  const { name, namespace } = credential.view.metadata
+  const { by } = credential.view.status.password
+  const minted = by ? `, minted by ${by}` : ''
+  return warning(
+    `credential/${name} in ${namespace}`,
+    `it has a password${minted}, but this cluster has no Login ${loginOf(credential)}. Unless that Login is in another cluster, nothing rotates or revokes the password`,
+    `${adviseOnOrphan(credential)}; not if the Login is in another cluster`,
+  )
+}
+
+function adviseOnOrphan({ view, stored }: StoredCredential): string {
+  const { name, namespace } = view.metadata
+  const revoke = `kubectl revoke -n ${namespace} ${shellWord(name)}`
+  // The operator would put the annotation back.
+  const { accountSet } = view.spec
+  if (accountSet)
+    return `${revoke} --wait # then remove its entry from spec.accounts of AccountSet ${accountSet}`
+  return `${revoke} && kubectl -n ${namespace} annotate secret ${shellWord(stored.secretName)} ${DELIVER_TO}- # and in its manifest`
+}

@@ -1,0 +1,27 @@
+/** The label that protects an AccountSet has no effect without its admission policy. */
+
+import { at } from '../../core/json.ts'
+import { PROTECTED_LABEL } from '../../core/labels.ts'
+import type { AccountSet } from '../../k8s/crds/account-set.ts'
+import type { ClusterReader } from '../shared/cluster/reader.ts'
+import { type Remark, warning } from './finding.ts'
+import { type Installation, restore } from './installation.ts'
+import { findPolicyDefect } from './permissions.ts'
+
+export async function checkProtection(
+  reader: ClusterReader,
+  installation: Installation,
+  sets: readonly AccountSet[],
+): Promise<readonly Remark[]> {
+  if (!sets.some(({ metadata }) => at(metadata, 'labels', PROTECTED_LABEL) === 'true')) return []
+  const defect = await findPolicyDefect(reader, 'mintonce-protected')
+  if (!defect) return []
+  const problem = `${defect.problem}, so the label ${PROTECTED_LABEL} does not protect any AccountSet`
+  return [
+    warning(
+      defect.object,
+      problem,
+      restore(installation, 'kubectl apply -f deploy/operator/risky-edits.yaml'),
+    ),
+  ]
+}

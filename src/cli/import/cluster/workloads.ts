@@ -1,0 +1,238 @@
+/** A workload is anything that has a pod template, or a pod that has no such controller. */
+import type * as k8s from '@kubernetes/client-node'
+import { findController, findTemplate } from '../../../controllers/logins/consumers/consumers.ts'
+import type { Json } from '../../../core/json.ts'
+import { type Container, type Lookup, readContainers } from './inputs.ts'
+import { findManager, type Manager } from './managers.ts'
+
+/** The kinds that have a pod template, with their API resources. */
+export const WORKLOAD_KINDS = {
+  Deployment: 'apps/v1/deployments',
+  StatefulSet: 'apps/v1/statefulsets',
+  DaemonSet: 'apps/v1/daemonsets',
+  CronJob: 'batch/v1/cronjobs',
+  Job: 'batch/v1/jobs',
+  Rollout: 'argoproj.io/v1alpha1/rollouts',
+} as const
+
+/** A strategic merge patch can change the pod template of these. */
+const PATCHABLE_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet', 'CronJob']
+
+export interface Manifest extends k8s.KubernetesObject {
+  readonly spec?: {
+    readonly replicas?: number
+    readonly paused?: boolean
+    readonly workloadRef?: { readonly kind?: string; readonly name?: string }
+    readonly updateStrategy?: {
+      readonly type?: string
+      readonly rollingUpdate?: { readonly partition?: number }
+    }
+  }
+  readonly status?: Partial<k8s.V1DeploymentStatus & k8s.V1DaemonSetStatus>
+}
+
+export interface Pod {
+  readonly namespace: string
+  readonly name: string
+  readonly labels: Readonly<Record<string, string>>
+  /** As kubectl names it, such as `deployment/web`. */
+  readonly controller: string | undefined
+  readonly spec: k8s.V1PodSpec
+  /** Empty on the host's network, where the address is the node's. */
+  readonly addresses: readonly string[]
+  readonly nodeAddresses: readonly string[]
+  readonly isTerminating: boolean
+  readonly isFinished: boolean
+}
+
+/** It is terminating, or belongs to a Job, which ends by itself. */
+export const isLeaving = ({ isTerminating, controller }: Pod): boolean =>
+  isTerminating || controller?.startsWith('job/') === true
+
+/** A workload before its Secrets and ConfigMaps are read. */
+export interface Template {
+  /** Such as `Deployment`. */
+  readonly kind: string
+  readonly namespace: string
+  readonly name: string
+  readonly spec: k8s.V1PodSpec
+  readonly podLabels: Readonly<Record<string, string>>
+  readonly manager: Manager | undefined
+  /** Why a patch cannot change it, as a clause. */
+  readonly patchObstacle?: string | undefined
+  /** Why a changed template does not replace its pods, as a clause. */
+  readonly rolloutObstacle?: string | undefined
+  /** Why a rotation does not replace its pods, as a clause. */
+  readonly restartObstacle?: string | undefined
+  /** The name of the Argo Rollout that runs its pods. */
+  readonly argoRollout?: string | undefined
+  /** For an Argo Rollout: the object that holds its pod template. */
+  readonly workloadRef?: WorkloadName | undefined
+  readonly isRollingOut?: boolean
+  /** Only a Helm release has this template. Helm creates the object during an operation. */
+  readonly isHook?: boolean
+}
+
+export interface Workload extends Template {
+  readonly containers: readonly Container[]
+  /** Those that have not finished. */
+  readonly pods: readonly Pod[]
+  /** The addresses of its finished pods. A Job can end between the listings of sessions and of pods. */
+  readonly pastAddresses?: readonly string[]
+}
+
+export type WorkloadName = Pick<Template, 'kind' | 'namespace' | 'name'>
+
+/** As kubectl names it within its namespace. */
+export const resourceOf = ({ kind, name }: WorkloadName): string => `${kind.toLowerCase()}/${name}`
+
+export const titleOf = (workload: WorkloadName): string => `${workload.namespace}/${resourceOf(workload)}`
+
+export function toTemplate(kind: string, object: Manifest): Template {
+  const { metadata = {} } = object
+  const template = findTemplate(kind, object as Json) as k8s.V1PodTemplateSpec | undefined
+  const rolloutObstacle = findRolloutObstacle(kind, object)
+  return {
+    kind,
+    namespace: metadata.namespace ?? '',
+    name: metadata.name ?? metadata.generateName ?? '',
+    // An Argo Rollout may refer to a Deployment's template.
+    spec: template?.spec ?? { containers: [] },
+    podLabels: template?.metadata?.labels ?? {},
+    manager: findManager(metadata),
+    patchObstacle: findPatchObstacle(kind, metadata),
+    rolloutObstacle,
+    restartObstacle: rolloutObstacle,
+    isRollingOut: isRollingOut(kind, object),
+    ...(kind === 'Rollout' && describeArgoRollout(object)),
+  }
+}
+
+function describeArgoRollout({ metadata = {}, spec = {} }: Manifest): Partial<Template> {
+  const { name, namespace = '' } = metadata
+  const { replicas = 1, workloadRef } = spec
+  return {
+    argoRollout: name,
+    workloadRef: workloadRef && { kind: workloadRef.kind ?? '', namespace, name: workloadRef.name ?? '' },
+    restartObstacle: replicas === 1 ? `the Argo Rollout ${name} has only one replica` : undefined,
+  }
+}
+
+function findPatchObstacle(kind: string, { ownerReferences }: k8s.V1ObjectMeta): string | undefined {
+  const owner = ownerReferences?.find(({ controller }) => controller)
+  if (owner) return `the ${owner.kind} ${owner.name} controls it`
+  return PATCHABLE_KINDS.includes(kind) ? undefined : `import cannot patch a ${kind}`
+}
+
+function findRolloutObstacle(kind: string, { spec }: Manifest): string | undefined {
+  if (kind === 'Rollout') return 'it is an Argo Rollout'
+  if (spec?.paused) return 'its rollout is paused'
+  if (spec?.updateStrategy?.type === 'OnDelete') return 'its update strategy is OnDelete'
+  return spec?.updateStrategy?.rollingUpdate?.partition ? 'its rolling update has a partition' : undefined
+}
+
+/** A rollout is complete when every pod has the current template, and is available. */
+function isRollingOut(kind: string, { metadata, spec, status }: Manifest): boolean {
+  if (status?.observedGeneration === undefined || kind === 'Job') return false
+  // An Argo Rollout reports its generation as text.
+  if ((metadata?.generation ?? 0) > Number(status.observedGeneration)) return true
+  const counts =
+    kind === 'DaemonSet'
+      ? [status.desiredNumberScheduled, status.updatedNumberScheduled, status.numberAvailable]
+      : [spec?.replicas ?? 1, status.replicas, status.updatedReplicas, status.availableReplicas]
+  return new Set(counts.map((count) => count ?? 0)).size > 1
+}
+
+export function isFinishedJob({ status }: Manifest): boolean {
+  const conditions = status?.conditions ?? []
+  return conditions.some(({ type, status }) => ['Complete', 'Failed'].includes(type) && status === 'True')
+}
+
+export function toPod(pod: k8s.V1Pod): Pod {
+  const { metadata = {}, spec = { containers: [] }, status = {} } = pod
+  const isFinished = status.phase === 'Succeeded' || status.phase === 'Failed'
+  const addressesOf = (all: readonly { ip: string }[] | undefined, first: string | undefined) =>
+    all?.map(({ ip }) => ip) ?? (first ? [first] : [])
+  return {
+    namespace: metadata.namespace ?? '',
+    name: metadata.name ?? '',
+    labels: metadata.labels ?? {},
+    controller: findController(pod as Json),
+    spec: isFinished ? { containers: [] } : spec,
+    isFinished,
+    addresses: spec.hostNetwork ? [] : addressesOf(status.podIPs, status.podIP),
+    nodeAddresses: addressesOf(status.hostIPs, status.hostIP),
+    isTerminating: metadata.deletionTimestamp !== undefined,
+  }
+}
+
+type TemplateWithPods = Omit<Workload, 'containers'>
+
+/** Gives each pod to its workload. The first pod of any other controller, or of none, stands for a template. */
+export function assignPods(
+  templates: readonly Template[],
+  pods: readonly Pod[],
+): readonly TemplateWithPods[] {
+  const byTitle = new Map(
+    templates.map((each) => [titleOf(each), { ...each, pods: [] as Pod[], pastAddresses: [] as string[] }]),
+  )
+  for (const pod of pods) {
+    const { namespace, spec, labels, controller = `pod/${pod.name}` } = pod
+    const candidates = [controller, controller.replace(/^job\/(.*)-\d+$/, 'cronjob/$1')]
+    const owner = candidates.map((name) => byTitle.get(`${namespace}/${name}`)).find(Boolean)
+    if (pod.isFinished) owner?.pastAddresses.push(...pod.addresses)
+    else owner?.pods.push(pod)
+    if (owner || pod.isFinished) continue
+
+    const [kind = '', name = ''] = controller.split('/')
+    const obstacle = pod.controller ? `a ${kind} controls its pods` : 'it is a pod without a controller'
+    const template = { kind, namespace, name, spec, podLabels: labels, manager: undefined }
+    byTitle.set(titleOf(template), {
+      ...template,
+      patchObstacle: obstacle,
+      rolloutObstacle: obstacle,
+      restartObstacle: obstacle,
+      pods: [pod],
+      pastAddresses: [],
+    })
+  }
+  return resolveWorkloadRefs([...byTitle.values()])
+}
+
+/** Moves the pods of an Argo Rollout to the Deployment that holds their template, which is the object to change. */
+function resolveWorkloadRefs(templates: readonly TemplateWithPods[]): readonly TemplateWithPods[] {
+  const byTitle = new Map(templates.map((each) => [titleOf(each), each]))
+  for (const rollout of templates) {
+    if (!rollout.workloadRef) continue
+    const source = byTitle.get(titleOf(rollout.workloadRef))
+    if (!source) {
+      // ReplicaSets and PodTemplates are not listed, so a pod has to stand for the template.
+      byTitle.set(titleOf(rollout), { ...rollout, spec: rollout.pods[0]?.spec ?? rollout.spec })
+      continue
+    }
+    const obstacle = `the Argo Rollout ${rollout.name} uses its pod template`
+    const hasOwnPods = source.pods.some(({ controller }) => controller === resourceOf(source))
+    byTitle.delete(titleOf(rollout))
+    byTitle.set(titleOf(source), {
+      ...source,
+      argoRollout: rollout.name,
+      rolloutObstacle: obstacle,
+      restartObstacle: hasOwnPods ? obstacle : rollout.restartObstacle,
+      isRollingOut: Boolean(source.isRollingOut || rollout.isRollingOut),
+      pods: [...source.pods, ...rollout.pods],
+      pastAddresses: [...(source.pastAddresses ?? []), ...(rollout.pastAddresses ?? [])],
+    })
+  }
+  return [...byTitle.values()]
+}
+
+export const toWorkload = (template: Template, lookup: Lookup, pods: readonly Pod[] = []): Workload => ({
+  ...template,
+  pods,
+  containers: readContainers(template.spec, lookup),
+})
+
+export const readsSecret = (containers: readonly Container[], secret: string): boolean =>
+  containers.some(({ inputs }) =>
+    inputs.some(({ source }) => source?.kind === 'Secret' && source.name === secret),
+  )

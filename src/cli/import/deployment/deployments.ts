@@ -1,0 +1,93 @@
+/**
+ * Determines how each change is deployed and which files it needs. A tool that deploys a workload would revert a patch
+ * to the live object.
+ */
+import type { Json } from '../../../core/json.ts'
+import type { Manager } from '../cluster/managers.ts'
+import type { Workload } from '../cluster/workloads.ts'
+import { toTargetedPatches, writePostRenderer } from '../helm/post-renderer.ts'
+import type { FullRelease } from '../helm/releases.ts'
+import { block, comment, item, textOf, under } from '../output/yaml.ts'
+import { componentFolderOf, listPatches, writeComponent } from './kustomize.ts'
+import type { Patch } from './patches.ts'
+
+interface Change {
+  /** Those that it changes. */
+  readonly workloads: readonly Workload[]
+  /** Empty if values make the change. */
+  readonly patches: readonly Patch[]
+}
+
+export interface HelmDeployment extends Change {
+  readonly by: 'helm'
+  readonly release: FullRelease
+  /** The HelmRelease, if Flux runs Helm. */
+  readonly flux: { readonly namespace: string; readonly name: string } | undefined
+  /** A known chart's values for the credentials. Undefined if a post-renderer applies the patches instead. */
+  readonly values: Json | undefined
+  /** For scripts that run `kubectl patch`, even if values make the change. No step uses them, because Helm can revert them. */
+  readonly livePatches: readonly Patch[]
+  /** Why a known chart gets the post-renderer, as a clause. */
+  readonly reason: string | undefined
+  /** The paths of the values that hold the old password. */
+  readonly oldValues: readonly string[]
+  /** The Deployments that must restart afterwards, because they get the credentials from another pod. */
+  readonly indirectClients: readonly Workload[]
+}
+
+export type Deployment =
+  | (Change & { readonly by: 'kubectl' })
+  /** A person changes the source. The manager is Helm only if its record of the release cannot be read. */
+  | (Change & { readonly by: 'source'; readonly manager: Manager })
+  | HelmDeployment
+
+export const fluxFileOf = ({ namespace, name }: NonNullable<HelmDeployment['flux']>): string =>
+  `flux/${namespace}.${name}.yaml`
+
+/** The namespace is part of the name only if two releases would share the file. */
+export function valuesFileOf({ release }: HelmDeployment, all: readonly Deployment[]): string {
+  const namesakes = all.filter((each) => each.by === 'helm' && each.release.name === release.name)
+  return `values/${namesakes.length > 1 ? `${release.namespace}.` : ''}${release.name}.yaml`
+}
+
+const HELM_PATCH_NOTE =
+  'A strategic merge patch. Helm can revert it, so change the release instead. See README.md.'
+
+/** The files by their paths within the folder. */
+export function writeDeploymentFiles(deployments: readonly Deployment[]): ReadonlyMap<string, string> {
+  const files = new Map(
+    deployments.flatMap((each) => (each.by === 'helm' ? [...writeHelmFiles(each, deployments)] : [])),
+  )
+  const patches = deployments.flatMap((each) => (each.by === 'helm' ? [] : each.patches))
+  for (const { file, body } of patches)
+    files.set(file, textOf([comment('A strategic merge patch.'), ...block(body)]))
+  for (const { file, body } of deployments.flatMap((each) => (each.by === 'helm' ? each.livePatches : [])))
+    files.set(file, textOf([comment(HELM_PATCH_NOTE), ...block(body)]))
+  for (const [namespace, own] of Map.groupBy(patches, ({ workload }) => workload.namespace))
+    files.set(`${componentFolderOf(namespace)}/kustomization.yaml`, writeComponent(own))
+  return files
+}
+
+function writeHelmFiles(deployment: HelmDeployment, all: readonly Deployment[]): ReadonlyMap<string, string> {
+  const { release, flux, values, patches } = deployment
+  if (flux) return new Map([[fluxFileOf(flux), writeHelmReleasePart(deployment)]])
+  if (!values) return writePostRenderer(release, patches)
+  const lines = [
+    comment("These values change only the credentials. Merge them into the release's values."),
+    ...block(values),
+  ]
+  return new Map([[valuesFileOf(deployment, all), textOf(lines)]])
+}
+
+function writeHelmReleasePart({ release, values, patches }: HelmDeployment): string {
+  if (values)
+    return textOf([
+      comment('Merge these values into the HelmRelease.'),
+      ...under('spec', under('values', block(values))),
+    ])
+  const postRenderer = item(under('kustomize', listPatches(toTargetedPatches(release, patches))))
+  return textOf([
+    comment('Add this post-renderer to the HelmRelease, after any others.'),
+    ...under('spec', under('postRenderers', postRenderer)),
+  ])
+}

@@ -1,0 +1,194 @@
+/** What must change in a client, so that it takes its credentials from a Login's Secret. It never rewrites a command line. */
+import { percentEncode } from '../../../core/template.ts'
+import { type Container, describeInput, findRecipients, type Input, referencesIn } from '../cluster/inputs.ts'
+import { distinct } from '../wording.ts'
+import { parseConnectionString } from './connection-strings.ts'
+import { type Copy, isIncluded } from './copies.ts'
+import { findOtherPasswordUse, findOtherUsernameUse } from './other-uses.ts'
+import { findSibling, isForDatabase, isForOtherService, type Parameter } from './parameters.ts'
+import type { SubjectContainer } from './search.ts'
+import { namesUser, withShellDefaults } from './text.ts'
+
+/** A variable or a file that will come from the Login's Secret. */
+export interface Redirection {
+  readonly container: Pick<Container, 'name' | 'isInit'>
+  readonly place:
+    | { readonly type: 'variable'; readonly name: string }
+    | { readonly type: 'file'; readonly volume: string; readonly pathInVolume: string }
+  /** Its new value, with a Login's placeholders. */
+  readonly template: string
+}
+
+export interface Changes {
+  /** In the order in which each container defines its variables. */
+  readonly ofPassword: readonly Redirection[]
+  /** Needed only if the username changes. */
+  readonly ofUsername: readonly Redirection[]
+  /** Why a person must move the client, as clauses. */
+  readonly manual: readonly string[]
+  /** Something else depends on a copy of the password, so no change of that copy is safe. */
+  readonly hasOtherUses?: boolean
+  /** Why it cannot take the username from a Secret, as a clause. */
+  readonly fixedUsername: string | undefined
+}
+
+/** `copies` are those without a doubt. */
+export function findChanges(
+  copies: readonly Copy[],
+  username: string,
+  containers: readonly SubjectContainer[],
+): Changes {
+  if (copies.length === 0) {
+    const manual = ['it has a session, but import has not found its password']
+    return { ofPassword: [], ofUsername: [], manual, fixedUsername: undefined }
+  }
+  const ofPassword: Redirection[] = []
+  const shared = copies.flatMap((copy) => {
+    const use = findOtherPasswordUse(copy, copies, containers)
+    return use
+      ? `${describeInput(copy.input)} of the container ${copy.container.name} also supplies ${use}, which must keep its value`
+      : []
+  })
+  const manual = [...shared]
+  for (const copy of copies.filter((each) => needsRedirection(each, username))) {
+    const redirection = redirect(copy.container, copy.input, templateOf(copy))
+    if (typeof redirection === 'string') manual.push(redirection)
+    else ofPassword.push(redirection)
+  }
+
+  const byHolder = Map.groupBy(copies, ({ container }) => container)
+  const usernames = [...byHolder.keys(), ...findRecipients([...byHolder.keys()], containers)].map(
+    (container) => findUsernameChanges(container, byHolder.get(container) ?? [], username),
+  )
+  const isSeen = usernames.some(({ hasUsername }) => hasUsername)
+  return {
+    ofPassword,
+    ofUsername: usernames.flatMap(({ redirections }) => redirections),
+    manual: distinct(manual),
+    hasOtherUses: shared.length > 0,
+    fixedUsername: usernames.find(({ obstacle }) => obstacle)?.obstacle ?? (isSeen ? undefined : NO_USERNAME),
+  }
+}
+
+const NO_USERNAME = 'import cannot see where it takes the username from'
+
+function templateOf({ parameter, string }: Copy): string | undefined {
+  if (parameter) return '{password}'
+  // A Login percent-encodes the username, which only a URI decodes again.
+  const { scheme, username = '', template } = string ?? {}
+  return scheme === '' && percentEncode(username) !== username ? undefined : template
+}
+
+/** A derived value follows its variables. Only a username that is written in it needs a template. */
+function needsRedirection(copy: Copy, username: string): boolean {
+  if (!copy.isDerived) return true
+  return (
+    copy.input.type === 'variable' &&
+    templateOf(copy) !== undefined &&
+    namesUser(copy.input.literal, username)
+  )
+}
+
+/** The redirection, or why there is none. */
+function redirect(
+  { name, isInit }: Container,
+  input: Input,
+  template: string | undefined,
+): Redirection | string {
+  const container = { name, isInit }
+  const where = `${describeInput(input)} of the container ${name}`
+  if (input.type === 'command') return `${where} has the password`
+  if (template === undefined) return `${where} has the password among other text, which import does not copy`
+  if (input.type === 'file') {
+    const { volume, pathInVolume } = input
+    return { container, place: { type: 'file', volume, pathInVolume }, template }
+  }
+  if (input.isRepeated) return `the container ${name} lists the variable ${input.name} twice`
+  return { container, place: { type: 'variable', name: input.name }, template }
+}
+
+interface UsernameChanges {
+  readonly redirections: readonly Redirection[]
+  readonly hasUsername: boolean
+  readonly obstacle?: string | undefined
+}
+
+/**
+ * A password and a username that change at different times would lock the client out, so any doubt is an obstacle.
+ * `copies` is empty for a container that may get the password from another container.
+ */
+function findUsernameChanges(
+  container: SubjectContainer,
+  copies: readonly Copy[],
+  username: string,
+): UsernameChanges {
+  const hasOwnUsername = (copy: Copy) =>
+    copy.string?.username !== undefined && needsRedirection(copy, username)
+  const separate = copies.filter((copy) => !hasOwnUsername(copy))
+  if (copies.length > 0 && separate.length === 0) return { redirections: [], hasUsername: true }
+
+  const { sources, unexplained } = findUsernameSources(container, separate, username)
+  // A variable that only repeats another one follows it.
+  const redirections = sources
+    .filter(({ input }) => referencesIn(input).length === 0)
+    .map(({ input }) => redirect(container, input, '{username}'))
+  const shared = sources.flatMap((source) => {
+    const use = findOtherUsernameUse(source, sources, container, copies)
+    return use ? `${describeInput(source.input)} of the container ${container.name} also supplies ${use}` : []
+  })
+  const isSet = (name: string) =>
+    container.inputs.some((input) => input.type === 'variable' && input.name === name)
+  const written = container.inputs.find(
+    (input) =>
+      namesUser(withShellDefaults(input.literal, isSet), username) &&
+      !copies.some((copy) => copy.input === input && hasOwnUsername(copy)),
+  )
+  const hasUsername = sources.length > 0 || separate.length < copies.length
+  const needsUsername = separate.some(({ parameter }) => !parameter?.isIncidental)
+  const lacksUsername =
+    needsUsername && sources.length === 0 && !separate.every((copy) => isIncluded(copy, copies))
+
+  const [fixed] = [...(written ? [written] : []), ...unexplained.map(({ input }) => input)]
+  const obstacles = [
+    ...(fixed ? [`${describeInput(fixed)} of the container ${container.name} has the username`] : []),
+    ...shared,
+    ...redirections.filter((each) => typeof each === 'string'),
+    ...(lacksUsername ? [NO_USERNAME] : []),
+  ]
+  return {
+    redirections: redirections.filter((each) => typeof each !== 'string'),
+    hasUsername,
+    obstacle: obstacles[0],
+  }
+}
+
+/** The parameters that supply the username for these copies, and those that have the same name for an unknown purpose. */
+function findUsernameSources({ parameters }: SubjectContainer, copies: readonly Copy[], username: string) {
+  const sources: Parameter[] = []
+  const unexplained: Parameter[] = []
+  const isCopy = (parameter: Parameter) => copies.some(({ input }) => input === parameter.input)
+  // As in PGUSER=$(NAME).
+  const repeated = parameters
+    .filter((each) => each.field === 'username' && isForDatabase(each))
+    .map(({ input }) => input)
+  const isIncludedAsUsername = ({ input }: Parameter) =>
+    input.type === 'variable' &&
+    [...copies.map((copy) => copy.input), ...repeated].some(({ literal }) => {
+      const reference = `$(${input.name})`
+      return (
+        parseConnectionString(literal)?.username === reference ||
+        namesUser(literal, reference) ||
+        literal === reference
+      )
+    })
+
+  for (const parameter of parameters.filter(({ value }) => value === username)) {
+    if (isIncludedAsUsername(parameter)) sources.push(parameter)
+    else if (parameter.field === 'username' && !isForOtherService(parameter)) {
+      const password = findSibling(parameters, parameter, 'password')
+      if (password ? isCopy(password) : isForDatabase(parameter)) sources.push(parameter)
+      else if (!password) unexplained.push(parameter)
+    }
+  }
+  return { sources, unexplained }
+}

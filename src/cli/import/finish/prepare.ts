@@ -1,0 +1,95 @@
+/** `mintonce import prepare`: copies a kept user's current password into its Login's Secret. The password stays in memory. */
+
+import { fill } from '../../../controllers/logins/secret/placeholders.ts'
+import { LOGIN_LABEL } from '../../../controllers/logins/secret/secret.ts'
+import { encodeData } from '../../../core/text.ts'
+import { LOGIN_API_VERSION } from '../../../k8s/crds/login.ts'
+import { createClusterWriter } from '../cluster/writer.ts'
+import type { UserCredentials } from '../credentials.ts'
+import { ImportError } from '../findings.ts'
+import { exitCodeOf, type ImportServices } from '../services.ts'
+import { readRecord } from '../verify/folder.ts'
+import { type ApplicationState, type State, type UserState, withState } from '../verify/state.ts'
+import { oneLine } from '../wording.ts'
+import { type PostponedLogin, readPostponedLogin } from './postponed-login.ts'
+
+/** Returns the exit code. */
+export function runPrepare(
+  { folder }: { readonly folder: string },
+  services: ImportServices,
+): Promise<number> {
+  async function prepareAll(state: State): Promise<number> {
+    const lines: string[] = []
+    for (const user of state.users) {
+      for (const application of user.applications.filter(({ strategy }) => strategy === 'keep'))
+        lines.push(await prepare({ folder, state, user, application }, services))
+    }
+    const nothing = 'No application keeps its PostgreSQL user, so there is nothing to prepare.'
+    services.print(lines.map(oneLine).join('\n') || nothing)
+    return 0
+  }
+  const run = async () => withState(folder, await readRecord(folder), services, prepareAll)
+  return exitCodeOf(services, run(), ({ message }) => message)
+}
+
+interface Task {
+  readonly folder: string
+  readonly state: State
+  readonly user: UserState
+  readonly application: ApplicationState
+}
+
+/** Returns the line to print. */
+async function prepare(task: Task, services: ImportServices): Promise<string> {
+  const { folder, state, user, application } = task
+  const { namespace, login } = application
+  // In this order, a Login that is created meanwhile either shows here, or makes the write below fail.
+  const existing = await state.reader.get('v1/secrets', login, namespace)
+  if (await state.reader.get(`${LOGIN_API_VERSION}/logins`, login, namespace))
+    return `The Login ${namespace}/${login} exists, and writes its own Secret.`
+
+  const { type, templates, address } = await readPostponedLogin({ folder, state, services }, application)
+  const [password] = user.oldPasswords
+  if (password === undefined)
+    throw new ImportError(
+      `no workload has a working password of ${user.username}. Restore the application's Secret, and run this command again`,
+    )
+  if (existing && existing.metadata.labels?.[LOGIN_LABEL] !== login)
+    throw new ImportError(
+      `the Secret ${namespace}/${login} exists, and does not belong to this import. Delete the folder and import again, which chooses another name`,
+    )
+
+  const values = renderData(state, { username: user.username, password }, { templates, address })
+  const writer = createClusterWriter(services.fetch)
+  const secret = { namespace, name: login }
+  if (existing)
+    await writer.patch('Secret', secret, {
+      metadata: { resourceVersion: existing.metadata.resourceVersion },
+      data: values,
+    })
+  else
+    await writer.create('Secret', secret, {
+      metadata: { ...secret, labels: { [LOGIN_LABEL]: login } },
+      type: type || 'Opaque',
+      data: values,
+    })
+  return `The Secret ${namespace}/${login} has the current password of ${user.username}.`
+}
+
+/** The keys that the Login will write. */
+function renderData(
+  state: State,
+  credentials: UserCredentials,
+  { templates, address }: Pick<PostponedLogin, 'templates' | 'address'>,
+): Readonly<Record<string, string>> {
+  // A Login percent-encodes a password, which only a URI allows. A minted one needs no encoding, but the old one may.
+  const copies = state.evidence.clients
+    .filter(({ username }) => username === credentials.username)
+    .flatMap((client) => client.copies)
+  const render = (template: string) =>
+    copies.find(({ string }) => string?.template === template)?.input.value ??
+    fill(template, credentials, address)
+  return Object.fromEntries(
+    Object.entries(templates).map(([key, template]) => [key, encodeData(render(String(template)) ?? '')]),
+  )
+}

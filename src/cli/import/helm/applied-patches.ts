@@ -1,0 +1,28 @@
+/**
+ * Helm runs only one post-renderer, and does not record which. Each patch therefore stores itself in an annotation, from
+ * which a later import of the same release copies it into its own post-renderer.
+ */
+import { at, parseJson } from '../../../core/json.ts'
+import { read } from '../../../core/shape.ts'
+import type { TargetedPatch } from '../deployment/kustomize.ts'
+import type { FullRelease } from './releases.ts'
+
+/** The patch's position follows, because a later patch of a volume must replace an earlier one. */
+const PREFIX = 'delivery.credentials.cozystack.io/import-patch-'
+
+const STORED = { target: { kind: String, name: String }, body: Object }
+
+export function withAnnotation(patch: TargetedPatch, position: number): TargetedPatch {
+  const annotations = { [`${PREFIX}${position}`]: JSON.stringify(patch) }
+  const metadata = { ...read(Object, at(patch.body, 'metadata')), annotations }
+  return { ...patch, body: { ...patch.body, metadata } }
+}
+
+/** In the order in which they were applied. */
+export function readAppliedPatches({ manifest, hooks }: FullRelease): readonly TargetedPatch[] {
+  const stored = [...manifest.annotations, ...hooks.annotations].filter(([name]) => name.startsWith(PREFIX))
+  return [...new Map(stored)]
+    .toSorted(([a], [b]) => Number(a.slice(PREFIX.length)) - Number(b.slice(PREFIX.length)))
+    .map(([, text]) => read(STORED, parseJson(String(text))))
+    .filter(({ target }) => target.kind !== '' && target.name !== '')
+}

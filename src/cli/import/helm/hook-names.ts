@@ -1,0 +1,44 @@
+/** Many charts put the revision, a version or random characters into the name of a hook. A patch must match the next name too. */
+
+import { read } from '../../../core/shape.ts'
+import type { Template } from '../cluster/workloads.ts'
+import { toPattern } from '../deployment/kustomize.ts'
+import type { FullRelease } from './releases.ts'
+import { leavesOf } from './values.ts'
+
+const ANY_WORD = '[a-z0-9.]+'
+/** A version can have any number of parts. */
+const ANY_WORDS = '[-a-z0-9.]+'
+
+const wordsIn = (text: string): readonly string[] => text.toLowerCase().match(/[a-z0-9]+/g) ?? []
+
+/** A part of the name is constant if it is a word of the chart or its values, and does not look like a version. */
+function generalize(name: string, release: FullRelease, spec: Template['spec'], variable: string): string {
+  const containerNames = read([{ name: String }], spec.containers).map((each) => each.name)
+  const values = leavesOf([release.values, release.defaults]).map(({ value }) => String(value))
+  const words = new Set(wordsIn([release.source, release.chart.name, ...containerNames, ...values].join(' ')))
+  const prefix = name.startsWith(`${release.name}-`) ? `${release.name}-` : ''
+  const parts = name
+    .slice(prefix.length)
+    .split('-')
+    .map((part) => (words.has(part) && !/^[rv]?\d/.test(part) ? part : variable))
+  const merged = parts.filter((part, index) => part !== ANY_WORDS || parts[index - 1] !== ANY_WORDS)
+  return `${toPattern(prefix)}${merged.join('-')}`
+}
+
+/**
+ * A regular expression for the names of this hook. It matches no other workload of the release, because the patch would
+ * add a container to that. If only the exact name achieves this, `verify` reports the hook once its name has changed.
+ */
+export function toHookPattern({ kind, name, spec }: Template, release: FullRelease): string {
+  const others = [...release.manifest.templates, ...release.hooks.templates].filter(
+    (other) => other.kind === kind && other.name !== name,
+  )
+  const patterns = [ANY_WORDS, ANY_WORD].map((variable) => generalize(name, release, spec, variable))
+  const isUnique = (pattern: string) => !others.some((other) => matches(pattern, other.name))
+  return patterns.find(isUnique) ?? toPattern(name)
+}
+
+/** Only a `generateName` ends with a hyphen, and the post-renderer completes it. */
+const matches = (pattern: string, name: string): boolean =>
+  new RegExp(`^${pattern}$`).test(name.replace(/-$/, '-x'))

@@ -1,0 +1,131 @@
+/** Reads Helm's own record of a release, which is the only source for its hooks. It can contain passwords. */
+import { gunzipSync } from 'node:zlib'
+import { type Json, parseJson } from '../../../core/json.ts'
+import { read } from '../../../core/shape.ts'
+import { decodeData } from '../../../core/text.ts'
+import type { StoredSecret } from '../../../k8s/objects.ts'
+import type { ClusterReader } from '../../shared/cluster/reader.ts'
+import type { Manager } from '../cluster/managers.ts'
+import type { Template } from '../cluster/workloads.ts'
+import { parseRendered, type Rendered, splitDocuments } from './rendered.ts'
+
+export interface ReleaseRef {
+  readonly namespace: string
+  readonly name: string
+  readonly revision: number
+  /** Flux can store Helm's record in another namespace than the release's objects. */
+  readonly storageNamespace: string
+}
+
+export interface Release extends ReleaseRef {
+  readonly chart: { readonly name: string; readonly version: string }
+  /** Also the Jobs that each revision creates under a new name. */
+  readonly hooks: Rendered
+}
+
+/** What only a release with a client needs. It is too large to keep for every release of a cluster. */
+export interface FullRelease extends Release {
+  /** The values that the user has supplied. */
+  readonly values: Json
+  /** The chart's values.yaml. */
+  readonly defaults: Json
+  /** The text of the chart's templates, and the paths of its hooks. Helm does not store the templates of subcharts. */
+  readonly source: string
+  readonly manifest: Rendered
+  readonly isFromHelm4: boolean
+}
+
+const RECORD = {
+  name: String,
+  namespace: String,
+  version: Number,
+  chart: { metadata: { name: String, version: String }, values: Object, templates: [{ data: String }] },
+  apply_method: String,
+  config: Object,
+  manifest: String,
+  hooks: [{ manifest: String, path: String }],
+}
+
+/** A Secret holds at most 1 MiB, and manifests compress to about a twentieth. */
+const MAX_RECORD_BYTES = 64 * 1024 * 1024
+
+/** Inside the Secret's own base64, Helm stores base64 of gzip of JSON. Undefined for anything else. */
+function decode({ data }: StoredSecret) {
+  try {
+    const compressed = Buffer.from(decodeData(data?.release) ?? '', 'base64')
+    return read(RECORD, parseJson(gunzipSync(compressed, { maxOutputLength: MAX_RECORD_BYTES }).toString()))
+  } catch {
+    return undefined
+  }
+}
+
+type StoredRecord = NonNullable<ReturnType<typeof decode>>
+
+/** Such a Job has usually finished or been deleted, and the next upgrade runs it again. */
+function findJobsOfRevision({ manifest, version, namespace }: StoredRecord): readonly string[] {
+  const hasRevision = ({ kind, name }: Template) =>
+    kind === 'Job' && name.split('-').includes(String(version))
+  return splitDocuments(manifest)
+    .filter((text) => /^kind: *["']?Job\b/m.test(text))
+    .filter((text) => parseRendered([text], namespace, { manager: undefined }).templates.some(hasRevision))
+}
+
+function toRelease(secret: StoredSecret, record: StoredRecord): Release {
+  const { name, version: revision = 0, chart, hooks } = record
+  const texts = [...hooks.map(({ manifest }) => manifest), ...findJobsOfRevision(record)]
+  return {
+    namespace: record.namespace,
+    storageNamespace: secret.metadata.namespace ?? record.namespace,
+    name,
+    revision,
+    chart: chart.metadata,
+    hooks: parseRendered(texts, record.namespace, { manager: managerOf(record), isHook: true }),
+  }
+}
+
+const managerOf = ({ namespace, name }: StoredRecord): Manager => ({
+  tool: 'helm',
+  release: { namespace, name },
+})
+
+/** The deployed revision of each release. */
+export async function listReleases(reader: ClusterReader, namespace: string | undefined) {
+  const options = { labelSelector: 'owner=helm,status=deployed' }
+  const all = await reader.collect('v1/secrets', namespace, options, (secret) => {
+    const record = decode(secret)
+    return record && toRelease(secret, record)
+  })
+  // An interrupted operation can leave two revisions deployed.
+  const inOrder = all.toSorted((a, b) => a.revision - b.revision)
+  return [...new Map(inOrder.map((release) => [`${release.namespace}/${release.name}`, release])).values()]
+}
+
+/** Undefined if Helm has pruned that revision. */
+export async function readRelease(reader: ClusterReader, ref: ReleaseRef): Promise<FullRelease | undefined> {
+  const secret = await reader.get(
+    'v1/secrets',
+    `sh.helm.release.v1.${ref.name}.v${ref.revision}`,
+    ref.storageNamespace,
+  )
+  const record = secret && decode(secret)
+  if (!record) return undefined
+  const manifest = parseRendered([record.manifest], record.namespace, { manager: managerOf(record) })
+  const templates = record.chart.templates.map(({ data }) => Buffer.from(data, 'base64').toString())
+  return {
+    ...toRelease(secret, record),
+    values: record.config,
+    defaults: record.chart.values,
+    source: [...templates, ...record.hooks.map(({ path }) => path)].join('\n'),
+    manifest,
+    isFromHelm4: record.apply_method !== '',
+  }
+}
+
+export function findRelease<R extends ReleaseRef>(
+  releases: readonly R[],
+  manager: Manager | undefined,
+): R | undefined {
+  if (manager?.tool !== 'helm') return undefined
+  const { namespace, name } = manager.release
+  return releases.find((release) => release.namespace === namespace && release.name === name)
+}

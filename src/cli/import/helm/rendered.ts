@@ -1,0 +1,73 @@
+/** The workloads, Secrets and ConfigMaps in a chart's rendered manifests. */
+import { parse } from 'yaml'
+import { isObject } from '../../../core/json.ts'
+import { read } from '../../../core/shape.ts'
+import type { Lookup } from '../cluster/inputs.ts'
+import { type Data, decodeSecretData } from '../cluster/object-data.ts'
+import { type Manifest, type Template, toTemplate, WORKLOAD_KINDS } from '../cluster/workloads.ts'
+
+export interface Rendered {
+  readonly templates: readonly Template[]
+  /** The annotations of the workloads, each as a name and a value. */
+  readonly annotations: readonly (readonly [string, unknown])[]
+  /** Prefers the rendered Secrets and ConfigMaps, because Helm applies them at its next operation. */
+  readonly overlay: (namespace: string, live: Lookup) => Lookup
+}
+
+const TEMPLATE_KINDS = [...Object.keys(WORKLOAD_KINDS), 'Pod']
+
+/** Large charts are mostly CRDs, which take seconds to parse. */
+const IS_RELEVANT = new RegExp(
+  `\\bkind"?: *["']?(${[...TEMPLATE_KINDS, 'Secret', 'ConfigMap'].join('|')})\\b`,
+)
+
+const OBJECT = {
+  kind: String,
+  metadata: { name: String, namespace: String, annotations: Object },
+  data: Object,
+  stringData: Object,
+}
+
+/** Helm accepts repeated keys, and so do many charts. A document that is not YAML was never applied. */
+function parseDocument(text: string): unknown {
+  try {
+    return parse(text, { version: '1.1', uniqueKeys: false, logLevel: 'error' })
+  } catch {
+    return undefined
+  }
+}
+
+const asText = (data: object): Data =>
+  Object.fromEntries(Object.entries(data).map(([key, value]) => [key, String(value ?? '')]))
+
+export const splitDocuments = (manifest: string): readonly string[] => manifest.split(/^---.*$/m)
+
+/** `namespace` is the release's, for the objects that name none. */
+export function parseRendered(
+  manifests: readonly string[],
+  namespace: string,
+  origin: Pick<Template, 'manager' | 'isHook'>,
+): Rendered {
+  const documents = manifests.flatMap(splitDocuments).filter((text) => IS_RELEVANT.test(text))
+  const templates: Template[] = []
+  const annotations: [string, unknown][] = []
+  const dataById = new Map<string, Data>()
+  for (const object of documents.map(parseDocument).filter(isObject)) {
+    const { kind, metadata, data, stringData } = read(OBJECT, object)
+    const ownNamespace = metadata.namespace || namespace
+    const id = `${kind}/${ownNamespace}/${metadata.name}`
+    if (kind === 'ConfigMap') dataById.set(id, asText(data))
+    if (kind === 'Secret') dataById.set(id, { ...decodeSecretData(asText(data)), ...asText(stringData) })
+    if (!TEMPLATE_KINDS.includes(kind)) continue
+    annotations.push(...Object.entries(metadata.annotations))
+    const template = { ...toTemplate(kind, object as Manifest), ...origin, namespace: ownNamespace }
+    // Helm creates a hook anew each time, so a patch of a Job or a pod takes effect too.
+    templates.push(origin.isHook ? { ...template, patchObstacle: undefined } : template)
+  }
+  return {
+    templates,
+    annotations,
+    overlay: (inNamespace, live) => (object) =>
+      dataById.get(`${object.kind}/${inNamespace}/${object.name}`) ?? live(object),
+  }
+}

@@ -1,0 +1,205 @@
+/** The README of the import folder: the plan, its steps and how to roll back. */
+import { ACCOUNT_SET_LABEL } from '../../../core/labels.ts'
+import { listCredentials } from '../../../k8s/crds/account-set.ts'
+import { toRollbackSteps } from '../deployment/steps.ts'
+import { deliveryOf, toLabel } from '../plan.ts'
+import type { Proposal } from '../proposal.ts'
+import { listOf, oneLine } from '../wording.ts'
+import { command, commandsFor, manualStep, pathIn, type Step, shellStep } from './commands.ts'
+import { describeLeftOut, describeStrategies, PROTECTION_ADVICE } from './explanations.ts'
+import { FINAL_LOGINS_FILE, keepsUser, LOGINS_FILE } from './manifests.ts'
+import { flow } from './yaml.ts'
+
+const FORGOTTEN_ENTRY = 'forgotten-client'
+
+/** Names from the database must not become links, images or HTML. */
+const asMarkdown = (text: string): string => oneLine(text).replace(/[\\`*<>[\]&]|(?<!\w)_|_(?!\w)/g, '\\$&')
+
+const paragraph = (text: string): readonly string[] => [asMarkdown(text), '']
+
+const section = (title: string, lines: readonly string[]): readonly string[] =>
+  lines.length > 0 ? [`## ${title}`, '', ...lines] : []
+
+const bullets = (sentences: readonly string[]): readonly string[] =>
+  sentences.length > 0 ? [...sentences.map((each) => `- ${asMarkdown(each)}`), ''] : []
+
+const numbered = (steps: readonly Step[]): readonly string[] =>
+  steps.flatMap(({ title, language, lines }, index) => [
+    `**${index + 1}.** ${asMarkdown(title)}`,
+    '',
+    ...(lines.length > 0 ? [`\`\`\`${language}`, ...lines.map(oneLine), '```', ''] : []),
+  ])
+
+export function writeReadme(proposal: Proposal, steps: readonly Step[]): string {
+  const { namespace, name, warnings, applications } = proposal
+  const ifMoving = (write: (proposal: Proposal) => readonly string[]) =>
+    applications.length > 0 ? write(proposal) : []
+  return [
+    `# The AccountSet ${namespace}/${name}`,
+    '',
+    '`mintonce import` wrote this folder. It holds no password. Run all commands from the directory in which you ran that command.',
+    '',
+    ...section('Strategy', bullets(describeStrategies(proposal))),
+    ...section('Not moved', bullets(describeLeftOut(proposal))),
+    ...section('Before you start', bullets(warnings)),
+    ...section('Steps', numbered(steps)),
+    ...section('Finishing with GitOps', ifMoving(describeGitOps)),
+    ...section(
+      'Protecting the AccountSet',
+      ifMoving(() => paragraph(PROTECTION_ADVICE)),
+    ),
+    ...section('Abandoning the import', ifMoving(describeAbandoning)),
+    ...section('Changing the strategy', ifMoving(describeStrategyChange)),
+    ...section('A forgotten client', ifMoving(describeForgottenClient)),
+  ].join('\n')
+}
+
+function waitForAccountSet(proposal: Proposal): string {
+  const { namespace, name } = proposal
+  const flags = ['--for=condition=Ready', '--timeout=5m']
+  return commandsFor(proposal).kubectl('-n', namespace, 'wait', ...flags, `accountset/${name}`)
+}
+
+function describeGitOps(proposal: Proposal): readonly string[] {
+  const { folder, retirements, applications } = proposal
+  const { mintonce } = commandsFor(proposal)
+  const entries = retirements.flatMap((retirement) => (retirement.by === 'revoke' ? retirement.entry : []))
+  const kept = applications.filter(keepsUser)
+  // Only `finish` can lock a user that the operator does not manage.
+  if (entries.length + kept.length === 0 || retirements.some(({ by }) => by === 'lock')) return []
+  return [
+    ...paragraph(
+      'If Flux or Argo CD applies this folder, you can revoke the old password with a commit instead of the last step.',
+    ),
+    ...numbered([
+      ...shellStep('Check that nothing needs the old password. Continue only if this succeeds.', [
+        mintonce('import', 'verify', folder, '--ready'),
+      ]),
+      ...entries.map((entry) =>
+        manualStep(
+          `Remove the entry ${entry} from ${pathIn(folder, 'accountset.yaml')}. The operator will lock its user.`,
+        ),
+      ),
+      ...shellStep(
+        `Replace ${LOGINS_FILE} with its final version, which starts the first rotation. If you have edited ${LOGINS_FILE}, first make the same edits in ${FINAL_LOGINS_FILE}.`,
+        kept.length > 0
+          ? [command('cp', pathIn(folder, FINAL_LOGINS_FILE), pathIn(folder, LOGINS_FILE))]
+          : [],
+      ),
+      manualStep('Commit the folder, and wait until Flux or Argo CD has applied it.'),
+      ...shellStep(
+        'Confirm the result with the server. This changes nothing if the commit has taken effect. Otherwise it revokes the old password itself, for example if server-side apply has kept an entry that kubectl applied earlier.',
+        [waitForAccountSet(proposal), mintonce('import', 'finish', folder)],
+      ),
+    ]),
+  ]
+}
+
+/** The Credentials whose passwords the import has added. */
+function listNewCredentials({ name, applications, entries }: Proposal): readonly string[] {
+  return applications.flatMap((application) => {
+    const account = entries.find((entry) => entry.account.name === application.name)?.account
+    const all = account ? listCredentials(name, account) : []
+    // The first Credential of a kept user stands for its old password.
+    return all.slice(keepsUser(application) ? 1 : 0).map(({ credential }) => credential)
+  })
+}
+
+function describeAbandoning(proposal: Proposal): readonly string[] {
+  const { namespace, name, applications, handover } = proposal
+  const { kubectl } = commandsFor(proposal)
+  const removeLogins = applications.map(({ namespace, login }) =>
+    kubectl('-n', namespace, 'delete', '--ignore-not-found', `login/${login}`, `secret/${login}`),
+  )
+  const terminates = applications.some(({ strategy }) => strategy === 'dual-password')
+  const interruption =
+    ' This terminates all sessions of the kept user and briefly rejects new ones, so the application must reconnect.'
+  return [
+    ...paragraph(
+      'You can back out until you run the last step, because the old passwords still work. Skip any step below that undoes something you have not done. If Flux or Argo CD applies this folder, suspend that first.',
+    ),
+    '> **Warning:** Do not remove an entry with `adopt: true` from the AccountSet, because that locks its user. Delete the whole AccountSet instead, as shown below.',
+    '',
+    ...numbered([
+      ...toRollbackSteps(proposal),
+      ...shellStep(
+        'When the pods with the new credentials are gone, delete the Logins and their Secrets.',
+        removeLogins,
+      ),
+      ...shellStep(
+        `Revoke the new passwords.${terminates ? interruption : ''}`,
+        listNewCredentials(proposal).map((credential) =>
+          kubectl('revoke', '-n', namespace, credential, '--wait=5m'),
+        ),
+      ),
+      ...shellStep(
+        'Delete the AccountSet, and then its account Secrets. If you have added accounts or teams, revoke their passwords first, because they would keep working.',
+        [
+          kubectl('-n', namespace, 'delete', `accountset/${name}`),
+          kubectl('-n', namespace, 'delete', 'secrets', '-l', `${ACCOUNT_SET_LABEL}=${name}`),
+        ],
+      ),
+    ]),
+    ...paragraph('The old users keep their passwords. Any new users remain on the server, and are locked.'),
+    ...(handover?.isStep
+      ? paragraph(
+          `The tables stay with ${handover.owner}. As its member, ${handover.administrator} keeps all its privileges.`,
+        )
+      : []),
+  ]
+}
+
+const describeStrategyChange = ({ namespace, name, folder }: Proposal): readonly string[] => [
+  ...paragraph('You can change the strategy until you run the last step.'),
+  ...numbered([
+    manualStep('If you have applied this folder, abandon the import as described above.'),
+    manualStep(`Delete the folder ${folder}.`),
+    manualStep(
+      `Run the same import command again, with --strategy keep to keep the existing user, or with --strategy new to create new users. Do not change the namespace or --name, because the existing user may still be marked as belonging to the AccountSet ${namespace}/${name}.`,
+    ),
+    manualStep('Follow the new steps.'),
+  ]),
+]
+
+/** An entry with the privileges of the first application. */
+function toForgottenEntry({ name, applications: [first], entries, server }: Proposal): object {
+  const { access, role, privileges } =
+    entries.find(({ account }) => account.name === first?.name)?.account ?? {}
+  const granted = Object.entries({ access, role, privileges }).filter(([, value]) => value !== undefined)
+  const fallback = server.engine === 'postgresql' ? { role: first?.username } : { access: 'write' }
+  return {
+    name: FORGOTTEN_ENTRY,
+    // All AccountSets of a server share its usernames.
+    username: `${toLabel(name, 'app')}-client`,
+    ...(granted.length > 0 ? Object.fromEntries(granted) : fallback),
+  }
+}
+
+function describeForgottenClient(proposal: Proposal): readonly string[] {
+  const { namespace, name, folder, applications } = proposal
+  const { kubectl, mintonce } = commandsFor(proposal)
+  const secrets = listOf(applications.map(deliveryOf))
+  return [
+    ...paragraph(
+      'A revoked password cannot be restored. If a client fails to log in after the last step, give it new credentials.',
+    ),
+    ...numbered([
+      ...shellStep('List the workloads that still have the revoked password.', [
+        mintonce('import', 'verify', folder),
+      ]),
+      manualStep(
+        `If the client is a workload in the same namespace as a Login's Secret (${secrets}), make it read the keys "username" and "password" from that Secret, and stop here. Any other client needs its own user.`,
+      ),
+      {
+        title: `Add an entry under "accounts" in ${pathIn(folder, 'accountset.yaml')}. Adjust its privileges to what the client needs.`,
+        language: 'yaml',
+        lines: [`    - ${flow(toForgottenEntry(proposal))}`],
+      },
+      ...shellStep('Create the user, and mint its password. The password is shown only once.', [
+        kubectl('apply', '-k', folder),
+        waitForAccountSet(proposal),
+        kubectl('mint', '-n', namespace, `${name}.${FORGOTTEN_ENTRY}`, '--wait=5m'),
+      ]),
+    ]),
+  ]
+}

@@ -1,0 +1,110 @@
+/** Read-only sessions on the AccountSet's server: as the admin user, or as an application would open them. */
+import { CONNECT_MS, QUERY_MS } from '../../../databases/connection.ts'
+import { Outage, safeMessage, withTimeout } from '../../../databases/errors.ts'
+import { type Client, openClient, type Query, tlsOf } from '../../../databases/postgresql/client.ts'
+import { POSTGRESQL_ERRORS } from '../../../databases/postgresql/errors.ts'
+import type { ConnectedServer } from '../connect.ts'
+import type { UserCredentials } from '../credentials.ts'
+import { ImportError } from '../findings.ts'
+import type { Connection } from '../plan.ts'
+
+export const APPLICATION_NAME = 'mintonce-import'
+
+/** Without `database`, the session is in the admin database. */
+export async function asAdmin<T>(
+  { endpoint, host }: ConnectedServer,
+  database: string | undefined,
+  read: (query: Query) => Promise<T>,
+): Promise<T> {
+  const { query, close } = await openClient(
+    { ...endpoint, adminDatabase: database ?? endpoint.adminDatabase },
+    host,
+  )
+  try {
+    await query('SET default_transaction_read_only = on; SET jit = off')
+    return await read(query)
+  } finally {
+    close()
+  }
+}
+
+/** Empty if the server rejects the connection, as a managed service does for its own databases despite CONNECT. */
+export async function listIfAdmitted<T>(
+  connected: ConnectedServer,
+  database: string,
+  list: (query: Query) => Promise<readonly T[]>,
+): Promise<readonly T[]> {
+  try {
+    return await asAdmin(connected, database, list)
+  } catch (error) {
+    if (error instanceof Outage && error.reason === 'LoginRefused') return []
+    throw error
+  }
+}
+
+export interface LoginFailure {
+  /** The SQLSTATE. Undefined if the server did not answer. */
+  readonly code: string | undefined
+  /** It is safe to show. */
+  readonly message: string
+}
+
+export type LoginAttempt = {
+  /** A `trust` rule accepts any password without asking for it. */
+  readonly wasAskedForPassword: boolean
+} & ({ readonly session: Client; readonly failure?: undefined } | { readonly failure: LoginFailure })
+
+/**
+ * The host and the TLS settings are always the AccountSet's, because the author of a workload must not choose where a
+ * password is sent. The admin user's client certificate is not presented.
+ */
+export async function logIn(
+  { endpoint, host }: ConnectedServer,
+  { username, password }: UserCredentials,
+  { database, options }: Connection,
+): Promise<LoginAttempt> {
+  const { default: pg } = await import('pg')
+  const { mode, ca } = endpoint.tls
+  let wasAskedForPassword = false
+  const client = new pg.Client({
+    host: host.address ?? host.host,
+    port: host.port,
+    user: username,
+    password: () => {
+      wasAskedForPassword = true
+      return password
+    },
+    database,
+    application_name: APPLICATION_NAME,
+    // In place of an empty value, the driver would use PGOPTIONS.
+    options: options || ' ',
+    ssl: tlsOf({ ...endpoint, tls: { mode, ...(ca && { ca }) } }, host),
+  })
+  // The next query reports a broken connection.
+  client.on('error', () => undefined)
+
+  function close(): void {
+    client.end().catch(() => undefined)
+    client.connection.stream.destroy()
+  }
+  // Hiding the pieces of a password such as "authentication" would reveal it, and the server never quotes one.
+  const describe = (error: unknown) => safeMessage(error, [])
+  const query: Query = async (sql, values = []) => {
+    try {
+      return (await withTimeout(host, QUERY_MS, client.query(sql, [...values]))).rows
+    } catch (error) {
+      throw new ImportError(`a query of the catalog failed in a session of ${username}: ${describe(error)}`)
+    }
+  }
+
+  try {
+    await withTimeout(host, CONNECT_MS, client.connect())
+    return { wasAskedForPassword, session: { query, close } }
+  } catch (error) {
+    close()
+    return {
+      wasAskedForPassword,
+      failure: { code: POSTGRESQL_ERRORS.codeOf(error)?.toString(), message: describe(error) },
+    }
+  }
+}

@@ -1,0 +1,154 @@
+/**
+ * import.json: the parts of the plan that `verify`, `prepare` and `finish` need. It refers to Secrets and does not
+ * contain passwords.
+ */
+import { isObject, own, parseJson } from '../../core/json.ts'
+import { read } from '../../core/shape.ts'
+import { isDnsLabel, isDnsSubdomain } from '../../k8s/names.ts'
+import type { KeyRef } from './cluster/inputs.ts'
+import { ImportError } from './findings.ts'
+import type { ReleaseRef } from './helm/releases.ts'
+import { type Connection, changesUsername, type Retirement, STRATEGIES, type Strategy } from './plan.ts'
+
+export const RECORD_FILE = 'import.json'
+const FORMAT_VERSION = 1
+
+/** `verify` prints these, and does not fail for them. */
+export type IntendedDifference = 'admin-powers' | 'query-cancellation'
+
+export interface RecordedApplication {
+  readonly namespace: string
+  /** The name of its Login, and of that Login's Secret. */
+  readonly login: string
+  /** The name of its entry in the AccountSet. */
+  readonly entry: string
+  readonly oldUsername: string
+  readonly strategy: Strategy
+  /** As KIND/NAME. */
+  readonly workloads: readonly string[]
+  readonly connections: readonly Connection[]
+  readonly intendedDifferences: readonly IntendedDifference[]
+}
+
+/** A key that had the old password at the time of the import. */
+export interface PasswordSource extends KeyRef {
+  readonly namespace: string
+  readonly isWholeValue: boolean
+}
+
+export interface RecordedUser {
+  readonly username: string
+  /** Undefined for an admin user. */
+  readonly retirement?: Retirement | undefined
+  readonly passwordSources: readonly PasswordSource[]
+  /** The addresses of the sessions that belonged to no client. */
+  readonly outsideAddresses: readonly string[]
+}
+
+export interface ImportRecord {
+  readonly accountSet: { readonly namespace: string; readonly name: string }
+  readonly applications: readonly RecordedApplication[]
+  readonly users: readonly RecordedUser[]
+  /** These revisions have the old password, also after an upgrade has deleted its Secret. */
+  readonly helmRevisions: readonly ReleaseRef[]
+}
+
+/** Any text in it stays on its line, and cannot control a terminal. */
+export const writeRecord = (record: ImportRecord): string =>
+  `${JSON.stringify({ formatVersion: FORMAT_VERSION, ...record }, undefined, 2).replace(
+    /[\u007f-\u009f\u2028-\u202e\u2066-\u2069\ufeff]/g,
+    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  )}\n`
+
+const NAME = { namespace: String, name: String }
+const STORED = {
+  formatVersion: Number,
+  accountSet: NAME,
+  applications: [
+    {
+      namespace: String,
+      login: String,
+      entry: String,
+      oldUsername: String,
+      strategy: String,
+      workloads: [String],
+      connections: [{ database: String, options: String }],
+      intendedDifferences: [String],
+    },
+  ],
+  users: [
+    {
+      username: String,
+      retirement: { username: String, by: String, entry: String, advice: String },
+      passwordSources: [{ ...NAME, kind: String, key: String, isWholeValue: Boolean }],
+      outsideAddresses: [String],
+    },
+  ],
+  helmRevisions: [{ ...NAME, storageNamespace: String, revision: Number }],
+}
+
+/** `path` is only for messages. */
+export function parseRecord(text: string, path: string): ImportRecord {
+  const damaged = (damage: string) =>
+    new ImportError(`${path} is damaged: ${damage}. Restore the file as import wrote it`)
+  const json = parseJson(text)
+  const { formatVersion, ...stored } = read(STORED, json)
+  if (formatVersion !== undefined && formatVersion > FORMAT_VERSION)
+    throw new ImportError(`${path} was written by a newer version of mintonce: use that version`)
+  if (formatVersion !== FORMAT_VERSION) throw damaged('it is not JSON with a formatVersion')
+
+  const users = stored.users.map((user) => ({
+    ...user,
+    retirement: user.retirement.by || user.retirement.username ? user.retirement : undefined,
+  }))
+  const record = { ...stored, users } as ImportRecord
+  const damage = findWrongType(json, stored, '') ?? findDamage(record)
+  if (damage !== undefined) throw damaged(damage)
+  return record
+}
+
+/** `read` replaces a value of the wrong type or a missing list with an empty one, which would turn off a check. */
+function findWrongType(json: unknown, typed: unknown, field: string): string | undefined {
+  const damage = `${field} is not valid`
+  if (Array.isArray(typed)) {
+    if (!Array.isArray(json)) return damage
+    return typed.map((item, index) => findWrongType(json[index], item, `${field}[${index}]`)).find(Boolean)
+  }
+  if (json === undefined) return undefined
+  if (!isObject(typed)) return json === typed ? undefined : damage
+  if (!isObject(json)) return damage
+  return Object.entries(typed)
+    .map(([key, value]) => findWrongType(own(json, key), value, field ? `${field}.${key}` : key))
+    .find(Boolean)
+}
+
+function findDamage({ accountSet, applications, users }: ImportRecord): string | undefined {
+  if (!isDnsLabel(accountSet.namespace) || !isDnsSubdomain(accountSet.name)) return 'accountSet is not valid'
+  const application = applications.findIndex(
+    ({ namespace, login, entry, oldUsername, strategy, connections }) =>
+      !isDnsLabel(namespace) ||
+      ![login, entry].every(isDnsSubdomain) ||
+      !STRATEGIES.includes(strategy) ||
+      connections.length === 0 ||
+      !users.some(({ username }) => username === oldUsername),
+  )
+  if (application >= 0) return `applications[${application}] is not valid`
+  const user = users.findIndex(({ username, retirement }) => {
+    const strategies = applications.flatMap((each) => (each.oldUsername === username ? each.strategy : []))
+    // Any other way to revoke a kept user's password would lock its application out.
+    const isKept = !strategies.every(changesUsername)
+    return (
+      strategies.length === 0 ||
+      isKept !== (retirement?.by === 'rotation') ||
+      (retirement !== undefined && !isValidRetirement(retirement, username))
+    )
+  })
+  return user >= 0 ? `users[${user}] is not valid` : undefined
+}
+
+function isValidRetirement(retirement: Retirement, username: string): boolean {
+  if (retirement.username !== username) return false
+  return retirement.by === 'revoke'
+    ? isDnsSubdomain(retirement.entry)
+    : ['rotation', 'lock', 'source'].includes(retirement.by)
+}

@@ -1,0 +1,41 @@
+/** The process dependencies of the `mintonce import` commands. */
+import type { Client } from '../../client/client.ts'
+import type { Fetch } from '../../core/deps.ts'
+import { ExplainedError } from '../../core/message.ts'
+import type { Target } from './connect.ts'
+import { inTermsOfFlags } from './flag-names.ts'
+import type { ImportServer } from './server.ts'
+import { oneLine } from './wording.ts'
+
+export type WithServer = <T>(target: Target, work: (server: ImportServer) => Promise<T>) => Promise<T>
+
+export interface ImportServices {
+  readonly fetch: Fetch
+  readonly mintonce: Pick<Client, 'get' | 'revoke'>
+  /** The context's. */
+  readonly namespace: string
+  /** Selects this cluster in the printed commands. Undefined fields are left out. */
+  readonly cluster: { readonly path: string | undefined; readonly context: string | undefined }
+  readonly withServer: WithServer
+  readonly print: (text: string) => void
+  readonly complain: (line: string) => void
+  /** Reports the current activity. The process decides whether the run is long enough to show it. */
+  readonly progress: (activity: string) => void
+  readonly now: () => number
+  readonly sleep: (milliseconds: number) => Promise<void>
+}
+
+/** Returns the command's exit code, or prints its explanation and returns 1. */
+export async function exitCodeOf(
+  { complain }: ImportServices,
+  command: Promise<number>,
+  describe = (error: ExplainedError) => inTermsOfFlags(error.explanation),
+): Promise<number> {
+  try {
+    return await command
+  } catch (error) {
+    if (!(error instanceof ExplainedError)) throw error
+    complain(oneLine(describe(error)))
+    return 1
+  }
+}

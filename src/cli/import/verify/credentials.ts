@@ -1,0 +1,158 @@
+/** Checks that the new credentials exist, and that the server treats them like the old ones. */
+import { readyCondition } from '../../../k8s/crds/login.ts'
+import type { UserCredentials } from '../credentials.ts'
+import { QUERY_CANCELLATION } from '../output/explanations.ts'
+import { changesUsername } from '../plan.ts'
+import type { ComparisonResult } from '../server.ts'
+import { distinct, listOf, summarize } from '../wording.ts'
+import type { Check, Finding } from './check.ts'
+import { workloadsOf } from './consumers.ts'
+import type { ApplicationState, State, UserState } from './state.ts'
+
+/** `prepare` is the command that fills a kept user's Secret. */
+export async function checkCredentials(
+  state: State,
+  user: UserState,
+  application: ApplicationState,
+  prepare: string,
+): Promise<Check> {
+  const { namespace, login, strategy, accounts, credentials } = application
+  const subject = `${namespace}/${login}`
+  const newUsernames = distinct(accounts.map(({ username }) => username))
+  const title = changesUsername(strategy)
+    ? `${listOf(newUsernames)} ${newUsernames.length > 1 ? 'are' : 'is'} equivalent to ${user.username}.`
+    : `The Secret ${namespace}/${application.secretName} has a working password of ${user.username}.`
+  const failure = (message: string, command?: string): Check => ({
+    title,
+    subject: 'credentials',
+    findings: [{ id: `credentials:${subject}`, message, command, username: user.username }],
+  })
+
+  const problem = findSetupProblem(state, application)
+  if (problem !== undefined) return failure(problem)
+  if (!credentials) return failure(`The Secret ${subject} has no password yet.`, prepare)
+  if (strategy === 'keep') {
+    // The server has the new password a moment before the Secret does.
+    const isWrong =
+      !user.isRetired &&
+      !user.oldPasswords.includes(credentials.password) &&
+      (await state.server.checkPassword(credentials, true)) === false
+    return isWrong
+      ? failure(`The Secret ${subject} has a wrong password.`, prepare)
+      : { title, subject: 'credentials', findings: [] }
+  }
+  return {
+    title,
+    subject: 'credentials',
+    ...describe(await compare(state, user, application, credentials), user, application),
+  }
+}
+
+function findSetupProblem({ set }: State, application: ApplicationState): string | undefined {
+  const { namespace, login, entry, strategy, loginObject, accounts, credentials } = application
+  const name = `${namespace}/${login}`
+  if (accounts.length === 0) return `The AccountSet has no entry ${entry}. Apply the folder.`
+  if (!loginObject && strategy !== 'keep') return `The Login ${name} does not exist. Apply the folder.`
+
+  const { names = [], namespace: source = namespace } = loginObject?.spec.credentials ?? {}
+  const isForEntry =
+    source === set.metadata.namespace &&
+    names.every((each) => accounts.some(({ credential }) => credential === each))
+  if (loginObject && !isForEntry)
+    return `The Login ${name} delivers ${listOf(names)}, and not the entry ${entry}. Another import may have replaced it. Import again with another --name.`
+  // Until `finish`, a kept user has only its Secret.
+  if (!credentials && !loginObject) return undefined
+  if (!credentials) {
+    const { message = 'no Login controller has seen it' } = (loginObject && readyCondition(loginObject)) ?? {}
+    return `The Login ${name} has delivered no password yet: ${withPeriod(message)}`
+  }
+  const isOfEntry = accounts.some(({ username }) => username === credentials.username)
+  return isOfEntry
+    ? undefined
+    : `The Secret ${namespace}/${application.secretName} has the credentials of another user than that of the entry ${entry}.`
+}
+
+function compare(
+  state: State,
+  user: UserState,
+  application: ApplicationState,
+  active: UserCredentials,
+): Promise<ComparisonResult> {
+  const pods = workloadsOf(state, application).flatMap((workload) => workload.pods)
+  return state.server.compare({
+    oldUsername: user.username,
+    oldPassword: user.isRetired ? undefined : user.oldPasswords[0],
+    active,
+    idleUsernames: distinct(application.accounts.map(({ username }) => username)).filter(
+      (name) => name !== active.username,
+    ),
+    connections: application.connections,
+    addresses: distinct(pods.flatMap(({ addresses }) => addresses)),
+    dropsAdminPowers: application.intendedDifferences.includes('admin-powers'),
+  })
+}
+
+function describe(
+  { differences, skipped }: ComparisonResult,
+  { username, isRetired }: UserState,
+  { namespace, login, intendedDifferences }: ApplicationState,
+): Pick<Check, 'findings' | 'notes'> {
+  const unintended = differences.filter(({ isIntended }) => !isIntended)
+  const findings = [...Map.groupBy(unintended, ({ topic }) => topic)].map(
+    ([topic, own]): Finding => ({
+      id: `${topic}:${namespace}/${login}`,
+      message: `The credentials differ: ${summarize(own.map(({ text }) => text))}.`,
+      username,
+    }),
+  )
+  const intended = differences.filter(({ isIntended }) => isIntended).map(({ text }) => text)
+  return {
+    findings,
+    notes: [
+      ...(intended.length > 0
+        ? [`As planned, the application loses the powers of an admin user: ${intended.join('; ')}.`]
+        : []),
+      ...(intendedDifferences.includes('query-cancellation') ? [QUERY_CANCELLATION] : []),
+      ...(isRetired ? [] : skipped.map((sentence) => `Skipped: ${sentence}`)),
+    ],
+  }
+}
+
+const withPeriod = (message: string): string => message.replace(/\.?$/, '.')
+
+export function checkReadiness({ set, users }: State): Check {
+  const findings: Finding[] = []
+  const { namespace, name, generation } = set.metadata
+  const [ready] = set.status?.conditions ?? []
+  const isStalled = (conditions: readonly { type: string; status: string }[] = []) =>
+    conditions.some(({ type, status }) => type === 'Stalled' && status === 'True')
+  const describeStatus = (message: string | undefined) => withPeriod(message ?? 'no controller has seen it')
+
+  if (ready?.status !== 'True' || ready.observedGeneration !== generation) {
+    const message = `The AccountSet ${namespace}/${name} is not ready: ${describeStatus(ready?.message)}`
+    findings.push({
+      id: `not-ready:${namespace}/${name}`,
+      message,
+      isTransient: ready !== undefined && !isStalled(set.status?.conditions),
+    })
+  }
+  for (const { loginObject: login, oldUsername: username } of users.flatMap(
+    ({ applications }) => applications,
+  )) {
+    const condition = login && readyCondition(login)
+    if (
+      !login ||
+      (condition?.status === 'True' && condition.observedGeneration === login.metadata.generation)
+    )
+      continue
+    const subject = `${login.metadata.namespace}/${login.metadata.name}`
+    const message = `The Login ${subject} is not ready: ${describeStatus(condition?.message)}`
+    findings.push({
+      id: `not-ready:${subject}`,
+      message,
+      username,
+      isTransient: condition !== undefined && !isStalled(login.status?.conditions),
+    })
+  }
+  return { title: 'The AccountSet and its Logins are ready.', subject: 'clients', findings }
+}

@@ -1,0 +1,82 @@
+/** Reads an import folder. */
+import { readdir, readFile } from 'node:fs/promises'
+import { codeOf } from '../../../core/error-code.ts'
+import { isObject, type Json, textAt } from '../../../core/json.ts'
+import { decodeFile } from '../../../k8s/node-files.ts'
+import { parseManifests } from '../../../k8s/node-yaml.ts'
+import { ImportError } from '../findings.ts'
+import { deriveRecord, isLegacyReadme } from '../legacy-record.ts'
+import { pathIn } from '../output/commands.ts'
+import { FINAL_LOGINS_FILE, LOGINS_FILE } from '../output/manifests.ts'
+import { type ImportRecord, parseRecord, RECORD_FILE, type RecordedApplication } from '../record.ts'
+
+/** Undefined if the file does not exist. */
+export async function readIfPresent(path: string): Promise<string | undefined> {
+  try {
+    return decodeFile(await readFile(path))
+  } catch (error) {
+    if (['ENOENT', 'ENOTDIR'].includes(codeOf(error) ?? '')) return undefined
+    throw new ImportError(`${path} cannot be read (${codeOf(error)})`)
+  }
+}
+
+export async function readRecord(folder: string): Promise<ImportRecord> {
+  const path = pathIn(folder, RECORD_FILE)
+  const text = await readIfPresent(path)
+  if (text !== undefined) return parseRecord(text, path)
+
+  const readme = await readIfPresent(pathIn(folder, 'README.md'))
+  if (readme !== undefined && isLegacyReadme(readme)) return readLegacyRecord(folder, readme)
+  const isImport = (await readIfPresent(pathIn(folder, 'accountset.yaml'))) !== undefined
+  const advice = isImport
+    ? "restore the folder's files as import wrote them"
+    : 'give the folder that "mintonce import" has written'
+  throw new ImportError(`${path} does not exist: ${advice}`)
+}
+
+async function readLegacyRecord(folder: string, readme: string): Promise<ImportRecord> {
+  const manifestsIn = (file: string) => readManifests(pathIn(folder, file))
+  const names = await readdir(pathIn(folder, 'patches')).catch(() => [])
+  const patches = await Promise.all(
+    names.filter((name) => name.endsWith('.yaml')).map((name) => manifestsIn(`patches/${name}`)),
+  )
+  return deriveRecord({
+    path: folder,
+    readme,
+    accountSetText: (await readIfPresent(pathIn(folder, 'accountset.yaml'))) ?? '',
+    manifests: [...(await manifestsIn('accountset.yaml')), ...(await manifestsIn(LOGINS_FILE))],
+    patches: patches.flat(),
+  })
+}
+
+/** `path` is only for messages. */
+export function parseFile(text: string, path: string): readonly Json[] {
+  try {
+    return parseManifests(text, () => undefined).filter(isObject)
+  } catch (error) {
+    throw new ImportError(`${path} ${error instanceof Error ? error.message : 'is not valid YAML'}`)
+  }
+}
+
+/** Empty if the file does not exist. */
+const readManifests = async (path: string): Promise<readonly Json[]> =>
+  parseFile((await readIfPresent(path)) ?? '', path)
+
+export const isLoginOf = (
+  { namespace, login }: Pick<RecordedApplication, 'namespace' | 'login'>,
+  object: unknown,
+): boolean =>
+  textAt(object, 'kind') === 'Login' &&
+  textAt(object, 'metadata', 'name') === login &&
+  textAt(object, 'metadata', 'namespace') === namespace
+
+/** The Login of a kept user, with any edits. */
+export async function readLoginManifest(folder: string, application: RecordedApplication): Promise<Json> {
+  for (const file of [LOGINS_FILE, FINAL_LOGINS_FILE]) {
+    const login = (await readManifests(pathIn(folder, file))).find((object) => isLoginOf(application, object))
+    if (login) return login
+  }
+  throw new ImportError(
+    `${pathIn(folder, FINAL_LOGINS_FILE)} has no Login ${application.namespace}/${application.login}: restore the file as import wrote it`,
+  )
+}

@@ -1,0 +1,156 @@
+/** Lists what still depends on an old password. */
+
+import { capitalize } from '../../../core/text.ts'
+import { isLeaving, readsSecret, resourceOf, titleOf, type Workload } from '../cluster/workloads.ts'
+import { describeCopy, type Suspect } from '../evidence/clients.ts'
+import { type Copy, findCopies } from '../evidence/copies.ts'
+import { containsPassword } from '../evidence/escapes.ts'
+import { type Subject, toSubject } from '../evidence/search.ts'
+import { namesUser } from '../evidence/text.ts'
+import type { StoredConnection } from '../server.ts'
+import { distinct, listOf } from '../wording.ts'
+import type { Check, Finding } from './check.ts'
+import { containersOf } from './consumers.ts'
+import type { State, UserState } from './state.ts'
+
+/** A kept user's old password is also in its Login's Secret, where a rotation replaces it. */
+function withoutLoginSecrets(
+  copies: readonly Copy[],
+  { namespace }: Workload,
+  { applications }: UserState,
+): readonly Copy[] {
+  const isFromLogin = ({ input: { source } }: Copy) =>
+    source?.kind === 'Secret' &&
+    applications.some((each) => each.namespace === namespace && each.secretName === source.name)
+  return copies.filter((copy) => !copy.isDerived && !isFromLogin(copy))
+}
+
+export const findOldCopies = (subject: Subject, user: UserState): readonly Copy[] =>
+  withoutLoginSecrets(
+    user.oldPasswords.flatMap((password) => findCopies(subject, { username: user.username, password })),
+    subject.workload,
+    user,
+  )
+
+/** An admin user's password stays valid, so only the clients that the plan moves count. */
+export const isAffected = ({ retirement, applications }: UserState, workload: Workload): boolean =>
+  retirement !== undefined ||
+  applications.some(
+    ({ namespace, workloads }) =>
+      namespace === workload.namespace && workloads.includes(resourceOf(workload)),
+  )
+
+export function checkOldPassword(
+  state: State,
+  user: UserState,
+): Check & { readonly reported: ReadonlySet<string> } {
+  const { username, isRetired } = user
+  const password = `the ${isRetired ? 'revoked' : 'old'} password of ${username}`
+  const problems = new Map<string, Pick<Finding, 'message' | 'isTransient'>>()
+
+  for (const { workload, copies } of state.evidence.clients.filter(
+    (client) => client.username === username,
+  )) {
+    const left = withoutLoginSecrets(copies, workload, user)
+    if (left.length === 0 || !isAffected(user, workload)) continue
+    const where = listOf(distinct(left.map(describeCopy)))
+    problems.set(titleOf(workload), {
+      message: `${workload.isHook ? 'The Helm hook ' : ''}${titleOf(workload)} has ${password} in ${where}.`,
+    })
+  }
+  const suspects = user.retirement
+    ? state.evidence.suspects.filter((suspect) => suspect.username === username)
+    : []
+  for (const suspect of suspects.filter((each) => isEndangered(each, user))) {
+    const title = titleOf(suspect.workload)
+    const advice = adviseOn(suspect, state)
+    if (!problems.has(title))
+      problems.set(title, {
+        message: `${title} may need ${password}. ${capitalize(suspect.reason)}. ${advice}`,
+      })
+  }
+  for (const { workload } of state.subjects) {
+    const problem = problems.has(titleOf(workload)) ? undefined : findInPods(state, user, workload, password)
+    if (problem) problems.set(titleOf(workload), problem)
+  }
+
+  const skipped = `Skipped: the cluster no longer has the old password of ${username}, so only values in the usual places of a password were checked against the server.`
+  return {
+    title: user.retirement
+      ? `No workload has ${password}.`
+      : `The application no longer has the password of ${username}.`,
+    subject: 'clients',
+    findings: [...problems].map(([title, problem]) => ({
+      id: `old-password:${title}`,
+      username,
+      ...problem,
+    })),
+    notes: user.oldPasswords.length === 0 && !isRetired ? [skipped] : [],
+    reported: new Set(problems.keys()),
+  }
+}
+
+const adviseOn = ({ kind }: Suspect, { set }: State): string =>
+  kind === 'pooler' && set.spec.server.poolerAuth
+    ? 'See "Unmanaged users and imports" in docs/pgbouncer.md for when to remove the user from auth_file and restart PgBouncer.'
+    : 'Move it too, or accept this finding if it does not log in as that user here.'
+
+/** A workload that uses the Login's Secret may keep the old username in a setting that the Secret overrides. */
+function isEndangered({ kind, workload }: Suspect, { applications }: UserState): boolean {
+  if (kind === 'wrong-password') return false
+  const hasMoved = applications.some(
+    ({ namespace, secretName }) =>
+      namespace === workload.namespace && readsSecret(workload.containers, secretName),
+  )
+  return kind !== 'unknown-password' || !hasMoved
+}
+
+/** A pod can differ from its template. The check of a client's rollout covers those that lack the Login's Secret. */
+function findInPods(state: State, user: UserState, workload: Workload, password: string) {
+  if (!isAffected(user, workload) || state.topology.isServer(workload) || user.oldPasswords.length === 0)
+    return undefined
+  const secrets = user.applications
+    .filter(({ namespace }) => namespace === workload.namespace)
+    .map(({ secretName }) => secretName)
+  const isCoveredByRollout = secrets.some((secret) => readsSecret(workload.containers, secret))
+  const pods = workload.pods.filter((pod) => {
+    const containers = containersOf(state, pod)
+    if (isCoveredByRollout && !secrets.some((secret) => readsSecret(containers, secret))) return false
+    return findOldCopies(toSubject(workload, state.topology, [], containers), user).length > 0
+  })
+  if (pods.length === 0) return undefined
+  return {
+    message: `These pods of ${titleOf(workload)} have ${password}: ${listOf(pods.map(({ name }) => name))}.`,
+    isTransient: pods.every(isLeaving),
+  }
+}
+
+/** Empty unless there is a finding. Without the old password, the username has to do. */
+export function checkStoredConnections(
+  connections: readonly StoredConnection[],
+  user: UserState,
+): readonly Check[] {
+  const { username, retirement, oldPasswords } = user
+  const hasPassword = (text: string) =>
+    oldPasswords.length === 0 || oldPasswords.some((password) => containsPassword(text, password))
+  const places = connections
+    .filter(({ text }) => namesUser(text, username) && hasPassword(text))
+    .map(({ place }) => place)
+  if (!retirement || places.length === 0) return []
+  const message = `The server itself connects as ${username} through ${listOf(places)}. Give that connection its own user, or accept this finding if it leads to another server.`
+  const findings = [{ id: `stored-password:${username}`, message, username }]
+  return [{ title: `The server does not store the password of ${username}.`, subject: 'clients', findings }]
+}
+
+export function checkSearch({ inventory }: State): readonly Check[] {
+  const denied = inventory.listDenied()
+  if (denied.length === 0) return []
+  const message = `A client may have been missed, because you may not ${listOf(denied)}. Run this command with more permissions.`
+  return [
+    {
+      title: 'The whole cluster was searched.',
+      subject: 'clients',
+      findings: [{ id: 'incomplete-search:cluster', message }],
+    },
+  ]
+}

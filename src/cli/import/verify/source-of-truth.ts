@@ -1,0 +1,215 @@
+/** Checks that the next deployment keeps the change. Helm, Flux and Argo CD undo a patch of the live object. */
+import type { V1ObjectMeta } from '@kubernetes/client-node'
+import { at } from '../../../core/json.ts'
+import { describeInput, listReferences } from '../cluster/inputs.ts'
+import { describeManager, FIELD_MANAGERS } from '../cluster/managers.ts'
+import { readsSecret, titleOf, toWorkload, WORKLOAD_KINDS, type Workload } from '../cluster/workloads.ts'
+import { findSavedPasswordUsers } from '../deployment/saved-passwords.ts'
+import { describeCopy } from '../evidence/clients.ts'
+import { toSubject } from '../evidence/search.ts'
+import { describeReleaseChange } from '../helm/changed-release.ts'
+import { findRelease, type Release, readRelease } from '../helm/releases.ts'
+import { distinct, listOf } from '../wording.ts'
+import type { Check, Finding } from './check.ts'
+import { workloadsOf } from './consumers.ts'
+import { findOldCopies, isAffected } from './old-password-copies.ts'
+import type { ApplicationState, State, UserState } from './state.ts'
+
+const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
+
+export async function checkSourceOfTruth(
+  state: State,
+  user: UserState,
+  application: ApplicationState,
+  reported: ReadonlySet<string>,
+): Promise<readonly Check[]> {
+  const { username, isRetired } = user
+  const toChecks = (
+    title: string,
+    subject: Check['subject'],
+    findings: readonly Finding[],
+  ): readonly Check[] =>
+    findings.length > 0 ? [{ title, subject, findings: findings.map((each) => ({ ...each, username })) }] : []
+  const changed = isRetired ? [] : await findChangedReleases(state, application)
+  const saved = findSavedPasswordUsers(
+    state.inventory.workloads,
+    workloadsOf(state, application),
+    application.secretName,
+  ).map(({ workload, message }) => ({ id: `saved-password:${titleOf(workload)}`, message }))
+  return [
+    ...toChecks('The printed upgrade fits the release.', 'credentials', changed),
+    ...toChecks('No application uses a saved password.', 'clients', saved),
+    ...(await checkManagers(state, user, application, reported)),
+  ]
+}
+
+/** Only a release that is yet to be upgraded with the printed command counts. */
+async function findChangedReleases(state: State, application: ApplicationState): Promise<readonly Finding[]> {
+  const { reader, inventory, record } = state
+  const findings: Finding[] = []
+  const releaseOf = ({ manager }: Workload) => findRelease(inventory.releases, manager)
+  for (const [ref, own] of Map.groupBy(workloadsOf(state, application), releaseOf)) {
+    const planned = findRelease(record.helmRevisions, own[0]?.manager)
+    if (!ref || !planned || planned.revision === ref.revision) continue
+    const isPending = own.every(
+      ({ manager, containers }) =>
+        manager?.tool === 'helm' && !manager.flux && !readsSecret(containers, application.secretName),
+    )
+    const current = isPending && (await readRelease(reader, ref))
+    const message = current && describeReleaseChange(await readRelease(reader, planned), current)
+    if (message) findings.push({ id: `changed-release:${ref.namespace}/${ref.name}`, message })
+  }
+  return findings
+}
+
+/** Empty if nothing records how the application's workloads are deployed. */
+async function checkManagers(
+  state: State,
+  user: UserState,
+  application: ApplicationState,
+  reported: ReadonlySet<string>,
+): Promise<readonly Check[]> {
+  const workloads = workloadsOf(state, application).filter(({ isHook }) => !isHook)
+  const moved = workloads.filter(({ containers }) => readsSecret(containers, application.secretName))
+  const findings: Finding[] = []
+  const notes: string[] = []
+
+  for (const release of distinct(
+    workloads.flatMap(({ manager }) => findRelease(state.inventory.releases, manager) ?? []),
+  ))
+    findings.push(...(await checkRelease(state, user, application, release, moved)))
+  for (const { manager, ...workload } of moved) {
+    if (manager?.tool !== 'helm' || findRelease(state.inventory.releases, manager)) continue
+    const message = `Helm's record of ${describeManager(manager)} was not found in a Secret, so the change to ${titleOf(workload)} may be only a patch of the live object. Check "helm get manifest" and "helm get hooks", and then accept this finding.`
+    findings.push({ id: `unread-release:${titleOf(workload)}`, message })
+  }
+  for (const workload of moved.filter(({ manager }) => manager?.tool !== 'helm')) {
+    if (await isChangeInSource(state, workload, application.secretName)) continue
+    if (workload.manager) findings.push(toLivePatchFinding(workload))
+    else
+      notes.push(
+        `The manifest that was last applied for ${titleOf(workload)} lacks the change. Update it, or the next "kubectl apply" brings the old password back.`,
+      )
+  }
+
+  const managers = distinct(moved.flatMap(({ manager }) => (manager ? describeManager(manager) : [])))
+  const unreported = findings.filter(({ id }) => !reported.has(id.replace(/^[^:]*:/, '')))
+  if (managers.length + unreported.length + notes.length === 0) return []
+  const title =
+    managers.length > 0
+      ? `The change is part of ${listOf(managers)}.`
+      : 'No Helm release or GitOps tool deploys the application.'
+  return [
+    {
+      title,
+      subject: 'clients',
+      findings: unreported.map((finding) => ({ ...finding, username: user.username })),
+      notes,
+    },
+  ]
+}
+
+function toLivePatchFinding(workload: Workload): Finding {
+  const manager = workload.manager ? describeManager(workload.manager) : 'its source'
+  const message = `The change to ${titleOf(workload)} is only a patch of the live object, which ${manager} would undo. Make it there.`
+  return { id: `live-patch:${titleOf(workload)}`, message }
+}
+
+/** The variables and files that come from the Secret. */
+const listUses = ({ containers }: Workload, secret: string): readonly string[] =>
+  containers.flatMap(({ name, inputs }) =>
+    inputs
+      .filter(({ source }) => source?.kind === 'Secret' && source.name === secret)
+      .map((input) => `${name}: ${describeInput(input)}`),
+  )
+
+/** The hooks are workloads of the inventory already. */
+async function checkRelease(
+  { reader, inventory, topology }: State,
+  user: UserState,
+  { secretName }: ApplicationState,
+  ref: Release,
+  moved: readonly Workload[],
+): Promise<readonly Finding[]> {
+  const release = await readRelease(reader, ref)
+  if (!release) return []
+  const { templates, overlay } = release.manifest
+  await inventory.data.load(
+    templates.flatMap(({ namespace, spec }) =>
+      listReferences(spec).map((object) => ({ ...object, namespace })),
+    ),
+  )
+
+  return templates.flatMap((template) => {
+    const title = titleOf(template)
+    const rendered = toWorkload(
+      template,
+      overlay(template.namespace, inventory.data.lookupIn(template.namespace)),
+    )
+    const live = moved.find((each) => titleOf(each) === title)
+    const inRelease = listUses(rendered, secretName)
+    if (live && listUses(live, secretName).some((use) => !inRelease.includes(use)))
+      return toLivePatchFinding(live)
+    const copies =
+      isAffected(user, rendered) && !topology.isServer(rendered)
+        ? findOldCopies(toSubject(rendered, topology, []), user)
+        : []
+    if (copies.length === 0) return []
+    const where = listOf(distinct(copies.map(describeCopy)))
+    const message = `In the Helm release ${ref.namespace}/${ref.name}, ${title} has the old password of ${user.username} in ${where}.`
+    return { id: `old-password:${title}`, message }
+  })
+}
+
+/** True also if nothing shows what the source has. */
+async function isChangeInSource({ reader }: State, workload: Workload, secret: string): Promise<boolean> {
+  const { kind, name, namespace, manager } = workload
+  const resource = Object.entries(WORKLOAD_KINDS).find(([each]) => each === kind)?.[1]
+  const { metadata } = (resource && (await reader.get<string>(resource, name, namespace))) || {}
+  const lastApplied = metadata?.annotations?.[LAST_APPLIED]
+  if (lastApplied?.includes(JSON.stringify(secret))) return true
+  if (!metadata || !manager || manager.tool === 'helm') return lastApplied === undefined
+  return ownsReferences(metadata, FIELD_MANAGERS[manager.tool], workload, secret)
+}
+
+/** A patch takes the fields that it changes away from the tool's field manager. */
+function ownsReferences(
+  { managedFields = [] }: V1ObjectMeta,
+  manager: string,
+  { kind, spec }: Workload,
+  secret: string,
+): boolean {
+  const podSpec = [
+    'f:spec',
+    ...(kind === 'CronJob' ? ['f:jobTemplate', 'f:spec'] : []),
+    'f:template',
+    'f:spec',
+  ]
+  const itemOf = (name: string) => `k:${JSON.stringify({ name })}`
+  const ofContainers = (['initContainers', 'containers'] as const).flatMap((list) =>
+    (spec[list] ?? []).flatMap(({ name, env = [], envFrom = [] }) => [
+      ...env
+        .filter(({ valueFrom }) => valueFrom?.secretKeyRef?.name === secret)
+        .map((variable) => [
+          `f:${list}`,
+          itemOf(name),
+          'f:env',
+          itemOf(variable.name),
+          'f:valueFrom',
+          'f:secretKeyRef',
+        ]),
+      ...(envFrom.some(({ secretRef }) => secretRef?.name === secret)
+        ? [[`f:${list}`, itemOf(name), 'f:envFrom']]
+        : []),
+    ]),
+  )
+  const ofVolumes = (spec.volumes ?? []).flatMap(({ name, secret: whole, projected }) => {
+    if (whole?.secretName === secret) return [['f:volumes', itemOf(name), 'f:secret', 'f:secretName']]
+    const isProjected = projected?.sources?.some((source) => source.secret?.name === secret)
+    return isProjected ? [['f:volumes', itemOf(name), 'f:projected', 'f:sources']] : []
+  })
+  const owned = managedFields.filter((entry) => entry.manager === manager).map(({ fieldsV1 }) => fieldsV1)
+  return [...ofContainers, ...ofVolumes].every((path) =>
+    owned.some((fields) => at(fields, ...podSpec, ...path) !== undefined),
+  )
+}

@@ -1,0 +1,30 @@
+/** Helpers for composing messages. */
+import { visible } from '../../core/text.ts'
+
+export const countOf = (count: number, noun: string): string =>
+  `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`
+
+const NAMED = 4
+
+/** "a, b and c", or the first few and how many more there are. */
+export function listOf(names: readonly string[]): string {
+  const shown = names.length > NAMED + 1 ? [...names.slice(0, NAMED), `${names.length - NAMED} more`] : names
+  return shown.length < 2 ? shown.join('') : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`
+}
+
+export const distinct = <T>(values: readonly T[]): readonly T[] => [...new Set(values)]
+
+/** Text that cannot end a line or move the cursor, in a terminal or in a file's comment. */
+export const oneLine = (text: string): string =>
+  visible(text).replace(/[\u2028\u2029\ufeff\ufffe\uffff]/g, '\ufffd')
+
+const SUMMARIZED = 3
+
+/** The first few of some clauses, and how many more there are. */
+export function summarize(clauses: readonly string[]): string {
+  const more = clauses.length - SUMMARIZED
+  return [
+    ...clauses.slice(0, SUMMARIZED),
+    ...(more > 0 ? [`and ${more.toLocaleString('en')} more`] : []),
+  ].join('; ')
+}

@@ -1,0 +1,84 @@
+/** Forwards the web UI's calls to the cluster, as the kubeconfig's user. It forwards nothing else. */
+import type { Fetch } from '../../core/deps.ts'
+import { codeOf, wasNeverSent } from '../../core/error-code.ts'
+import { DELIVERY_API } from '../../core/web-ui.ts'
+import { HEADERS, statusResponse } from '../../handlers/answer.ts'
+import type { Bindings } from '../../handlers/context.ts'
+import { KUBE_ORIGIN } from '../../k8s/send.ts'
+import type { App } from '../../node/server.ts'
+import { VERSION } from '../../version.ts'
+
+/** Without dot segments, because it starts with a letter or a digit. */
+const NAME = '[a-z0-9][-a-z0-9.]*'
+const PARAMETERS = ['limit', 'continue', 'fieldValidation']
+const RESPONSE_HEADERS = ['Retry-After', 'Warning', 'Date']
+const MAX_BODY_BYTES = 4096
+
+export function createRelay(cluster: Fetch, group: string): App {
+  const isAllowed = allowCalls(group)
+  return {
+    async fetch(request, bindings) {
+      const { pathname, searchParams } = new URL(request.url)
+      const hasKnownQuery = [...searchParams.keys()].every((name) => PARAMETERS.includes(name))
+      if (!isAllowed(request.method, pathname) || !hasKnownQuery)
+        return forbid('mintonce ui forwards only the requests that the web UI needs')
+      const body = await readBody(request, bindings)
+      if (body === undefined) return forbid(`the body is incomplete or larger than ${MAX_BODY_BYTES} bytes`)
+
+      // The browser's headers are not forwarded, because they could request impersonation.
+      const headers = {
+        Accept: 'application/json',
+        'Content-Type': 'application/json',
+        'User-Agent': `mintonce-ui/${VERSION}`,
+      }
+      const { method, signal } = request
+      const url = `${KUBE_ORIGIN}${pathname}?${searchParams}`
+      return cluster(new Request(url, { method, headers, body, signal })).then(passBack, explainSilence)
+    },
+  }
+}
+
+function allowCalls(group: string): (method: string, path: string) => boolean {
+  const api = (version: string) => `^/apis/${version.replaceAll('.', '\\.')}`
+  const reading = (version: string, resource: string) =>
+    new RegExp(`${api(version)}(/${resource}|/namespaces/${NAME}/${resource}(/${NAME})?)$`)
+  const reads = [reading(`${group}/v1alpha1`, 'credentials'), reading(DELIVERY_API, '(logins|accountsets)')]
+  const write = new RegExp(
+    `${api(`${group}/v1alpha1`)}/namespaces/${NAME}/credentials/${NAME}/(mint|revoke)$`,
+  )
+  return (method, path) =>
+    method === 'GET' ? reads.some((read) => read.test(path)) : method === 'POST' && write.test(path)
+}
+
+/** Null for a read, and undefined if the body cannot be read. */
+async function readBody({ method, signal }: Request, bindings: Bindings) {
+  return method === 'GET' ? null : bindings.readBody?.(MAX_BODY_BYTES, signal).catch(() => undefined)
+}
+
+/** Always as JSON, so that no server can have its text shown as a page of this origin. */
+function passBack({ status, headers, body }: Response): Response {
+  const kept = RESPONSE_HEADERS.filter((name) => headers.has(name)).map((name) => [name, headers.get(name)])
+  return new Response(body, {
+    status,
+    headers: { ...HEADERS, 'Content-Type': 'application/json', ...Object.fromEntries(kept) },
+  })
+}
+
+/** The failure codes tell the web UI whether the password may have changed. */
+function explainSilence(error: unknown): Response {
+  const code = codeOf(error) ?? 'no reason'
+  if (code === 'NO_CREDENTIALS')
+    return statusResponse({
+      code: 401,
+      reason: 'Unauthorized',
+      message: 'authentication to the cluster failed: see the terminal for details',
+    })
+  return statusResponse({
+    code: 502,
+    reason: 'InternalError',
+    failureCode: wasNeverSent(error) ? 'KubeUnreachable' : 'OutcomeUnknown',
+    message: `the cluster did not answer (${code})`,
+  })
+}
+
+const forbid = (message: string): Response => statusResponse({ code: 403, reason: 'Forbidden', message })

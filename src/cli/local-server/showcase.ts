@@ -1,0 +1,153 @@
+/** Prepares the sandbox for the web UI: it gives the accounts a history and simulates the operator. */
+import { createApp } from '../../app.ts'
+import { createClient } from '../../client/client.ts'
+import { type Config, readConfig } from '../../config/config.ts'
+import type { Deps } from '../../core/deps.ts'
+import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
+import { ok } from '../../core/result.ts'
+import { DELIVERY_API, type WebUiSettings } from '../../core/web-ui.ts'
+import { readPerson, readTeam } from '../../credentials/team/secrets.ts'
+import { withWebUi } from '../../handlers/web-ui.ts'
+import { createIssuerGet } from '../../k8s/node-issuer.ts'
+import type { StoredSecret } from '../../k8s/objects.ts'
+import { KUBE_ORIGIN, sendOver } from '../../k8s/send.ts'
+import { createDeps } from '../../node/command-services.ts'
+import type { App } from '../../node/server.ts'
+import { exampleMintService, exampleUsers } from '../../sandbox/example.ts'
+import { DB, quickStartObjects } from '../../sandbox/quick-start.ts'
+import type { Sandbox } from '../../sandbox/sandbox.ts'
+import {
+  AUTHORS,
+  analyst,
+  member,
+  OTHER_USERS,
+  OUTAGES,
+  OUTSIDE_EDITS,
+  PAST_WRITES,
+  SHOP,
+  showcaseObjects,
+} from '../../sandbox/showcase.ts'
+import { createServices } from '../../services.ts'
+import { openExample } from './example.ts'
+
+const SANDBOX_WEB_UI: Omit<WebUiSettings, 'group'> = {
+  namespace: SHOP,
+  caller: {
+    from: 'sandbox',
+    users: [
+      { token: 'tenant-admin', label: 'jane, who may mint' },
+      { token: 'tenant-viewer', label: 'victor, who may only read' },
+      { token: analyst.token, label: 'ana, who has only orders.ana' },
+      { token: member.token, label: 'mia, who is in the team orders.analysts' },
+      { token: 'stranger', label: 'mallory, who has no permissions' },
+    ],
+  },
+}
+
+const secretsIn = (namespace: string) => `/api/v1/namespaces/${namespace}/secrets`
+/** Long enough for a user to see the status change in the web UI. */
+const OPERATOR_PAUSE_MS = 1500
+
+/** Starts the sandbox with all examples. Returns a connection for the mint service, and a wrapper that adds the web UI. */
+export async function openShowcase(config: Config, rolesFolder: URL) {
+  const { group, audiences } = config
+  const deps = createDeps(config)
+  const sandbox = await openExample({
+    deps,
+    rolesFolder,
+    audiences,
+    moreObjects: [...quickStartObjects(), ...showcaseObjects(deps.now())],
+  })
+  for (const user of [analyst, member]) sandbox.addToken(user.token, { ...user, audiences })
+  await replayPast(sandbox, deps)
+  for (const [name, edit] of Object.entries(OUTSIDE_EDITS))
+    await patch(sandbox, `${secretsIn(SHOP)}/${name}`, edit)
+  for (const namespace of [DB, SHOP]) {
+    await playOperator(sandbox, namespace)
+    setInterval(playOperator, OPERATOR_PAUSE_MS, sandbox, namespace).unref()
+  }
+  return {
+    send: sendOver(sandbox.kube),
+    addWebUi: (app: App) => withWebUi(withDelivery(app, sandbox), { group, ...SANDBOX_WEB_UI }, deps.log),
+  }
+}
+
+/** Creates the history by sending real requests to a mint service whose clock is set back. */
+async function replayPast(sandbox: Sandbox, deps: Deps): Promise<void> {
+  const config = await readConfig({})
+  const kube = sendOver(sandbox.fetchAs(exampleMintService))
+  for (const { name, verb, by, agoMs, spec } of PAST_WRITES) {
+    const then = { ...deps, now: () => deps.now() - agoMs, log: () => undefined }
+    const services = createServices(config, {
+      deps: then,
+      kube,
+      getFor: createIssuerGet,
+      instance: 'sandbox',
+    })
+    const caller = { username: AUTHORS[by], uid: undefined, groups: [], extra: {} }
+    const app = createApp({ ...services, authenticate: async () => ok(caller) })
+    const client = createClient({ baseUrl: KUBE_ORIGIN, fetch: async (request) => app.fetch(request) })
+    const answer = await client[verb]({ namespace: SHOP, name }, spec)
+    if (!answer.ok) throw new Error(`the sandbox cannot ${verb} ${name}: ${answer.failure.message}`)
+  }
+}
+
+/** There is no database. This reports each Secret as applied, unless its server is meant to be down. */
+async function playOperator(sandbox: Sandbox, namespace: string): Promise<void> {
+  const listed = await sandbox.admin(
+    new Request(`${KUBE_ORIGIN}${secretsIn(namespace)}?labelSelector=${ACCOUNT_SET_LABEL}`),
+  )
+  const { items } = (await listed.json()) as { readonly items: readonly StoredSecret[] }
+  for (const [set, secrets] of Map.groupBy(
+    items,
+    ({ metadata }) => metadata.labels?.[ACCOUNT_SET_LABEL] ?? '',
+  )) {
+    const outage = OUTAGES.get(set)
+    const report = ({ metadata }: StoredSecret) => ({
+      credential: metadata.name.replace(/\.account$/, ''),
+      secretVersion: metadata.resourceVersion,
+      ...(outage ? { state: 'Pending', message: outage } : { state: 'Applied' }),
+    })
+    const users = secrets.filter((secret) => !readTeam(secret) && !readPerson(secret)).map(report)
+    const teams = secrets
+      .filter(readTeam)
+      .map(report)
+      .map((team) => {
+        const people = secrets.filter((secret) => readPerson(secret)?.team === team.credential)
+        return { ...team, appliedVersions: people.map(({ metadata }) => metadata.resourceVersion).join(' ') }
+      })
+    const ready = outage
+      ? { status: 'False', reason: 'Unreachable', message: outage }
+      : { status: 'True', reason: 'Applied', message: 'all users are applied' }
+    const names = OTHER_USERS.get(set)
+    const otherUsers = names && { count: names.length, names }
+    const status = {
+      observedGeneration: 1,
+      users,
+      teams,
+      otherUsers,
+      conditions: [{ type: 'Ready', ...ready }],
+    }
+    await patch(sandbox, `/apis/${DELIVERY_API}/namespaces/${namespace}/accountsets/${set}/status`, {
+      status,
+    })
+  }
+}
+
+function patch({ admin }: Sandbox, path: string, body: object): Promise<Response> {
+  const headers = { 'Content-Type': 'application/merge-patch+json' }
+  return admin(new Request(`${KUBE_ORIGIN}${path}`, { method: 'PATCH', headers, body: JSON.stringify(body) }))
+}
+
+/** The mint service does not serve Logins and AccountSets, so the sandbox answers these reads itself. */
+const withDelivery = (app: App, sandbox: Sandbox): App => ({
+  fetch(request, bindings) {
+    const isDeliveryRead =
+      request.method === 'GET' && new URL(request.url).pathname.startsWith(`/apis/${DELIVERY_API}/`)
+    const authorization = request.headers.get('Authorization')
+    const user = [...exampleUsers, analyst, member].find(({ token }) => authorization === `Bearer ${token}`)
+    return isDeliveryRead && user
+      ? sandbox.fetchAs(user)(new Request(request.url))
+      : app.fetch(request, bindings)
+  },
+})

@@ -1,0 +1,54 @@
+/** `mintonce ui`: the web UI on loopback, for the cluster and the user of a kubeconfig. */
+
+import { spawn } from 'node:child_process'
+import { platform } from 'node:os'
+import type { Fetch } from '../../core/deps.ts'
+import { visible } from '../../core/text.ts'
+import { withWebUi } from '../../handlers/web-ui.ts'
+import { createDeps } from '../../node/command-services.ts'
+import { serve } from '../../node/server.ts'
+import { originOf, whyNotListening } from './address.ts'
+import { createGate } from './gate.ts'
+import { createRelay } from './relay.ts'
+
+interface UiOptions {
+  /** The name of the kubeconfig context. `fetch` authenticates as its user. */
+  readonly context: string
+  readonly fetch: Fetch
+  /** Undefined opens all namespaces. */
+  readonly namespace: string | undefined
+  readonly group: string
+  readonly port: number
+  readonly opensBrowser: boolean
+  readonly print: (text: string) => void
+  readonly complain: (text: string) => void
+}
+
+const ADDRESS = '127.0.0.1'
+
+/** Resolves when the server listens. */
+export async function serveUi(options: UiOptions): Promise<void> {
+  const { context, fetch, namespace, group, port, print, complain } = options
+  const { log } = createDeps({ logLevel: 'warn' })
+  const settings = { group, namespace, caller: { from: 'kubeconfig', context } } as const
+  const gate = createGate(withWebUi(createRelay(fetch, group), settings, log))
+  const serving = await serve({ app: gate, group, port, address: ADDRESS, drainMs: 0, log }).catch(
+    (cause: unknown) => {
+      throw new Error(whyNotListening(cause, `${ADDRESS}:${port}`, '--port'), { cause })
+    },
+  )
+
+  const origin = originOf(serving)
+  print(`The web UI for the context ${visible(context)} is at\n\n  ${origin}${gate.uiPath}\n`)
+  print('Anyone with this URL can mint as you from this machine. Press Ctrl-C to stop.')
+  if (options.opensBrowser) openBrowser(`${origin}${gate.ticketPath}`, complain)
+}
+
+const OPENERS: Partial<Record<NodeJS.Platform, string>> = { darwin: 'open', win32: 'explorer.exe' }
+
+function openBrowser(url: string, complain: UiOptions['complain']): void {
+  const opener = OPENERS[platform()] ?? 'xdg-open'
+  spawn(opener, [url], { stdio: 'ignore', detached: true })
+    .on('error', () => complain(`cannot run ${opener}: open the URL manually`))
+    .unref()
+}

@@ -1,0 +1,4 @@
+import { ExplainedError } from '../../core/message.ts'
+
+/** The rotation cannot start or continue. The message is safe to show. */
+export class RotationError extends ExplainedError {}

@@ -1,0 +1,175 @@
+/**
+ * `mintonce rotate-admin`: changes the password of an AccountSet's admin user.
+ *
+ * 1. Take a lock in the database, and only then read the Secret.
+ * 2. Store the new password in the key `next`, or reuse the one that is already there.
+ * 3. Change the password on the connection that holds the lock, and log in with it.
+ * 4. Promote `next` to `password`.
+ *
+ * The operator tries both keys, so it can log in after a crash at any step. A compare-and-swap of the Secret could not
+ * replace the lock: a stalled run would set its password after a later rotation had finished.
+ */
+import { CallError, isConflict } from '../../controllers/runtime/call-error.ts'
+import { ExplainedError } from '../../core/message.ts'
+import { visible } from '../../core/text.ts'
+import { generatePassword } from '../../credentials/password.ts'
+import { nextKeyOf } from '../../databases/admin-secret/rotation.ts'
+import { IDLE_SECONDS } from '../../databases/connection.ts'
+import type { HostAndPort } from '../../databases/database.ts'
+import { nameOf } from '../../databases/errors.ts'
+import { SERVERS } from '../../databases/index.ts'
+import type { Format } from '../../formats/format.ts'
+import { formats } from '../../formats/index.ts'
+import { RotationError } from './error.ts'
+import { requireNoOtherWriter, warnOfPossibleWriters } from './other-writers.ts'
+import { checkReaders } from './readers.ts'
+import { waitForReplicas } from './replicas.ts'
+import { type Candidate, readNext, withNext, withNextPromoted } from './secret.ts'
+import type { Session } from './servers/session.ts'
+import type { RotateAdminServices } from './services.ts'
+import { findTarget, logIn, type Target } from './target.ts'
+
+export interface RotateAdminOptions {
+  readonly namespace: string
+  readonly name: string
+  readonly allowSuperuser: boolean
+}
+
+/** Long enough for the server to disconnect a run that has stalled. */
+const LOCK_WAIT_MS = (IDLE_SECONDS + 30) * 1000
+const LOCK_POLL_MS = 500
+
+/** Returns the exit code. */
+export async function rotateAdmin(
+  services: RotateAdminServices,
+  options: RotateAdminOptions,
+): Promise<number> {
+  try {
+    const target = await findTarget(services.cluster, options.namespace, options.name)
+    await services.withRoute(target.endpoint, target.set.spec.server, (host) =>
+      lockAndRotate(services, target, host, options),
+    )
+    return 0
+  } catch (error) {
+    if (!isExplained(error)) throw error
+    services.complain(visible(error.message))
+    return 1
+  }
+}
+
+const isExplained = (error: unknown): error is Error =>
+  error instanceof ExplainedError || error instanceof CallError
+
+async function lockAndRotate(
+  services: RotateAdminServices,
+  target: Target,
+  host: HostAndPort,
+  { allowSuperuser }: RotateAdminOptions,
+): Promise<void> {
+  const { session, accepted } = await logIn(services.openSession, target, host)
+  try {
+    const { isSuperuser, warnings } = await session.inspect()
+    if (isSuperuser && !allowSuperuser)
+      throw new RotationError(
+        `the admin user ${JSON.stringify(target.endpoint.username)} is a superuser or a cloud provider's master user. If the Secret were lost, no other user might be able to reset its password. Use a least-privilege admin user (docs/account-sets-login.md), or add --allow-superuser`,
+      )
+    await takeLock(services, session)
+    await rotate(services, target, { host, session, accepted })
+    for (const warning of warnings) services.complain(`warning: ${visible(warning)}`)
+  } finally {
+    session.close()
+  }
+}
+
+async function takeLock({ now, sleep, print }: RotateAdminServices, session: Session): Promise<void> {
+  const deadline = now() + LOCK_WAIT_MS
+  let holder = await session.tryLock()
+  if (holder !== undefined) print(`Waiting for the rotation lock, which is held by ${visible(holder)}.`)
+  while (holder !== undefined) {
+    if (now() >= deadline)
+      throw new RotationError(
+        `the rotation lock is still held by ${holder}. Terminate that connection, and run the command again`,
+      )
+    // The jitter separates two runs that keep yielding to each other.
+    await sleep(LOCK_POLL_MS * (1 + Math.random()))
+    holder = await session.tryLock()
+  }
+}
+
+interface Locked {
+  readonly host: HostAndPort
+  readonly session: Session
+  readonly accepted: Candidate
+}
+
+async function rotate(services: RotateAdminServices, target: Target, locked: Locked): Promise<void> {
+  const { cluster, now, print } = services
+  const { set, endpoint } = target
+  const { server } = set.spec
+  const { accepted } = locked
+  const { key } = accepted
+  const secretName = `Secret ${set.metadata.namespace}/${server.adminSecret}`
+
+  const before = await target.readSecret()
+  requireNoOtherWriter(before, key)
+  const reused = readNext(before, key)
+  const password = reused ?? generatePassword(services)
+  const staged = withNext(before, key, password, now())
+  const promoted = withNextPromoted(server, staged, accepted, now())
+  const followers = checkReaders(target.readers, endpoint, { before, staged, promoted, password })
+
+  const warning = warnOfPossibleWriters(before, key)
+  if (warning) services.complain(`warning: ${visible(warning)}`)
+  if (accepted.previousKey !== undefined)
+    print(
+      `The server has the earlier password from the key ${accepted.previousKey}, as it would after a restore or a failover.`,
+    )
+  const stored = reused === undefined ? await cluster.updateSecret(staged) : before
+  print(
+    reused === undefined
+      ? `Stored a new password in the key ${nextKeyOf(key)} of ${secretName}.`
+      : `Resuming an unfinished rotation with the password in the key ${nextKeyOf(key)} of ${secretName}.`,
+  )
+  try {
+    await changePassword(services, target, locked, password)
+    await waitForReplicas(services, server, {
+      ...endpoint,
+      password,
+      replicas: followers.flatMap(({ replicas }) => replicas),
+    })
+    await cluster.updateSecret(withNextPromoted(server, stored, accepted, now()))
+  } catch (error) {
+    if (!isExplained(error)) throw error
+    const cause = isConflict(error) ? `${secretName} was changed during the rotation` : error.message
+    throw new RotationError(
+      `${cause.replace(/\.$/, '')}. The operator tries both ${key} and ${nextKeyOf(key)}, so keep both keys, and run the command again to finish the rotation`,
+    )
+  }
+  print(
+    `Moved the new password to the key ${key}. It is used by AccountSet ${followers.map(({ name }) => name).join(', ')}.`,
+  )
+  services.complain(
+    `warning: any other copy of this password is now out of date, including backups of ${secretName}`,
+  )
+  for (const name of target.neighbors)
+    services.complain(
+      `warning: AccountSet ${name} uses the same server with another Secret. If it has the same admin user, it is now locked out: set its spec.server.adminSecret to ${server.adminSecret}`,
+    )
+}
+
+async function changePassword(
+  services: RotateAdminServices,
+  { endpoint }: Target,
+  { session, host }: Locked,
+  password: string,
+): Promise<void> {
+  const { engine, username } = endpoint
+  const format = formats.get(SERVERS[engine].format) as Format
+  await session.setVerifier(await format.derive({ username, password }, services))
+
+  const newSession = await services.openSession({ ...endpoint, password }, host)
+  newSession.close()
+  services.print(
+    `Changed the password of ${visible(JSON.stringify(username))} on ${nameOf(host)}, and logged in with it.`,
+  )
+}

@@ -1,0 +1,108 @@
+/** Changes the admin user's own password on MySQL and MariaDB. */
+import { fingerprint } from '../../../core/text.ts'
+import { IDLE_SECONDS, LOCK_WAIT_SECONDS } from '../../../databases/connection.ts'
+import type { Endpoint, HostAndPort } from '../../../databases/database.ts'
+import { readOnly } from '../../../databases/errors.ts'
+import { openClient, type Query } from '../../../databases/mysql/client.ts'
+import { accountOf } from '../../../databases/mysql/names.ts'
+import { RotationError } from '../error.ts'
+import { type AdminAccount, describeHolder, type LockHolder, type OpenSession } from './session.ts'
+
+/** With `wait_timeout`, a run that has stalled loses its lock. */
+const SET_UP = `SET NAMES utf8mb4, SESSION sql_mode = 'STRICT_ALL_TABLES', autocommit = 1,
+  wait_timeout = ${IDLE_SECONDS}, lock_wait_timeout = ${LOCK_WAIT_SECONDS}`
+
+/** A cloud's master user lacks SUPER, but can grant its global privileges. The least-privilege admin user cannot. */
+const SUPERUSER_GRANT =
+  /^GRANT [A-Z0-9_, ]+ ON \*\.\* .*WITH GRANT OPTION|^GRANT [A-Z0-9_, ]*\b(ALL PRIVILEGES|SUPER|SYSTEM_USER)\b[A-Z0-9_, ]* ON \*\.\* /
+
+const LOOPBACK = ['localhost', '127.0.0.1', '::1']
+
+/** On MariaDB, a role has an empty host. */
+const HOSTS =
+  'SELECT Host AS host FROM mysql.user WHERE CAST(User AS BINARY) = CAST(? AS BINARY) AND LENGTH(Host) > 0'
+
+const MARIADB_PLUGINS = `
+  SELECT JSON_EXTRACT(Priv, '$.plugin', '$.auth_or[*].plugin') AS plugins FROM mysql.global_priv
+  WHERE CONCAT(User, '@', Host) = CAST(CURRENT_USER() AS BINARY)`
+
+const LOCK_HOLDER =
+  'SELECT ID AS id, USER AS username FROM information_schema.PROCESSLIST WHERE ID = IS_USED_LOCK(?)'
+
+/** The account that the server has chosen for this connection. */
+async function readAccount(query: Query): Promise<{ readonly name: string; readonly host: string }> {
+  const [{ account = '' } = {}] = await query<{ account?: string }>('SELECT CURRENT_USER() AS account')
+  const at = account.lastIndexOf('@')
+  return { name: account.slice(0, at), host: account.slice(at + 1) }
+}
+
+/**
+ * Each host of a username is an account with its own password. A tunnel arrives from the loopback address, so it can
+ * log in to another account than the operator does. Returns a warning for the accounts that keep their password.
+ */
+async function checkAccounts(query: Query, username: string): Promise<readonly string[]> {
+  const { name, host } = await readAccount(query)
+  const hosts = (await query<{ host: string }>(HOSTS, [username])).map((row) => row.host)
+  const others = hosts.filter((each) => each !== host)
+  if (name === username && others.length === 0) return []
+  const list = others.map((each) => accountOf(username, each)).join(', ')
+  if (name === username && !LOOPBACK.includes(host) && others.every((each) => LOOPBACK.includes(each)))
+    return [`the password of ${list} does not change, because that is a separate account`]
+  const remedy = LOOPBACK.includes(host)
+    ? 'Run the command inside the cluster, for example as the CronJob'
+    : 'Use an admin user that exists at only one host'
+  throw new RotationError(
+    `this connection uses the account ${accountOf(name, host)}, but the operator may use ${list}. ${remedy}`,
+  )
+}
+
+/** MariaDB's ALTER USER replaces all of an account's authentication methods. */
+async function requireOnlyPasswords(query: Query): Promise<void> {
+  const [row] = await query<{ plugins: unknown }>(MARIADB_PLUGINS)
+  const other = String(row?.plugins ?? '')
+    .match(/\w+/g)
+    ?.find((plugin) => plugin !== 'mysql_native_password')
+  if (other === undefined) return
+  throw new RotationError(
+    `the admin user also authenticates with ${other}, which a new password would remove. Use an admin user that has only mysql_native_password`,
+  )
+}
+
+async function inspect(query: Query, endpoint: Endpoint, host: HostAndPort): Promise<AdminAccount> {
+  // The admin user's privileges would allow the change on a read-only replica.
+  if ((await query("SELECT 1 FROM DUAL WHERE CONCAT(@@global.read_only) NOT IN ('0', 'OFF')")).length > 0)
+    throw readOnly(host, 'Set server.host to the primary.')
+  const warnings = await checkAccounts(query, endpoint.username)
+  if (endpoint.engine === 'mariadb') await requireOnlyPasswords(query)
+  const grants = (await query<object>('SHOW GRANTS')).map((row) => String(Object.values(row)[0]))
+  return { isSuperuser: grants.some((grant) => SUPERUSER_GRANT.test(grant)), warnings }
+}
+
+/** Both statements also remove a second password. On MariaDB, `ALTER USER CURRENT_USER()` would change nothing. */
+const toStatement = (engine: Endpoint['engine'], account: string, verifier: string): string =>
+  engine === 'mariadb'
+    ? `ALTER USER ${account} IDENTIFIED VIA mysql_native_password USING '${verifier}'`
+    : `ALTER USER ${account} IDENTIFIED WITH caching_sha2_password AS ${verifier}, ${account} DISCARD OLD PASSWORD`
+
+export const openMysqlSession: OpenSession = async (endpoint, host) => {
+  const { query, close } = await openClient(endpoint, host)
+  await query(SET_UP).catch((error: unknown) => {
+    close()
+    throw error
+  })
+  const lockName = `mintonce.admin.${fingerprint(endpoint.username)}`
+  return {
+    inspect: () => inspect(query, endpoint, host),
+    async tryLock() {
+      const [row] = await query<{ isTaken: number }>('SELECT GET_LOCK(?, 0) AS isTaken', [lockName])
+      if (row?.isTaken === 1) return undefined
+      const [holder] = await query<LockHolder>(LOCK_HOLDER, [lockName])
+      return describeHolder(holder)
+    },
+    async setVerifier(verifier) {
+      const { name, host } = await readAccount(query)
+      await query(toStatement(endpoint.engine, accountOf(name, host), verifier), [], [verifier])
+    },
+    close,
+  }
+}

@@ -1,0 +1,30 @@
+import type { Endpoint, HostAndPort } from '../../../databases/database.ts'
+
+export interface AdminAccount {
+  /** It is a superuser or a cloud provider's master user, whose password no other user may be able to reset. */
+  readonly isSuperuser: boolean
+  readonly warnings: readonly string[]
+}
+
+/**
+ * One connection as the admin user. It never reconnects: the lock belongs to the connection, so a run that has lost
+ * the lock can no longer change the password.
+ */
+export interface Session {
+  /** Rejects if the password cannot be changed safely through this connection. */
+  readonly inspect: () => Promise<AdminAccount>
+  /** Resolves to undefined if it took the lock, and otherwise to a description of the holder. */
+  readonly tryLock: () => Promise<string | undefined>
+  readonly setVerifier: (verifier: string) => Promise<void>
+  readonly close: () => void
+}
+
+export type OpenSession = (endpoint: Endpoint, host: HostAndPort) => Promise<Session>
+
+export interface LockHolder {
+  readonly id: number
+  readonly username: string
+}
+
+export const describeHolder = (holder: LockHolder | undefined): string =>
+  holder ? `connection ${holder.id} of the user ${JSON.stringify(holder.username)}` : 'another connection'

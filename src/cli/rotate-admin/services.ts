@@ -1,0 +1,20 @@
+/** The process dependencies of `mintonce rotate-admin`. */
+import type { Deps } from '../../core/deps.ts'
+import type { Endpoint, HostAndPort } from '../../databases/database.ts'
+import type { ServerSpec } from '../../k8s/crds/account-set.ts'
+import type { Cluster } from './cluster.ts'
+import type { OpenSession } from './servers/session.ts'
+
+export interface RotateAdminServices extends Pick<Deps, 'now' | 'randomBytes'> {
+  readonly cluster: Cluster
+  /** Runs `work` with the address at which this machine reaches the endpoint, which may be that of a tunnel. */
+  readonly withRoute: (
+    endpoint: Endpoint,
+    server: ServerSpec,
+    work: (host: HostAndPort) => Promise<void>,
+  ) => Promise<void>
+  readonly openSession: OpenSession
+  readonly print: (line: string) => void
+  readonly complain: (line: string) => void
+  readonly sleep: (milliseconds: number) => Promise<void>
+}

@@ -1,0 +1,81 @@
+/**
+ * Guards a Login whose Secret is the admin Secret of an AccountSet. A rotation replaces the password that the operator
+ * connects with. Unless something else applies it to the database, the old password keeps working and the operator is
+ * locked out.
+ */
+import type { Credential } from '../../client/client.ts'
+import { within } from '../../controllers/logins/reconcile/services.ts'
+import { CallError } from '../../controllers/runtime/call-error.ts'
+import { accountNames, fullName, type Login, secretOf } from '../../k8s/crds/login.ts'
+import { isApplied, isUnapplied } from '../../kubectl/wait.ts'
+import type { RotateServices } from './services.ts'
+
+const PROCEDURE = '"If a Login delivers the admin Secret" in docs/leak.md'
+
+/** Returns false, after printing the reason, if the Login must not be rotated. */
+export async function checkAdminSecret(services: RotateServices, login: Login): Promise<boolean> {
+  const { logins, complain } = services
+  const secret = secretOf(login)
+  const accountSets = await logins.findAccountSetsUsing(secret).catch((error: unknown) => {
+    if (error instanceof CallError) return error
+    throw error
+  })
+  if (accountSets instanceof CallError) return checkWithoutAccountSets(services, login, accountSets)
+  if (accountSets.length === 0) return true
+
+  const role = `Secret ${fullName(secret)} is the admin Secret of AccountSet ${accountSets.join(', ')}`
+  // An AccountSet cannot apply a new password for its own admin user once its Secret has that password.
+  const isCircular = ({ metadata, spec }: Credential) =>
+    metadata.namespace === secret.namespace && accountSets.includes(spec.accountSet ?? '')
+  const accounts = await readAccounts(services, login)
+  const hasApplier = accounts.some((account) => hasReportingEngine(account) || isSetAtEachStart(account))
+  if (hasApplier && !accounts.some(isCircular)) {
+    complain(`warning: ${role}. After a leak, also follow ${PROCEDURE}`)
+    return true
+  }
+  complain(
+    `nothing was changed: ${role}, and nothing is known to apply a new password to the database. The old password would keep working, and the operator would be locked out`,
+  )
+  complain(
+    `follow ${PROCEDURE}. If the server sets the password from this Secret at every start, add --force instead`,
+  )
+  return false
+}
+
+/** Rotating a Login does not require permission to list AccountSets, so a denied list only causes a warning. */
+async function checkWithoutAccountSets(
+  services: RotateServices,
+  login: Login,
+  error: CallError,
+): Promise<boolean> {
+  const accounts = await readAccounts(services, login)
+  if (accounts.some(hasReportingEngine)) return true
+  const doubt = `cannot check whether Secret ${fullName(secretOf(login))} is an AccountSet's admin Secret`
+  if (error.status !== 403) {
+    services.complain(`nothing was changed: ${doubt}: ${error.message}. Try again, or add --force`)
+    return false
+  }
+  // The owner of an application often cannot read its accounts either, and has no use for this warning.
+  if (accounts.length > 0)
+    services.complain(
+      `warning: ${doubt} without permission to list accountsets. If it is, follow ${PROCEDURE}`,
+    )
+  return true
+}
+
+const hasReportingEngine = (account: Credential): boolean => isApplied(account) || isUnapplied(account)
+
+/**
+ * In the released `examples/account-sets/postgresql`, the server sets this user's password whenever it starts. The
+ * account in `examples/quick-start` has the same name, but no address.
+ */
+const isSetAtEachStart = ({ metadata, spec }: Credential): boolean =>
+  metadata.name === 'orders-admin' && spec.user === 'mintonce' && spec.address !== undefined
+
+/** Omits the accounts that cannot be read. */
+async function readAccounts({ mintonce }: RotateServices, login: Login): Promise<readonly Credential[]> {
+  const answers = await Promise.all(
+    accountNames(login).map((name) => within((signal) => mintonce.get(name, { signal }))),
+  )
+  return answers.flatMap((answer) => (answer.ok ? [answer.value] : []))
+}

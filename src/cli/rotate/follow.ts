@@ -1,0 +1,96 @@
+/** `--wait` and `--leaked`: prints each step until the rotation is complete and every revocation has a result. */
+import { CallError } from '../../controllers/runtime/call-error.ts'
+import { fullName, type Login } from '../../k8s/crds/login.ts'
+import { judgeProgress, type Progress } from './progress.ts'
+import { judgeRevoke, type Revoke, type Verdict } from './revokes.ts'
+import { EXIT, type RotateServices } from './services.ts'
+
+const PAUSE_MS = 500
+/** A running Login controller has usually written the status by then. */
+const SILENCE_MS = 15_000
+const NO_CONTROLLER =
+  'the Login controller has not reported on the request yet. If this persists, run: mintonce doctor'
+
+type Verdicts = Map<Revoke, Verdict>
+
+/** Returns the exit code. */
+export async function follow(
+  services: RotateServices,
+  requested: Login,
+  revokes: readonly Revoke[],
+  timeoutMs: number,
+): Promise<number> {
+  const startedAt = services.now()
+  const verdicts: Verdicts = new Map()
+  let progress: Progress = { is: 'unseen' }
+  let lastStep: string | undefined
+
+  for (;;) {
+    await updateVerdicts(services, revokes, verdicts)
+    if (!hasEnded(progress)) progress = await readProgress(services, requested)
+    const elapsedMs = services.now() - startedAt
+
+    const isSilent = lastStep === undefined && elapsedMs >= SILENCE_MS
+    const step = progress.is === 'unseen' ? (isSilent ? NO_CONTROLLER : undefined) : progress.step
+    if (step !== undefined && step !== lastStep) services.print(step)
+    lastStep = step ?? lastStep
+
+    const isPending = [...verdicts.values()].some(({ is }) => is === 'pending' || is === 'unchecked')
+    const isOver = hasEnded(progress) && !isPending
+    if (isOver || elapsedMs >= timeoutMs) return conclude(services, requested, progress, verdicts)
+    await services.sleep(PAUSE_MS)
+  }
+}
+
+const hasEnded = ({ is }: Progress): boolean => is === 'finished' || is === 'stopped'
+
+/** Checks each revocation that has not been applied yet and prints any changes. */
+async function updateVerdicts(services: RotateServices, revokes: readonly Revoke[], verdicts: Verdicts) {
+  for (const revoke of revokes) {
+    const before = verdicts.get(revoke)
+    if (before?.is === 'applied') continue
+    const verdict = await judgeRevoke(services, revoke)
+    verdicts.set(revoke, verdict)
+    // At the first poll, most revocations are still pending.
+    const isNews = before ? verdict.text !== before.text : verdict.is !== 'pending'
+    if (isNews) services.print(`${fullName(revoke.account)}: ${verdict.text}`)
+  }
+}
+
+/** Keeps waiting during an API server outage, because the rotation continues. */
+async function readProgress({ logins }: RotateServices, requested: Login): Promise<Progress> {
+  try {
+    return judgeProgress(requested, await logins.get(requested.metadata))
+  } catch (error) {
+    if (!(error instanceof CallError)) throw error
+    const isLasting = error.status === 403 || error.status === 404
+    return isLasting ? { is: 'stopped', why: error.message } : { is: 'running', step: error.message }
+  }
+}
+
+function conclude(
+  { complain }: RotateServices,
+  { metadata }: Login,
+  progress: Progress,
+  verdicts: Verdicts,
+): number {
+  const seeStatus = `see "kubectl get logins -o wide -n ${metadata.namespace}"`
+  if (progress.is === 'stopped') complain(progress.why)
+  else if (progress.is === 'unseen') complain(`timed out: ${NO_CONTROLLER}`)
+  else if (progress.is === 'running')
+    complain(`timed out. The rotation continues in the background: ${seeStatus}`)
+
+  const open = [...verdicts].filter(([, { is }]) => is !== 'applied')
+  for (const [{ account }, { text }] of open)
+    complain(`the old password of ${fullName(account)} may still work: ${text}`)
+  const hasFailedRevoke = open.some(([, { is }]) => is !== 'unconfirmed')
+  // Locking a user whose only problem is a replica would take the application down again.
+  if (open.some(([, { is }]) => is === 'pending' || is === 'failed'))
+    complain('to lock a user manually, follow "During an outage" in docs/leak.md')
+  else if (hasFailedRevoke) complain('for the next steps, see "Unavailable replicas" in docs/leak.md')
+  if (verdicts.size > 0 && progress.hasDelivered === false)
+    complain(`no new password has been delivered, so the application may be locked out: ${seeStatus}`)
+
+  if (progress.is !== 'finished' || hasFailedRevoke) return EXIT.failed
+  return open.length > 0 ? EXIT.unconfirmed : EXIT.done
+}

@@ -1,0 +1,55 @@
+/**
+ * Decides whether `--leaked` may revoke an account. Being listed in a Login is not enough, because a Login can list any
+ * name.
+ */
+import type { Credential } from '../../client/client.ts'
+import { CallError } from '../../controllers/runtime/call-error.ts'
+import { fullName, type Login, type Name } from '../../k8s/crds/login.ts'
+import type { RotateServices } from './services.ts'
+
+/**
+ * - `owned`: the account names the Login, or still has a password that the Login delivered.
+ * - `revoked`: the Login delivered an earlier password, and the account has been revoked since.
+ * - `disputed`: the Login reports the current password, but it may belong to the Login that the account names.
+ * - `foreign`: none of these.
+ */
+export type Ownership = 'owned' | 'revoked' | 'disputed' | 'foreign'
+
+/** The active one comes first. */
+export const recordedPasswords = ({ status }: Login) =>
+  [status?.active ?? [], status?.retiring ?? [], status?.delivering ?? []].flat()
+
+export const recordedIds = (login: Login, account: Name): readonly string[] =>
+  recordedPasswords(login)
+    .filter((password) => fullName(password) === fullName(account))
+    .map(({ id }) => id)
+
+export async function findOwnership(
+  services: RotateServices,
+  login: Login,
+  account: Credential,
+): Promise<Ownership> {
+  const { metadata, spec, status } = account
+  if (spec.deliverTo === fullName(login.metadata)) return 'owned'
+  // With `mintonce deliver --consent rbac`, accounts name no Login, so the status is the only evidence.
+  const ids = recordedIds(login, metadata)
+  const { origin, id } = status.password
+  if (origin === 'Revoked' && ids.length > 0) return 'revoked'
+  if (id === undefined || !ids.includes(id)) return 'foreign'
+  return (await mayBelongToNamedLogin(services, account)) ? 'disputed' : 'owned'
+}
+
+/** A Login's status repeats an annotation on its Secret, which anyone who can edit that Secret can forge. */
+async function mayBelongToNamedLogin(
+  { logins }: RotateServices,
+  { metadata, spec, status }: Credential,
+): Promise<boolean> {
+  const [namespace, name] = spec.deliverTo?.split('/') ?? []
+  if (!namespace || !name) return false
+  try {
+    return recordedIds(await logins.get({ namespace, name }), metadata).includes(status.password.id ?? '')
+  } catch (error) {
+    if (!(error instanceof CallError)) throw error
+    return error.status !== 404
+  }
+}

@@ -1,0 +1,57 @@
+/** Determines the progress of a rotation request from the Login status. */
+import { findCondition, type Login, readyCondition, rotationRequest } from '../../k8s/crds/login.ts'
+
+type Stage =
+  /** The status is from before the request, or from before a later change of the Login. */
+  | { readonly is: 'unseen' }
+  | { readonly is: 'running' | 'finished'; readonly step: string }
+  | { readonly is: 'stopped'; readonly step?: string; readonly why: string }
+
+export type Progress = Stage & {
+  /** Whether the Login has delivered a password since the request. Undefined if it could not be read. */
+  readonly hasDelivered?: boolean
+}
+
+/** `requested` is the Login as the request has left it. */
+export const judgeProgress = (requested: Login, current: Login): Progress => ({
+  ...findStage(requested, current),
+  hasDelivered: hasNewPassword(requested, current),
+})
+
+function findStage(requested: Login, current: Login): Stage {
+  if (current.metadata.uid !== requested.metadata.uid)
+    return { is: 'stopped', why: 'the Login was deleted and created again. Run this command again' }
+  const ready = readyCondition(current)
+  if (ready?.observedGeneration !== current.metadata.generation) return { is: 'unseen' }
+
+  const step = `${ready.reason}: ${ready.message}`
+  // The Login controller reports an invalid schedule only after it has served every request.
+  const isAtRest = ready.status === 'True' || ready.reason === 'Invalid'
+  if (isAtRest && hasNewPassword(requested, current)) return { is: 'finished', step }
+  const isStalled = findCondition(current, 'Stalled')?.status === 'True'
+  if (!isAtRest && !isStalled) return { is: 'running', step }
+
+  if (!hasSameRequest(requested, current)) return { is: 'stopped', step, why: REPLACED }
+  if (isAtRest) return { is: 'stopped', step, why: 'the rotation was given up, and the password is the same' }
+  if (ready.reason === 'Revoked') return { is: 'stopped', step, why: REVOKED }
+  return { is: 'stopped', step, why: BLOCKED }
+}
+
+const REPLACED =
+  'something has changed spec.rotation.request before the rotation finished. If a GitOps tool applies this Login, commit a new value there'
+const REVOKED = 'somebody has revoked the password meanwhile. To deliver a new one, run this command again'
+const BLOCKED =
+  'the Login requires manual intervention: see its last message. The rotation resumes automatically once the problem is fixed'
+
+const hasSameRequest = (requested: Login, current: Login): boolean =>
+  rotationRequest(current) === rotationRequest(requested)
+
+/** A later request counts too, because its rotation also comes after this one. */
+function hasNewPassword(requested: Login, current: Login): boolean {
+  const { active, delivering = [] } = requested.status ?? {}
+  const id = current.status?.active?.id
+  if (id === undefined || id === active?.id) return false
+  // Such a password may have reached the Secret before the request. The Login controller then rotates again, if it still sees the request.
+  const wasUnderWay = delivering.some((password) => password.id === id)
+  return !wasUnderWay || hasSameRequest(requested, current)
+}

@@ -1,0 +1,95 @@
+/** The steps of `mintonce rotate`: read the Login, revoke its accounts after a leak, request a rotation, and follow it. */
+import { CallError } from '../../controllers/runtime/call-error.ts'
+import { own } from '../../core/json.ts'
+import { fullName, type Login, type Name } from '../../k8s/crds/login.ts'
+import { checkAdminSecret } from './admin-secret.ts'
+import { follow } from './follow.ts'
+import { FIELD_MANAGER, type StoredLogin } from './login-api.ts'
+import { type Revokes, revokeAccounts } from './revokes.ts'
+import { EXIT, type RotateServices } from './services.ts'
+
+export interface RotateOptions {
+  readonly isLeaked: boolean
+  /** Skips the check for an admin Secret. */
+  readonly force: boolean
+  /** Set for `--wait` and for `--leaked`. */
+  readonly timeoutMs: number | undefined
+}
+
+const NO_REVOKES: Revokes = { stored: [], failed: [] }
+
+/** Returns the exit code. */
+export async function rotate(services: RotateServices, name: Name, options: RotateOptions): Promise<number> {
+  const { isLeaked, force, timeoutMs } = options
+  const login = await readLogin(services, name, options)
+  if (!login) return EXIT.failed
+  if (!force && !(await checkAdminSecret(services, login))) return EXIT.failed
+
+  // Revoke first: after a revocation, the Login controller does not deliver a password until the request changes.
+  const { stored, failed } = isLeaked ? await revokeAccounts(services, login) : NO_REVOKES
+  // It does not wait for the engine, so that an interrupted command still gets the application a new password.
+  const needsRotation = !isLeaked || stored.length > 0
+  const requested = needsRotation ? await requestRotation(services, login, options) : undefined
+
+  if (failed.length > 0) {
+    const passwords = `the passwords of ${failed.map(fullName).join(' and ')} may still work`
+    services.complain(`${passwords}. Run this command again, or follow "During an outage" in docs/leak.md`)
+    return EXIT.failed
+  }
+  if (!needsRotation) services.complain('nothing was revoked, because no account belongs to the Login')
+  if (!requested) return EXIT.failed
+  return timeoutMs === undefined ? EXIT.done : follow(services, requested, stored, timeoutMs)
+}
+
+async function readLogin({ logins, complain }: RotateServices, name: Name, { isLeaked }: RotateOptions) {
+  try {
+    return await logins.get(name)
+  } catch (error) {
+    if (!(error instanceof CallError)) throw error
+    complain(`${error.message}. ${advise(error, 'get')}`)
+    if (isLeaked) complain('nothing was revoked. See docs/leak.md for other ways to revoke a password')
+    return undefined
+  }
+}
+
+async function requestRotation(
+  { logins, newRequest, print, complain }: RotateServices,
+  login: StoredLogin,
+  { isLeaked }: RotateOptions,
+): Promise<Login | undefined> {
+  const { namespace, name } = login.metadata
+  try {
+    const requested = await logins.setRequest(login.metadata, newRequest())
+    print(`asked Login ${namespace}/${name} for a rotation`)
+    const applier = findApplier(login)
+    if (applier)
+      complain(
+        `warning: ${applier} has set spec.rotation.request. If it sets the old value again, the Login rotates once more. To avoid that, remove the field from your manifest`,
+      )
+    return requested
+  } catch (error) {
+    if (!(error instanceof CallError)) throw error
+    complain(`${error.message}. ${advise(error, 'patch')}`)
+    if (isLeaked)
+      complain(`the application has no password until somebody runs: mintonce rotate ${name} -n ${namespace}`)
+    return undefined
+  }
+}
+
+function advise({ status }: CallError, verb: string): string {
+  if (status === 404) return 'Check the name and -n: "kubectl get logins -A" lists all Logins'
+  if (status === 403)
+    return `You need permission to ${verb} logins in that namespace, which the "edit" role grants`
+  return 'Check that kubectl works with this cluster, and try again'
+}
+
+/** These change a field once, and have no manifest that could bring the old value back. */
+const MANUAL_FIELD_MANAGERS = [FIELD_MANAGER, 'kubectl-patch', 'kubectl-edit']
+
+/** The tool, such as Flux or Helm, whose manifest has `spec.rotation.request`. */
+function findApplier({ metadata }: StoredLogin): string | undefined {
+  const ownsRequest = (fields: unknown) =>
+    own(own(own(fields, 'f:spec'), 'f:rotation'), 'f:request') !== undefined
+  const owners = (metadata.managedFields ?? []).filter(({ fieldsV1 }) => ownsRequest(fieldsV1))
+  return owners.map(({ manager }) => manager).find((manager) => !MANUAL_FIELD_MANAGERS.includes(manager))
+}

@@ -1,0 +1,46 @@
+/** Connects a command to a cluster, through a kubeconfig or as the pod's ServiceAccount. */
+import type { Config } from '../../../config/config.ts'
+import type { ExecWay } from '../../../k8s/node-exec.ts'
+import { readText } from '../../../k8s/node-files.ts'
+import { inClusterSend, parseTokenFile } from '../../../k8s/node-in-cluster.ts'
+import { openKubeconfig } from '../../../k8s/node-kubeconfig.ts'
+import type { Send } from '../../../k8s/send.ts'
+
+/** Selects a cluster. Undefined fields take kubectl's defaults. */
+export interface ClusterOptions {
+  readonly path: string | undefined
+  readonly context: string | undefined
+}
+
+/**
+ * Opens a kubeconfig and prints the cause of any authentication failure, because a failed call carries only an error
+ * code.
+ */
+export const openCluster = (cluster: ClusterOptions & { readonly idleMs?: number }) =>
+  openKubeconfig({ ...cluster, onLoginFailure: (message) => process.stderr.write(`mintonce: ${message}\n`) })
+
+/** Connects with a kubeconfig, or else with the pod's ServiceAccount. */
+export async function connect(config: Config, cluster: ClusterOptions | undefined): Promise<Send> {
+  if (cluster !== undefined) return (await openCluster(cluster)).send
+  const { kubeUrl: url, kubeCaFile: caFile, kubeTokenFile: tokenFile } = config
+  return inClusterSend({ url, caFile, tokenFile, now: () => Date.now() })
+}
+
+type Settings = Pick<Config, 'kubeUrl' | 'kubeCaFile' | 'kubeTokenFile'>
+
+/** Like `reach`, but for WebSockets. Credentials are read for each connection. */
+export async function connectForExec(
+  config: Settings,
+  cluster: ClusterOptions | undefined,
+): Promise<ExecWay> {
+  if (cluster !== undefined) return openCluster(cluster)
+  const { kubeUrl: server, kubeCaFile, kubeTokenFile } = config
+  return {
+    server,
+    credentials: async () => {
+      const token = parseTokenFile(await readText(kubeTokenFile))
+      const tls = server.startsWith('https:') ? { ca: await readText(kubeCaFile) } : {}
+      return { headers: { authorization: [`Bearer ${token}`] }, tls }
+    },
+  }
+}

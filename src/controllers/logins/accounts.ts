@@ -1,0 +1,136 @@
+/** The Login controller's view of the Credentials that a Login uses. */
+import type { Condition, Credential, Preconditions } from '../../client/client.ts'
+import { type ClientTls, toClientTls } from '../../core/client-tls.ts'
+import { accountNames, fullName, type Login, type Name } from '../../k8s/crds/login.ts'
+import { findAddressProblem } from './secret/placeholders.ts'
+import type { PasswordRef } from './secret/secret.ts'
+import { type State, state } from './status.ts'
+
+export interface LoginAccount extends PasswordRef {
+  readonly username: string
+  /** Undefined on a platform, or if the mint service is too old to report it. */
+  readonly format?: string | undefined
+  readonly inFile?: boolean | undefined
+  readonly address?: string | undefined
+  readonly tls?: ClientTls | undefined
+  readonly accountSet?: string | undefined
+  readonly sessions?: Credential['status']['sessions']
+  readonly origin: string
+  readonly history: Credential['status']['history']
+  readonly applied: Omit<Condition, 'type'>
+  /** Sent as preconditions when minting or revoking, so the request fails if the account has changed since the plan. */
+  readonly preconditions: Preconditions
+  /** The Login that its Secret names. Empty if there is none. */
+  readonly deliverTo: string
+  readonly consents: boolean
+  /** False for an account that only the record names. */
+  readonly isListed: boolean
+}
+
+/** By full name. An account that does not exist is left out. */
+export type Accounts = ReadonlyMap<string, LoginAccount>
+
+/** What proves that an account may be delivered: its annotation, or the Login controller's RBAC permissions. */
+export type ConsentProof = 'annotation' | 'rbac'
+
+const NOT_REPORTED = {
+  status: 'Unknown',
+  reason: 'NotReported',
+  message: 'mintonce does not report it',
+} as const
+
+export function toAccount(
+  { metadata, spec, status }: Credential,
+  login: Login,
+  consent: ConsentProof,
+): LoginAccount {
+  const { namespace, name, uid, resourceVersion } = metadata
+  const { deliverTo = '', user: username, format, inFile, address, accountSet } = spec
+  const namesThisLogin = deliverTo === fullName(login.metadata)
+  const isLeftToRbac = deliverTo === '' && consent === 'rbac'
+  return {
+    namespace,
+    name,
+    id: status.password.id ?? '',
+    username,
+    format,
+    inFile,
+    address,
+    tls: toClientTls(spec.tls),
+    accountSet,
+    sessions: status.sessions,
+    // A user that an AccountSet has adopted is in use, like one whose password was set manually.
+    origin: status.password.setElsewhere ? 'Migrated' : status.password.origin,
+    history: status.history,
+    applied: status.conditions?.find(({ type }) => type === 'Applied') ?? NOT_REPORTED,
+    preconditions: { uid, resourceVersion },
+    deliverTo,
+    consents: namesThisLogin || isLeftToRbac,
+    isListed: isListed(login, metadata),
+  }
+}
+
+export const isListed = (login: Login, name: Name): boolean =>
+  accountNames(login).some((listed) => fullName(listed) === fullName(name))
+
+/**
+ * Stands in for a recorded account that is gone, unreadable or does not name the Login. Its password may still work.
+ * The record could be forged, so nothing about the real account may show.
+ */
+export const outOfReach = (password: PasswordRef): LoginAccount => ({
+  namespace: password.namespace,
+  name: password.name,
+  id: password.id,
+  username: '',
+  origin: 'Unknown',
+  history: [],
+  applied: NOT_REPORTED,
+  preconditions: {},
+  deliverTo: '',
+  consents: false,
+  isListed: false,
+})
+
+export const toPasswordRef = ({ namespace, name, id }: LoginAccount): PasswordRef => ({ namespace, name, id })
+
+/** Whether somebody may know its password. */
+export const hasLivePassword = ({ origin }: LoginAccount): boolean =>
+  origin !== 'NotIssued' && origin !== 'Revoked'
+
+/** The engine reports an error for what the account stores. */
+export const isRejectedByEngine = ({ applied }: LoginAccount): boolean => applied.reason === 'Failed'
+
+/** Whether the account still accepts this password. */
+export const holds = (account: LoginAccount | undefined, password: PasswordRef): account is LoginAccount =>
+  account !== undefined &&
+  hasLivePassword(account) &&
+  fullName(account) === fullName(password) &&
+  account.id === password.id
+
+/**
+ * A missing account and one without consent get the same message, because the author of the Login may not be permitted
+ * to know which it is.
+ */
+export function findAccountProblem(login: Login, accounts: Accounts): State | undefined {
+  const wrong = accountNames(login).find((name) => !accounts.get(fullName(name))?.consents)
+  if (!wrong) return findMissingAddress(login, accounts)
+  const annotation = `credentials.cozystack.io/deliver-to: ${fullName(login.metadata)}`
+  const message = `Credential ${fullName(wrong)} does not exist, or does not name this Login: check the names and the namespace in spec.credentials. The Secret ${wrong.name}.account must declare an account, and have the annotation "${annotation}". In an AccountSet, list the account with deliverTo`
+  return state('WaitingForAccount', message, { waitingFor: `credential/${wrong.name}` })
+}
+
+/** An AccountSet may write the address later, so this is a wait. */
+function findMissingAddress(login: Login, accounts: Accounts): State | undefined {
+  for (const account of listedAccounts(login, accounts)) {
+    const problem = findAddressProblem(login.spec.secret?.data ?? {}, fullName(account), account.address)
+    if (problem) return state('WaitingForAccount', problem, { waitingFor: `credential/${account.name}` })
+  }
+  return undefined
+}
+
+/** The accounts in the spec that exist and name the Login, in the spec's order. */
+export const listedAccounts = (login: Login, accounts: Accounts): readonly LoginAccount[] =>
+  accountNames(login).flatMap((name) => {
+    const account = accounts.get(fullName(name))
+    return account?.consents ? account : []
+  })

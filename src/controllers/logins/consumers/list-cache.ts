@@ -1,0 +1,98 @@
+/**
+ * Caches the latest lists of each namespace. Listing a large namespace takes seconds, so watches keep its lists up to
+ * date for as long as reconciliations use them.
+ */
+import type { Fetch } from '../../../core/deps.ts'
+import type { Json } from '../../../core/json.ts'
+import { releasable } from '../../../core/time-limit.ts'
+import type { Name } from '../../../k8s/crds/login.ts'
+import { isRolloutPod } from './argo-rollouts.ts'
+import type { Consumer } from './consumers.ts'
+import type { Survey } from './survey.ts'
+import { watchConsumers } from './watches.ts'
+
+/** Longer than any caller's `maxAgeMs`, and than the interval between two reconciliations during a rotation. */
+const CACHE_TTL_MS = 40_000
+/** About 250 pods and workloads. */
+const LARGE_LISTS_BYTES = 1_000_000
+/** Each one takes up to six connections. */
+const MAX_WATCHED_NAMESPACES = 8
+
+/** One round of lists in one namespace. */
+export interface Round {
+  readonly survey: Survey
+  /** By kind: the resourceVersion that the survey has reached. */
+  readonly versions: Map<string, string>
+  readonly done: Promise<void>
+  begunAt?: number
+}
+
+interface CacheEntry {
+  readonly round: Round
+  expiry?: NodeJS.Timeout
+  /** Set while watches keep the survey up to date. */
+  stopWatching?: () => void
+}
+
+export interface WatchedConsumers {
+  readonly consumers: readonly Consumer[]
+  /** The pods are as they were at this resourceVersion, or later. */
+  readonly podsVersion: string
+}
+
+/** `signal` stops the watches. Without it, nothing is watched. `onGrowth` runs when a watch has added a consumer. */
+export function createListCache(fetch: Fetch, signal: AbortSignal | undefined, onGrowth: () => void) {
+  /** By namespace, the oldest first. */
+  const all = new Map<string, CacheEntry>()
+
+  function forget(namespace: string): void {
+    const entry = all.get(namespace)
+    all.delete(namespace)
+    clearTimeout(entry?.expiry)
+    entry?.stopWatching?.()
+  }
+
+  function keepLonger(namespace: string, entry: CacheEntry): void {
+    clearTimeout(entry.expiry)
+    entry.expiry = setTimeout(forget, CACHE_TTL_MS, namespace).unref()
+  }
+
+  async function watch(namespace: string, entry: CacheEntry): Promise<void> {
+    const watched = [...all.values()].filter(({ stopWatching }) => stopWatching)
+    if (!signal || watched.length >= MAX_WATCHED_NAMESPACES) return
+    const { survey, versions } = entry.round
+    function onChange(kind: string, object: Json, isDeleted: boolean): void {
+      if (isDeleted) survey.remove(kind, object)
+      else survey.put(kind, object, onGrowth)
+    }
+    const watching = releasable(signal)
+    entry.stopWatching = watching.release
+    await watchConsumers(fetch, { namespace, versions, signal: watching.signal, onChange })
+    watching.release()
+    delete entry.stopWatching
+  }
+
+  return {
+    add(namespace: string, round: Round, bytesRead: number): void {
+      const entry = { round }
+      all.set(namespace, entry)
+      keepLonger(namespace, entry)
+      if (bytesRead > LARGE_LISTS_BYTES) void watch(namespace, entry)
+    },
+    forget,
+    get: (namespace: string): Round | undefined => all.get(namespace)?.round,
+    namespaces: () => all.keys(),
+    rounds: (): readonly Round[] => [...all.values()].map(({ round }) => round),
+
+    async findWatched({ namespace, name }: Name): Promise<WatchedConsumers | undefined> {
+      const entry = all.get(namespace)
+      if (!entry?.stopWatching) return undefined
+      keepLonger(namespace, entry)
+      const podsVersion = entry.round.versions.get('Pod') ?? ''
+      const consumers = await entry.round.survey.consumersOf(name)
+      // Only a new list shows whether the CRD or the permission for Rollouts has been added since.
+      if (!entry.round.versions.has('Rollout') && consumers?.some(isRolloutPod)) return undefined
+      return consumers && { consumers, podsVersion }
+    },
+  }
+}

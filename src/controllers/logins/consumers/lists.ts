@@ -1,0 +1,118 @@
+/**
+ * Finds the consumers of a Login's Secret. The Logins of a namespace share its lists, and all namespaces share one
+ * memory budget.
+ */
+
+import type { Fetch } from '../../../core/deps.ts'
+import type { Json } from '../../../core/json.ts'
+import { isFresh } from '../../../core/time-limit.ts'
+import type { Name } from '../../../k8s/crds/login.ts'
+import { CallError, unless } from '../../runtime/call-error.ts'
+import { readList } from '../../runtime/responses.ts'
+import { createTurns } from '../../runtime/throttle.ts'
+import type { Consumer } from './consumers.ts'
+import { consumerKindsIn } from './kinds.ts'
+import { createListCache, type Round, type WatchedConsumers } from './list-cache.ts'
+import { createSurvey, fitsAll, largest, MAX_MIB } from './survey.ts'
+
+export interface ConsumerListOptions {
+  /** The Secrets of all Logins in a namespace, so that one Login can reuse the lists that another has requested. */
+  readonly secretsIn?: (namespace: string) => readonly string[]
+  /** Stops the watches. Without it, there are none. */
+  readonly signal?: AbortSignal
+  readonly now?: () => number
+}
+
+export function createConsumerLists(
+  fetch: Fetch,
+  { secretsIn = () => [], signal, now = () => performance.now() }: ConsumerListOptions,
+) {
+  const takeTurn = createTurns()
+  /** By namespace. A round is in one of these, or it has failed or been forgotten. */
+  const waiting = new Map<string, Round>()
+  const running = new Map<string, Round>()
+  const finished = createListCache(fetch, signal, makeRoom)
+
+  const surveysOf = (rounds: Iterable<Round>) => [...rounds].map(({ survey }) => survey)
+  const hasRoom = () => fitsAll(surveysOf([...running.values(), ...finished.rounds()]))
+
+  /**
+   * Evicts finished lists first, because they can be read again, and then a part of the namespace that uses the most
+   * memory.
+   */
+  function makeRoom(): void {
+    for (const namespace of finished.namespaces()) {
+      if (hasRoom()) return
+      finished.forget(namespace)
+    }
+    while (!hasRoom()) largest(surveysOf(running.values()), (survey) => survey.bytes()).dropLargestPart()
+  }
+
+  async function listKinds(namespace: string, { survey, versions }: Round, onBytes: (bytes: number) => void) {
+    for (const { kind, plural, path, query, isOptional } of consumerKindsIn(namespace)) {
+      const onItem = (object: Json) => survey.put(kind, object, makeRoom)
+      const list = readList(fetch, { what: plural, path, query, onItem, onBytes })
+      const version = await (isOptional ? list.catch(unless(403)).catch(unless(404)) : list)
+      if (version !== undefined) versions.set(kind, version)
+    }
+  }
+
+  async function run(namespace: string, round: Round): Promise<void> {
+    const endTurn = await takeTurn(namespace)
+    waiting.delete(namespace)
+    finished.forget(namespace)
+    running.set(namespace, round)
+    round.begunAt = now()
+    for (const secret of secretsIn(namespace)) round.survey.want(secret)
+    let bytesRead = 0
+    try {
+      await listKinds(namespace, round, (bytes) => {
+        bytesRead += bytes
+      })
+      finished.add(namespace, round, bytesRead)
+    } finally {
+      running.delete(namespace)
+      endTurn(bytesRead)
+    }
+  }
+
+  function findRecent({ namespace, name }: Name, maxAgeMs: number): Round | undefined {
+    const latest = running.get(namespace) ?? finished.get(namespace)
+    return latest?.survey.wants(name) && isFresh(latest.begunAt, maxAgeMs, now()) ? latest : undefined
+  }
+
+  /** The round that has not begun yet. */
+  function joinNext({ namespace, name }: Name): Round {
+    let round = waiting.get(namespace)
+    if (!round) {
+      const { promise: done, resolve, reject } = Promise.withResolvers<void>()
+      round = { survey: createSurvey(), versions: new Map(), done }
+      waiting.set(namespace, round)
+      run(namespace, round).then(resolve, reject)
+    }
+    round.survey.want(name)
+    return round
+  }
+
+  return {
+    /**
+     * The unfinished pods, the workloads and the CronJobs that reference the Secret. The lists start after this call,
+     * or at most `maxAgeMs` before it. Safe revocation depends on that.
+     */
+    async findConsumers(secret: Name, maxAgeMs = 0): Promise<readonly Consumer[]> {
+      const round = findRecent(secret, maxAgeMs) ?? joinNext(secret)
+      await round.done
+      const consumers = await round.survey.consumersOf(secret.name)
+      if (consumers) return consumers
+      throw new CallError(
+        `too many or too large pods and workloads name Secret ${secret.name}: the Login controller keeps at most ${MAX_MIB.ofSecret} MiB of data about them, and less while other Logins need the memory. Delete those that you do not need, or divide them among several Logins`,
+      )
+    },
+
+    /** The same consumers according to the watches, which may lag. Undefined if the namespace is not watched. */
+    async findWatchedConsumers(secret: Name): Promise<WatchedConsumers | undefined> {
+      await running.get(secret.namespace)?.done
+      return finished.findWatched(secret)
+    },
+  }
+}

@@ -1,0 +1,182 @@
+/** Finds the consumers that may still hold an old password, and describes them for the status. */
+import type { V1Secret } from '@kubernetes/client-node'
+import type { Login } from '../../../k8s/crds/login.ts'
+import type { Delivery } from '../secret/secret.ts'
+import { isRolloutPod } from './argo-rollouts.ts'
+import { type Consumer, isArgoRollout, isBatch, isPod, kubectlName, restartAnnotation } from './consumers.ts'
+import { describeRestartBlocker, describeUnlistedRollout, findRestartCommand, kubectlIn } from './remedies.ts'
+
+/** Only writes of a new password use this field manager, so its entry records the time of the last delivery. */
+export const PASSWORD_MANAGER = 'mintonce-deliver'
+
+/** The kubelet sees a changed Secret after a short delay. */
+const KUBELET_LAG_MS = 1000
+/** The kubelet reports a started container a moment later. */
+const STATUS_LAG_MS = 15_000
+/** Only for a Secret without managedFields, where the local clock must substitute for the API server's. */
+const CLOCK_SKEW_MS = 60_000
+
+interface Rollout {
+  readonly login: Login
+  readonly secret: V1Secret
+  readonly last: Delivery
+  readonly now: number
+}
+
+/** A pod created up to this time, by the API server's clock, may have read an earlier password. */
+export function findOldUntil(secret: V1Secret, last: Delivery): number {
+  const written = secret.metadata?.managedFields?.find(({ manager }) => manager === PASSWORD_MANAGER)?.time
+  const deliveredAt = written?.getTime() ?? Date.parse(last.at) + CLOCK_SKEW_MS
+  return deliveredAt + KUBELET_LAG_MS
+}
+
+/** The pods that may hold an earlier password, and the workloads that have not been restarted for this one. */
+export function findOldConsumers(consumers: readonly Consumer[], rollout: Rollout): readonly Consumer[] {
+  const { login, secret, last, now } = rollout
+  const oldUntil = findOldUntil(secret, last)
+  const isStatusCurrent = now > Date.parse(last.at) + STATUS_LAG_MS
+  return consumers.filter((consumer) => {
+    const isRestarted = consumer.annotations[restartAnnotation(login)] === last.id
+    const isNewer = consumer.createdAt > oldUntil
+    return !isRestarted && !isNewer && !hasReadNothing(consumer, isStatusCurrent)
+  })
+}
+
+/** A container gets its variables when it starts. Its volumes are filled earlier, as soon as the pod has a node. */
+function hasReadNothing(consumer: Consumer, isStatusCurrent: boolean): boolean {
+  if (!isPod(consumer) || consumer.hasStarted) return false
+  if (!consumer.isScheduled) return true
+  const { files, fixedFiles } = consumer.uses
+  return isStatusCurrent && files.length === 0 && fixedFiles.length === 0
+}
+
+interface Advice {
+  /** False if the wait should resolve without intervention. */
+  readonly needsPerson: boolean
+  readonly text: string
+}
+
+const wait = (text: string): Advice => ({ needsPerson: false, text })
+const act = (text: string): Advice => ({ needsPerson: true, text })
+
+const NAMED_PODS = 3
+
+/** The first sentence of every message about old pods. */
+export function listOldPods(pods: readonly Pick<Consumer, 'name'>[]): string {
+  const names = pods.slice(0, NAMED_PODS).map(({ name }) => name)
+  const more = pods.length > names.length ? ` and ${pods.length - names.length} more` : ''
+  return `these pods may hold the old password: ${names.join(', ')}${more}`
+}
+
+/**
+ * While the new pods fail, the old ones are all that works. Aborting the rotation would lock them out, so only the
+ * manual describes that, with a warning.
+ */
+export const KEEP_OLD_PODS =
+  'If its new pods fail, do not delete the old ones: fix the workload or roll it back (see docs/rotation-problems.md)'
+
+interface RotationState {
+  readonly oldPasswordWorks?: boolean
+  /** The Argo Rollouts whose pod template the Login controller has annotated, as kubectl names them. */
+  readonly updatedRollouts?: ReadonlySet<string>
+}
+
+/** Lists the pods, explains why one of them remains, and suggests a fix. */
+export function describeOldPods(
+  namespace: string,
+  pods: readonly Consumer[],
+  consumers: readonly Consumer[],
+  rotation: RotationState = {},
+): { readonly message: string; readonly waitingFor: string } {
+  const workloads = new Map(consumers.map((consumer) => [kubectlName(consumer), consumer]))
+  const advised = pods.map((pod) => ({
+    pod,
+    ...advise(namespace, pod, workloads.get(pod.controller ?? ''), rotation),
+  }))
+  const { pod, text } = advised.reduce((chosen, other) =>
+    other.needsPerson && !chosen.needsPerson ? other : chosen,
+  )
+  return { message: `${listOldPods(pods)}. ${text}`, waitingFor: kubectlName(pod) }
+}
+
+const withCaution = (text: string, { oldPasswordWorks }: RotationState): string =>
+  oldPasswordWorks ? `${text}. ${KEEP_OLD_PODS}` : text
+
+function adviseDeletion(deletePod: string, { oldPasswordWorks }: RotationState): string {
+  const start = oldPasswordWorks ? `${KEEP_OLD_PODS}. Otherwise, delete` : 'Delete'
+  return `${start} its pods one at a time. Run: ${deletePod}`
+}
+
+function advise(
+  namespace: string,
+  pod: Consumer,
+  workload: Consumer | undefined,
+  rotation: RotationState,
+): Advice {
+  const kubectl = kubectlIn(namespace)
+  const name = kubectlName(pod)
+  const deletePod = `${kubectl} delete ${name}`
+  const deleteInTurn = adviseDeletion(deletePod, rotation)
+
+  if (pod.isTerminating)
+    return wait(`Wait until ${name} has stopped. If it stays, check its node and its finalizers`)
+  if (!pod.controller) return act(`Nothing replaces ${name}. Wait until it terminates, or run: ${deletePod}`)
+  if (isBatch(pod))
+    return wait(`Wait until ${pod.controller} has finished, or run: ${kubectl} delete ${pod.controller}`)
+  if (!workload && isRolloutPod(pod))
+    return act(
+      `They stay because ${describeUnlistedRollout(pod.controller)}. Update that role, or replace the pods manually. ${deleteInTurn}`,
+    )
+  if (!workload)
+    return act(
+      `The Login controller does not restart ${pod.controller}. Wait if it is replacing its pods. ${deleteInTurn}`,
+    )
+
+  const [rollout = pod.controller] = workload.templateOf ?? []
+  if (rotation.updatedRollouts?.has(rollout)) {
+    const progress = `Wait for the update of ${rollout}. If it pauses, promote it once its new pod is ready`
+    return wait(withCaution(progress, rotation))
+  }
+
+  const cause = describeRestartBlocker(workload)
+  if (cause) {
+    const command = findRestartCommand(namespace, workload)
+    const remedy = command ? `Run: ${command}` : deleteInTurn
+    const sideEffect =
+      workload.restartBlocker === 'paused' ? '. Resuming it also rolls out any other pending change' : ''
+    const alternative =
+      workload.restartBlocker === 'oneReplica' ? `. Or accept the downtime, and run: ${deletePod}` : ''
+    return act(`They stay because ${cause}${sideEffect}. ${remedy}${alternative}`)
+  }
+  if (isArgoRollout(workload)) return adviseOnArgoRestart(pod, workload, deletePod, rotation)
+  if (workload.waitsForReadyPods && pod.unreadySince !== undefined)
+    return act(`They stay because ${pod.controller} replaces no pod while one is unready. Run: ${deletePod}`)
+
+  const state = workload.hasFailedRollout
+    ? `The rollout of ${pod.controller} has exceeded its progress deadline: find out why its new pods are not ready`
+    : `Wait for the rollout of ${pod.controller}`
+  return {
+    needsPerson: workload.hasFailedRollout === true,
+    text: withCaution(state, rotation),
+  }
+}
+
+/** The Login controller has set `spec.restartAt`, and the rest is up to Argo. */
+function adviseOnArgoRestart(
+  pod: Consumer,
+  rollout: Consumer,
+  deletePod: string,
+  rotation: RotationState,
+): Advice {
+  const name = kubectlName(rollout)
+  if (!rollout.argo?.isRestarting)
+    return act(
+      `They stay although Argo Rollouts has finished restarting ${name}. ${adviseDeletion(deletePod, rotation)}`,
+    )
+  if (pod.unreadySince !== undefined)
+    return act(
+      `Argo Rollouts evicts no pod of ${name} while too many are unready. If ${kubectlName(pod)} stays, run: ${deletePod}`,
+    )
+  const progress = `Wait for Argo Rollouts to restart ${name}. It evicts a pod only if enough others are ready and no PodDisruptionBudget forbids it`
+  return wait(withCaution(progress, rotation))
+}

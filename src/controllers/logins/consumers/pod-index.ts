@@ -1,0 +1,62 @@
+/**
+ * The pods of every workload in a namespace, whichever Secrets they reference. When a pod template switches to another
+ * Secret, only their owner connects the earlier pods to that Secret.
+ */
+import { type Json, textAt } from '../../../core/json.ts'
+import { findController, type WorkloadPod } from './consumers.ts'
+
+/** For the fields of an entry other than its two names. */
+const ENTRY_BYTES = 50
+
+const sizeOf = (name: string, controller: string): number => name.length + controller.length + ENTRY_BYTES
+const nameOf = (pod: Json): string => textAt(pod, 'metadata', 'name') ?? ''
+
+export function createPodIndex() {
+  const controllerByPod = new Map<string, string>()
+  const podsByController = new Map<string, Map<string, WorkloadPod>>()
+  let bytes = 0
+  let isDropped = false
+
+  function remove(pod: Json): void {
+    const name = nameOf(pod)
+    const controller = controllerByPod.get(name)
+    if (controller === undefined) return
+    controllerByPod.delete(name)
+    const pods = podsByController.get(controller)
+    pods?.delete(name)
+    if (pods?.size === 0) podsByController.delete(controller)
+    bytes -= sizeOf(name, controller)
+  }
+
+  function put(pod: Json): void {
+    remove(pod)
+    const controller = findController(pod)
+    if (controller === undefined || isDropped) return
+    const name = nameOf(pod)
+    const createdAt = Date.parse(textAt(pod, 'metadata', 'creationTimestamp') ?? '') || 0
+    const isTerminating = Boolean(textAt(pod, 'metadata', 'deletionTimestamp'))
+    const pods = podsByController.get(controller) ?? new Map<string, WorkloadPod>()
+    podsByController.set(controller, pods.set(name, { name, createdAt, isTerminating }))
+    controllerByPod.set(name, controller)
+    bytes += sizeOf(name, controller)
+  }
+
+  /** Frees its memory. The index is incomplete from then on. */
+  function drop(): void {
+    controllerByPod.clear()
+    podsByController.clear()
+    bytes = 0
+    isDropped = true
+  }
+
+  return {
+    put,
+    remove,
+    drop,
+    bytes: () => bytes,
+    isDropped: () => isDropped,
+    podsOf: (workload: string): readonly WorkloadPod[] => [
+      ...(podsByController.get(workload)?.values() ?? []),
+    ],
+  }
+}

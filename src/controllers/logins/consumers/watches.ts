@@ -1,0 +1,57 @@
+/** Follows the changes to a namespace's pods and workloads after they were listed, and tells how far it has come. */
+
+import type { Fetch } from '../../../core/deps.ts'
+import { type Json, parseJson, textAt } from '../../../core/json.ts'
+import { CallError } from '../../runtime/call-error.ts'
+import { METADATA_LIST, readPath } from '../../runtime/responses.ts'
+import { BYTES_PER_SECOND } from '../../runtime/throttle.ts'
+import { WATCH_SECONDS, type WatchEvent, watchOnce } from '../../runtime/watch.ts'
+import { consumerKindsIn, podsIn } from './kinds.ts'
+
+/** A watch cannot pause as lists do. So the six of them may only read as much as lists would in the same time. */
+const MAX_BYTES_OF_WATCH = (BYTES_PER_SECOND * WATCH_SECONDS) / 6
+
+interface Options {
+  readonly namespace: string
+  /** By kind: the resourceVersion of its list, and then of its last event. A kind that was not listed is not watched. */
+  readonly versions: Map<string, string>
+  readonly signal: AbortSignal
+  readonly onChange: (kind: string, object: Json, isDeleted: boolean) => void
+}
+
+/**
+ * Runs until `signal` fires or one of the watches fails. The caller must then fire `signal` to stop the others. It
+ * never rejects and does not reconnect: the Login controller falls back to lists, which report their own failures. The
+ * same happens if its role is older than 0.4.0 and lacks permission to watch.
+ */
+export async function watchConsumers(fetch: Fetch, options: Options): Promise<void> {
+  const { namespace, versions, signal, onChange } = options
+  const listedKinds = consumerKindsIn(namespace).filter(({ kind }) => versions.has(kind))
+
+  const watches = listedKinds.map(async ({ kind, path, query }) => {
+    while (!signal.aborted) {
+      let bytesRead = 0
+      const onEvent = ({ type, object, version, bytes }: WatchEvent<Json>) => {
+        bytesRead += bytes
+        if (bytesRead > MAX_BYTES_OF_WATCH) throw new CallError('too many changes')
+        if (signal.aborted) return
+        if (type !== 'BOOKMARK') onChange(kind, object, type === 'DELETED')
+        versions.set(kind, version)
+      }
+      await watchOnce(fetch, { path, query, version: versions.get(kind) ?? '', signal, onEvent })
+    }
+  })
+  await Promise.race(watches).catch(() => undefined)
+}
+
+/** The version that a list of the namespace's pods would have now. It reads the metadata of one pod. */
+export async function readPodsVersion(fetch: Fetch, namespace: string): Promise<string> {
+  const list = await readPath(fetch, `${podsIn(namespace).path}?limit=1`, METADATA_LIST)
+  return textAt(parseJson(list), 'metadata', 'resourceVersion') ?? ''
+}
+
+/** The resourceVersions of one kind are numbers that only grow. Any other text proves nothing. */
+export function hasReached(version: string, wanted: string): boolean {
+  const areNumbers = /^\d+$/.test(version) && /^\d+$/.test(wanted)
+  return areNumbers && BigInt(version) >= BigInt(wanted)
+}

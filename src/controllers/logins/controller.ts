@@ -1,0 +1,251 @@
+/** The Login controller (`mintonce deliver`). This file decides when each Login is reconciled. */
+import { hash } from 'node:crypto'
+import type { KubernetesObject } from '@kubernetes/client-node'
+import type { Credential } from '../../client/client.ts'
+import type { Fetch } from '../../core/deps.ts'
+import { isFresh, releasable, whenAborted } from '../../core/time-limit.ts'
+import { accountNames, fullName, type Login, secretName } from '../../k8s/crds/login.ts'
+import { joinPath, toScopeSegments } from '../../k8s/names.ts'
+import { backOff } from '../runtime/back-off.ts'
+import { startInformer } from '../runtime/informer.ts'
+import { createQueue } from '../runtime/queue.ts'
+import { createCluster, loginsPath } from './cluster.ts'
+import { summarize } from './login-summary.ts'
+import { createLargeObjectLimiter } from './reconcile/large-objects.ts'
+import { type LoginServices, type Memory, reconcileLogin } from './reconcile/reconcile.ts'
+import { LOGIN_LABEL } from './secret/secret.ts'
+import { REASONS, type State } from './status.ts'
+
+export interface LoginControllerOptions extends Omit<LoginServices, 'cluster'> {
+  /** Calls the Kubernetes API. */
+  readonly fetch: Fetch
+  /** Empty means all. */
+  readonly namespaces: readonly string[]
+  /**
+   * The API group in which to watch Credentials. Undefined if a watch would keep the mint service from scaling to zero.
+   */
+  readonly watchedGroup: string | undefined
+  /** How often every Login is reconciled, regardless of watch events. */
+  readonly resyncMs: number
+  readonly signal: AbortSignal
+}
+
+interface TrackedLogin extends Memory {
+  login: Login
+  /** The reason that the last reconciliation reported, and since when it has been unchanged. */
+  rest?: { readonly reason: State['reason']; readonly since: number }
+  /** After a failure, only a change to the Login itself triggers a reconciliation before this time. */
+  retryAt?: number
+  /** The next reconciliation was triggered by a watch or the resync, not just by a timer. */
+  isWoken?: boolean
+}
+
+const POLL_MS = { shortest: 100, blocked: 1000, longest: 30_000 }
+const RETRY_MS = { first: 200, longest: 60_000 }
+
+/** The limit for one namespace, because a summary of each Login is kept in memory. */
+const MAX_LOGINS = 2000
+/** How many successful restart dry runs are remembered for one namespace. */
+const MAX_DRY_RUNS = 10_000
+
+export const isLoginReady = (state: State | undefined): boolean =>
+  state?.reason === 'Delivered' || state?.isReady === true
+
+/** Shared by the long-running controller and `--once`: tracks the Logins and reconciles them within the memory limits. */
+function createReconciler(options: LoginControllerOptions) {
+  const entries = new Map<string, TrackedLogin>()
+  const entriesIn = (namespace: string) =>
+    [...entries.values()].filter(({ login }) => login.metadata.namespace === namespace)
+  const secretsIn = (namespace: string) => entriesIn(namespace).map(({ login }) => secretName(login))
+  const cluster = createCluster(options.fetch, { secretsIn, signal: options.signal })
+  const whenThereIsRoom = createLargeObjectLimiter(cluster)
+
+  /** Limits the workload names kept between reconciliations. A forgotten dry run is simply repeated. */
+  function trim(entry: TrackedLogin, state: State | undefined): void {
+    if (state?.reason === 'Delivered') delete entry.restarted
+    const sizes = entriesIn(entry.login.metadata.namespace).map(({ restartable }) => restartable?.size ?? 0)
+    if (sizes.reduce((sum, size) => sum + size, 0) > MAX_DRY_RUNS) delete entry.restartable
+  }
+
+  async function reconcileEntry(entry: TrackedLogin): Promise<State | undefined> {
+    const isOnlyTimer = !entry.isWoken
+    entry.isWoken = false
+    const state = await whenThereIsRoom(entry.login.metadata.namespace, (limited) =>
+      reconcileLogin({ ...options, cluster: limited }, entry.login, entry, { isOnlyTimer }),
+    )
+    trim(entry, state)
+    return state
+  }
+
+  return { entries, cluster, reconcileEntry }
+}
+
+const scopes = (namespaces: readonly string[]) => (namespaces.length > 0 ? namespaces : [undefined])
+
+/** The delay until the next reconciliation. The longer a wait has lasted, the less often it is checked. */
+function nextDelay(
+  entry: TrackedLogin,
+  { reason, until }: State,
+  now: number,
+  longestMs: number,
+): number | undefined {
+  if (entry.rest?.reason !== reason) entry.rest = { reason, since: now }
+  if (reason === 'CallFailed') return backOff(RETRY_MS, entry.failures ?? 1)
+  if (until !== undefined) return Math.max(until - now, 0)
+  if (reason === 'Delivered' || reason === 'Invalid' || reason === 'Revoked') return undefined
+  const shortest = reason === 'WaitingForEngine' ? POLL_MS.shortest : POLL_MS.blocked
+  return Math.min(Math.max((now - entry.rest.since) / 10, shortest), longestMs)
+}
+
+/** Serves Logins until `signal` fires. */
+export function startLoginController(options: LoginControllerOptions) {
+  const { namespaces, watchedGroup, resyncMs, now, log, signal } = options
+  const { entries, reconcileEntry } = createReconciler(options)
+  const queue = createQueue(async (key) => {
+    const entry = entries.get(key)
+    if (!entry) return undefined
+    if (entry.retryAt && now() < entry.retryAt) return entry.retryAt - now()
+    const { generation } = entry.login.metadata
+    const state = await reconcileEntry(entry)
+    watchAccounts(entry, state)
+    const delay = state && nextDelay(entry, state, now(), watchedGroup ? POLL_MS.longest : resyncMs)
+    const isBackingOff = state?.reason === 'CallFailed' && generation === entry.login.metadata.generation
+    entry.retryAt = isBackingOff ? now() + (delay ?? 0) : 0
+    // Longer delays are left to the resync. This also avoids the 24-day limit of Node's timers.
+    return delay !== undefined && delay < resyncMs ? delay : undefined
+  }, signal)
+  const wake = (key: string | undefined) => {
+    const entry = entries.get(key ?? '')
+    if (!key || !entry) return
+    entry.isWoken = true
+    queue.add(key, entry.held !== undefined)
+  }
+
+  const watchedAccounts = new Set<string | undefined>()
+  function watchAccounts({ held, login }: TrackedLogin, state: State | undefined): void {
+    const isChosen = namespaces.length > 0
+    // A wrong Login could name any namespace, so only an account that has consented starts a watch there.
+    if (isChosen && !held && !isLoginReady(state)) return
+    const namespace = isChosen ? (held ?? accountNames(login)[0])?.namespace : undefined
+    if (!watchedGroup || watchedAccounts.has(namespace)) return
+    watchedAccounts.add(namespace)
+    startInformer(options, {
+      path: joinPath('apis', watchedGroup, 'v1alpha1', ...toScopeSegments(namespace), 'credentials'),
+      keep: summarizeCredential,
+      maxPerNamespace: 2 * MAX_LOGINS,
+      onChange: ({ deliverTo }) => wake(deliverTo),
+      onExcess: ({ deliverTo }) => wake(deliverTo),
+    })
+  }
+
+  function onLogin(login: Login, isDeleted: boolean): void {
+    const key = fullName(login.metadata)
+    const entry = entries.get(key)
+    if (isDeleted) {
+      entries.delete(key)
+    } else if (entry && entry.login.metadata.uid === login.metadata.uid) {
+      const hasNewSpec = entry.login.metadata.generation !== login.metadata.generation
+      entry.login = login
+      // A status update does not need another reconciliation.
+      if (!hasNewSpec) return
+      entry.retryAt = 0
+      wake(key)
+    } else {
+      entries.set(key, { login })
+      wake(key)
+    }
+  }
+
+  const warnedAt = new Map<string, number>()
+  function onExcessLogin({ metadata }: Login): void {
+    if (isFresh(warnedAt.get(metadata.namespace), resyncMs, now())) return
+    warnedAt.set(metadata.namespace, now())
+    const error = `the Login controller serves only ${MAX_LOGINS} Logins in one namespace: delete some, or move them to another namespace`
+    log('warn', 'pass_failed', { login: fullName(metadata), error })
+  }
+
+  const informers = scopes(namespaces).flatMap((namespace) => [
+    startInformer(options, {
+      path: loginsPath(namespace),
+      keep: summarize,
+      maxPerNamespace: MAX_LOGINS,
+      onChange: onLogin,
+      onExcess: onExcessLogin,
+    }),
+    startInformer(options, {
+      path: joinPath('api', 'v1', ...toScopeSegments(namespace), 'secrets'),
+      labelSelector: LOGIN_LABEL,
+      isMetadataOnly: true,
+      keep: summarizeSecret,
+      maxPerNamespace: MAX_LOGINS,
+      onChange: ({ login }) => wake(login),
+      onExcess: ({ login }) => wake(login),
+    }),
+  ])
+
+  // Resync all Logins at once, so that a mint service on Knative can scale to zero in between.
+  const resync = setInterval(() => entries.forEach((_, key) => void wake(key)), resyncMs)
+  signal.addEventListener('abort', () => clearInterval(resync))
+  return {
+    logins: (): readonly Login[] => [...entries.values()].map(({ login }) => login),
+    isReady: () => informers.every(({ isConnected }) => isConnected()),
+    finishRunning: queue.finishRunning,
+  }
+}
+
+const summarizeSecret = ({ metadata }: KubernetesObject) => ({
+  version: metadata?.resourceVersion,
+  login: `${metadata?.namespace}/${metadata?.labels?.[LOGIN_LABEL]}`,
+})
+
+/** A namespace, a slash and a Login's name. */
+const MAX_KEY_LENGTH = 127
+
+/** The engine's report changes a condition, but not the version. */
+const summarizeCredential = ({ metadata, spec: { deliverTo = '' }, status }: Credential) => ({
+  version: metadata.resourceVersion,
+  deliverTo: deliverTo.length <= MAX_KEY_LENGTH ? deliverTo : '',
+  conditions: hash('sha256', JSON.stringify(status.conditions ?? [])),
+})
+
+/** A call gets this many tries before `--once` gives up on its Login. */
+const TRIES = 5
+
+/** A password that is minted and not delivered would be lost with this process. */
+const isWorthWaiting = ({ held, failures = 0 }: TrackedLogin, { reason }: State): boolean =>
+  REASONS[reason] === 'waiting' ||
+  (REASONS[reason] === 'blocked' && held !== undefined) ||
+  (reason === 'CallFailed' && failures < TRIES)
+
+/** `--once`: reconciles each Login until it is ready or needs intervention, or `signal` fires. Returns their states. */
+export async function runOnce(
+  options: LoginControllerOptions,
+): Promise<ReadonlyMap<string, State | undefined>> {
+  const { namespaces, now, signal } = options
+  // Open watches would keep the process alive.
+  const watches = releasable(signal)
+  const { entries, cluster, reconcileEntry } = createReconciler({ ...options, signal: watches.signal })
+  const logins = (await Promise.all(scopes(namespaces).map(cluster.listLogins))).flat()
+  for (const login of logins) entries.set(fullName(login.metadata), { login })
+  const states = new Map<string, State | undefined>([...entries.keys()].map((key) => [key, undefined]))
+  const { promise: allDone, resolve } = Promise.withResolvers<void>()
+
+  const queue = createQueue(async (key) => {
+    const entry = entries.get(key)
+    const state = entry && (await reconcileEntry(entry))
+    if (!state) states.delete(key)
+    else states.set(key, state)
+    if (entry && state && !isLoginReady(state) && isWorthWaiting(entry, state)) {
+      const delay = nextDelay(entry, state, now(), POLL_MS.blocked) ?? POLL_MS.longest
+      return Math.min(delay, POLL_MS.longest)
+    }
+    entries.delete(key)
+    if (entries.size === 0) resolve()
+    return undefined
+  }, signal)
+  for (const key of entries.keys()) queue.add(key)
+  if (entries.size > 0 && !signal.aborted)
+    await Promise.race([allDone, whenAborted(signal).catch(queue.finishRunning)])
+  watches.release()
+  return states
+}

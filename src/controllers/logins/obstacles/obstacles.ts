@@ -1,0 +1,286 @@
+/**
+ * Checks whether a rotation can finish without locking the application out. The Login controller runs these checks
+ * before it mints, and so do `check` and `doctor`. They are pure, and use only what the manifests show.
+ */
+
+import { addressTemplates } from '../../../core/server-address.ts'
+import { findTemplatesToUpdate, rolloutsOf } from '../consumers/argo-rollouts.ts'
+import {
+  type Consumer,
+  isBatch,
+  isListedController,
+  isPod,
+  isReadyPod,
+  kubectlName,
+} from '../consumers/consumers.ts'
+import { describeRestartBlocker, findRestartCommand } from '../consumers/remedies.ts'
+import { ALL_KEYS, allKeys, keysAtStart } from '../consumers/uses.ts'
+import { hasUsername } from '../secret/placeholders.ts'
+import { adviseOnUsername, findUsernameVariable } from './fixed-username.ts'
+import type { RotationSetup } from './setup.ts'
+
+export const OBSTACLE_REASONS = [
+  'FixedUsername',
+  'StaleKey',
+  'RestartRefused',
+  'ManualRestart',
+  'FailedRollout',
+  'OrderedRollout',
+  'NoRestart',
+  'NoReaders',
+] as const
+
+export interface Obstacle {
+  readonly reason: (typeof OBSTACLE_REASONS)[number]
+  /** True if a rotation would certainly lock the application out. Otherwise this is a warning. */
+  readonly blocks: boolean
+  /** The cause, a colon, and the remedy. */
+  readonly message: string
+  /** The affected consumer, as kubectl names it. */
+  readonly object?: string
+}
+
+type Rule = (consumer: Consumer, context: Context) => Omit<Obstacle, 'object'> | undefined
+
+interface Context extends RotationSetup {
+  /** The keys whose values contain the password, and those that contain the username. */
+  readonly passwordKeys: ReadonlySet<string>
+  readonly usernameKeys: ReadonlySet<string>
+  /** A rotation changes the username. Otherwise it replaces the password that the pods are using. */
+  readonly changesUsername: boolean
+  /** The workloads that have pods. */
+  readonly controllers: ReadonlySet<string | undefined>
+  /** Those that have a ready pod. */
+  readonly readyWorkloads: ReadonlySet<string | undefined>
+  /** The Argo Rollouts for which a rotation starts an update. */
+  readonly updatedRollouts: ReadonlySet<string>
+}
+
+/** Those that block come first. Empty with `spec.rotation.skipChecks`. */
+export function findObstacles(setup: RotationSetup): readonly Obstacle[] {
+  if (setup.spec.rotation?.skipChecks) return []
+  if (setup.consumers.length === 0) return [describeNoConsumers(setup)]
+
+  const context: Context = {
+    ...setup,
+    passwordKeys: findKeysWith('password', setup),
+    usernameKeys: findKeysWith('username', setup),
+    changesUsername: new Set(setup.accounts.map(({ username }) => username)).size > 1,
+    controllers: new Set(setup.consumers.map(({ controller }) => controller)),
+    readyWorkloads: new Set(setup.consumers.filter(isReadyPod).map(({ controller }) => controller)),
+    updatedRollouts: rolloutsOf(findTemplatesToUpdate(setup.consumers, setup.accounts.length)),
+  }
+  // A Rollout represents the Deployment that holds its template.
+  const checked = withoutControlledPods(setup.consumers).filter(({ templateOf }) => !templateOf)
+  const ofConsumers = checked.flatMap((consumer) =>
+    RULES.flatMap((rule) => {
+      const found = rule(consumer, context)
+      if (!found) return []
+      const blocks = found.blocks && willStartAgain(consumer) && !hasOvercome(consumer, found.reason, setup)
+      return { ...found, blocks, object: kubectlName(consumer) }
+    }),
+  )
+  const all = [...ofConsumers, ...findFixedTemplates(context)]
+  return [...all.filter(({ blocks }) => blocks), ...all.filter(({ blocks }) => !blocks)]
+}
+
+/** A workload that is scaled to zero at night starts again. A bare pod does not, and Knative keeps old revisions. */
+const willStartAgain = (consumer: Consumer): boolean =>
+  !isPod(consumer) && !(consumer.restartBlocker === 'Knative' && consumer.isScaledToZero)
+
+/** A pause, a rejected restart or a failed rollout can begin at any time, so the last rotation does not rule them out. */
+function hasOvercome(
+  consumer: Consumer,
+  reason: Obstacle['reason'],
+  { trackRecord }: RotationSetup,
+): boolean {
+  if (!trackRecord?.workloads.has(kubectlName(consumer))) return false
+  if (reason === 'FixedUsername') return trackRecord.hasChangedUsername
+  if (reason === 'ManualRestart') return consumer.restartBlocker !== 'paused'
+  return reason === 'StaleKey'
+}
+
+function findKeysWith(
+  field: 'username' | 'password',
+  { spec, accounts }: RotationSetup,
+): ReadonlySet<string> {
+  const templates = Object.entries({ ...addressTemplates(accounts[0]?.address), ...spec.secret?.data })
+  const hasField = (text: string) => (field === 'username' ? hasUsername(text) : text.includes('{password}'))
+  const rendered = templates.filter(([, text]) => hasField(text)).map(([key]) => key)
+  return new Set([ALL_KEYS, field, ...rendered])
+}
+
+/** A workload represents its pods. For a controller of a kind that is not listed, one of its pods represents it. */
+function withoutControlledPods(consumers: readonly Consumer[]): readonly Consumer[] {
+  const byName = new Map(
+    consumers.filter((consumer) => !isPod(consumer)).map((each) => [kubectlName(each), each]),
+  )
+  for (const pod of consumers) {
+    if (!isPod(pod) || isBatch(pod) || pod.isTerminating) continue
+    const name = pod.controller ?? kubectlName(pod)
+    // A listed workload that is missing here no longer reads the Secret, so its pods are on their way out.
+    const isLeaving = isListedController(name)
+    if (byName.has(name) || isLeaving) continue
+    const [kind = '', controller = ''] = name.split('/')
+    byName.set(name, pod.controller ? { ...pod, kind, name: controller, restartBlocker: 'foreign' } : pod)
+  }
+  return [...byName.values()]
+}
+
+const takesAny = (keys: readonly string[], wanted: ReadonlySet<string>): boolean =>
+  keys.some((key) => wanted.has(key))
+
+const describeNoConsumers = ({ secretName }: RotationSetup): Obstacle => ({
+  reason: 'NoReaders',
+  blocks: false,
+  message: `no pod, workload or CronJob reads Secret ${secretName}, so a rotation restarts nothing, and a copy of the password stops working: make the application read this Secret. If it uses the API or a copy that is kept up to date, set spec.restart: false, a long spec.overlapSeconds and spec.rotation.skipChecks: true`,
+})
+
+/** As in the charts of Harbor, Authelia and Temporal. */
+const findFixedUsername: Rule = (consumer, context) => {
+  const { changesUsername, passwordKeys, usernameKeys, accounts } = context
+  if (!changesUsername) return undefined
+  const { variables, files, fixedFiles } = consumer.uses
+  const lacksUsername = (keys: readonly string[]) =>
+    takesAny(keys, passwordKeys) && !takesAny(keys, usernameKeys)
+  const isWholePod = lacksUsername(allKeys(consumer.uses))
+  const hasUsernameFile = takesAny([...files, ...fixedFiles], usernameKeys)
+  const isOneContainer = !hasUsernameFile && variables.some(lacksUsername)
+  if (!isWholePod && !isOneContainer) return findLiteralUsername(consumer, context)
+
+  // A plaintext value may be an API key, which needs no username.
+  const needsUsername = accounts.every(({ format, isUnknown }) => !isUnknown && format !== 'plaintext')
+  const who = isWholePod ? kubectlName(consumer) : `a container of ${kubectlName(consumer)}`
+  return {
+    reason: 'FixedUsername',
+    blocks: isWholePod && needsUsername,
+    message: `${who} takes the password from the Secret but not the username, so after a rotation it tries one account with the other's password: ${adviseOnUsername(consumer, context)}`,
+  }
+}
+
+/** As in Bitnami's charts, which mount the whole Secret. The value may also match by chance, so this only warns. */
+const findLiteralUsername: Rule = (consumer, context) => {
+  const variable = findUsernameVariable(consumer, context)
+  if (!variable || !takesAny(allKeys(consumer.uses), context.passwordKeys)) return undefined
+  return {
+    reason: 'FixedUsername',
+    blocks: false,
+    message: `${kubectlName(consumer)} has the fixed username ${variable.username} in the variable ${variable.name}, so after a rotation it may try one account with the other's password: ${adviseOnUsername(consumer, context)}`,
+  }
+}
+
+/** With `envFrom` or a whole volume, the template can show a fixed username too. */
+function findFixedTemplates({ changesUsername, spec, accounts, usernameKeys }: Context): readonly Obstacle[] {
+  if (!changesUsername) return []
+  return Object.entries(spec.secret?.data ?? {}).flatMap(([key, text]) => {
+    const words = text.split(/[^-.\w]/)
+    const named = accounts.find(({ username }) => username !== '' && words.includes(username))
+    if (!named || !text.includes('{password}') || usernameKeys.has(key)) return []
+    const message = `spec.secret.data[${JSON.stringify(key)}] has the fixed username ${named.username}, but the accounts alternate: use {username} in its place`
+    return { reason: 'FixedUsername', blocks: false, message } as const
+  })
+}
+
+const findStaleKey: Rule = (consumer, { staleKeys = [] }) => {
+  const keys = allKeys(consumer.uses)
+  const named = staleKeys.find((key) => keys.includes(key))
+  const key = named ?? (keys.includes(ALL_KEYS) ? staleKeys[0] : undefined)
+  if (key === undefined) return undefined
+  return {
+    reason: 'StaleKey',
+    blocks: named !== undefined,
+    message: `${kubectlName(consumer)} reads the key ${key}, which holds a copy of the password that a rotation does not change: add that key to spec.secret.data`,
+  }
+}
+
+const ADD_ACCOUNT = 'add a second account to spec.credentials.names'
+
+/**
+ * With one account, minting invalidates the password of the old pods. With two, the rotation just waits for them.
+ */
+const findBlockedRestart: Rule = (
+  consumer,
+  { spec, accounts, passwordKeys, namespace, controllers, updatedRollouts },
+) => {
+  const cause = describeRestartBlocker(consumer)
+  if (spec.restart === false || !cause) return undefined
+  const { restartBlocker } = consumer
+  const reason = restartBlocker ? 'ManualRestart' : 'RestartRefused'
+  const command = findRestartCommand(namespace, consumer)
+  const replace = command ? `run "${command}"` : 'delete its pods one at a time'
+  if (updatedRollouts.has(kubectlName(consumer)))
+    return {
+      reason,
+      blocks: false,
+      message: `${kubectlName(consumer)} has one replica, so a rotation starts an update through its workloadRef: promote that update if it pauses, or ${replace} to avoid it`,
+    }
+  if (accounts.length > 1)
+    return {
+      reason,
+      blocks: false,
+      message: `${cause}, so a rotation waits, and the old password keeps working: ${replace} when it does`,
+    }
+
+  const hasPods = !consumer.isScaledToZero || controllers.has(kubectlName(consumer))
+  const keepsOldPassword =
+    hasPods && takesAny(keysAtStart(consumer.uses), passwordKeys) && !consumer.hasReloader
+  // Knative terminates idle pods, and another controller may watch the Secret.
+  const mayEndByItself = restartBlocker === 'Knative' || restartBlocker === 'foreign'
+  return {
+    reason,
+    blocks: keepsOldPassword && !mayEndByItself,
+    message: `${cause}, so after a rotation of the only account its pods keep a password that no longer works: ${ADD_ACCOUNT}, or ${adviseOnRestartBlocker(consumer, replace)}`,
+  }
+}
+
+/** What a person can do before the rotation, so that it is not blocked. */
+function adviseOnRestartBlocker({ restartBlocker }: Consumer, replace: string): string {
+  if (restartBlocker === undefined) return 'let the Login controller restart it'
+  if (restartBlocker === 'paused' || restartBlocker === 'oneReplica') return `${replace} now`
+  const isStrategy = restartBlocker === 'OnDelete' || restartBlocker === 'partition'
+  return isStrategy ? 'let a rolling update replace all its pods' : `${replace} after each rotation`
+}
+
+/** Its old pods are the only ones that run, and no restart can replace them. */
+const findFailedRollout: Rule = (consumer, { spec, accounts, passwordKeys, readyWorkloads }) => {
+  if (spec.restart === false || !consumer.hasFailedRollout) return undefined
+  const name = kubectlName(consumer)
+  const hasOneAccount = accounts.length === 1
+  const effect = hasOneAccount
+    ? 'of the only account invalidates the password of its working pods'
+    : 'cannot finish'
+  return {
+    reason: 'FailedRollout',
+    blocks: hasOneAccount && readyWorkloads.has(name) && takesAny(keysAtStart(consumer.uses), passwordKeys),
+    message: `the rollout of ${name} has exceeded its progress deadline, so a rotation ${effect}: make its new pods start, or roll it back`,
+  }
+}
+
+const findOrderedRollout: Rule = (consumer, { spec, accounts }) => {
+  if (spec.restart === false || accounts.length > 1 || !consumer.waitsForReadyPods) return undefined
+  const alternative = consumer.kind === 'statefulset' ? ', or use podManagementPolicy: Parallel' : ''
+  return {
+    reason: 'OrderedRollout',
+    blocks: false,
+    message: `${kubectlName(consumer)} replaces no pod while one is unready, so if its readiness probe needs the database, a rotation of the only account stops it until you delete its pods: ${ADD_ACCOUNT}${alternative}`,
+  }
+}
+
+const findMissingRestart: Rule = (consumer, { spec, passwordKeys }) => {
+  if (spec.restart !== false || isBatch(consumer) || consumer.hasReloader) return undefined
+  if (!takesAny(keysAtStart(consumer.uses), passwordKeys)) return undefined
+  return {
+    reason: 'NoRestart',
+    blocks: false,
+    message: `${kubectlName(consumer)} keeps the old password after a rotation, because restart is false, and cannot log in unless something else restarts it: remove spec.restart and spec.overlapSeconds, mount the Secret without subPath, or add a Reloader annotation`,
+  }
+}
+
+const RULES: readonly Rule[] = [
+  findFixedUsername,
+  findStaleKey,
+  findBlockedRestart,
+  findFailedRollout,
+  findOrderedRollout,
+  findMissingRestart,
+]

@@ -1,0 +1,23 @@
+import type { LoginSpec } from '../../../k8s/crds/login.ts'
+import type { Consumer } from '../consumers/consumers.ts'
+import type { TrackRecord } from './track-record.ts'
+
+/** The input of the checks: a Login, its accounts and the consumers of its Secret. */
+export interface RotationSetup {
+  /** The Login's. Undefined for a manifest without one. */
+  readonly namespace: string | undefined
+  readonly secretName: string
+  readonly spec: Pick<LoginSpec, 'secret' | 'restart' | 'rotation'>
+  /** The accounts in the spec. An unknown format counts as one whose engine checks the username. */
+  readonly accounts: readonly {
+    readonly username: string
+    readonly format?: string | undefined
+    readonly address?: string | undefined
+    /** Nothing is known about it, so the two accounts may share a username, or need none. */
+    readonly isUnknown?: boolean
+  }[]
+  readonly consumers: readonly Consumer[]
+  /** Keys that others have put into the Secret, and that contain the current password. */
+  readonly staleKeys?: readonly string[]
+  readonly trackRecord?: TrackRecord | undefined
+}

@@ -1,0 +1,64 @@
+/** What the last rotation has shown about the workloads. The checks see only manifests, so experience overrules them. */
+
+import { fullName, type Login } from '../../../k8s/crds/login.ts'
+import { holds, type LoginAccount } from '../accounts.ts'
+import {
+  type Consumer,
+  isArgoRollout,
+  isReadyPod,
+  isRestartable,
+  kubectlName,
+  restartAnnotation,
+} from '../consumers/consumers.ts'
+import type { ObservedState } from '../plan/step.ts'
+import { lastDelivery } from '../secret/record.ts'
+import { type Delivery, isUnfinished } from '../secret/secret.ts'
+
+export interface TrackRecord {
+  /** The workloads that have come through the last rotation and are ready, as kubectl names them. */
+  readonly workloads: ReadonlySet<string>
+  /** If false, that rotation cannot have revealed a fixed username. */
+  readonly hasChangedUsername: boolean
+}
+
+/** Undefined unless the Login has finished a rotation, and that password still works. */
+export function findTrackRecord(
+  { login, secret, accounts }: ObservedState,
+  consumers: readonly Consumer[],
+): TrackRecord | undefined {
+  const last = lastDelivery(login, secret)
+  if (!last || last.revision < 2 || isUnfinished(last)) return undefined
+  const active = accounts.get(fullName(last))
+  if (!holds(active, last)) return undefined
+
+  const listed = new Map(consumers.map((consumer) => [kubectlName(consumer), consumer]))
+  const withReadyPod = consumers.filter(isReadyPod).flatMap(({ controller }) => controller ?? [])
+  const withGoodRun = consumers.filter(({ succeededAt = 0 }) => succeededAt > Date.parse(last.at))
+  const workloads = [...withReadyPod, ...withGoodRun.map(kubectlName)].filter((name) => {
+    const workload = listed.get(name)
+    // Other kinds of controllers are not listed, so their ready pods are the only evidence.
+    return !workload || hasTakenPart(workload, login, last)
+  })
+  return {
+    workloads: new Set(workloads),
+    hasChangedUsername: [...accounts.values()].some((other) => hasTakenOverFrom(active, other)),
+  }
+}
+
+function hasTakenPart(workload: Consumer, login: Login, last: Delivery): boolean {
+  const getsAnnotation = login.spec.restart !== false && isRestartable(workload) && !isArgoRollout(workload)
+  if (getsAnnotation) return workload.annotations[restartAnnotation(login)] === last.id
+  return workload.createdAt < Date.parse(last.at)
+}
+
+/** Whether only the other user had a password before the active one was minted, and has lost it since. */
+function hasTakenOverFrom(active: LoginAccount, other: LoginAccount): boolean {
+  const [mint, beforeMint] = active.history
+  // Two consecutive mint operations indicate a repair or an abandoned rotation.
+  if (!mint || beforeMint?.operation === 'Mint' || other.username === active.username) return false
+  return other.history.some((revoke, index) => {
+    const earlier = other.history[index + 1]
+    const endsPassword = revoke.operation === 'Revoke' && earlier?.operation === 'Mint'
+    return endsPassword && earlier.at <= mint.at && mint.at <= revoke.at
+  })
+}

@@ -1,0 +1,29 @@
+/** A phase of the planner: removing the new account from the spec abandons an unfinished rotation. */
+import { toTimestamp } from '../../../core/text.ts'
+import { rotationRequest } from '../../../k8s/crds/login.ts'
+import { isListed } from '../accounts.ts'
+import { isUnfinished, MAX_RETIRING, readClaim, render, withClaim } from '../secret/secret.ts'
+import { deliverNewPassword } from './delivery.ts'
+import type { IntactDelivery, LoginStep, ObservedState } from './step.ts'
+
+export const abandonRotation = (observed: ObservedState, intact: IntactDelivery): LoginStep | undefined =>
+  intact.active.isListed ? abandonBeforeDelivery(observed, intact) : abandonAfterDelivery(observed, intact)
+
+/** The application still has its working password, and keeps it. Otherwise the only account left would be minted at once. */
+function abandonBeforeDelivery(
+  { login, now }: ObservedState,
+  { last, secret, credentials }: IntactDelivery,
+): LoginStep | undefined {
+  const claim = readClaim(secret)
+  const hasOtherAccount = login.spec.credentials.names.length > 1
+  if (!claim || isListed(login, claim) || hasOtherAccount) return undefined
+  const record = { ...last, request: rotationRequest(login), abandonedAt: toTimestamp(now) }
+  return { do: 'abandon', secret: withClaim(render(login, secret, credentials, record), undefined) }
+}
+
+/** The Secret no longer has the old password, so going back means a new one. It does not wait for the old pods. */
+function abandonAfterDelivery(observed: ObservedState, { last }: IntactDelivery): LoginStep | undefined {
+  // The next record must have room for the active account and for the other one in the spec.
+  const hasRoom = last.retiring.length + 2 <= MAX_RETIRING
+  return isUnfinished(last) && hasRoom ? deliverNewPassword(observed, 'accounts', last) : undefined
+}

@@ -1,0 +1,264 @@
+/**
+ * The first half of a rotation: check for obstacles, claim the Secret, mint the idle account, wait for the engine, and
+ * write the password.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import type { V1Secret } from '@kubernetes/client-node'
+import { decodeData, toTimestamp } from '../../../core/text.ts'
+import { fullName, rotationRequest, secretName } from '../../../k8s/crds/login.ts'
+import { hasLivePassword, holds, isRejectedByEngine, type LoginAccount, toPasswordRef } from '../accounts.ts'
+import type { Obstacle } from '../obstacles/obstacles.ts'
+import { describeBlock, findLoginObstacles } from '../obstacles/review.ts'
+import { findClaim, findUnrecorded, isBeforeFirstSecret } from '../secret/record.ts'
+import {
+  type Delivery,
+  readClaim,
+  readDelivery,
+  readUserCredentials,
+  recordedPasswords,
+  render,
+  withClaim,
+} from '../secret/secret.ts'
+import type { UserCredentials } from '../secret/user-credentials.ts'
+import { chooseIdle, chooseSameAccount } from './choose-account.ts'
+import { primeFile } from './prime.ts'
+import { awaitReadyRollouts } from './rollouts.ts'
+import { isRotation, type LoginStep, type MintCause, type ObservedState, rest } from './step.ts'
+import { awaitAccounts, awaitEngine, awaitUsers } from './waits.ts'
+
+/** How long another controller instance has for its next step before this one takes over. */
+const GRACE_MS = 3000
+/** The same for creating the first Secret. It is longer because there is no resourceVersion to stop a late write. */
+const CREATE_GRACE_MS = 15_000
+const DUMMY = { password: '0'.repeat(32), id: '0'.repeat(16) }
+
+/** The delivery that is being planned. */
+interface NextDelivery {
+  readonly account: LoginAccount
+  readonly cause: MintCause
+  /** The delivery that it replaces. */
+  readonly last: Delivery | undefined
+}
+
+type NewPassword = UserCredentials & { readonly id: string }
+
+export function deliverNewPassword(
+  observed: ObservedState,
+  cause: MintCause,
+  last: Delivery | undefined,
+): LoginStep {
+  const waiting = awaitAccounts(observed)
+  if (waiting) return waiting
+
+  const { accounts, held, consumers } = observed
+  const minted = held && accounts.get(fullName(held))
+  if (
+    held &&
+    holds(minted, held) &&
+    minted.isListed &&
+    !hasBetterAccount(observed, { account: minted, cause, last })
+  ) {
+    // With one account, minting has invalidated the password in the Secret, so by now every delivery looks like a
+    // repair.
+    const next = { account: minted, cause: held.cause ?? cause, last }
+    return (
+      primeFile(observed, last) ?? awaitNewPassword(observed, next) ?? writePassword(observed, next, held)
+    )
+  }
+
+  const unprepared = awaitUsers(observed)
+  if (unprepared) return unprepared
+  if (!isRotation(cause) && !consumers) return { do: 'find-consumers' }
+  const next = { account: chooseAccount(observed, cause, last), cause, last }
+  return (
+    awaitUndeliveredPassword(observed, next) ??
+    awaitOtherClaim(observed) ??
+    backOff(observed, next) ??
+    rejectLockout(observed, next) ??
+    rejectBlindHandover(observed, next) ??
+    claimSecret(observed, next) ??
+    mint(observed, next)
+  )
+}
+
+/** A repair does not wait for an account that the engine rejects, if the other account is free. */
+const hasBetterAccount = (observed: ObservedState, { account, cause, last }: NextDelivery): boolean =>
+  cause === 'repair' && isRejectedByEngine(account) && chooseAccount(observed, cause, last) !== account
+
+const isFixedUsername = ({ reason }: Obstacle): boolean => reason === 'FixedUsername'
+
+const findBlocks = (observed: ObservedState): readonly Obstacle[] =>
+  findLoginObstacles(observed, observed.consumers ?? []).filter(({ blocks }) => blocks)
+
+function chooseAccount(observed: ObservedState, cause: MintCause, last: Delivery | undefined): LoginAccount {
+  const mustKeepUsername = !isRotation(cause) && findBlocks(observed).some(isFixedUsername)
+  return mustKeepUsername ? chooseSameAccount(observed, last) : chooseIdle(observed, last)
+}
+
+/** Leaves the working password alone if the rotation would lock the application out. */
+function rejectLockout(
+  observed: ObservedState,
+  { account, cause, last }: NextDelivery,
+): LoginStep | undefined {
+  if (!isRotation(cause) || observed.login.spec.rotation?.skipChecks) return undefined
+  if (!observed.consumers) return { do: 'find-consumers', triesRestarts: true }
+  // A move to other accounts keeps the old password until its pods are gone, however they are replaced.
+  const blocks = findBlocks(observed)
+  const block = cause === 'accounts' ? blocks.find(isFixedUsername) : blocks[0]
+  const mintsActiveAccount = last !== undefined && holds(account, last)
+  if (!block) return mintsActiveAccount ? awaitReadyRollouts(observed, account) : undefined
+  const message = `the rotation has not started, and the password still works. ${describeBlock(block)}`
+  return rest('RotationBlocked', message, block.object ? { waitingFor: block.object } : {})
+}
+
+/**
+ * With `dualPassword`, the first delivery retires a manually set password, and session counts cannot show who still
+ * uses it. The Secret that was handed over must therefore be the one that pods read, and the new password must replace
+ * the old one in it.
+ */
+function rejectBlindHandover(observed: ObservedState, next: NextDelivery): LoginStep | undefined {
+  const { login, secret, consumers = [] } = observed
+  const { account, cause } = next
+  if (cause !== 'first' || !secret || login.spec.rotation?.skipChecks) return undefined
+  const sharesUser = findReplacedAccounts(observed, next).some(
+    ({ username }) => username === account.username,
+  )
+  if (!sharesUser) return undefined
+
+  const delivered = secretWith(observed, next, { username: account.username, ...DUMMY }).data
+  const keys = Object.keys(secret.data ?? {})
+  const replacesPassword = keys.some((key) => decodeData(delivered?.[key])?.includes(DUMMY.password))
+  const name = secretName(login)
+  const block = (problem: string) =>
+    rest(
+      'RotationBlocked',
+      `the first delivery has not started, and the user's present password still works. ${problem}. To go on anyway, set spec.rotation.skipChecks: true`,
+    )
+  if (keys.length > 0 && !replacesPassword)
+    return block(
+      `None of the keys in Secret ${name} would get the new password: write the application's key with spec.secret.data, such as DB_PASSWORD: "{password}"`,
+    )
+  return consumers.length === 0
+    ? block(`No pod or workload reads Secret ${name}: make the application read it`)
+    : undefined
+}
+
+/** Waits for the engine. If it rejects the new account while the old one works, the message explains how to roll back. */
+function awaitNewPassword(
+  observed: ObservedState,
+  next: NextDelivery,
+  options?: { graceMs: number },
+): LoginStep | undefined {
+  const { account, last } = next
+  const step = awaitEngine(observed, account, last, options)
+  const isRejection = step?.do === 'rest' && step.state.reason === 'EngineRefuses'
+  const active = last && observed.accounts.get(fullName(last))
+  // If the Secret has lost its password, the controller would mint the remaining account, which the pods are using.
+  const isInSecret = readDelivery(observed.secret)?.id === last?.id && readUserCredentials(observed.secret)
+  const canGoBack = last && isInSecret && holds(active, last) && active.isListed
+  if (!isRejection || !canGoBack) return step
+  const { reason, message, ...more } = step.state
+  const rollbackAdvice = `To give up this rotation, remove ${account.name} from spec.credentials.names, and add it again before the next one`
+  return rest(reason, `${message}. ${rollbackAdvice}`, more)
+}
+
+/**
+ * Another controller instance may hold the password. Waiting also keeps a crash-looping controller from minting
+ * repeatedly.
+ */
+function awaitUndeliveredPassword(observed: ObservedState, next: NextDelivery): LoginStep | undefined {
+  const { account, last } = next
+  const wasDelivered = recordedPasswords(last).some((password) => holds(account, password))
+  if (account.origin !== 'Minted' || wasDelivered) return undefined
+  const isBeingCreated =
+    isBeforeFirstSecret(observed.login, observed.secret) &&
+    findUnrecorded(observed.login, last).some((password) => holds(account, password))
+  return awaitNewPassword(observed, next, { graceMs: isBeingCreated ? CREATE_GRACE_MS : GRACE_MS })
+}
+
+/** A controller instance that has claimed the Secret may be about to mint. */
+function awaitOtherClaim({
+  login,
+  secret,
+  controllerId,
+  now,
+  quietMs,
+}: ObservedState): LoginStep | undefined {
+  const claim = findClaim(login, secret)
+  const isClaimedByOther = claim !== undefined && claim.helper !== controllerId
+  if (!isClaimedByOther || quietMs >= GRACE_MS) return undefined
+  return rest('WaitingForHelper', 'another instance of the Login controller has started a delivery', {
+    until: now + GRACE_MS - quietMs,
+  })
+}
+
+function backOff({ now, mayMintAt }: ObservedState, { account }: NextDelivery): LoginStep | undefined {
+  if (now >= mayMintAt) return undefined
+  const message = `several passwords in a row were lost or replaced: unless calls to mintonce were failing, find what else writes ${fullName(account)} or the Secret`
+  return rest('BackingOff', message, { until: mayMintAt })
+}
+
+function claimSecret(
+  { secret, controllerId }: ObservedState,
+  { account }: NextDelivery,
+): LoginStep | undefined {
+  const claim = { namespace: account.namespace, name: account.name, helper: controllerId }
+  if (!secret || isDeepStrictEqual(readClaim(secret), claim)) return undefined
+  return { do: 'record', secret: withClaim(secret, claim) }
+}
+
+function mint(observed: ObservedState, next: NextDelivery): LoginStep {
+  const { account, cause } = next
+  return {
+    do: 'mint',
+    account,
+    cause,
+    trial: secretWith(observed, next, { username: account.username, ...DUMMY }),
+  }
+}
+
+function writePassword(observed: ObservedState, next: NextDelivery, password: NewPassword): LoginStep {
+  // Before the first Secret, only the pods can show whether a restart is needed.
+  const isFirstSecret = !observed.secret && !next.last
+  if (isFirstSecret && !observed.consumers) return { do: 'find-consumers' }
+  return {
+    do: 'deliver',
+    account: next.account,
+    secret: secretWith(observed, next, password),
+    cause: next.cause,
+  }
+}
+
+/** The Secret with the new password and its record, and without the claim. */
+function secretWith(observed: ObservedState, next: NextDelivery, password: NewPassword): V1Secret {
+  const { login, secret, consumers, now } = observed
+  const { account, last } = next
+  // Pods that are waiting for their first Secret need no restart.
+  const mayHaveOldPods = Boolean(secret || last || consumers?.some(({ hasStarted }) => hasStarted))
+  const record: Delivery = {
+    namespace: account.namespace,
+    name: account.name,
+    id: password.id,
+    revision: (last?.revision ?? 0) + 1,
+    at: toTimestamp(now),
+    request: rotationRequest(login),
+    address: account.address,
+    tls: account.tls,
+    isRolling: mayHaveOldPods,
+    retiring: findReplacedAccounts(observed, next).map(toPasswordRef),
+  }
+  return withClaim(render(login, secret, password, record), undefined)
+}
+
+/** The accounts whose passwords must be revoked after this delivery. */
+function findReplacedAccounts(
+  { login, accounts }: ObservedState,
+  { account, last }: NextDelivery,
+): readonly LoginAccount[] {
+  const delivered = [...recordedPasswords(last), ...findUnrecorded(login, last)]
+  return [...accounts.values()].filter((other) => {
+    if (fullName(other) === fullName(account) || !hasLivePassword(other)) return false
+    // An account that has left the spec may have another user by now, so only a delivered password counts.
+    return other.isListed || delivered.some((password) => holds(other, password))
+  })
+}

@@ -1,0 +1,131 @@
+/**
+ * Decides the next step for one Login. It is pure: `reconcile/reconcile.ts` reads the cluster, carries out the step,
+ * and asks again. A rotation takes these steps. Whenever it has to wait, the current reconciliation ends.
+ *
+ *   check for obstacles → record (the claim) → mint → deliver   delivery.ts
+ *   restart → revoke → finish                                   retirement.ts
+ *
+ * The claim is an annotation on the Secret. It records which controller instance is about to mint which account.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import type { V1Secret } from '@kubernetes/client-node'
+import {
+  findScheduleProblem,
+  fullName,
+  hasNewRequest,
+  rotationRequest,
+  secretName,
+} from '../../../k8s/crds/login.ts'
+import { holds, isRejectedByEngine } from '../accounts.ts'
+import { lastDelivery } from '../secret/record.ts'
+import { type Delivery, readClaim, readDelivery, readUserCredentials, render } from '../secret/secret.ts'
+import { nextRotationTime } from '../status.ts'
+import { abandonRotation } from './abandon.ts'
+import { deliverNewPassword } from './delivery.ts'
+import { primeIdleAccount } from './prime.ts'
+import { finishRotation, retireStrayPasswords } from './retirement.ts'
+import { respectRevoke } from './revoked.ts'
+import { type IntactDelivery, type LoginStep, type MintCause, type ObservedState, rest } from './step.ts'
+import { rejectUnusableSecret } from './unusable.ts'
+import { awaitAccounts, awaitReport } from './waits.ts'
+
+/** The phases run in this order. Each returns a step, or undefined if it has nothing to do. */
+export function plan(observed: ObservedState): LoginStep {
+  const rejection = rejectUnusableSecret(observed)
+  if (rejection) return rejection
+
+  const last = lastDelivery(observed.login, observed.secret)
+  if (!last) return deliverNewPassword(observed, 'first', undefined)
+
+  const revoked = respectRevoke(observed, last)
+  if (revoked) return revoked
+
+  const intact = checkDelivery(observed, last)
+  if (!intact) return deliverNewPassword(observed, 'repair', last)
+
+  return (
+    renderEdits(observed, intact) ??
+    forgetRemovedRequest(observed, intact) ??
+    awaitActiveAccount(observed, intact) ??
+    abandonRotation(observed, intact) ??
+    finishRotation(observed, intact) ??
+    retireStrayPasswords(observed, intact) ??
+    rotateIfDue(observed, intact) ??
+    primeIdleAccount(observed, intact) ??
+    reportHealth(observed, intact)
+  )
+}
+
+/** Undefined if the Secret or the account has lost the password of the last delivery. */
+function checkDelivery({ secret, accounts }: ObservedState, last: Delivery): IntactDelivery | undefined {
+  const isDeletedOrRestored = !secret || readDelivery(secret)?.id !== last.id
+  if (isDeletedOrRestored) return undefined
+  const credentials = readUserCredentials(secret)
+  const active = accounts.get(fullName(last))
+  return credentials && holds(active, last) ? { last, secret, credentials, active } : undefined
+}
+
+/**
+ * A change to `spec.secret`, or to the address or CA of the account, only renders the Secret again with its current
+ * password.
+ */
+function renderEdits(
+  { login, hasRendered }: ObservedState,
+  { last, secret, credentials, active }: IntactDelivery,
+): LoginStep | undefined {
+  const { address, tls } = active.consents ? active : last
+  const rendered = render(login, secret, credentials, { ...last, address, tls })
+  const isUpToDate = isDeepStrictEqual(contents(rendered), contents(secret))
+  return isUpToDate || hasRendered ? undefined : { do: 'render', secret: rendered }
+}
+
+const contents = ({ data, metadata }: V1Secret) => [data, metadata?.labels, metadata?.annotations]
+
+/** Whatever request comes next is then a new one, even if it has the earlier value. */
+function forgetRemovedRequest(
+  { login }: ObservedState,
+  { last, secret, credentials }: IntactDelivery,
+): LoginStep | undefined {
+  const isRemoved = rotationRequest(login) === '' && last.request !== ''
+  return isRemoved
+    ? { do: 'record', secret: render(login, secret, credentials, { ...last, request: '' }) }
+    : undefined
+}
+
+/** Without the consent of the active account, the controller cannot check whether its password still works. */
+const awaitActiveAccount = (observed: ObservedState, { active }: IntactDelivery): LoginStep | undefined =>
+  active.isListed && !active.consents ? awaitAccounts(observed) : undefined
+
+function rotateIfDue(observed: ObservedState, intact: IntactDelivery): LoginStep | undefined {
+  const cause = findRotationCause(observed, intact)
+  return cause && deliverNewPassword(observed, cause, intact.last)
+}
+
+function findRotationCause(
+  { login, now }: ObservedState,
+  { last, secret, active }: IntactDelivery,
+): MintCause | undefined {
+  if (!active.isListed) return 'accounts'
+  if (hasNewRequest(login, last.request)) return 'request'
+  const scheduled = nextRotationTime(login, last)
+  if (scheduled !== undefined && scheduled <= now) return 'schedule'
+  // A rotation that has begun may have minted already, so it is finished even if its cause is gone.
+  const hasBegun = readClaim(secret) !== undefined
+  return hasBegun ? 'request' : undefined
+}
+
+/** There is nothing to write. The Login is ready unless its schedule, an account or the engine has a problem. */
+function reportHealth(observed: ObservedState, intact: IntactDelivery): LoginStep {
+  const scheduleProblem = findScheduleProblem(observed.login.spec.rotation)
+  if (scheduleProblem) return rest('Invalid', scheduleProblem)
+  const { active } = intact
+  const engineFailure = isRejectedByEngine(active) ? awaitReport(active) : undefined
+  return awaitAccounts(observed) ?? engineFailure ?? reportDelivered(observed, intact)
+}
+
+function reportDelivered({ login }: ObservedState, { last, active: { applied } }: IntactDelivery): LoginStep {
+  const isUnconfirmed = applied.reason === 'NotReported' || applied.reason === 'NotPermitted'
+  const doubt = isUnconfirmed ? `, but no engine has confirmed it: ${applied.message}` : ''
+  const message = `Secret ${secretName(login)} holds the password of ${fullName(last)}${doubt}`
+  return rest('Delivered', message, { until: nextRotationTime(login, last) })
+}

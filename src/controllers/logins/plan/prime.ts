@@ -1,0 +1,36 @@
+/**
+ * Some engines cannot work with an account that has never had a value: a server does not start without its file, and
+ * RabbitMQ's operator retries the user's permissions with increasing delays. The idle account gets a value that nobody
+ * knows.
+ */
+
+import { fullName, type Name } from '../../../k8s/crds/login.ts'
+import { type LoginAccount, listedAccounts } from '../accounts.ts'
+import { overlapEnd } from './retirement.ts'
+import type { IntactDelivery, LoginStep, ObservedState } from './step.ts'
+
+function findUnissued({ login, accounts }: ObservedState, except: Name | undefined): readonly LoginAccount[] {
+  const unissued = listedAccounts(login, accounts).filter(({ origin }) => origin === 'NotIssued')
+  return except ? unissued.filter((account) => fullName(account) !== fullName(except)) : unissued
+}
+
+/** No client can be using a password that is not in the file. Revoking the active account would stop the Login. */
+export function primeFile(observed: ObservedState, active: Name | undefined): LoginStep | undefined {
+  const account = findUnissued(observed, active).find(({ inFile }) => inFile)
+  return account && { do: 'prime', account }
+}
+
+export function primeIdleAccount(observed: ObservedState, intact: IntactDelivery): LoginStep | undefined {
+  return primeFile(observed, intact.active) ?? primeRabbitmq(observed, intact)
+}
+
+/** The broker may know an earlier password of this user. So this waits until the application has moved to the Login. */
+function primeRabbitmq(observed: ObservedState, { last, active }: IntactDelivery): LoginStep | undefined {
+  const { login, consumers, now } = observed
+  const account = findUnissued(observed, active).find(({ format }) => format?.startsWith('rabbitmq-'))
+  const isOverlapping = login.spec.restart === false && now < overlapEnd(login, last)
+  if (!account || isOverlapping) return undefined
+  if (!consumers) return { do: 'find-consumers' }
+  const hasMoved = consumers.length > 0 && !consumers.some(({ isRollingOut }) => isRollingOut)
+  return hasMoved ? { do: 'prime', account } : undefined
+}

@@ -1,0 +1,137 @@
+/** The second half of a rotation: restart the workloads, wait for the old pods to terminate, and revoke the old passwords. */
+import { toTimestamp } from '../../../core/text.ts'
+import { fullName, type Login, rotationRequest } from '../../../k8s/crds/login.ts'
+import { holds, type LoginAccount, toPasswordRef } from '../accounts.ts'
+import { findTemplatesToUpdate, rolloutsOf } from '../consumers/argo-rollouts.ts'
+import { type Consumer, isArgoRollout, isPod, isRestartable, kubectlName } from '../consumers/consumers.ts'
+import { describeOldPods, findOldConsumers, findOldUntil } from '../consumers/old-pods.ts'
+import { chooseRestartTimes } from '../consumers/restart-at.ts'
+import { findUnrecorded } from '../secret/record.ts'
+import { type Delivery, isUnfinished, readClaim, render } from '../secret/secret.ts'
+import { awaitFormerAccountSet, isOfFormerAccountSet } from './former-account-set.ts'
+import { awaitSecretSwitch } from './rollouts.ts'
+import { awaitSessions } from './sessions.ts'
+import { type IntactDelivery, type LoginStep, type ObservedState, rest } from './step.ts'
+import { awaitAccounts, awaitReport } from './waits.ts'
+
+const OVERLAP_SECONDS = 300
+
+/** While a rotation is unfinished, this always returns a step, so no other rotation can start. */
+export function finishRotation(observed: ObservedState, intact: IntactDelivery): LoginStep | undefined {
+  if (!isUnfinished(intact.last)) return undefined
+
+  const { restart = true } = observed.login.spec
+  return (
+    (restart ? replaceOldPods(observed, intact) : awaitOverlap(observed, intact)) ??
+    revokeOldPassword(observed, intact) ??
+    awaitRevokes(observed, intact) ??
+    recordFinish(observed, intact)
+  )
+}
+
+/** The idle account may have a password that no delivery has minted. Pods may have it, so it is retired like an old one. */
+export function retireStrayPasswords(
+  { login, accounts }: ObservedState,
+  { last, secret, credentials, active }: IntactDelivery,
+): LoginStep | undefined {
+  // During a delivery, the idle account rightly has a new password.
+  if (readClaim(secret)) return undefined
+  const unrecorded = findUnrecorded(login, last)
+  const strays = [...accounts.values()].filter((other) => {
+    const isOurs = other.isListed || unrecorded.some((password) => holds(other, password))
+    return other !== active && isOurs && other.consents && other.origin === 'Minted'
+  })
+  if (strays.length === 0) return undefined
+  const record = { ...last, isRolling: true, retiring: strays.map(toPasswordRef) }
+  return { do: 'record', secret: render(login, secret, credentials, record) }
+}
+
+/** Restarts the workloads, and waits until no pod can hold an earlier password. */
+function replaceOldPods(observed: ObservedState, intact: IntactDelivery): LoginStep | undefined {
+  const { login, consumers, now } = observed
+  const { last, secret } = intact
+  if (!last.isRolling) return undefined
+  if (!consumers) return { do: 'find-consumers' }
+  const oldConsumers = findOldConsumers(consumers, { login, secret, last, now })
+
+  const workloads = oldConsumers.filter((consumer) => mayRestart(consumer) && !isArgoRollout(consumer))
+  const templates = findTemplatesToUpdate(consumers, login.spec.credentials.names.length)
+  workloads.push(...templates.filter((template) => oldConsumers.includes(template)))
+  if (workloads.length > 0) return { do: 'restart', workloads, id: last.id }
+
+  const pods = oldConsumers.filter(isPod)
+  if (pods.length === 0) return undefined
+
+  const rollouts = consumers.filter((consumer) => isArgoRollout(consumer) && mayRestart(consumer))
+  const times = chooseRestartTimes(rollouts, pods, findOldUntil(secret, last), now)
+  const due = rollouts.filter((rollout) => times.has(kubectlName(rollout)))
+  if (due.length > 0) return { do: 'restart', workloads: due, id: last.id, times }
+
+  const rotation = {
+    oldPasswordWorks: findUnrevoked(observed, intact).length > 0,
+    updatedRollouts: rolloutsOf(templates),
+  }
+  const { message, waitingFor } = describeOldPods(login.metadata.namespace, pods, consumers, rotation)
+  return rest('WaitingForPods', message, { waitingFor })
+}
+
+/** A workload whose restart is rejected or undone needs manual action. Only its pods hold up the rotation. */
+const mayRestart = (consumer: Consumer): boolean =>
+  isRestartable(consumer) && !consumer.restartRejection && consumer.restartBlocker !== 'undone'
+
+/** With `restart: false`, the application gets a fixed time to read the new password. */
+function awaitOverlap({ login, now }: ObservedState, { last }: IntactDelivery): LoginStep | undefined {
+  if (last.retiring.length === 0) return undefined
+  const until = overlapEnd(login, last)
+  if (now >= until) return undefined
+  const isDelivered = rotationRequest(login) === last.request
+  const isReady = isDelivered && login.spec.readyDuringOverlap === true
+  return rest('Overlapping', `the old password keeps working until ${toTimestamp(until)}`, { until, isReady })
+}
+
+/** The record's time is rounded down, so this adds a second. */
+export const overlapEnd = ({ spec }: Login, last: Pick<Delivery, 'at'>): number =>
+  Date.parse(last.at) + ((spec.overlapSeconds ?? OVERLAP_SECONDS) + 1) * 1000
+
+function revokeOldPassword(observed: ObservedState, intact: IntactDelivery): LoginStep | undefined {
+  const unrevoked = findUnrevoked(observed, intact)
+  const account = unrevoked.find(({ consents }) => consents)
+  if (account) {
+    // The old password stays while the engine has a problem with the new one.
+    const waiting =
+      awaitReport(intact.active) ??
+      awaitSecretSwitch(observed, intact) ??
+      awaitSessions(observed, account, intact.active)
+    return waiting ?? { do: 'revoke', account }
+  }
+  // The remaining accounts do not name this Login. Wait for those in the spec, and leave the others unrevoked.
+  return unrevoked.some(({ isListed }) => isListed) ? awaitAccounts(observed) : undefined
+}
+
+/** Waits until the engine has applied each revocation. */
+function awaitRevokes(observed: ObservedState, { last, active }: IntactDelivery): LoginStep | undefined {
+  for (const password of last.retiring) {
+    const account = observed.accounts.get(fullName(password))
+    const isRevoked = account?.origin === 'Revoked' && account.consents
+    if (!isRevoked) continue
+    const waiting = isOfFormerAccountSet(account, active)
+      ? awaitFormerAccountSet(observed, account)
+      : awaitReport(account)
+    if (waiting) return waiting
+  }
+  return undefined
+}
+
+function recordFinish(observed: ObservedState, intact: IntactDelivery): LoginStep {
+  const { last, secret, credentials } = intact
+  const finished = render(observed.login, secret, credentials, { ...last, isRolling: false, retiring: [] })
+  return { do: 'finish', secret: finished, spared: findUnrevoked(observed, intact) }
+}
+
+/** The accounts that still have exactly the password that the delivery has replaced. A newer one may be in use. */
+function findUnrevoked({ accounts }: ObservedState, { last }: IntactDelivery): readonly LoginAccount[] {
+  return last.retiring.flatMap((password) => {
+    const account = accounts.get(fullName(password))
+    return holds(account, password) ? [account] : []
+  })
+}

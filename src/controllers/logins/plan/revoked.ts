@@ -1,0 +1,55 @@
+/**
+ * A phase of the planner: if an administrator revokes the active account, it stays revoked until `rotation.request`
+ * changes.
+ */
+
+import { fullName, hasNewRequest, type Login } from '../../../k8s/crds/login.ts'
+import { hasLivePassword, holds, type LoginAccount } from '../accounts.ts'
+import { findUnrecorded } from '../secret/record.ts'
+import { type Delivery, readClaim } from '../secret/secret.ts'
+import { type LoginStep, type ObservedState, rest } from './step.ts'
+
+export function respectRevoke(observed: ObservedState, last: Delivery): LoginStep | undefined {
+  const { login, accounts } = observed
+  const active = accounts.get(fullName(last))
+  const isRevoked = active?.origin === 'Revoked' && active.consents
+  if (!isRevoked) return undefined
+  const isRequested = hasNewRequest(login, requestBeforeRevoke(login, last))
+  if (isRequested || isControllersOwnRevoke(observed, last, active)) return undefined
+  return rest('Revoked', describeRevoke(observed, active))
+}
+
+/** The request that was in force while the active password still worked. Only a later change restores a revoked account. */
+export function requestBeforeRevoke({ status }: Login, last: Delivery): string {
+  const isStatusCurrent = status?.active?.id === last.id
+  return isStatusCurrent ? (status.observedRequest ?? '') : last.request
+}
+
+/**
+ * A restored Secret and status can name an account that the Login controller itself has retired since the backup. That
+ * must not be mistaken for a revocation by an administrator. The evidence is that the same user minted the account,
+ * revoked it, and minted another account that the backup does not know about. If the status shows that the controller
+ * was delivering that other password, it does not matter who minted the revoked one.
+ */
+function isControllersOwnRevoke(
+  { login, secret, accounts }: ObservedState,
+  last: Delivery,
+  active: LoginAccount,
+): boolean {
+  const [revoke, mint] = active.history
+  const hasRevokedOwnMint = revoke?.by === mint?.by
+  return [...accounts.values()].some((other) => {
+    const isMintedBySameUser = other.origin === 'Minted' && other.history[0]?.by === revoke?.by
+    const isBeingDelivered = other.name === readClaim(secret)?.name
+    const isRetiring = last.retiring.some((old) => holds(other, old))
+    const isUnrecorded = findUnrecorded(login, last).some((password) => holds(other, password))
+    return (hasRevokedOwnMint || isUnrecorded) && isMintedBySameUser && !isBeingDelivered && !isRetiring
+  })
+}
+
+function describeRevoke({ accounts }: ObservedState, active: LoginAccount): string {
+  const { by = 'somebody', at = '' } = active.history[0] ?? {}
+  const other = [...accounts.values()].find((account) => account.consents && hasLivePassword(account))
+  const warning = other ? `. ${fullName(other)} still has a password` : ''
+  return `${by} revoked ${fullName(active)} at ${at}: change spec.rotation.request to deliver a new password${warning}`
+}

@@ -1,0 +1,66 @@
+/** The planner's waits for rollouts that the Login controller did not start. */
+
+import { secretName } from '../../../k8s/crds/login.ts'
+import { isRejectedByEngine, type LoginAccount } from '../accounts.ts'
+import { type Consumer, isReadyPod, kubectlName } from '../consumers/consumers.ts'
+import { findOldUntil, KEEP_OLD_PODS, listOldPods } from '../consumers/old-pods.ts'
+import { type IntactDelivery, type LoginStep, type ObservedState, rest } from './step.ts'
+
+/**
+ * Minting the only account locks out the running pods, so it waits while their replacements are not ready. If the
+ * password has stopped working, the rotation may be what fixes those pods.
+ */
+export function awaitReadyRollouts(
+  { login, consumers = [] }: ObservedState,
+  active: LoginAccount,
+): LoginStep | undefined {
+  if (isRejectedByEngine(active)) return undefined
+  const podsOf = Map.groupBy(
+    consumers.filter(({ isTerminating }) => !isTerminating),
+    ({ controller }) => controller,
+  )
+  const workload = consumers
+    .filter(({ kind }) => kind === 'deployment' || kind === 'statefulset')
+    .filter(({ hasReloader }) => login.spec.restart !== false || hasReloader)
+    .find((each) => dependsOnOldPods(each, podsOf.get(kubectlName(each)) ?? []))
+  if (!workload) return undefined
+  const name = kubectlName(workload)
+  const message = `the rotation has not started, because the new pods of ${name} are not ready, and rotating the only account would lock out its working pods: wait for the rollout, fix it or roll it back. If the password no longer works, set spec.rotation.skipChecks: true`
+  return rest('WaitingForRollout', message, { waitingFor: name })
+}
+
+/** A paused canary is rolling out indefinitely, so the readiness of the pods decides. */
+function dependsOnOldPods(workload: Consumer, pods: readonly Consumer[]): boolean {
+  const { isRollingOut, hasNewPods, restartBlocker, revision } = workload
+  if (!isRollingOut) return false
+  // A Deployment does not report which pods are new. Any of them may be, but it removes unready old pods first.
+  const oldPods = revision ? pods.filter((pod) => pod.revision !== revision) : pods
+  const newPods = revision ? pods.filter((pod) => pod.revision === revision) : pods
+  const awaitsNewPods = hasNewPods ? !newPods.every(isReadyPod) : restartBlocker === undefined
+  return awaitsNewPods && oldPods.some(isReadyPod)
+}
+
+/**
+ * When a workload switches to this Secret, as after a Login is renamed, its earlier pods still read the old password from
+ * another one. That includes a pod that is created from the earlier template after the delivery.
+ */
+export function awaitSecretSwitch(
+  { login, consumers }: ObservedState,
+  { last, secret }: IntactDelivery,
+): LoginStep | undefined {
+  if (!consumers) return { do: 'find-consumers' }
+  const oldUntil = findOldUntil(secret, last)
+  for (const workload of consumers) {
+    // Outside a rollout, a new pod lacks the Secret only if a webhook removes it. That wait would never end.
+    const pods = (workload.podsWithoutSecret ?? [])
+      .filter(
+        ({ createdAt, isTerminating }) => createdAt <= oldUntil || isTerminating || workload.isRollingOut,
+      )
+      .toSorted((a, b) => a.name.localeCompare(b.name))
+    const [first] = pods
+    if (!first) continue
+    const message = `${listOldPods(pods)}. They do not read Secret ${secretName(login)}, so the rollout of ${kubectlName(workload)} must replace them. ${KEEP_OLD_PODS}`
+    return rest('WaitingForPods', message, { waitingFor: `pod/${first.name}` })
+  }
+  return undefined
+}

@@ -1,0 +1,43 @@
+/**
+ * A phase of the planner that uses the sessions reported by an AccountSet. They reveal clients that inspecting pods
+ * cannot, such as those that use a copy of the Secret or a saved password, or that run outside the cluster.
+ */
+
+import { fullName } from '../../../k8s/crds/login.ts'
+import type { LoginAccount } from '../accounts.ts'
+import { type LoginStep, type ObservedState, rest } from './step.ts'
+
+/** The first two checks that the Login controller sees may have started before the last old pod terminated. */
+export const CHECKS_NEEDED = 3
+
+/** Waits until a check that started after the last old pod terminated finds no sessions for the old account. */
+export function awaitSessions(
+  { sessionChecks }: ObservedState,
+  old: LoginAccount,
+  active: LoginAccount,
+): LoginStep | undefined {
+  // The operator counts sessions only between the accounts of one Login in one AccountSet.
+  const isSameSet = old.accountSet === active.accountSet && old.namespace === active.namespace
+  if (old.accountSet === undefined || !isSameSet || old.deliverTo === '') return undefined
+  // With dualPassword, a session does not show which password it came with.
+  if (old.username === active.username) return undefined
+
+  const { sessions } = old
+  const isRecent = (sessionChecks?.get(fullName(old))?.size ?? 0) >= CHECKS_NEEDED
+  if (sessions?.count === 0 && isRecent) return undefined
+  const message = `${describeSessions(old)}. To revoke its password and terminate its sessions now, run: kubectl revoke -n ${old.namespace} ${old.name}`
+  return rest('WaitingForSessions', message, { waitingFor: `credential/${old.name}` })
+}
+
+function describeSessions(old: LoginAccount): string {
+  const { sessions, accountSet, applied } = old
+  const name = fullName(old)
+  if (!sessions?.count) {
+    const doubt = applied.status === 'False' ? ` (${applied.message})` : ''
+    const hint =
+      sessions || doubt ? '' : '. If this persists, check its status for an unreachable server or replica'
+    return `waiting for AccountSet ${accountSet} to confirm that ${name} has no session${doubt}${hint}`
+  }
+  const from = sessions.addresses.length > 0 ? `, from ${sessions.addresses.join(', ')}` : ''
+  return `${name} still has ${sessions.count === 1 ? 'a session' : 'sessions'}${from}: give that client the new password, or stop it`
+}

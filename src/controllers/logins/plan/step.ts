@@ -1,0 +1,84 @@
+/** What the planner is given, and what it returns. */
+import type { V1Secret } from '@kubernetes/client-node'
+import type { Login } from '../../../k8s/crds/login.ts'
+import type { Accounts, LoginAccount } from '../accounts.ts'
+import type { Consumer } from '../consumers/consumers.ts'
+import type { Delivery, PasswordRef } from '../secret/secret.ts'
+import type { UserCredentials } from '../secret/user-credentials.ts'
+import { type State, state } from '../status.ts'
+
+/** What a reconciliation has read from the cluster, and what the process remembers from earlier ones. */
+export interface ObservedState {
+  readonly login: Login
+  readonly secret: V1Secret | undefined
+  readonly accounts: Accounts
+  /** Read only when a step asks for them. */
+  readonly consumers?: readonly Consumer[]
+  /** A password that this process has minted but not yet delivered. It is still the current password of its account. */
+  readonly held: (PasswordRef & UserCredentials & { readonly cause?: MintCause }) | undefined
+  /** Identifies this process. */
+  readonly controllerId: string
+  readonly now: number
+  /** For how long the claim, the accounts' passwords and their condition Applied have stayed the same. */
+  readonly quietMs: number
+  /**
+   * This reconciliation has already rendered the Secret. If it still differs, a webhook is mutating it, and more writes
+   * would not help.
+   */
+  readonly hasRendered?: boolean
+  /**
+   * By account: the times of the operator's session counts that this process has seen since the last old pod
+   * terminated.
+   */
+  readonly sessionChecks?: ReadonlyMap<string, ReadonlySet<string>> | undefined
+  /** Later than now after several mints in a row. */
+  readonly mayMintAt: number
+}
+
+/** The last delivery, when the Secret still holds its password and the account still accepts it. */
+export interface IntactDelivery {
+  readonly last: Delivery
+  readonly secret: V1Secret
+  readonly credentials: UserCredentials
+  readonly active: LoginAccount
+}
+
+export type MintCause = 'first' | 'request' | 'schedule' | 'accounts' | 'repair'
+
+/** A rotation replaces a password that works, so it can wait. The other deliveries gain nothing by waiting. */
+export const isRotation = (cause: MintCause): boolean => cause !== 'first' && cause !== 'repair'
+
+export type LoginStep =
+  /** Ends the reconciliation and writes this state to the status. */
+  | { readonly do: 'rest'; readonly state: State }
+  /** Lists the pods and workloads that name the Secret, and asks the planner again. It can try each restart as a dry run. */
+  | { readonly do: 'find-consumers'; readonly triesRestarts?: true }
+  /** Writes the Secret with the same password. `record` and `abandon` change only the record or the claim. */
+  | { readonly do: 'record' | 'render' | 'abandon'; readonly secret: V1Secret }
+  /** Writes `trial`, which has a dummy password, as a dry run. Mints if that succeeds. */
+  | {
+      readonly do: 'mint'
+      readonly account: LoginAccount
+      readonly trial: V1Secret
+      readonly cause: MintCause
+    }
+  /** Writes the Secret with a new password. */
+  | {
+      readonly do: 'deliver'
+      readonly account: LoginAccount
+      readonly secret: V1Secret
+      readonly cause: MintCause
+    }
+  | {
+      readonly do: 'restart'
+      readonly workloads: readonly Consumer[]
+      readonly id: string
+      /** By Argo Rollout: its new `spec.restartAt`. The other workloads get an annotation with `id`. */
+      readonly times?: ReadonlyMap<string, number>
+    }
+  /** Both store a value that nobody knows. `prime` does it for an account that has never had one. */
+  | { readonly do: 'revoke' | 'prime'; readonly account: LoginAccount }
+  /** Records that the rotation is complete. `spared` lists the old accounts that the controller may not revoke. */
+  | { readonly do: 'finish'; readonly secret: V1Secret; readonly spared: readonly LoginAccount[] }
+
+export const rest = (...args: Parameters<typeof state>): LoginStep => ({ do: 'rest', state: state(...args) })

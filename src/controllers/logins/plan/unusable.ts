@@ -1,0 +1,48 @@
+/** A phase of the planner: stops before minting if the controller cannot or must not write the Secret. */
+import type { V1OwnerReference, V1Secret } from '@kubernetes/client-node'
+import { type Login, secretName } from '../../../k8s/crds/login.ts'
+import { LOGIN_LABEL, readDelivery } from '../secret/secret.ts'
+import { type LoginStep, type ObservedState, rest } from './step.ts'
+
+const RENAME = 'choose another spec.secret.name'
+const DELETE = 'delete it, and a new password is delivered'
+const DOWNTIME = 'With one account, new connections then fail until the pods are replaced'
+
+export function rejectUnusableSecret({ login, secret }: ObservedState): LoginStep | undefined {
+  if (!secret) return undefined
+  const problem = findOtherOwner(login, secret) ?? findWriteProblem(login, secret)
+  if (!problem) return undefined
+  const name = secretName(login)
+  return rest('SecretUnusable', `Secret ${name} ${problem}`, { waitingFor: `secret/${name}` })
+}
+
+function findOtherOwner(login: Login, secret: V1Secret): string | undefined {
+  const owners = secret.metadata?.ownerReferences ?? []
+  const controller = owners.find((owner) => owner.controller)
+  const hasDelivery = readDelivery(secret) !== undefined
+  if (controller && !hasDelivery) return belongsTo(controller)
+
+  const { namespace, name } = login.metadata
+  const labelled = secret.metadata?.labels?.[LOGIN_LABEL]
+  if (labelled === name) return undefined
+  // An owner may write the Secret without being its controller. Strimzi does, and would remove the label again.
+  const owner = controller ?? owners[0]
+  if (owner) return belongsTo(owner)
+
+  const ownership = labelled
+    ? `belongs to the Login ${labelled}`
+    : 'exists, and does not belong to this Login'
+  const handOver = `kubectl -n ${namespace} label --overwrite secret ${secretName(login)} ${LOGIN_LABEL}=${name}`
+  return `${ownership}: ${RENAME}. Or, if only the application uses it, hand it over: ${handOver}`
+}
+
+const belongsTo = ({ kind, name }: V1OwnerReference): string => `belongs to ${kind} ${name}: ${RENAME}`
+
+function findWriteProblem(login: Login, secret: V1Secret): string | undefined {
+  if (secret.metadata?.deletionTimestamp) return 'is being deleted: remove its finalizers'
+  const remedy = login.spec.credentials.names.length > 1 ? DELETE : `${DELETE}. ${DOWNTIME}`
+  if (secret.immutable) return `is immutable: ${remedy}`
+  const wantedType = login.spec.secret?.type ?? secret.type
+  if (secret.type !== wantedType) return `has the type ${secret.type}, and a type cannot change: ${remedy}`
+  return undefined
+}

@@ -1,0 +1,90 @@
+/** The planner's waits for accounts and for the engine. Each returns undefined when there is nothing to wait for. */
+
+import { fullName } from '../../../k8s/crds/login.ts'
+import { findAccountProblem, type LoginAccount, listedAccounts } from '../accounts.ts'
+import type { Delivery } from '../secret/secret.ts'
+import { type LoginStep, type ObservedState, rest } from './step.ts'
+
+export const SETTLE_SECONDS = 10
+
+/** Waits until every account in the spec exists, names this Login, and has the address that the Secret needs. */
+export function awaitAccounts({ login, accounts }: ObservedState): LoginStep | undefined {
+  const problem = findAccountProblem(login, accounts)
+  return problem && { do: 'rest', state: problem }
+}
+
+/** An AccountSet must check each new user first. It may find one that is in use, which must not be minted yet. */
+export function awaitUsers({ login, accounts }: ObservedState): LoginStep | undefined {
+  const unissued = listedAccounts(login, accounts).filter(({ origin }) => origin === 'NotIssued')
+  return unissued.map(awaitReport).find(Boolean)
+}
+
+/**
+ * Waits until the password of the account works: the engine has confirmed it, or has had time to apply it. Then waits
+ * another `graceMs`, so that a controller instance that holds the password can deliver it.
+ */
+export function awaitEngine(
+  observed: ObservedState,
+  account: LoginAccount,
+  last: Delivery | undefined,
+  { graceMs = 0 } = {},
+): LoginStep | undefined {
+  return (
+    awaitReport(account) ??
+    awaitMissingRole(observed, account, last) ??
+    awaitQuiet(observed, account, graceMs)
+  )
+}
+
+/** Waits while the engine has not yet applied what the account stores, has rejected it, or cannot be queried. */
+export function awaitReport(account: LoginAccount): LoginStep | undefined {
+  const { status, reason, message } = account.applied
+  const isOutstanding = status === 'False' || reason === 'Unreadable'
+  if (!isOutstanding) return undefined
+  const loginReason = reason === 'Failed' ? 'EngineRefuses' : 'WaitingForEngine'
+  return rest(loginReason, `${fullName(account)}: ${message}`, { waitingFor: `credential/${account.name}` })
+}
+
+/** If the engine reports on the active account and not on the new one, it probably has no role for the new one. */
+function awaitMissingRole(
+  { login, accounts }: ObservedState,
+  account: LoginAccount,
+  last: Delivery | undefined,
+): LoginStep | undefined {
+  const active = last && accounts.get(fullName(last))
+  const reportsOnlyOnActive = active?.applied.status === 'True' && account.applied.status === 'Unknown'
+  if (!reportsOnlyOnActive) return undefined
+  // A Login that moves to other accounts may also move to an engine that never reports.
+  const movesToSilentEngine = !active.isListed && login.spec.settleSeconds !== undefined
+  if (movesToSilentEngine) return undefined
+
+  const advice = `check that it has the user ${JSON.stringify(account.username)}, with the Secret ${account.name}.account`
+  const otherwise = active.isListed ? '' : '. For an engine that does not report, set spec.settleSeconds'
+  const message = `the engine reports on ${fullName(active)} but not on ${fullName(account)}: ${advice}${otherwise}`
+  return rest('EngineRefuses', message, { waitingFor: `credential/${account.name}` })
+}
+
+function awaitQuiet(
+  { login, now, quietMs }: ObservedState,
+  account: LoginAccount,
+  graceMs: number,
+): LoginStep | undefined {
+  const isConfirmed = account.applied.status === 'True'
+  const { settleSeconds = SETTLE_SECONDS, standbyLagSeconds = 0 } = login.spec
+  const waits: { seconds: number; field: string }[] = []
+  if (!isConfirmed) waits.push({ seconds: settleSeconds, field: 'spec.settleSeconds' })
+  if (standbyLagSeconds > 0) waits.push({ seconds: standbyLagSeconds, field: 'spec.standbyLagSeconds' })
+  const settleMs = waits.reduce((sum, { seconds }) => sum + seconds * 1000, 0)
+  const remainingMs = settleMs + graceMs - quietMs
+  if (remainingMs <= 0) return undefined
+  const until = now + remainingMs
+
+  const hasSettled = quietMs >= settleMs
+  if (hasSettled) {
+    const message = `another instance of the Login controller may deliver the password of ${fullName(account)}`
+    return rest('WaitingForHelper', message, { until })
+  }
+  const why = waits.map(({ seconds, field }) => `${seconds} s (${field})`).join(' and ')
+  const message = `${fullName(account)}: ${account.applied.message}; waiting ${why}`
+  return rest('WaitingForEngine', message, { waitingFor: `credential/${account.name}`, until })
+}

@@ -1,0 +1,151 @@
+/** Carries out one step of the planner. */
+import { isDeepStrictEqual } from 'node:util'
+import type { V1Secret } from '@kubernetes/client-node'
+import { fullName, type LoginStatus, secretName } from '../../../k8s/crds/login.ts'
+import { CallError } from '../../runtime/call-error.ts'
+import { type LoginAccount, toPasswordRef } from '../accounts.ts'
+import { isRotation, type LoginStep, type MintCause, type ObservedState } from '../plan/step.ts'
+import { isBeforeFirstSecret, keepDelivering, lastDelivery } from '../secret/record.ts'
+import { type State, state } from '../status.ts'
+import type { PartialObservation } from './observe.ts'
+import { announce } from './report.ts'
+import { type LoginServices, type Memory, unwrap, within } from './services.ts'
+import type { ConsumerView } from './workloads.ts'
+
+interface Context {
+  readonly services: LoginServices
+  readonly observed: ObservedState
+  readonly partial: PartialObservation
+  readonly memory: Memory
+  readonly consumerView: ConsumerView
+}
+
+type Step<Name> = Extract<LoginStep, { do: Name }>
+
+export async function carryOut(context: Context, step: LoginStep): Promise<void> {
+  const { observed, consumerView } = context
+  switch (step.do) {
+    case 'record':
+      return writeSecret(context, step.secret)
+    case 'mint':
+      return mint(context, step)
+    case 'deliver':
+      return deliver(context, step)
+    case 'render':
+      await writeSecret(context, step.secret)
+      return say(context, 'Rendered', `updated Secret ${secretName(observed.login)}, and kept its password`)
+    case 'abandon':
+      await writeSecret(context, step.secret)
+      return say(context, 'Abandoned', 'gave up the rotation, and kept the password')
+    case 'restart':
+      for (const name of await consumerView.restart(observed.login, step))
+        await say(context, 'Restarted', `restarted ${name}`)
+      return
+    case 'revoke':
+      await revoke(context, step.account)
+      return say(context, 'Retired', `revoked the old password of ${fullName(step.account)}`)
+    case 'prime':
+      await revoke(context, step.account)
+      return say(context, 'Prepared', `gave ${fullName(step.account)} a first password that is never shown`)
+    case 'finish':
+      return finish(context, step)
+  }
+}
+
+const say = ({ services, observed }: Context, reason: string, note: string) =>
+  announce(services, observed.login, { reason, note, isWarning: false })
+const warn = ({ services, observed }: Context, reason: string, note: string) =>
+  announce(services, observed.login, { reason, note, isWarning: true })
+
+async function mint(context: Context, { account, trial, cause }: Step<'mint'>): Promise<void> {
+  const { services, observed, memory } = context
+  if (isBeforeFirstSecret(observed.login, observed.secret)) {
+    const claim = { namespace: account.namespace, name: account.name, helper: services.controllerId }
+    await recordInStatus(context, { claim })
+  }
+  // Never mint what cannot be delivered.
+  await writeSecret(context, trial, { isDryRun: true })
+
+  const answer = await within((signal) => services.mintonce.mint(account, { ...guards(account), signal }))
+  const mayHaveMinted = answer.ok || answer.failure.outcome === 'unknown'
+  if (mayHaveMinted) memory.mints = { count: (memory.mints?.count ?? 0) + 1, at: services.now() }
+  const { username, password, id = '' } = unwrap(`mint ${fullName(account)}`, answer).status
+  memory.held = { namespace: account.namespace, name: account.name, id, username, password, cause }
+  for (const warning of answer.warnings)
+    await warn(context, 'MintWarning', `${fullName(account)}: ${warning}`)
+  await say(context, 'Minted', `minted a password for ${fullName(account)}`)
+}
+
+const CAUSES: Readonly<Record<MintCause, string>> = {
+  first: 'the first delivery',
+  request: 'a rotation on request',
+  schedule: 'a scheduled rotation',
+  accounts: 'the accounts have changed',
+  repair: 'the Secret had no working password',
+}
+
+async function deliver(context: Context, { account, secret, cause }: Step<'deliver'>): Promise<void> {
+  const { services, observed, memory } = context
+  // An entry that only the Secret's record covers must stay until the status repeats that record.
+  const recorded = keepDelivering(observed.login, lastDelivery(observed.login, undefined), observed.accounts)
+  const others = recorded.filter(({ id }) => id !== account.id)
+  await recordInStatus(context, { delivering: [...others, toPasswordRef(account)] })
+  await writeSecret(context, secret, { hasNewPassword: true })
+  memory.held = undefined
+  if (isRotation(cause)) memory.mints = undefined
+  services.onDelivery(cause)
+  const note = `wrote the password of ${fullName(account)} to Secret ${secretName(observed.login)}`
+  await say(context, 'Delivered', `${note}: ${CAUSES[cause]}`)
+}
+
+/** The write fails if the Login has changed since the plan. */
+async function recordInStatus(
+  { services, observed, partial }: Context,
+  fields: Partial<LoginStatus>,
+): Promise<void> {
+  const { login } = observed
+  const status = { observedGeneration: -1, ...login.status, ...fields }
+  if (!isDeepStrictEqual(status, login.status))
+    partial.login = await services.cluster.setStatus(login, status)
+}
+
+async function revoke({ services }: Context, account: LoginAccount): Promise<void> {
+  const answer = await within((signal) => services.mintonce.revoke(account, { ...guards(account), signal }))
+  unwrap(`revoke ${fullName(account)}`, answer)
+}
+
+async function finish(context: Context, { secret, spared }: Step<'finish'>): Promise<void> {
+  await writeSecret(context, secret)
+  for (const account of spared) {
+    const note = `${fullName(account)} is gone or no longer names this Login: make sure that its old password is revoked`
+    await warn(context, 'NotRetired', note)
+  }
+  await say(context, 'Finished', 'the rotation is complete')
+}
+
+/** The mint service checks `deliverTo` again when it writes. It is empty only with `--consent rbac`. */
+const guards = ({ preconditions, deliverTo }: LoginAccount) => ({ preconditions, deliverTo })
+
+/** The API server rejected the Secret as invalid or too large, so a retry would also fail. */
+export class SecretRejected extends Error {
+  readonly state: State
+
+  constructor(name: string, { message }: CallError) {
+    super(message)
+    const advice = 'correct spec.secret, or the policy that rejects it'
+    this.state = state('SecretUnusable', `${message.slice(0, 900)}: ${advice}`, {
+      waitingFor: `secret/${name}`,
+    })
+  }
+}
+
+async function writeSecret(
+  { services, observed }: Context,
+  secret: V1Secret,
+  options?: { isDryRun?: boolean; hasNewPassword?: boolean },
+): Promise<void> {
+  await services.cluster.writeSecret(secret, observed.secret, options).catch((error) => {
+    const isInvalid = error instanceof CallError && (error.status === 422 || error.status === 413)
+    throw isInvalid ? new SecretRejected(secretName(observed.login), error) : error
+  })
+}

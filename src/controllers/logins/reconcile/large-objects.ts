@@ -1,0 +1,101 @@
+/**
+ * A reconciliation holds several copies of its Login and its Secret, and each can be a megabyte. To limit memory, only
+ * a few reconciliations hold large objects at a time, and only one per namespace. The others never wait here.
+ */
+
+import type { Name } from '../../../k8s/crds/login.ts'
+import { createSemaphore, createTurns } from '../../runtime/throttle.ts'
+import type { Cluster } from '../cluster.ts'
+
+const MAX_LARGE_RECONCILIATIONS = 2
+const LARGE_OBJECT_BYTES = 64 * 1024
+/** About 1,000 pods or workloads. */
+const LARGE_CONSUMERS_BYTES = 384 * 1024
+
+const TOO_LARGE = Symbol('too large')
+
+const sizeOf = (value: unknown): number => JSON.stringify(value)?.length ?? 0
+
+/** A separate function, so that the caller does not hold the value while it waits for its turn. */
+async function ifSmall<T>(read: Promise<T>, maxBytes: number): Promise<T | typeof TOO_LARGE> {
+  const value = await read
+  return sizeOf(value) > maxBytes ? TOO_LARGE : value
+}
+
+/** Ends a turn, with the number of bytes that it has read. */
+type EndTurn = (bytesRead: number) => void
+
+export function createLargeObjectLimiter(cluster: Cluster) {
+  const takeNamespaceTurn = createTurns()
+  const semaphore = createSemaphore(MAX_LARGE_RECONCILIATIONS)
+
+  /** Waits for the other large reconciliations in the namespace, and then for a slot among all namespaces. */
+  async function takeTurn(namespace: string): Promise<EndTurn> {
+    const endNamespaceTurn = await takeNamespaceTurn(namespace)
+    await semaphore.acquire()
+    return (bytesRead) => {
+      semaphore.release()
+      endNamespaceTurn(bytesRead)
+    }
+  }
+
+  /** Runs `reconcile` with a cluster whose reads wait for a turn once one of them returns a large value. */
+  return async function whenThereIsRoom<T>(
+    namespace: string,
+    reconcile: (cluster: Cluster) => Promise<T>,
+  ): Promise<T> {
+    const reads = createReads(() => takeTurn(namespace))
+    try {
+      return await reconcile(withLimits(cluster, reads))
+    } finally {
+      await reads.end()
+    }
+  }
+}
+
+type Reads = ReturnType<typeof createReads>
+
+/** The reads of one reconciliation. The first large value is dropped, and read again when its turn has come. */
+function createReads(takeTurn: () => Promise<EndTurn>) {
+  /** The turn is held until the reconciliation ends. */
+  let turn: Promise<EndTurn> | undefined
+  let bytesRead = 0
+
+  async function limited<T>(maxBytes: number, read: () => Promise<T>): Promise<T> {
+    if (turn) return inTurn(read)
+    const value = await ifSmall(read(), maxBytes)
+    return value === TOO_LARGE ? inTurn(read) : value
+  }
+
+  async function inTurn<T>(read: () => Promise<T>): Promise<T> {
+    turn ??= takeTurn()
+    await turn
+    const value = await read()
+    bytesRead += sizeOf(value)
+    return value
+  }
+
+  async function end(): Promise<void> {
+    const endTurn = await turn
+    endTurn?.(bytesRead)
+  }
+
+  return { limited, end }
+}
+
+function withLimits(cluster: Cluster, { limited }: Reads): Cluster {
+  function findConsumers(secret: Name, maxAgeMs = 0) {
+    // The age counts from this call, so the second read can use the lists of the first.
+    const askedAt = performance.now()
+    const read = () => cluster.findConsumers(secret, maxAgeMs + performance.now() - askedAt)
+    return limited(LARGE_CONSUMERS_BYTES, read)
+  }
+
+  return {
+    ...cluster,
+    getLogin: (name) => limited(LARGE_OBJECT_BYTES, () => cluster.getLogin(name)),
+    getSecret: (name) => limited(LARGE_OBJECT_BYTES, () => cluster.getSecret(name)),
+    findConsumers,
+    findWatchedConsumers: (name) => limited(LARGE_CONSUMERS_BYTES, () => cluster.findWatchedConsumers(name)),
+  }
+}

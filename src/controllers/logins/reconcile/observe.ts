@@ -1,0 +1,143 @@
+/** The reads that precede each step of a reconciliation. */
+import type { V1Secret } from '@kubernetes/client-node'
+import { accountNames, fullName, type Login, type Name, secretName } from '../../../k8s/crds/login.ts'
+import { unless } from '../../runtime/call-error.ts'
+import { type Accounts, holds, isListed, type LoginAccount, outOfReach, toAccount } from '../accounts.ts'
+import { CHECKS_NEEDED } from '../plan/sessions.ts'
+import type { ObservedState } from '../plan/step.ts'
+import { findClaim, findUnrecorded, lastDelivery } from '../secret/record.ts'
+import { type MintClaim, readDelivery, recordedPasswords } from '../secret/secret.ts'
+import { type LoginServices, type Memory, unwrap, within } from './services.ts'
+
+/** What the reconciliation has read so far. If it fails, the status is based on this. */
+export interface PartialObservation {
+  login: Login
+  secret?: V1Secret | undefined
+  accounts?: Accounts | undefined
+}
+
+/** After `free` mints in a row, the pause before the next one doubles each time. */
+const MINTS = { free: 3, longestPauseMs: 300_000, forgottenAfterMs: 900_000 }
+
+/**
+ * The order matters. The Secret comes first, and every mint follows a write or a dry run under its version. That
+ * proves that nothing was delivered while the Login and the accounts were being read.
+ */
+export async function observe(
+  services: LoginServices,
+  partial: PartialObservation,
+  memory: Memory,
+  remembered?: Accounts,
+): Promise<ObservedState | undefined> {
+  const { cluster, controllerId } = services
+  const { metadata } = partial.login
+  const name = secretName(partial.login)
+  const secret = await cluster.getSecret({ namespace: metadata.namespace, name })
+  const login = await cluster.getLogin(metadata)
+  if (login?.metadata.uid !== metadata.uid) return undefined
+  partial.login = login
+  const hasNewSecretName = secretName(login) !== name
+  if (hasNewSecretName) {
+    partial.secret = undefined
+    return observe(services, partial, memory)
+  }
+  partial.secret = secret
+  partial.accounts = undefined
+  const accounts = remembered ?? (await readAccounts(services, login, secret))
+  partial.accounts = accounts
+
+  const claim = findClaim(login, secret)
+  const isOvertaken = claim !== undefined && claim.helper !== controllerId
+  if (isOvertaken || !isUndelivered(memory.held, secret, accounts)) memory.held = undefined
+  const now = services.now()
+  const quietMs = now - findQuietSince(memory, now, claim, accounts)
+  return {
+    login,
+    secret,
+    accounts,
+    held: memory.held,
+    controllerId,
+    now,
+    quietMs,
+    sessionChecks: recordSessionChecks(memory, secret, accounts),
+    mayMintAt: findNextMint(memory, now),
+  }
+}
+
+/** False if the password has reached the Secret, or its account has another one by now. */
+const isUndelivered = (held: Memory['held'], secret: V1Secret | undefined, accounts: Accounts): boolean =>
+  held !== undefined && held.id !== readDelivery(secret)?.id && holds(accounts.get(fullName(held)), held)
+
+function findQuietSince(
+  memory: Memory,
+  now: number,
+  claim: MintClaim | undefined,
+  accounts: Accounts,
+): number {
+  const passwords = [...accounts.values()].map(({ id, applied }) => [id, applied.reason])
+  const fingerprint = JSON.stringify([claim, passwords])
+  if (memory.quiet?.fingerprint !== fingerprint) memory.quiet = { fingerprint, since: now }
+  return memory.quiet.since
+}
+
+/** Counts the checks instead of comparing times, so clock skew between the two controllers does not matter. */
+function recordSessionChecks(
+  memory: Memory,
+  secret: V1Secret | undefined,
+  accounts: Accounts,
+): ObservedState['sessionChecks'] {
+  const isOtherDelivery = memory.sessions?.id !== readDelivery(secret)?.id
+  if (isOtherDelivery) memory.sessions = undefined
+  if (!memory.sessions) return undefined
+
+  const { checks } = memory.sessions
+  for (const [name, { sessions }] of accounts) {
+    if (!sessions) continue
+    const times = new Set(checks.get(name)).add(sessions.checkedAt)
+    checks.set(name, new Set([...times].slice(-CHECKS_NEEDED)))
+  }
+  return checks
+}
+
+function findNextMint(memory: Memory, now: number): number {
+  if (memory.mints && now - memory.mints.at > MINTS.forgottenAfterMs) memory.mints = undefined
+  const { count = 0, at = 0 } = memory.mints ?? {}
+  if (count < MINTS.free) return 0
+  const pauseMs = Math.min(2 ** count * 1000, MINTS.longestPauseMs)
+  return at + pauseMs
+}
+
+/** An account that does not name the Login looks exactly like one that does not exist. */
+async function readAccounts(
+  services: LoginServices,
+  login: Login,
+  secret: V1Secret | undefined,
+): Promise<Accounts> {
+  const last = lastDelivery(login, secret)
+  const recorded = recordedPasswords(last)
+  const names = [...accountNames(login), ...recorded, ...findUnrecorded(login, last)]
+  const distinct = new Map<string, Name>()
+  for (const { namespace, name } of names) distinct.set(fullName({ namespace, name }), { namespace, name })
+
+  async function read(name: Name): Promise<LoginAccount | undefined> {
+    const isInSpec = isListed(login, name)
+    const reading = readAccount(services, login, name)
+    // The controller may have lost its permissions in the namespace of a former account.
+    const account = await (isInSpec ? reading : reading.catch(unless(403)))
+    if (account?.consents) return account
+    const password = recorded.find((each) => fullName(each) === fullName(name))
+    return password && { ...outOfReach(password), isListed: isInSpec }
+  }
+  const found = await Promise.all([...distinct.values()].map(read))
+  const accounts = found.filter((account) => account !== undefined)
+  return new Map(accounts.map((account) => [fullName(account), account]))
+}
+
+async function readAccount({ mintonce, consent }: LoginServices, login: Login, name: Name) {
+  const answer = await within((signal) => mintonce.get(name, { signal }))
+  const isMissing =
+    !answer.ok && answer.failure.kind === 'status' && answer.failure.failureCode === 'CredentialNotFound'
+  return isMissing
+    ? undefined
+    : toAccount(unwrap(`read Credential ${fullName(name)}`, answer), login, consent)
+}

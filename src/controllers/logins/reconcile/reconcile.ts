@@ -1,0 +1,104 @@
+/**
+ * Reconciles one Login: reads, plans, carries out the step, and repeats until there is nothing to do for now. Then it
+ * writes the status.
+ */
+
+import type { Login } from '../../../k8s/crds/login.ts'
+import { CallError } from '../../runtime/call-error.ts'
+import { plan } from '../plan/plan.ts'
+import type { LoginStep, ObservedState } from '../plan/step.ts'
+import { readDelivery } from '../secret/secret.ts'
+import type { State } from '../status.ts'
+import { carryOut, SecretRejected } from './act.ts'
+import { observe, type PartialObservation } from './observe.ts'
+import { report, reportFailure, reportRest } from './report.ts'
+import type { LoginServices, Memory } from './services.ts'
+import { type ConsumerView, createConsumerView } from './workloads.ts'
+
+export type { LoginServices, Memory }
+
+/** A rotation has at most seven steps. Many more mean that something else keeps undoing them. */
+const MAX_STEPS = 20
+
+/**
+ * Never rejects. Returns undefined if the Login is gone. The Login is read again, so `cached` may be stale.
+ * `isOnlyTimer` means that only the time has changed: an idle Login then does not wake a mint service that has scaled
+ * to zero.
+ */
+export async function reconcileLogin(
+  services: LoginServices,
+  cached: Login,
+  memory: Memory,
+  { isOnlyTimer = false } = {},
+): Promise<State | undefined> {
+  const partial: PartialObservation = { login: cached }
+  if (!isOnlyTimer) memory.accountsAtRest = undefined
+  try {
+    const state = await takeSteps(services, partial, memory).catch((error) =>
+      reportRejection(services, partial, error),
+    )
+    memory.failures = 0
+    return state
+  } catch (error) {
+    memory.failures = (memory.failures ?? 0) + 1
+    return reportFailure(services, partial, memory.failures, error)
+  }
+}
+
+/** A rejected Secret is a state of the Login, not a failure to retry. Rethrows any other error. */
+async function reportRejection(
+  services: LoginServices,
+  partial: PartialObservation,
+  error: unknown,
+): Promise<State> {
+  if (!(error instanceof SecretRejected)) throw error
+  await report(services, partial, error.state)
+  return error.state
+}
+
+async function takeSteps(
+  services: LoginServices,
+  partial: PartialObservation,
+  memory: Memory,
+): Promise<State | undefined> {
+  const consumerView = createConsumerView(services, memory)
+  let renderedFor: number | undefined
+  for (let steps = 0; steps < MAX_STEPS; steps += 1) {
+    const remembered = memory.accountsAtRest
+    memory.accountsAtRest = undefined
+    const observed = await observe(services, partial, memory, remembered)
+    if (!observed) return undefined
+    const { generation } = observed.login.metadata
+    const step = await decide({ ...observed, hasRendered: renderedFor === generation }, consumerView)
+    const isDelivered = step.do === 'rest' && step.state.reason === 'Delivered'
+    // Remembered accounts can only confirm that nothing is due. For any other step, read them and plan again.
+    if (remembered && !isDelivered) continue
+    if (isDelivered) {
+      memory.held = undefined
+      memory.accountsAtRest = observed.accounts
+    }
+    if (step.do === 'rest') {
+      startCountingSessionChecks(memory, observed, step.state)
+      return reportRest(services, observed, step.state, consumerView)
+    }
+    if (step.do === 'render') renderedFor = generation
+    await carryOut({ services, observed, partial, memory, consumerView }, step)
+  }
+  throw new CallError('something else keeps changing the Secret or a workload')
+}
+
+/** The planner waits for sessions only when the old pods are gone. */
+function startCountingSessionChecks(memory: Memory, { secret }: ObservedState, { reason }: State): void {
+  const id = readDelivery(secret)?.id
+  if (reason === 'WaitingForSessions' && id) memory.sessions ??= { id, checks: new Map() }
+  else if (reason === 'WaitingForPods') memory.sessions = undefined
+}
+
+async function decide(observed: ObservedState, consumerView: ConsumerView): Promise<LoginStep> {
+  const step = plan(observed)
+  if (step.do !== 'find-consumers') return step
+  const found = step.triesRestarts
+    ? await consumerView.beforeRotation(observed)
+    : await consumerView.current(observed)
+  return plan({ ...observed, consumers: found })
+}

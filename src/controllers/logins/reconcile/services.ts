@@ -1,0 +1,60 @@
+/** The dependencies of a reconciliation, and the state that is kept between reconciliations. */
+import type { Answer, Client } from '../../../client/client.ts'
+import type { Deps } from '../../../core/deps.ts'
+import { timeLimit } from '../../../core/time-limit.ts'
+import { CallError } from '../../runtime/call-error.ts'
+import type { Accounts, ConsentProof } from '../accounts.ts'
+import type { Cluster } from '../cluster.ts'
+import type { MintCause, ObservedState } from '../plan/step.ts'
+
+export interface LoginServices extends Pick<Deps, 'now' | 'log'> {
+  readonly cluster: Cluster
+  readonly mintonce: Pick<Client, 'get' | 'mint' | 'revoke'>
+  readonly consent: ConsentProof
+  /** Identifies this process in claims and Events. */
+  readonly controllerId: string
+  readonly onDelivery: (cause: MintCause) => void
+}
+
+/** What a process remembers about a Login between reconciliations. Losing it costs time and at most one mint. */
+export interface Memory {
+  held?: ObservedState['held']
+  /** What `quietMs` is about, and since when it has been so. */
+  quiet?: { readonly fingerprint: string; readonly since: number }
+  /** The passwords minted since the last requested rotation. */
+  mints?: { readonly count: number; readonly at: number } | undefined
+  /** The workloads restarted for the current password. An operator that undoes the restart must not start a fight. */
+  restarted?: {
+    readonly id: string
+    readonly names: Set<string>
+    /** For the Argo Rollouts among them: the `spec.restartAt` that was set. */
+    readonly times?: ReadonlyMap<string, number>
+  }
+  /** A resourceVersion that the namespace's pods had after the delivery of the password with this id. */
+  podsAfterDelivery?: { readonly id: string; readonly version: string }
+  /** The workloads whose restart has passed a dry run. Each rotation tries them again. */
+  restartable?: ReadonlySet<string>
+  /** `ObservedState.sessionChecks` and the id of their delivery. Set when a reconciliation first waits for sessions. */
+  sessions?: { readonly id: string; readonly checks: Map<string, Set<string>> } | undefined
+  /** The accounts of a Login whose last reconciliation ended with `Delivered`. */
+  accountsAtRest?: Accounts | undefined
+  /** The number of consecutive failed reconciliations. */
+  failures?: number
+}
+
+const MINTONCE_TIMEOUT_MS = 60_000
+
+/** Applies the time limit to a call to the mint service. */
+export function within<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  const { signal, release } = timeLimit(MINTONCE_TIMEOUT_MS)
+  return work(signal).finally(release)
+}
+
+/** The value of a response from the mint service. A failure becomes a `CallError`. */
+export function unwrap<T>(what: string, answer: Answer<T>): T {
+  if (answer.ok) return answer.value
+  const { failure } = answer
+  const status = failure.kind === 'silence' ? undefined : failure.code
+  const hint = status === 404 && failure.kind === 'foreign' ? ': is mintonce installed?' : ''
+  throw new CallError(`could not ${what}: ${failure.message}${hint}`, status)
+}

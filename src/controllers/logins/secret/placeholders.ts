@@ -1,0 +1,68 @@
+/** The placeholders in a Login's `spec.secret.data`. */
+import { parseServerAddress } from '../../../core/server-address.ts'
+import { percentEncode } from '../../../core/template.ts'
+import type { UserCredentials } from './user-credentials.ts'
+
+const PLACEHOLDER = /\{(username|rawUsername|password|host|port|dbname)\}/g
+
+type Values = Readonly<Record<string, string | undefined>>
+
+/** A part that the address lacks is undefined. */
+function valuesOf(credentials: UserCredentials, address: string | undefined): Values {
+  const { host, port, database } = parseServerAddress(address) ?? {}
+  const { username, password } = credentials
+  return {
+    username,
+    rawUsername: username,
+    password,
+    host,
+    port: port?.toString(),
+    dbname: database || undefined,
+  }
+}
+
+const namesIn = (template: string): readonly string[] =>
+  [...template.matchAll(PLACEHOLDER)].map(([, name = '']) => name)
+
+export const hasUsername = (template: string): boolean =>
+  namesIn(template).some((name) => name === 'username' || name === 'rawUsername')
+
+/** Undefined if the address lacks a part that the template uses. */
+export function fill(
+  template: string,
+  credentials: UserCredentials,
+  address: string | undefined,
+): string | undefined {
+  const values = valuesOf(credentials, address)
+  const names = namesIn(template)
+  if (names.some((name) => values[name] === undefined)) return undefined
+  // A whole value has no structure to protect, and `PGUSER` must not be percent-encoded.
+  const [first = ''] = names
+  if (template === `{${first}}` && first) return values[first]
+  return template.replace(PLACEHOLDER, (_, name: string) => encode(name, values[name] ?? ''))
+}
+
+/** Prevents a value from changing the structure of a URI. `{rawUsername}` is for file formats without percent-encoding. */
+function encode(name: string, value: string): string {
+  if (name === 'rawUsername') return value
+  const isIpv6 = name === 'host' && value.includes(':')
+  return isIpv6 ? `[${value}]` : percentEncode(value)
+}
+
+/** Describes the placeholder that the address of this account cannot fill, and how to fix it. */
+export function findAddressProblem(
+  data: Readonly<Record<string, string>>,
+  credential: string,
+  address: string | undefined,
+): string | undefined {
+  const values = valuesOf({ username: '', password: '' }, address)
+  for (const [key, template] of Object.entries(data)) {
+    const missing = namesIn(template).find((name) => values[name] === undefined)
+    if (!missing) continue
+    const lack = values.host
+      ? `an address without a ${missing === 'port' ? 'port' : 'database'}`
+      : 'no address'
+    return `spec.secret.data[${JSON.stringify(key)}] uses {${missing}}, but Credential ${credential} has ${lack}: set the annotation credentials.cozystack.io/address of its Secret, or spec.server of its AccountSet. Or write the value in place of {${missing}}`
+  }
+  return undefined
+}

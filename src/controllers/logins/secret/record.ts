@@ -1,0 +1,62 @@
+/**
+ * The parts of the Secret's record that are copied to the Login status, in case the Secret is deleted or restored from
+ * a backup.
+ */
+import type { V1Secret } from '@kubernetes/client-node'
+import { fullName, type Login } from '../../../k8s/crds/login.ts'
+import { type Accounts, holds } from '../accounts.ts'
+import {
+  type Delivery,
+  isValidName,
+  LOGIN_LABEL,
+  MAX_RETIRING,
+  type MintClaim,
+  type PasswordRef,
+  readClaim,
+  readDelivery,
+  recordedPasswords,
+} from './secret.ts'
+
+/** The newer of the Secret's record and the status. */
+export function lastDelivery(login: Login, secret: V1Secret | undefined): Delivery | undefined {
+  const isOwnSecret = secret?.metadata?.labels?.[LOGIN_LABEL] === login.metadata.name
+  const recorded = isOwnSecret ? readDelivery(secret) : undefined
+  const reported = deliveryInStatus(login)
+  const isRecordCurrent = !reported || reported.revision <= (recorded?.revision ?? 0)
+  return isRecordCurrent ? recorded : reported
+}
+
+function deliveryInStatus({ status }: Login): Delivery | undefined {
+  const { active, lastRotationTime: at, observedRequest: request = '', retiring = [] } = status ?? {}
+  if (!active || !at || !isValidName(active)) return undefined
+  return { ...active, at, request, isRolling: false, retiring: retiring.filter(isValidName) }
+}
+
+export const isBeforeFirstSecret = ({ status }: Login, secret: V1Secret | undefined): boolean =>
+  !secret && !status?.active
+
+/** A Secret is not created for a claim, because pods would start without a password. The first claim is in the status. */
+export const findClaim = (login: Login, secret: V1Secret | undefined): MintClaim | undefined =>
+  isBeforeFirstSecret(login, secret) ? login.status?.claim : readClaim(secret)
+
+/**
+ * The passwords that the controller was about to deliver and that are missing from the record. They may have reached
+ * pods before the Secret was lost.
+ */
+export function findUnrecorded({ status }: Login, last: Delivery | undefined): readonly PasswordRef[] {
+  const isRecorded = ({ id }: PasswordRef) => recordedPasswords(last).some((password) => password.id === id)
+  return (status?.delivering ?? [])
+    .filter((password) => isValidName(password) && !isRecorded(password))
+    .slice(-MAX_RETIRING)
+}
+
+/** The entries that `status.delivering` still needs. Without `accounts`, all that are not recorded. */
+export function keepDelivering(
+  login: Login,
+  last: Delivery | undefined,
+  accounts: Accounts | undefined,
+): readonly PasswordRef[] {
+  return findUnrecorded(login, last).filter(
+    (password) => !accounts || holds(accounts.get(fullName(password)), password),
+  )
+}

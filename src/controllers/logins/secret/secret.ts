@@ -1,0 +1,223 @@
+/**
+ * The Secret of a Login: the data that the application reads, and the record from which the next reconciliation
+ * continues.
+ */
+import { hash } from 'node:crypto'
+import type { V1Secret } from '@kubernetes/client-node'
+import { CA_KEY, type ClientTls, toClientTls } from '../../../core/client-tls.ts'
+import { parseJson } from '../../../core/json.ts'
+import { addressTemplates } from '../../../core/server-address.ts'
+import { read } from '../../../core/shape.ts'
+import { decodeData, encodeData, parseTimestamp } from '../../../core/text.ts'
+import { GROUP, type Login, type Name, secretName } from '../../../k8s/crds/login.ts'
+import { isDnsLabel, isDnsSubdomain } from '../../../k8s/names.ts'
+import { fill } from './placeholders.ts'
+import type { UserCredentials } from './user-credentials.ts'
+
+/** Names the Login that may write the Secret. */
+export const LOGIN_LABEL = `${GROUP}/login`
+const RECORD = `${GROUP}/record`
+const CLAIM = `${GROUP}/claim`
+
+/** A Credential and the `status.password.id` of one of its passwords. A manually set password has an empty id. */
+export interface PasswordRef extends Name {
+  readonly id: string
+}
+
+/** Written together with the password. */
+export interface Delivery extends PasswordRef {
+  /** Counts the deliveries, so that a Secret from a backup shows. */
+  readonly revision: number
+  readonly at: string
+  /** The `rotation.request` that this delivery has served. */
+  readonly request: string
+  /** Pods may still hold an earlier password. */
+  readonly isRolling: boolean
+  /** The passwords to revoke when those pods are gone. */
+  readonly retiring: readonly PasswordRef[]
+  /** The account's address, from which the Secret gets more keys. */
+  readonly address?: string | undefined
+  /** The record has only its mode. The CA is in the key ca.crt. */
+  readonly tls?: ClientTls | undefined
+  /** When a later rotation was given up. The schedule counts from then. */
+  readonly abandonedAt?: string | undefined
+}
+
+export const isUnfinished = ({ isRolling, retiring }: Delivery): boolean => isRolling || retiring.length > 0
+
+/** The password of a delivery, and the earlier ones that it has yet to revoke. */
+export const recordedPasswords = (delivery: Delivery | undefined): readonly PasswordRef[] =>
+  delivery ? [delivery, ...delivery.retiring] : []
+
+/**
+ * A controller instance writes this before it mints, and delivers only if no other instance has replaced it. As a
+ * result, an instance that has fallen behind can neither replace a delivered password nor deliver a replaced one.
+ */
+export interface MintClaim extends Name {
+  /** The `controllerId` of the process. The name of this field is part of the stored format. */
+  readonly helper: string
+}
+
+const NAME = { namespace: String, name: String }
+const REF = { ...NAME, id: String }
+const STORED = {
+  ...REF,
+  revision: Number,
+  at: String,
+  request: String,
+  isRolling: Boolean,
+  retiring: [REF],
+  abandonedAt: String,
+  address: String,
+  tlsMode: String,
+  digest: String,
+  /** The keys that came from the Login, so that they can leave with it. Other keys are kept. */
+  keys: { data: [String], labels: [String], annotations: [String] },
+}
+export const MAX_RETIRING = 4
+
+const annotation = (secret: V1Secret | undefined, key: string) =>
+  parseJson(secret?.metadata?.annotations?.[key] ?? '')
+
+export const isValidName = ({ namespace, name }: Name): boolean =>
+  isDnsLabel(namespace) && isDnsSubdomain(name)
+
+/** Undefined if the record is missing or damaged. */
+export function readDelivery(secret: V1Secret | undefined): Delivery | undefined {
+  const { digest: _digest, keys, tlsMode, ...record } = read(STORED, annotation(secret, RECORD))
+  const { revision = Number.NaN, isRolling = false, retiring } = record
+  if (!isValidName(record) || !Number.isSafeInteger(revision) || !parseTimestamp(record.at)) return undefined
+  const ca = keys.data.includes(CA_KEY) ? decodeData(secret?.data?.[CA_KEY]) : undefined
+  return {
+    ...record,
+    revision,
+    isRolling,
+    retiring: retiring.filter(isValidName).slice(0, MAX_RETIRING),
+    address: record.address || undefined,
+    tls: tlsMode ? toClientTls({ mode: tlsMode, ca }) : undefined,
+    abandonedAt: parseTimestamp(record.abandonedAt) ? record.abandonedAt : undefined,
+  }
+}
+
+/** The username and password. Undefined unless they are the ones that were delivered. */
+export function readUserCredentials(secret: V1Secret | undefined): UserCredentials | undefined {
+  const { id, digest } = read(STORED, annotation(secret, RECORD))
+  const [username = '', password = ''] = ['username', 'password'].map((key) =>
+    decodeData(secret?.data?.[key]),
+  )
+  return digestOf(id, { username, password }) === digest ? { username, password } : undefined
+}
+
+/** The keys that others have put into the Secret, and that contain its password. */
+export function findStaleKeys(secret: V1Secret | undefined): readonly string[] {
+  const credentials = readUserCredentials(secret)
+  if (!credentials) return []
+  const ours = read(STORED, annotation(secret, RECORD)).keys.data
+  return Object.entries(secret?.data ?? {})
+    .filter(([key, value]) => !ours.includes(key) && decodeData(value)?.includes(credentials.password))
+    .map(([key]) => key)
+}
+
+/** Shows an edit of the password. Its 190 random bits cannot be found from this. */
+const digestOf = (id: string, { username, password }: UserCredentials): string =>
+  hash('sha256', JSON.stringify([id, username, password])).slice(0, 16)
+
+export function readClaim(secret: V1Secret | undefined): MintClaim | undefined {
+  const claim = read({ ...NAME, helper: String }, annotation(secret, CLAIM))
+  return claim.helper ? claim : undefined
+}
+
+export function withClaim(secret: V1Secret, claim: MintClaim | undefined): V1Secret {
+  const annotations = replace(
+    secret.metadata?.annotations,
+    [CLAIM],
+    claim && { [CLAIM]: JSON.stringify(claim) },
+  )
+  return { ...secret, metadata: { ...secret.metadata, annotations } }
+}
+
+/** The Secret as it should be. It keeps the version of `current`, so the write fails if anything has changed since. */
+export function render(
+  login: Login,
+  current: V1Secret | undefined,
+  credentials: UserCredentials,
+  delivery: Delivery,
+): V1Secret {
+  const {
+    type = current?.type ?? 'Opaque',
+    labels = {},
+    annotations = {},
+    data = {},
+    caFile,
+  } = login.spec.secret ?? {}
+  const { tls } = delivery
+  const [, binding] = /^servicebinding\.io\/(.+)/.exec(type) ?? []
+  // The Service Binding specification requires this key.
+  const templates = {
+    ...(binding && { type: binding }),
+    ...addressTemplates(delivery.address, tls && { mode: tls.mode, caFile }),
+    ...(tls?.ca && { [CA_KEY]: tls.ca }),
+    ...data,
+    username: '{username}',
+    password: '{password}',
+  }
+  const values = Object.entries(templates).flatMap(([key, template]) => {
+    const text = fill(template, credentials, delivery.address)
+    // While the address lacks a part, the key stays as it is. No new password is delivered meanwhile.
+    const value = text === undefined ? current?.data?.[key] : encodeData(text)
+    return value === undefined ? [] : [[key, value]]
+  })
+
+  const before = read(STORED, annotation(current, RECORD)).keys
+  const keys = {
+    data: sortedKeys(templates),
+    labels: sortedKeys(labels),
+    annotations: sortedKeys(annotations),
+  }
+  const { namespace, name, id, revision, at, request, isRolling, retiring, abandonedAt, address } = delivery
+  const digest = digestOf(id, credentials)
+  const record = {
+    namespace,
+    name,
+    id,
+    revision,
+    at,
+    request,
+    isRolling,
+    retiring,
+    abandonedAt,
+    address,
+    tlsMode: tls?.mode,
+    digest,
+    keys,
+  }
+  return {
+    ...current,
+    type,
+    metadata: {
+      ...current?.metadata,
+      namespace: login.metadata.namespace,
+      name: secretName(login),
+      labels: replace(current?.metadata?.labels, before.labels, {
+        ...labels,
+        [LOGIN_LABEL]: login.metadata.name,
+      }),
+      annotations: replace(current?.metadata?.annotations, before.annotations, {
+        ...annotations,
+        [RECORD]: JSON.stringify(record),
+      }),
+    },
+    data: replace(current?.data, before.data, Object.fromEntries(values)),
+  }
+}
+
+const sortedKeys = (map: object): string[] => Object.keys(map).sort()
+
+const replace = (
+  map: Record<string, string> = {},
+  removed: readonly string[],
+  added: Record<string, string> = {},
+): Record<string, string> => ({
+  ...Object.fromEntries(Object.entries(map).filter(([key]) => !removed.includes(key))),
+  ...added,
+})

@@ -1,0 +1,104 @@
+/** The state of a Login at the end of a reconciliation, and the status that reports it. */
+
+import { toTimestamp } from '../../core/text.ts'
+import {
+  findCondition,
+  findScheduleProblem,
+  type Login,
+  type LoginCondition,
+  type LoginStatus,
+  nextScheduled,
+} from '../../k8s/crds/login.ts'
+import { tidy } from '../runtime/report.ts'
+import type { Delivery, PasswordRef } from './secret/secret.ts'
+
+/**
+ * The reasons of the Ready condition. `waiting` resolves on its own. `blocked` needs a change elsewhere, which may
+ * already be in progress. `stalled` needs manual intervention, so GitOps tools stop waiting.
+ */
+export const REASONS = {
+  Delivered: 'ready',
+  WaitingForEngine: 'waiting',
+  WaitingForRollout: 'waiting',
+  WaitingForPods: 'waiting',
+  WaitingForSessions: 'waiting',
+  WaitingForHelper: 'waiting',
+  Overlapping: 'waiting',
+  WaitingForAccount: 'blocked',
+  EngineRefuses: 'blocked',
+  BackingOff: 'blocked',
+  CallFailed: 'blocked',
+  Invalid: 'stalled',
+  SecretUnusable: 'stalled',
+  Revoked: 'stalled',
+  RotationBlocked: 'stalled',
+} as const
+
+export interface State {
+  readonly reason: keyof typeof REASONS
+  readonly message: string
+  /** An object, as kubectl names it. */
+  readonly waitingFor?: string
+  /** When time alone changes this state. */
+  readonly until?: number | undefined
+  /** The Login counts as ready, although the reason is not `Delivered`. */
+  readonly isReady?: boolean
+}
+
+/** A condition without its times. */
+export type Finding = Pick<LoginCondition, 'type' | 'status' | 'reason' | 'message'>
+
+export const state = (
+  reason: State['reason'],
+  message: string,
+  more: Pick<State, 'waitingFor' | 'until' | 'isReady'> = {},
+): State => ({ reason, message: tidy(message), ...more })
+
+/** It counts from the last delivery, so several missed times cause one rotation. */
+export function nextRotationTime({ spec: { rotation } }: Login, last: Delivery): number | undefined {
+  if (findScheduleProblem(rotation)) return undefined
+  return nextScheduled(rotation, Date.parse(last.abandonedAt ?? last.at))
+}
+
+interface Progress {
+  readonly last: Delivery | undefined
+  readonly delivering: readonly PasswordRef[]
+  /** The value for `observedRequest`. */
+  readonly request: string | undefined
+  /** Undefined if this reconciliation has not reviewed the consumers. Their conditions then stay unchanged. */
+  readonly findings: readonly Finding[] | undefined
+  readonly now: number
+}
+
+export function nextStatus(
+  login: Login,
+  { reason, message, waitingFor, isReady }: State,
+  { last, delivering, request, findings, now }: Progress,
+): LoginStatus {
+  const observedGeneration = login.metadata.generation
+  function toCondition(finding: Finding): LoginCondition {
+    const before = findCondition(login, finding.type)
+    const lastTransitionTime =
+      before?.status === finding.status ? before.lastTransitionTime : toTimestamp(now)
+    return { ...finding, message: tidy(finding.message), observedGeneration, lastTransitionTime }
+  }
+  const status = reason === 'Delivered' || isReady ? 'True' : 'False'
+  const ready = toCondition({ type: 'Ready', status, reason, message })
+  const stalled =
+    REASONS[reason] === 'stalled' ? [{ ...ready, type: 'Stalled', status: 'True' } as const] : []
+  const kept = (['Rotatable', 'Degraded'] as const).flatMap((type) => findCondition(login, type) ?? [])
+
+  const next = last && reason !== 'Revoked' ? nextRotationTime(login, last) : undefined
+  return {
+    observedGeneration,
+    active: last && { namespace: last.namespace, name: last.name, id: last.id, revision: last.revision },
+    retiring: last?.retiring.length ? last.retiring : undefined,
+    claim: last ? undefined : login.status?.claim,
+    delivering: delivering.length > 0 ? delivering : undefined,
+    observedRequest: request,
+    lastRotationTime: last?.at,
+    nextRotationTime: next === undefined ? undefined : toTimestamp(next),
+    waitingFor,
+    conditions: [ready, ...stalled, ...(findings?.map(toCondition) ?? kept)],
+  }
+}

@@ -1,0 +1,182 @@
+/** Finds the servers behind the names in `server.replicas`, and keeps a connection to each. */
+import { lookup } from 'node:dns/promises'
+import { isIPv4 } from 'node:net'
+import type { Connection } from '../../../databases/connection.ts'
+import type { HostAndPort } from '../../../databases/database.ts'
+import {
+  connectionFailed,
+  nameOf,
+  notPrepared,
+  Outage,
+  Rejection,
+  withTimeout,
+} from '../../../databases/errors.ts'
+import type { Replica } from '../converge/sessions.ts'
+import { createHostConnection } from './host-connection.ts'
+
+export type Resolve = (host: string) => Promise<readonly string[]>
+
+/** A host with both kinds of address is one server, which may listen on only one of them. */
+export async function resolveHost(host: string): Promise<readonly string[]> {
+  const addresses = (await lookup(host, { all: true })).map(({ address }) => address)
+  return addresses.some(isIPv4) ? addresses.filter(isIPv4) : addresses
+}
+
+/** How long a sweep waits for a replica. The next revocation waits behind that sweep, so a second wait is short. */
+export const REPLICA_WAIT_MS = { usual: 5000, afterOutage: 250 }
+
+export function createReplicas(
+  hosts: readonly HostAndPort[],
+  connect: (host: HostAndPort) => Promise<Connection>,
+  resolve: Resolve,
+) {
+  const names = hosts.map((host) => ({
+    host,
+    resolve: withBoundedWait(host, () => addressesOf(host, resolve)),
+    withLastSeen: rememberReadOnly(),
+  }))
+  const servers = new Map<string, ReturnType<typeof createServer>>()
+
+  async function reach(host: HostAndPort): Promise<Replica> {
+    const server = servers.get(nameOf(host)) ?? createServer(host, connect)
+    servers.set(nameOf(host), server)
+    return server.reach()
+  }
+
+  function closeExcept(replicas: readonly Replica[]): void {
+    for (const [name, server] of servers) {
+      if (replicas.some((replica) => replica.name === name)) continue
+      server.close()
+      servers.delete(name)
+    }
+  }
+
+  /** For one sweep. Each server appears once, and the primary never, whichever names lead to them. */
+  async function find(primaryId: string): Promise<readonly Replica[]> {
+    const reaching = names.map(({ host, resolve, withLastSeen }) =>
+      resolve()
+        .then(
+          (addresses) => Promise.all(addresses.map((address) => reach({ ...host, address }))),
+          (error: unknown) => [unreachable(host, error)],
+        )
+        .then(withLastSeen),
+    )
+    const replicas = (await Promise.all(reaching)).flat()
+    closeExcept(replicas)
+    const isFirst = (id: string, index: number) =>
+      replicas.findIndex(({ serverId }) => serverId === id) === index
+    return replicas.filter(
+      ({ serverId: id }, index) => id === undefined || (id !== primaryId && isFirst(id, index)),
+    )
+  }
+
+  return { find, close: () => closeExcept([]) }
+}
+
+/** For the servers behind one name: gives an unreachable one the `isReadOnly` that it had when it last answered. */
+function rememberReadOnly(): (replicas: readonly Replica[]) => readonly Replica[] {
+  const lastSeen = new Map<string, boolean | undefined>()
+  return (replicas) => {
+    const reached = replicas.filter(({ outage }) => outage === undefined)
+    if (reached.length === replicas.length) lastSeen.clear()
+    for (const { name, isReadOnly } of reached) lastSeen.set(name, isReadOnly)
+    // The name of a pod that is down may resolve to nothing, or to a new address.
+    const isOnlyServer = replicas.length === 1 && lastSeen.size > 0
+    const ofName = isOnlyServer ? [...lastSeen.values()].every(Boolean) : undefined
+    return replicas.map((replica) => ({ ...replica, isReadOnly: lastSeen.get(replica.name) ?? ofName }))
+  }
+}
+
+async function addressesOf(host: HostAndPort, resolve: Resolve): Promise<readonly string[]> {
+  try {
+    return [...new Set(await resolve(host.host))].sort()
+  } catch (error) {
+    throw connectionFailed(host, error, '')
+  }
+}
+
+function createServer(host: HostAndPort, connect: (host: HostAndPort) => Promise<Connection>) {
+  const hostConnection = createHostConnection(() => connect(host))
+  let isClosed = false
+
+  const check = withBoundedWait(host, async () => {
+    try {
+      // If a new connection fails, the old one can still terminate sessions.
+      if (hostConnection.isOld()) await hostConnection.renew().catch(() => undefined)
+      return await hostConnection.use(async (connection) => {
+        await connection.checkAdminUser()
+        return { serverId: connection.serverId, isReadOnly: await connection.isReadOnly?.() }
+      })
+    } finally {
+      if (isClosed) hostConnection.close()
+    }
+  })
+
+  async function reach(): Promise<Replica> {
+    let seen: Pick<Replica, 'serverId' | 'isReadOnly'>
+    try {
+      seen = await check()
+    } catch (error) {
+      return unreachable(host, error)
+    }
+    // A replica that fails during the sweep costs its time limit only once.
+    let outage: Outage | undefined
+    const use: Replica['use'] = async (work) => {
+      if (outage !== undefined) throw outage
+      try {
+        // The connection may have been replaced, and a new one must first find out how to terminate sessions.
+        return await hostConnection.use((connection) =>
+          connection.checkAdminUser().then(() => work(connection)),
+        )
+      } catch (error) {
+        if (error instanceof Outage) outage = error
+        throw error
+      }
+    }
+    return { name: nameOf(host), ...seen, use }
+  }
+
+  function close(): void {
+    isClosed = true
+    hostConnection.close()
+  }
+  return { reach, close }
+}
+
+function unreachable(host: HostAndPort, error: unknown): Replica {
+  const outage = error instanceof Rejection ? notPrepared(host, error.message) : error
+  if (!(outage instanceof Outage)) throw error
+  return { name: nameOf(host), outage, use: () => Promise.reject(outage) }
+}
+
+/**
+ * Gives up on a slow call, but lets it continue. The next call joins it, and waits only briefly if the last one failed.
+ */
+function withBoundedWait<T>(host: HostAndPort, call: () => Promise<T>): () => Promise<T> {
+  let running: Promise<T> | undefined
+  let failure: unknown
+
+  async function run(): Promise<T> {
+    try {
+      const result = await call()
+      failure = undefined
+      return result
+    } catch (error) {
+      failure = error
+      throw error
+    } finally {
+      running = undefined
+    }
+  }
+
+  return async () => {
+    const waitMs = failure === undefined ? REPLICA_WAIT_MS.usual : REPLICA_WAIT_MS.afterOutage
+    running ??= run()
+    try {
+      return await withTimeout(host, waitMs, running)
+    } catch (error) {
+      failure ??= error
+      throw failure
+    }
+  }
+}

@@ -1,0 +1,318 @@
+/** Resolves `access` to roles or privileges before a sweep, and adds the state of the database to its results. */
+
+import {
+  type DesiredAccess,
+  type FoundAccess,
+  type FoundLevel,
+  isOwnDatabase,
+} from '../../../databases/access.ts'
+import {
+  type DesiredTeam,
+  type DesiredUser,
+  type Endpoint,
+  indexByUser,
+  isRevoked,
+  type TeamResult,
+  type UserResult,
+} from '../../../databases/database.ts'
+import { Rejection } from '../../../databases/errors.ts'
+import { findUsernameProblem } from '../../../databases/index.ts'
+import { ACCESS_LEVELS, type Access, type PrivilegeSpec } from '../../../k8s/crds/account-set.ts'
+import { listDatabases, type SweepInput } from './context.ts'
+import type { Report, Task } from './preparation.ts'
+import { type DesiredState, type Swept, sweepUsers } from './sweep.ts'
+
+type Problem = NonNullable<Report['problem']>
+
+/** The state of the database and its access levels when a sweep begins. */
+interface AccessState {
+  readonly desiredAccess: DesiredAccess
+  /** Absent if the operator must not or cannot ask. `problem` then says why. */
+  readonly found?: FoundAccess
+  readonly hasLevelRoles?: boolean
+  readonly report?: Report | undefined
+  readonly problem?: Problem | undefined
+}
+
+export interface SweptWithAccess extends Swept {
+  readonly task?: Task | undefined
+}
+
+/** Like `sweepUsers`, with the report of the last preparation. Without `access` and `createDatabase`, it sends nothing more. */
+export async function sweepWithAccess(
+  input: SweepInput,
+  desired: DesiredState,
+  report: Report | undefined,
+): Promise<SweptWithAccess> {
+  const desiredAccess = toDesiredAccess(input, desired)
+  if (desiredAccess === undefined) return sweepUsers(input, desired)
+
+  const accessState = await readAccessState(input, desiredAccess, report)
+  const swept = await sweepUsers(input, {
+    users: desired.users.map((user) => resolveAccess(accessState, user)),
+    teams: desired.teams.map((team) => resolveAccess(accessState, team)),
+  })
+
+  const users = withLatestPasswords(desired.users, swept)
+  const findUser = indexByUser(users)
+  return {
+    ...swept,
+    users,
+    results: swept.results.map((result) => toUserResult(accessState, findUser(result), result)),
+    teams: swept.teams && toTeamResults(accessState, desired.teams, swept.teams),
+    task: accessState.found && { server: input.primary, desiredAccess, found: accessState.found },
+    lacksDatabase: findDatabaseProblem(accessState)?.message,
+    usersAwaitingDatabase: swept.databaseState && listApplied(swept),
+  }
+}
+
+const listApplied = ({ results }: Swept): readonly string[] =>
+  results
+    .filter(
+      ({ state, accounts = new Map() }) =>
+        state === 'Applied' && ![...accounts.values()].some((each) => each.state),
+    )
+    .map(({ username }) => username)
+
+/** The users keep their `access`, because it may resolve to other privileges in the next sweep. */
+function withLatestPasswords(users: readonly DesiredUser[], swept: Swept): readonly DesiredUser[] {
+  const findLatest = indexByUser(swept.users)
+  return users.map((user) => {
+    const { password, secretVersion } = findLatest(user) ?? user
+    return { ...user, password, secretVersion }
+  })
+}
+
+function toDesiredAccess(input: SweepInput, { users, teams }: DesiredState): DesiredAccess | undefined {
+  const { engine, owners = [], createDatabase = false } = input.endpoint
+  // Team members have their team's privileges. The result must not depend on which members are in this batch.
+  const privileges: readonly PrivilegeSpec[] = [...users.filter(({ identity }) => !identity), ...teams]
+  const levels = ACCESS_LEVELS.filter((level) => privileges.some(({ access }) => access === level))
+  if (levels.length === 0 && !createDatabase) return undefined
+  const roles = new Set(privileges.flatMap(({ role }) => role ?? []))
+  const memberOf = (level: Access) => {
+    const ofLevel = privileges
+      .filter(({ access }) => access === level)
+      .flatMap((entry) => entry.memberOf ?? [])
+    return [...new Set(ofLevel)].filter((role) => role.isWellFormed() && !/\p{Cc}/u.test(role))
+  }
+  const [database = '', ...additionalDatabases] = listDatabases(input)
+  return {
+    database,
+    additionalDatabases,
+    owners,
+    createsDatabase: createDatabase,
+    levels,
+    roles: [...roles].filter((role) => findUsernameProblem(engine, role) === undefined),
+    memberOf: { read: memberOf('read'), write: memberOf('write') },
+  }
+}
+
+function findNameProblem({
+  engine,
+  database,
+  additionalDatabases = [],
+  owners = [],
+}: Endpoint): string | undefined {
+  if (!database) return 'access and createDatabase need a database. Set server.database.'
+  const problems = [
+    findDatabaseNameProblem(database, 'server.database'),
+    ...additionalDatabases.map((name) => findDatabaseNameProblem(name, 'server.additionalDatabases')),
+    ...owners.map((role) => {
+      const problem = findUsernameProblem(engine, role)
+      return problem && `The role ${JSON.stringify(role)} ${problem}. Correct server.owners.`
+    }),
+  ]
+  return problems.find((problem) => problem !== undefined)
+}
+
+function findDatabaseNameProblem(name: string, field: string): string | undefined {
+  if (/\p{Cc}/u.test(name))
+    return `The database's name contains a character that is not printable. Correct ${field}.`
+  if (!isOwnDatabase(name)) return undefined
+  return `access and createDatabase are not for ${JSON.stringify(name)}, which is one of the server's own databases. Set ${field} to the application's.`
+}
+
+async function readAccessState(
+  { endpoint, primary }: SweepInput,
+  desiredAccess: DesiredAccess,
+  report: Report | undefined,
+): Promise<AccessState> {
+  const nameProblem = findNameProblem(endpoint)
+  if (nameProblem !== undefined) return { desiredAccess, problem: { state: 'Failed', message: nameProblem } }
+  try {
+    return {
+      desiredAccess,
+      report,
+      hasLevelRoles: primary.hasLevelRoles,
+      found: await primary.findAccess(desiredAccess),
+    }
+  } catch (error) {
+    // Revocations must proceed even if the database cannot be inspected.
+    if (error instanceof Rejection) return { desiredAccess, problem: error }
+    throw error
+  }
+}
+
+/** The last report, unless its preparation did not include this access level. */
+const reportOn = ({ report }: AccessState, level: Access): Report | undefined =>
+  report?.desiredAccess.levels.includes(level) ? report : undefined
+
+/**
+ * Replaces `access` with the roles or privileges that it stands for. If that is not possible yet, the user is returned
+ * unchanged. `plan` then leaves its current privileges as they are.
+ */
+function resolveAccess<T extends PrivilegeSpec>(accessState: AccessState, user: T): T | Omit<T, 'access'> {
+  const { access, ...withoutAccess } = user
+  if (!access) return user
+
+  const level = accessState.found?.levels[access]
+  if (!level) return user
+  if (awaitsPreparation(accessState, access, level)) return user
+  if (awaitsRoleCheck(accessState, user)) return user
+
+  const memberOf = [...(level.privileges?.memberOf ?? []), ...(user.memberOf ?? [])]
+  const resolved = { ...withoutAccess, ...level.privileges, memberOf }
+  const withheldRoles = findWithheldRoles(accessState, user)
+  return withheldRoles.length > 0 ? { ...resolved, withheldRoles } : resolved
+}
+
+/** An account that moves to another access level keeps its current privileges while that level is being prepared. */
+function awaitsPreparation(accessState: AccessState, access: Access, level: FoundLevel): boolean {
+  if (level.isReady) return false
+  // No access level is higher, so the account can keep its current one for as long as it takes.
+  if (access === 'owner') return true
+  // A preparation that has failed must not let the account keep a higher access level.
+  const hasFinished = level.rejection !== undefined || reportOn(accessState, access) !== undefined
+  return !hasFinished
+}
+
+/** The roles in `memberOf` that may be combined with `write` only after a preparation has found that safe. */
+function rolesToCheck(
+  { desiredAccess, hasLevelRoles }: AccessState,
+  { access, memberOf = [] }: PrivilegeSpec,
+): readonly string[] {
+  if (access !== 'write' || !hasLevelRoles) return []
+  return memberOf.filter((role) => desiredAccess.memberOf.write.includes(role))
+}
+
+function awaitsRoleCheck(accessState: AccessState, privileges: PrivilegeSpec): boolean {
+  const checked = accessState.report?.desiredAccess.memberOf.write ?? []
+  return rolesToCheck(accessState, privileges).some((role) => !checked.includes(role))
+}
+
+/** If the preparation failed, one of `server.owners` may be an admin, and none of the roles is known to be safe. */
+function findWithheldRoles(accessState: AccessState, privileges: PrivilegeSpec): readonly string[] {
+  const { levels, problem } = accessState.report ?? {}
+  const isUnknown = problem !== undefined && accessState.desiredAccess.owners.length > 0
+  return rolesToCheck(accessState, privileges).filter(
+    (role) => isUnknown || levels?.write?.withheldRoles?.includes(role),
+  )
+}
+
+const preparing = ({ database }: DesiredAccess): Problem => ({
+  state: 'Pending',
+  message: `The operator is preparing the database ${JSON.stringify(database)}.`,
+})
+
+/** Why the database that the operator should create is not there yet. */
+function findDatabaseProblem({ desiredAccess, found, report, problem }: AccessState): Problem | undefined {
+  if (!desiredAccess.createsDatabase || found?.hasSeenDatabase) return undefined
+  return problem ?? report?.problem ?? preparing(desiredAccess)
+}
+
+function findLevelProblem(accessState: AccessState, access: Access): Problem | undefined {
+  const level = accessState.found?.levels[access]
+  if (level === undefined) return accessState.problem
+  const report = reportOn(accessState, access)
+  const failure = level.rejection ?? report?.levels[access]?.failure
+  if (failure !== undefined) return { state: 'Failed', message: failure }
+  if (level.isReady)
+    return hasGrownSince(accessState.report, accessState.desiredAccess)
+      ? preparing(accessState.desiredAccess)
+      : undefined
+  // The database has no role yet whose tables could be granted to the access level.
+  const hasNothingToGet = level.privileges !== undefined && report?.levels[access] !== undefined
+  return hasNothingToGet ? undefined : (report?.problem ?? preparing(accessState.desiredAccess))
+}
+
+/** The AccountSet has gained an owner or a database that the last preparation did not know. */
+function hasGrownSince(report: Report | undefined, { owners, additionalDatabases }: DesiredAccess): boolean {
+  if (report === undefined) return false
+  const hasNewOwner = owners.some((role) => !report.desiredAccess.owners.includes(role))
+  return (
+    hasNewOwner ||
+    additionalDatabases.some((name) => !report.desiredAccess.additionalDatabases.includes(name))
+  )
+}
+
+function findLevelWarnings(accessState: AccessState, access: Access, username = ''): readonly string[] {
+  const report = reportOn(accessState, access)
+  if (report?.problem) return [report.problem.message]
+  const { warnings = [], warningsOfUsers } = report?.levels[access] ?? {}
+  const ofUser = warningsOfUsers?.get(username)
+  return ofUser === undefined ? warnings : [...warnings, ofUser]
+}
+
+function toUserResult(
+  accessState: AccessState,
+  user: DesiredUser | undefined,
+  result: UserResult,
+): UserResult {
+  if (user === undefined || user.isRemoved) return result
+  const problem = findProblem(accessState, user)
+  // A revocation does not depend on any privileges.
+  if (problem && isRevoked(user))
+    return withWarnings(result, problem.state === 'Failed' ? [problem.message] : [])
+  return withLevel(accessState, user, result)
+}
+
+function toTeamResults(
+  accessState: AccessState,
+  teams: readonly DesiredTeam[],
+  results: ReadonlyMap<string, TeamResult>,
+) {
+  const withLevels = new Map<string, TeamResult>()
+  for (const team of teams) {
+    const result = results.get(team.name)
+    if (result) withLevels.set(team.name, withLevel(accessState, team, result))
+  }
+  return withLevels
+}
+
+function findProblem(accessState: AccessState, privileges: PrivilegeSpec): Problem | undefined {
+  const problem =
+    findDatabaseProblem(accessState) ??
+    (privileges.access && findLevelProblem(accessState, privileges.access))
+  return (
+    problem ?? (awaitsRoleCheck(accessState, privileges) ? preparing(accessState.desiredAccess) : undefined)
+  )
+}
+
+/** Adds the problems and warnings of the database and of the access level. */
+function withLevel<T extends UserResult | TeamResult>(
+  accessState: AccessState,
+  privileges: PrivilegeSpec,
+  result: T,
+): T {
+  const problem = findProblem(accessState, privileges)
+  if (problem) return withProblem(result, problem)
+
+  const { access } = privileges
+  if (!access) return result
+  const username = 'username' in result ? result.username : undefined
+  const warned = withWarnings(result, findLevelWarnings(accessState, access, username))
+  const missingRights = reportOn(accessState, access)?.levels[access]?.missingRights?.join(' ')
+  return missingRights ? { ...warned, missingRights } : warned
+}
+
+/** A result that has a problem of its own keeps that one. */
+function withProblem<T extends UserResult | TeamResult>(result: T, { state, message }: Problem): T {
+  if (result.state !== 'Applied') return result
+  // The warnings would be about a database and privileges that do not exist yet.
+  const { warnings: _warnings, ...others } = result
+  return { ...others, state, message } as T
+}
+
+const withWarnings = <T extends UserResult | TeamResult>(result: T, warnings: readonly string[]): T =>
+  warnings.length === 0 ? result : { ...result, warnings: [...(result.warnings ?? []), ...warnings] }

@@ -1,0 +1,67 @@
+/** What the steps of one sweep share. */
+
+import { timeLimit, whenAborted } from '../../../core/time-limit.ts'
+import { listDatabasesOf } from '../../../databases/access.ts'
+import type { Connection } from '../../../databases/connection.ts'
+import type { DesiredUser, Endpoint, ReconcileOptions } from '../../../databases/database.ts'
+import { Rejection } from '../../../databases/errors.ts'
+import type { Target } from './privileges.ts'
+import { type RepairTracker, trackRepairs } from './repairs.ts'
+import type { Hosts } from './sessions.ts'
+
+export interface SweepInput extends Omit<ReconcileOptions, 'hurry'> {
+  readonly endpoint: Endpoint
+  readonly owner: string
+  readonly primary: Connection
+  readonly findReplicas: Hosts['replicas']
+}
+
+export interface Sweep extends Hosts {
+  readonly server: Target
+  readonly owner: string
+  /** Asks the primary at most once. */
+  readonly checkAdminUser: Connection['checkAdminUser']
+  readonly repairs: RepairTracker
+}
+
+export const listDatabases = ({ endpoint, primary }: SweepInput): readonly string[] =>
+  listDatabasesOf(endpoint, primary.lowersDatabaseNames)
+
+export function beginSweep(input: SweepInput): Sweep {
+  const { endpoint, owner, primary, findReplicas } = input
+  const { engine, createDatabase, owners, warning } = endpoint
+  const [database] = listDatabases(input)
+  const server = { engine, database, createDatabase, owners, warning }
+  return {
+    server,
+    owner,
+    primary,
+    replicas: once(findReplicas),
+    checkAdminUser: once(primary.checkAdminUser),
+    repairs: trackRepairs(input),
+  }
+}
+
+function once<T>(call: () => Promise<T>): () => Promise<T> {
+  let answer: Promise<T> | undefined
+  return () => {
+    answer ??= call()
+    return answer
+  }
+}
+
+/** The user with the current contents of its Secret. Throws a `Rejection` if the Secret cannot be read. */
+export async function reread(user: DesiredUser, milliseconds: number): Promise<DesiredUser> {
+  const limit = timeLimit(milliseconds)
+  const current = await Promise.race([user.reread(), whenAborted(limit.signal)])
+    .catch(() => {
+      throw new Rejection(
+        'Pending',
+        'The operator could not read the Secret again. Check the Kubernetes API.',
+      )
+    })
+    .finally(limit.end)
+  if (current === undefined)
+    throw new Rejection('Pending', 'The Secret is gone, so the operator left the user as it is.')
+  return { ...user, password: current.password, secretVersion: current.secretVersion }
+}

@@ -1,0 +1,83 @@
+/** The first step of a revocation: the minimal statement that locks the user, before anything else is written. */
+
+import type { Change, FoundUser } from '../../../databases/connection.ts'
+import type { DesiredUser } from '../../../databases/database.ts'
+import { Blocked, Outage, PartlyPrepared, Rejection, rejectionOf } from '../../../databases/errors.ts'
+import { reread, type Sweep } from './context.ts'
+import { findNewRevoke } from './dual-password.ts'
+import { withMutexIfFree } from './mutex.ts'
+import { plan } from './plan.ts'
+import { signalSessions } from './sessions.ts'
+
+/** How long a lock waits for the Kubernetes API. After that, it trusts the watch. */
+const REREAD_MS = 1000
+const ATTEMPTS = 4
+
+/**
+ * Locks a revoked user and signals its sessions. It does not wait for replicas, other operators or the privileges
+ * that the later steps need. It ignores rejections, because the rest of the sweep retries. Resolves to whether it
+ * locked the user.
+ */
+export async function lockImmediately(sweep: Sweep, watched: DesiredUser): Promise<boolean> {
+  const { server, owner, primary } = sweep
+  const { username } = watched
+  let hasLocked = false
+  const locking = withMutexIfFree(primary, username, async (hasMutex) => {
+    const [users, current] = await Promise.all([
+      primary.findUsers([username]),
+      reread(watched, REREAD_MS).catch(() => undefined),
+    ])
+    const found = users.get(username)
+    const desired = current ?? watched
+    const next = plan({ server, owner, desired, found, hasSessions: false })
+    const [step] = next.steps
+    if (step?.do !== 'lock') return
+
+    // Without the mutex or the Secret, the user may already have a password that was minted later.
+    const isCertain = hasMutex && current !== undefined
+    if (!isCertain && !isNewRevoke(desired, found)) return
+    await changeDespiteSessions(sweep, username, step)
+    hasLocked = true
+    sweep.repairs.recordWrite({ desired, found, plan: next }, step)
+    await trySignal(sweep, username)
+  })
+  await rejectionOf(locking)
+  return hasLocked
+}
+
+function isNewRevoke({ password }: DesiredUser, found: FoundUser | undefined): boolean {
+  if (password.is === 'dual')
+    return found !== undefined && findNewRevoke(password.accounts, found) !== undefined
+  return password.is === 'revoked' && found?.marker?.revokeId !== password.id
+}
+
+/**
+ * A session that has altered its user without committing blocks the change. Each retry first terminates the sessions.
+ */
+export async function changeDespiteSessions(sweep: Sweep, username: string, change: Change): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    const rejection = await rejectionOf(sweep.primary.change(username, change))
+    if (rejection === undefined) return
+    await trySignal(sweep, username)
+    const mayClear = rejection instanceof Blocked && rejection.state === 'Pending'
+    if (!mayClear || attempt === ATTEMPTS) throw change.do === 'lock' ? notLocked(rejection) : rejection
+  }
+}
+
+const notLocked = ({ state, message }: Rejection): Rejection =>
+  new Rejection(state, `The user is not locked, so its password still works. ${message}`)
+
+/** A missing privilege is reported later, once every revoked user is locked. */
+async function trySignal(sweep: Sweep, username: string): Promise<void> {
+  if (await maySignal(sweep)) await rejectionOf(signalSessions(sweep.primary, username))
+}
+
+async function maySignal(sweep: Sweep): Promise<boolean> {
+  try {
+    return (await sweep.checkAdminUser()).canTerminateSessions
+  } catch (error) {
+    const lacksPrivilege = error instanceof Outage && error.reason === 'NotPrepared'
+    if (!lacksPrivilege && !(error instanceof Rejection)) throw error
+    return error instanceof PartlyPrepared
+  }
+}

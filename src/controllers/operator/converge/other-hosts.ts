@@ -1,0 +1,48 @@
+/**
+ * MySQL and MariaDB: a revoked user's name is unlocked at a host other than '%'. A new revocation locks it there too, since
+ * the user may have been renamed. An account that appears after the revocation probably belongs to somebody else.
+ */
+
+import type { FoundUser, OwnershipMarker } from '../../../databases/connection.ts'
+import { isRevoked, passwordsOf } from '../../../databases/database.ts'
+import { SERVERS } from '../../../databases/index.ts'
+import { withoutPassword } from '../../../databases/ownership-marker.ts'
+import { findNewRevoke } from './dual-password.ts'
+import type { Plan, PlanInput } from './plan-types.ts'
+
+function isRevokeFinished({ desired }: PlanInput, found: FoundUser, marker: OwnershipMarker): boolean {
+  const { password, wasRevoked } = desired
+  if (wasRevoked) return true
+  if (password.is !== 'dual') return password.is === 'revoked' && marker.revokeId === password.id
+  return (
+    isRevoked(desired) && !marker.unfinishedRevokeId && findNewRevoke(password.accounts, found) === undefined
+  )
+}
+
+/** Undefined if this case does not apply. Sessions are ignored, because the server does not show their account. */
+export function planAroundOtherHosts(
+  input: PlanInput,
+  found: FoundUser,
+  marker: OwnershipMarker,
+): Plan | undefined {
+  const { server, desired } = input
+  const { openHosts = [] } = found
+  const others = openHosts.filter((host) => host !== '%')
+  if (others.length === 0 || !isRevokeFinished(input, found, marker)) return undefined
+
+  if (openHosts.includes('%')) return { steps: [{ do: 'lock', sparesOtherHosts: true }] }
+  if (found.verifiers?.length || marker.passwordId !== undefined) {
+    const [password] = passwordsOf(desired)
+    const revokeId = desired.wasRevoked && password?.is === 'revoked' ? password.id : marker.revokeId
+    return { steps: [{ do: 'removePassword', marker: { ...withoutPassword(marker), revokeId } }] }
+  }
+  const where = `The name ${JSON.stringify(desired.username)} can log in at another host than '%'.`
+  const why =
+    'That account was created or unlocked after the revocation, so the operator leaves it and its sessions alone.'
+  const sql = SERVERS[server.engine].lockSql(desired.username, others)
+  return {
+    steps: [],
+    warnings: [`${where} ${why} Rename it, or lock it as an administrator: ${sql}`],
+    sparesSessions: true,
+  }
+}

@@ -1,0 +1,310 @@
+/**
+ * Decides what to do next for one user, on every kind of server. The caller runs the steps, reads the user again, and
+ * plans again, until no step is left. The phases, in order: take ownership of the user, finish a revocation, set the
+ * privileges, copy the settings, set the password.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import { parseTimestamp } from '../../../core/text.ts'
+import type { FoundUser, OwnershipMarker } from '../../../databases/connection.ts'
+import { type DesiredPassword, isRevoked, passwordsOf } from '../../../databases/database.ts'
+import { findUsernameProblem, SERVERS } from '../../../databases/index.ts'
+import { withoutPassword } from '../../../databases/ownership-marker.ts'
+import { planDualPasswords, planDualRevoke } from './dual-password.ts'
+import { planAroundOtherHosts } from './other-hosts.ts'
+import type { Finish, Plan, PlanInput, Step } from './plan-types.ts'
+import { findPrivilegeSpecProblem, planPrivileges } from './privileges.ts'
+import { listSettingIds, planSettings } from './settings.ts'
+
+type Live = Extract<DesiredPassword, { is: 'live' }>
+
+const reject = (rejection: string): Plan => ({ steps: [], rejection })
+
+export function plan(input: PlanInput): Plan {
+  const { owner, desired, found } = input
+  const { identity } = desired
+  const isLeaving = desired.isRemoved === true && !passwordsOf(desired).some(({ is }) => is === 'live')
+
+  const rejection = findRejection(input)
+  // It must be possible to remove an account that was rejected.
+  if (rejection !== undefined && isLeaving && !isOwnMarker(input)) {
+    const notOwned = 'This AccountSet does not own the user, so the operator left it as it is.'
+    return { steps: [], leftAlone: withLockAdvice(input, notOwned) }
+  }
+  if (rejection !== undefined) return reject(withLockAdvice(input, rejection))
+
+  if (found === undefined && isLeaving)
+    return { steps: [], leftAlone: 'The server has no user of that name, so the operator locked nobody.' }
+  if (found === undefined) return { steps: [{ do: 'create', marker: firstMarker(input) }] }
+  const { marker } = found
+  if (marker?.owner !== owner) {
+    const adopted = {
+      ...marker,
+      owner,
+      formerOwner: marker?.owner,
+      settings: listSettingIds(found.settings),
+      copiesSettings: undefined,
+    }
+    return { steps: [{ do: 'writeMarker', marker: adopted }] }
+  }
+  if (identity && !marker.identity) return { steps: [{ do: 'writeMarker', marker: { ...marker, identity } }] }
+  return planOwnUser(input, found, marker)
+}
+
+/**
+ * Without an ownership marker, the operator cannot tell whose user it is, so an administrator must finish the
+ * revocation.
+ */
+function withLockAdvice({ server, desired, found }: PlanInput, rejection: string): string {
+  if (!isRevoked(desired) || found === undefined || found.marker !== undefined || found.isLocked)
+    return rejection
+  const { username, identity } = desired
+  const isAdministrator =
+    found.ineligibility === 'adminUser' || (found.ineligibility === 'superuser' && !identity)
+  if (isAdministrator) return rejection
+  const holder = identity ? 'this person' : 'this account'
+  const sql = SERVERS[server.engine].lockSql(username, found.openHosts ?? [])
+  return `${rejection} The user can still log in. If it belongs to ${holder} and its ownership marker was erased, lock it as an administrator: ${sql}`
+}
+
+const firstMarker = ({ server, owner, desired: { identity } }: PlanInput): OwnershipMarker => ({
+  owner,
+  ...(identity && { identity }),
+  ...(SERVERS[server.engine].settingSql && { copiesSettings: true }),
+})
+
+function planOwnUser(input: PlanInput, found: FoundUser, marker: OwnershipMarker): Plan {
+  const { server, desired } = input
+  const aroundOtherHosts = planAroundOtherHosts(input, found, marker)
+  if (aroundOtherHosts !== undefined) return aroundOtherHosts
+  const revoke = planRevoke(input, found, marker)
+  if (revoke.length > 0) return { steps: revoke }
+  if (found.ineligibility !== undefined) return planIneligibleUser(input, found, found.ineligibility, marker)
+  // A revoked user's privileges are applied with its next password, so that they can never delay a revocation.
+  if (isRevoked(desired)) return { steps: [] }
+
+  const privilegesProblem = desired.isRemoved ? undefined : findPrivilegeSpecProblem(server, desired)
+  // `access` is resolved to roles or privileges before the sweep, once the database is prepared for that access
+  // level.
+  const hasUnknownPrivileges = desired.isRemoved || desired.access !== undefined
+  const keepsPrivileges = hasUnknownPrivileges || privilegesProblem !== undefined
+  const privileges = keepsPrivileges
+    ? { steps: [], warnings: [] }
+    : planPrivileges(server, desired, found, marker)
+  if (privileges.steps.length > 0 && !input.skipsPrivileges)
+    return { steps: privileges.steps, isForPrivileges: true }
+  // A new password would come with the privilege that should have been revoked.
+  if (privileges.steps.some((step) => step.do === 'revokePrivileges'))
+    return { steps: [], withholdsPassword: true }
+
+  const hasItsPrivileges = !keepsPrivileges && !input.skipsPrivileges
+  const settings = hasItsPrivileges ? planSettings(desired, found, marker) : { steps: [], marker }
+  if (settings.steps.length > 0) return { steps: settings.steps }
+
+  const password = planPasswords(input, found, settings.marker)
+  return {
+    ...password,
+    ...(hasItsPrivileges && { hasPrivileges: true }),
+    rejection: password.rejection ?? privilegesProblem,
+    warnings: [...(password.warnings ?? []), ...privileges.warnings],
+  }
+}
+
+/** Somebody has changed a user of this AccountSet. It can still be revoked, but never gets a password. */
+function planIneligibleUser(
+  input: PlanInput,
+  found: FoundUser,
+  ineligibility: Ineligibility,
+  marker: OwnershipMarker,
+): Plan {
+  const { desired } = input
+  if (ineligibility === 'otherHost' && isRevoked(desired))
+    return { steps: [], warnings: [LOCKED_AT_OTHER_HOST] }
+  const withdrawal = ineligibility === 'superuser' ? planWithdrawal(input, found, marker) : []
+  if (withdrawal.length > 0) return { steps: withdrawal, isForPrivileges: true }
+  return reject(describeIneligibility(desired, ineligibility, found.isLocked))
+}
+
+/**
+ * A role that the operator has granted may be what makes the user an administrator. It is revoked when the entry drops
+ * it.
+ */
+function planWithdrawal(
+  { server, desired, skipsPrivileges }: PlanInput,
+  found: FoundUser,
+  marker: OwnershipMarker,
+): readonly Step[] {
+  const hasKnownPrivileges =
+    !desired.isRemoved &&
+    desired.access === undefined &&
+    findPrivilegeSpecProblem(server, desired) === undefined
+  if (!hasKnownPrivileges || skipsPrivileges) return []
+  return planPrivileges(server, desired, found, marker).steps.filter((step) => step.do === 'revokePrivileges')
+}
+
+type Ineligibility = NonNullable<FoundUser['ineligibility']>
+
+const NOT_ADOPTED: Readonly<Record<Ineligibility, string>> = {
+  superuser:
+    'can administer the server, and the operator never adopts such a user. Give this account another name.',
+  adminUser: 'is the admin user. Give this account another name.',
+  levelRole: 'is a role that the operator keeps for a database. Give this account another name.',
+  otherHost:
+    "exists at another host than '%', where the operator sets no password. Drop or rename that user.",
+}
+
+const LOCKED_AT_OTHER_HOST =
+  "The name exists at another host than '%'. The operator has locked it there too, and sets no password until you drop or rename that user."
+
+function describeIneligibility(
+  { username }: PlanInput['desired'],
+  ineligibility: Ineligibility,
+  isLocked: boolean,
+): string {
+  const user = `The user ${JSON.stringify(username)}${isLocked ? ' is locked, but it' : ''}`
+  if (ineligibility !== 'superuser') return `${user} ${NOT_ADOPTED[ineligibility]}`
+  return `${user} can administer the server, so the operator does not give it a password. Revoke that privilege or role from the user.`
+}
+
+const isOwnMarker = ({ owner, desired, found }: PlanInput): boolean =>
+  found?.marker?.owner === owner && isDeepStrictEqual(found.marker.identity, desired.identity)
+
+/** Two people never share a user, and neither do a person and an account. Not even `adopt` changes that. */
+function findIdentityRejection(input: PlanInput, { marker, isLocked }: FoundUser): string | undefined {
+  const { owner, desired } = input
+  if (isOwnMarker(input) || (!desired.identity && !marker?.identity)) return undefined
+  const user = `The user ${JSON.stringify(desired.username)}`
+  if (!desired.identity) return `${user} belongs to one of a team's people. Give this account another name.`
+  // After a rollback, version 0.3.0 has locked the user and written its marker without the identity.
+  const hasLostIdentity = marker?.owner === owner && !marker.identity && isLocked
+  if (hasLostIdentity) return undefined
+  return `${user} exists, and the operator did not create it for this person. An administrator must rename or drop that user.`
+}
+
+function findRejection(input: PlanInput): string | undefined {
+  const { server, owner, desired, found } = input
+  const user = `The user ${JSON.stringify(desired.username)}`
+  const nameProblem = findUsernameProblem(server.engine, desired.username)
+  if (nameProblem !== undefined)
+    return `The name ${JSON.stringify(desired.username)} ${nameProblem}. Set username.`
+  if (found === undefined) return undefined
+
+  const identityRejection = findIdentityRejection(input, found)
+  if (identityRejection !== undefined) return identityRejection
+
+  const { marker, ineligibility } = found
+  if (marker?.owner === owner && ineligibility !== 'adminUser') return undefined
+  if (ineligibility !== undefined) return `${user} ${NOT_ADOPTED[ineligibility]}`
+  if (found.managesUsers) return `${user} ${NOT_ADOPTED.superuser}`
+  // Otherwise two AccountSets with `adopt` would take the user from each other indefinitely.
+  if (marker?.formerOwner === owner) {
+    return `${user} was adopted by the AccountSet ${marker.owner}. Remove the account here, or see "Who owns a user" in docs/account-sets-login.md.`
+  }
+  if (desired.adopt && !desired.isRemoved) return undefined
+  const rename = 'Usernames are shared by the whole server, so give this account another name'
+  if (marker)
+    return `${user} belongs to the AccountSet ${marker.owner}. ${rename}. With adopt: true, anything that connects as that user now would be locked out.`
+  return `${user} exists, and this AccountSet did not create it. ${rename}, or ${adviseOnAdoption(desired)}`
+}
+
+/** A rejected password or revocation is still in the Secret, and adopting the user would apply it. */
+const adviseOnAdoption = (desired: PlanInput['desired']): string =>
+  passwordsOf(desired).every(({ is }) => is === 'notIssued')
+    ? 'set adopt: true to take the user over.'
+    : "delete this account's Secret and then set adopt: true. The Secret records a minted or revoked password, which would immediately invalidate the user's current password."
+
+function revokeIdOf(password: DesiredPassword, marker: OwnershipMarker): string | undefined {
+  if (password.is === 'notIssued') return undefined
+  return password.is === 'revoked' ? password.id : (password.lastRevokeId ?? marker.unfinishedRevokeId)
+}
+
+/** The marker records a revocation only after the last session is gone, so that an interrupted one starts again. */
+function planRevoke(
+  { server, desired: { password, username }, hasSessions }: PlanInput,
+  found: FoundUser,
+  marker: OwnershipMarker,
+): readonly Step[] {
+  if (password.is === 'dual')
+    return planDualRevoke({ server, hasSessions, accounts: password.accounts, found, marker })
+  const revokeId = revokeIdOf(password, marker)
+  if (revokeId === undefined) return []
+  const wasSeen = marker.revokeId === revokeId
+  const isDone =
+    password.is === 'live'
+      ? (wasSeen && marker.unfinishedRevokeId === undefined) || marker.passwordId === password.id
+      : wasSeen && found.isLocked && !hasSessions
+  if (isDone) return []
+  const begun = { ...withoutPassword(marker), revokeId: undefined, unfinishedRevokeId: revokeId }
+  const finished = { ...begun, revokeId, unfinishedRevokeId: undefined }
+  // Such a role is revoked permanently, and must continue to own the application's functions.
+  const isOwnerRole = password.is === 'revoked' && server.owners?.includes(username)
+  const removal = { do: 'removePassword', marker: begun } as const
+  const finish: Finish = {
+    do: 'finishRevoke',
+    removal,
+    finished,
+    ...(isOwnerRole && { acceptsStoredCode: true }),
+  }
+  return found.isLocked ? [finish] : [{ do: 'lock' }, finish]
+}
+
+function planPasswords(input: PlanInput, found: FoundUser, marker: OwnershipMarker): Plan {
+  const { server, desired, hasSessions } = input
+  const { password } = desired
+  if (password.is === 'dual')
+    return planDualPasswords({ server, hasSessions, accounts: password.accounts, found, marker })
+  return password.is === 'live' ? planPassword(input, password, found, marker) : keepPassword(found)
+}
+
+function keepPassword(found: FoundUser): Plan {
+  if (found.isLocked) return { steps: [] }
+  // Released operators write the same text. If it differed, two versions would keep overwriting the status.
+  const warning =
+    'The user can log in with a password that its Secret does not have. A mint or a revoke ends that password.'
+  return { steps: [], warnings: [warning], hasOtherPassword: true }
+}
+
+const CHANGED_PASSWORD =
+  "The user's password differs from the minted one, so something else has changed it. Mint or rotate to replace it. From then on, the operator undoes such a change."
+
+function planPassword(
+  { server, desired }: PlanInput,
+  password: Live,
+  found: FoundUser,
+  marker: OwnershipMarker,
+): Plan {
+  const { verifier, format } = SERVERS[server.engine]
+  // PostgreSQL would take anything else as the password itself.
+  if (!verifier.test(password.verifier)) {
+    return reject(`The Secret does not hold a well-formed ${format} verifier. Mint a new password.`)
+  }
+  const validUntil =
+    password.expiresAt === undefined
+      ? Number.POSITIVE_INFINITY
+      : parseTimestamp(password.expiresAt.replace(/\.\d+Z$/, 'Z'))
+  if (validUntil === undefined)
+    return reject("The password's expiry time is not a UTC timestamp. Mint a new password.")
+
+  const hasVerifier =
+    marker.passwordId === password.id && (found.verifier ?? password.verifier) === password.verifier
+  const hasExpiryTime = (found.validUntil ?? validUntil) === validUntil
+  if (hasVerifier && hasExpiryTime && !found.isLocked) {
+    const isChanged = (found.observedVerifier ?? password.verifier) !== password.verifier
+    return {
+      steps: found.hasLifetime ? [{ do: 'removeLifetime' }] : [],
+      ...(isChanged && { warnings: [CHANGED_PASSWORD] }),
+    }
+  }
+  const step = {
+    verifier: password.verifier,
+    validUntil,
+    marker: {
+      ...marker,
+      passwordId: password.id,
+      expiresAt: password.expiresAt,
+      passwordSetAt: desired.requestedAt,
+      enforcesVerifier: found.observedVerifier === undefined ? undefined : (true as const),
+      passwords: undefined,
+    },
+  }
+  return { steps: [{ do: 'setPassword', ...step }] }
+}

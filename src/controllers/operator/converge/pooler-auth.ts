@@ -1,0 +1,45 @@
+/** The phase of a sweep that updates the table behind `spec.server.poolerAuth`. It runs after every revocation. */
+
+import type { PoolerRow } from '../../../databases/connection.ts'
+import { Blocked, Rejection, rejectionOf } from '../../../databases/errors.ts'
+import { printPoolerSettings } from '../../../databases/postgresql/pooler/settings.ts'
+import type { PoolerAuthStatus } from '../../../k8s/crds/account-set.ts'
+import type { SweepInput } from './context.ts'
+import type { SweptUser } from './user.ts'
+
+interface Synced {
+  readonly users: readonly SweptUser[]
+  readonly poolerAuth?: PoolerAuthStatus
+}
+
+/** A password that PgBouncer would reject is not applied, so that no Login delivers it. Revoked users are unaffected. */
+export async function syncPoolerAuth(input: SweepInput, users: readonly SweptUser[]): Promise<Synced> {
+  const { primary, owner, endpoint, countsOtherUsers = false } = input
+  if (primary.syncPoolerAuth === undefined) return { users }
+  const failure = await rejectionOf(
+    primary.syncPoolerAuth({
+      owner,
+      usernames: users.flatMap(({ desired, found }) => (found ? desired.username : [])),
+      rows: users.flatMap((user) => toRow(owner, user) ?? []),
+      isThorough: countsOtherUsers,
+    }),
+  )
+  if (endpoint.poolerAuth === undefined) return { users }
+
+  const settings = printPoolerSettings(endpoint, endpoint.poolerAuth.user)
+  if (failure === undefined) return { users, poolerAuth: { settings } }
+  const cause = failure instanceof Blocked ? 'Another transaction holds a lock on it.' : failure.message
+  const message = `PgBouncer cannot look up passwords, because the table for poolerAuth is not ready. ${cause}`
+  const rejection = new Rejection(failure.state, message)
+  return {
+    users: users.map((user) => (user.rejection || !toRow(owner, user) ? user : { ...user, rejection })),
+    poolerAuth: { settings, message },
+  }
+}
+
+/** Undefined unless the server has the user's desired password. */
+function toRow(owner: string, { desired: { username, password }, found }: SweptUser): PoolerRow | undefined {
+  if (password.is !== 'live' || found === undefined || found.isLocked) return undefined
+  const isSet = found.marker?.owner === owner && found.marker.passwordId === password.id
+  return isSet ? { username, passwordId: password.id, verifier: password.verifier } : undefined
+}

@@ -1,0 +1,124 @@
+/**
+ * Runs the work inside the application's database in the background. The database's owner can make that work fail or
+ * hang, so no reconciliation depends on it, and a revocation never waits for it.
+ */
+import { describeCrash } from '../../../core/error-code.ts'
+import { isFresh, timeLimit, whenAborted } from '../../../core/time-limit.ts'
+import {
+  type AccessCalls,
+  DatabaseFailure,
+  type DesiredAccess,
+  type FoundAccess,
+  type LevelReports,
+} from '../../../databases/access.ts'
+import type { ReconcileOptions, Repair } from '../../../databases/database.ts'
+import { Blocked, Outage, Rejection } from '../../../databases/errors.ts'
+
+export const RECHECK_INTERVAL_MS = 10 * 60_000
+
+export interface Timing {
+  readonly now: () => number
+  /**
+   * How long after a preparation starts a reconciliation may wait for it, so that the status can include its result.
+   */
+  readonly waitMs: number
+}
+
+const TIMING: Timing = { now: () => performance.now(), waitMs: 2000 }
+
+/** What a sweep has asked of the database, and what it has found. */
+export interface Task {
+  readonly server: AccessCalls
+  readonly desiredAccess: DesiredAccess
+  readonly found: FoundAccess
+}
+
+/** The result of a preparation. */
+export interface Report {
+  readonly desiredAccess: DesiredAccess
+  readonly levels: LevelReports
+  /** Why it has stopped early. */
+  readonly problem?: Pick<Rejection, 'state' | 'message'> | undefined
+}
+
+export function createPreparation({ now, waitMs }: Timing = TIMING) {
+  const closing = new AbortController()
+  let started: { readonly cause: string; readonly at: number } | undefined
+  let running: Promise<void> | undefined
+  let report: Report | undefined
+  /** The repairs that no reconciliation has reported yet. */
+  const repairs: Repair[] = []
+
+  function startIfDue({ server, desiredAccess, found }: Task, { generation }: ReconcileOptions): void {
+    const needsDatabase = desiredAccess.createsDatabase && !found.hasSeenDatabase
+    const needsRoles = server.hasLevelRoles && desiredAccess.levels.length > 0
+    if (running !== undefined) return
+    if (!needsDatabase && !needsRoles) {
+      report = undefined
+      return
+    }
+    const cause = JSON.stringify([generation, desiredAccess, found])
+    const isCurrent = started?.cause === cause && isFresh(started.at, RECHECK_INTERVAL_MS, now())
+    if (isCurrent && !needsDatabase && !hasFailed(report)) return
+
+    started = { cause, at: now() }
+    running = run(server, desiredAccess, closing.signal, (repair) => void repairs.push(repair)).then(
+      (result) => {
+        report = result
+        running = undefined
+      },
+    )
+  }
+
+  /** Resolves to true if a preparation has finished in time. */
+  async function wait({ stopWaiting }: ReconcileOptions): Promise<boolean> {
+    const left = (started?.at ?? 0) + waitMs - now()
+    if (running === undefined || stopWaiting?.aborted || left <= 0) return false
+    const limit = timeLimit(left, stopWaiting)
+    await Promise.race([running, whenAborted(limit.signal).catch(() => undefined)])
+    limit.end()
+    return running === undefined
+  }
+
+  return {
+    startIfDue,
+    wait,
+    report: () => report,
+    takeRepairs: () => repairs.splice(0),
+    close: () => closing.abort(),
+  }
+}
+
+/** Somebody may be applying the suggested fix, so each reconciliation retries. */
+const hasFailed = (report: Report | undefined): boolean =>
+  report?.problem !== undefined ||
+  Object.values(report?.levels ?? {}).some((level) => level.failure || level.isUnfinished)
+
+/** Never rejects. */
+async function run(
+  server: AccessCalls,
+  desiredAccess: DesiredAccess,
+  signal: AbortSignal,
+  onRepair: (repair: Repair) => void,
+): Promise<Report> {
+  try {
+    return { desiredAccess, levels: await server.prepare(desiredAccess, signal, onRepair) }
+  } catch (error) {
+    const { database, cause } = error instanceof DatabaseFailure ? error : { ...desiredAccess, cause: error }
+    const { state, message } = toProblem(cause)
+    const what = `The operator cannot prepare the database ${JSON.stringify(database)}.`
+    return { desiredAccess, levels: {}, problem: { state, message: `${what} ${message}` } }
+  }
+}
+
+function toProblem(error: unknown): NonNullable<Report['problem']> {
+  if (error instanceof Blocked)
+    return { state: 'Pending', message: 'Another transaction is in the way. The operator will try again.' }
+  if (error instanceof Rejection) return error
+  if (error instanceof Outage) return { state: 'Pending', message: error.message }
+  // The message of an unknown error could quote a secret.
+  return {
+    state: 'Failed',
+    message: `It failed with ${describeCrash(error).error}. Please report this as a bug.`,
+  }
+}

@@ -1,0 +1,173 @@
+/** The privileges that a user should have, and the steps that apply them. */
+
+import type { Change, FoundUser, OwnershipMarker, Privilege } from '../../../databases/connection.ts'
+import type { DesiredUser, Endpoint, LevelPrivileges } from '../../../databases/database.ts'
+import {
+  expandPrivilege,
+  findPrivilegeProblem,
+  findUsernameProblem,
+  SERVERS,
+} from '../../../databases/index.ts'
+
+export type Target = Pick<Endpoint, 'engine' | 'database' | 'createDatabase' | 'owners' | 'warning'>
+type Spec = LevelPrivileges & Pick<DesiredUser, 'adopt' | 'missingDatabases'>
+
+export const rolesOf = ({ role, memberOf = [] }: Spec): readonly string[] => [
+  ...new Set(role === undefined ? memberOf : [role, ...memberOf]),
+]
+
+/** Why this server cannot grant the privileges in the spec. */
+export function findPrivilegeSpecProblem({ engine, database }: Target, spec: Spec): string | undefined {
+  const { roleFields, builtInRoles } = SERVERS[engine]
+  if (spec.role !== undefined && !roleFields.includes('role'))
+    return `${engine} does not support role. Use privileges.`
+  if (spec.memberOf?.length && !roleFields.includes('memberOf'))
+    return `${engine} does not support memberOf. Use privileges.`
+  for (const role of rolesOf(spec)) {
+    const problem = builtInRoles?.test(role) ? undefined : findUsernameProblem(engine, role)
+    if (problem !== undefined) return `The role ${JSON.stringify(role)} ${problem}. Correct the account.`
+  }
+  for (const privilege of spec.privileges ?? []) {
+    const problem = findPrivilegeProblem(engine, privilege)
+    if (problem !== undefined) return `The privilege ${JSON.stringify(privilege)} ${problem}.`
+  }
+  if (spec.privileges?.length && !database) return 'Privileges need a database. Set server.database.'
+  return undefined
+}
+
+function desiredPrivileges({ engine, database = '' }: Target, spec: Spec): readonly Privilege[] {
+  const privileges = (spec.privileges ?? []).flatMap((word) =>
+    expandPrivilege(SERVERS[engine].privileges, word),
+  )
+  const onDatabase = (database: string) =>
+    [...new Set(privileges)].map((privilege) => ({ privilege, database }))
+  return [
+    ...rolesOf(spec).map((memberOf) => ({ memberOf })),
+    ...[database, ...(spec.additionalDatabases ?? [])].flatMap(onDatabase),
+  ]
+}
+
+const databasesIn = (privileges: readonly Privilege[]): ReadonlySet<string> =>
+  new Set(privileges.flatMap((grant) => ('database' in grant ? grant.database : [])))
+
+/** The databases that the user would gain while it loses another one. */
+export function findReplacementDatabases(
+  server: Target,
+  spec: Spec,
+  { rights = [] }: OwnershipMarker,
+): readonly string[] {
+  if (!spec.privileges?.length) return []
+  const current = databasesIn(rights)
+  const desired = databasesIn(desiredPrivileges(server, spec))
+  const losesOne = [...current].some((name) => !desired.has(name))
+  return losesOne ? [...desired].filter((name) => !current.has(name)) : []
+}
+
+/** The user gains nothing on its previous databases, and still loses the privileges that its entry no longer has. */
+function keepDatabases(
+  desired: readonly Privilege[],
+  recorded: readonly Privilege[],
+  missing: readonly string[],
+): readonly Privilege[] {
+  const listed = new Set(desired.flatMap((grant) => ('privilege' in grant ? grant.privilege : [])))
+  return [
+    ...desired.filter((grant) => 'memberOf' in grant || !missing.includes(grant.database)),
+    ...without(recorded, desired).filter((grant) => 'privilege' in grant && listed.has(grant.privilege)),
+  ]
+}
+
+const warnOfKeptDatabases = (missing: string): string =>
+  `The user keeps its privileges on its previous databases, because the database ${JSON.stringify(missing)} does not exist or the admin user has no privileges on it. If the name is a mistake, correct it. The privileges move as soon as the operator finds that database.`
+
+const describe = (grant: Privilege): string =>
+  'memberOf' in grant
+    ? `the role ${JSON.stringify(grant.memberOf)}`
+    : `${grant.privilege} on ${grant.database}`
+
+function without(privileges: readonly Privilege[], others: readonly Privilege[]): readonly Privilege[] {
+  const known = new Set(others.map(describe))
+  return privileges.filter((grant) => !known.has(describe(grant)))
+}
+
+interface PrivilegesPlan {
+  readonly steps: readonly Change[]
+  readonly warnings: readonly string[]
+}
+
+const NAMED_PRIVILEGES = 3
+
+export function planPrivileges(
+  server: Target,
+  spec: Spec,
+  found: FoundUser,
+  marker: OwnershipMarker,
+): PrivilegesPlan {
+  const withheld = findWithheldRoles(spec, found)
+  const memberOf = (spec.memberOf ?? []).filter((role) => !withheld.includes(role))
+  const { steps, warnings } = planGrants(server, { ...spec, memberOf }, found, marker)
+  const ofDatabases = (spec.missingDatabases ?? []).map(warnOfKeptDatabases)
+  return { steps, warnings: [...withheld.map(warnOfWithheldRole), ...ofDatabases, ...warnings] }
+}
+
+/** The operator does not complete an unsafe combination of roles, but it leaves one that exists. */
+function findWithheldRoles(
+  { withheldRoles = [], settingsOf: levelRole }: Spec,
+  found: FoundUser,
+): readonly string[] {
+  const isMemberOf = (role: string | undefined) =>
+    found.privileges.some((grant) => 'memberOf' in grant && grant.memberOf === role)
+  return withheldRoles.filter((role) => !(isMemberOf(role) && isMemberOf(levelRole)))
+}
+
+const warnOfWithheldRole = (role: string): string =>
+  `The operator withholds the role ${JSON.stringify(role)} from this user. It grants a role together with access: write only after checking that the user could not both create objects and modify an admin's tables. See docs/security.md#database-accounts.`
+
+/**
+ * The marker lists a privilege from before it is granted until the server no longer shows it, so that the operator
+ * never loses track of one.
+ */
+function planGrants(server: Target, spec: Spec, found: FoundUser, marker: OwnershipMarker): PrivilegesPlan {
+  const listed = desiredPrivileges(server, spec)
+  const recorded = marker.rights ?? []
+  const desired = spec.missingDatabases ? keepDatabases(listed, recorded, spec.missingDatabases) : listed
+  const unwanted = without(found.privileges, desired)
+  const foreign = without(unwanted, recorded)
+  const obsolete = without(unwanted, foreign)
+  const active = without(found.privileges, found.inactivePrivileges ?? [])
+  const missing = without(desired, active)
+  const privileges = [...desired, ...obsolete]
+  const recordsSamePrivileges =
+    without(privileges, recorded).length === 0 && without(recorded, privileges).length === 0
+  const isRecorded = recordsSamePrivileges && marker.role === spec.role
+
+  const steps: Change[] = []
+  if (spec.role === undefined && marker.role !== undefined && found.actsAs.length > 0) {
+    steps.push(actAs(undefined, found))
+  }
+  if (obsolete.length > 0) steps.push({ do: 'revokePrivileges', privileges: obsolete })
+  if (!isRecorded)
+    steps.push({ do: 'writeMarker', marker: { ...marker, role: spec.role, rights: privileges } })
+  if (missing.length > 0) steps.push({ do: 'grant', privileges: missing })
+  if (spec.role !== undefined && !actsOnlyAs(spec.role, found)) steps.push(actAs(spec.role, found))
+
+  // Such an entry exists only so that the user can be revoked. The application's new users may act with its
+  // privileges.
+  const isOnlyAdopted = spec.adopt === true && desired.length === 0
+  if (isOnlyAdopted) return { steps, warnings: [] }
+  const ofWildcards = found.wildcardWarning === undefined ? [] : [found.wildcardWarning]
+  if (foreign.length === 0) return { steps, warnings: ofWildcards }
+  const more =
+    foreign.length > NAMED_PRIVILEGES ? ` and ${foreign.length - NAMED_PRIVILEGES} more privileges` : ''
+  const list = foreign.slice(0, NAMED_PRIVILEGES).map(describe).join(', ') + more
+  const warning = `The user also has ${list}, which its entry does not list. Add that to the entry, or revoke it manually if no application needs it.`
+  return { steps, warnings: [warning, ...ofWildcards] }
+}
+
+const actsOnlyAs = (role: string, { actsAs }: FoundUser): boolean =>
+  actsAs.length === 1 && actsAs.every((each) => each.role === role && each.database === undefined)
+
+const actAs = (role: string | undefined, { actsAs }: FoundUser): Change => ({
+  do: 'actAs',
+  role,
+  databases: actsAs.flatMap(({ database }) => database ?? []),
+})

@@ -1,0 +1,135 @@
+/**
+ * Tells a repair from an ordinary write. A write is a repair if the server has already held the desired state that it
+ * establishes. This process knows that from its baselines, and a new process from the status.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import type { FoundUser } from '../../../databases/connection.ts'
+import { type DesiredUser, isRevoked, type ReconcileOptions, versionOf } from '../../../databases/database.ts'
+import { Rejection } from '../../../databases/errors.ts'
+import type { Drift } from '../../../k8s/crds/account-set.ts'
+import type { Plan, Step } from './plan-types.ts'
+
+export interface Planned {
+  readonly desired: DesiredUser
+  readonly found: FoundUser | undefined
+  readonly plan: Plan
+  readonly hasSessions?: boolean
+}
+
+export type RepairTracker = ReturnType<typeof trackRepairs>
+
+const privilegesOf = ({
+  access,
+  role,
+  memberOf,
+  privileges,
+  additionalDatabases,
+  missingDatabases,
+}: DesiredUser) => ({
+  access,
+  role,
+  memberOf,
+  privileges,
+  additionalDatabases,
+  missingDatabases,
+})
+
+export function trackRepairs({ observer, generation }: Pick<ReconcileOptions, 'observer' | 'generation'>) {
+  const baselineOf = ({ username }: DesiredUser) => observer?.baselines.get(username)
+  const appliedVersionOf = (user: DesiredUser) => (observer?.trustsStatus ? user.appliedVersion : undefined)
+  const isAppliedInStatus = (user: DesiredUser) => appliedVersionOf(user) === versionOf(user)
+
+  /** Whether the server has had this user before. */
+  const hasExisted = (user: DesiredUser): boolean =>
+    baselineOf(user) !== undefined || appliedVersionOf(user) !== undefined
+
+  const hadPassword = (user: DesiredUser): boolean =>
+    user.wasRevoked || isAppliedInStatus(user) || isDeepStrictEqual(baselineOf(user)?.password, user.password)
+
+  /** What an access level stands for can change without the spec, so the status counts only if the marker agrees. */
+  function hadPrivileges({ desired, plan }: Planned): boolean {
+    const privileges = baselineOf(desired)?.privileges
+    const areUnchanged = isDeepStrictEqual(privileges?.desired, privilegesOf(desired))
+    const markerAgrees = !plan.steps.some(
+      (step) => step.do === 'writeMarker' || step.do === 'revokePrivileges',
+    )
+    if (markerAgrees) return areUnchanged || isAppliedInStatus(desired)
+    return areUnchanged && privileges?.generation === generation
+  }
+
+  function findDrift(planned: Planned): Drift | undefined {
+    const { desired, found, plan } = planned
+    if (found === undefined) return hasExisted(desired) ? 'Dropped' : undefined
+    if (plan.isForPrivileges) return hadPrivileges(planned) ? describePrivileges(plan) : undefined
+    if (plan.steps[0]?.do === 'lock' && isMarkedAsLocked(found)) return 'Unlocked'
+    return hadPassword(desired) ? describeLoginDrift(planned, found) : undefined
+  }
+
+  return {
+    hasExisted,
+
+    /** Rejects if the plan is a repair for an outdated spec. A revocation never waits for this. */
+    async requireCurrentSpec(planned: Planned): Promise<void> {
+      if (observer === undefined || isRevoked(planned.desired) || findDrift(planned) === undefined) return
+      if (!(await observer.isSpecCurrent()))
+        throw new Rejection('Pending', 'The AccountSet has just changed.')
+    },
+
+    /** Call it after each step of a plan has succeeded. The first one that is more than bookkeeping counts. */
+    recordWrite(planned: Planned, step: Step): void {
+      const { desired, found, plan } = planned
+      const isBookkeeping = step.do === 'writeMarker' && step.marker.owner === found?.marker?.owner
+      if (isBookkeeping || step !== (plan.steps.find((each) => each.do !== 'writeMarker') ?? step)) return
+      const change = findDrift(planned)
+      if (change !== undefined) observer?.onRepair({ username: desired.username, change })
+    },
+
+    /** Call it for a plan without steps. */
+    recordState({ desired, found, plan }: Planned): void {
+      const { username, password, isRemoved } = desired
+      const isWaiting = [...(plan.accounts?.values() ?? [])].some(({ state }) => state !== undefined)
+      if (isRemoved && isRevoked(desired)) observer?.baselines.delete(username)
+      else if (found !== undefined && !plan.rejection && !plan.withholdsPassword && !isWaiting) {
+        const privileges = plan.hasPrivileges
+          ? { desired: privilegesOf(desired), generation }
+          : baselineOf(desired)?.privileges
+        observer?.baselines.set(username, { password, privileges })
+      }
+    },
+  }
+}
+
+/** The marker records a finished revocation and no later password, whichever revocation is desired now. */
+const isMarkedAsLocked = ({ marker, ineligibility }: FoundUser): boolean =>
+  marker?.revokeId !== undefined &&
+  marker.passwordId === undefined &&
+  !marker.passwords &&
+  ineligibility !== 'otherHost'
+
+const describePrivileges = ({ steps }: Plan): Drift =>
+  steps.some((step) => step.do === 'grant' || step.do === 'revokePrivileges') ? 'Privileges' : 'Role'
+
+function describeLoginDrift({ desired, plan, hasSessions }: Planned, found: FoundUser): Drift | undefined {
+  const [step] = plan.steps
+  if (step === undefined || step.do === 'copySettings') return undefined
+  if (step.do === 'writeMarker') return 'Marker'
+  if (step.do === 'removeLifetime') return 'Expiry'
+  if (isRevoked(desired)) {
+    if (step.do === 'lock') return 'Unlocked'
+    // A replica that is behind accepts new sessions without anybody having changed the user.
+    if (hasSessions) return found.marker?.unchecked ? undefined : 'Session'
+    return found.verifiers?.length ? 'Password' : 'Marker'
+  }
+  if (!keepsVerifiers(step, found)) return 'Password'
+  return found.isLocked ? 'Locked' : 'Expiry'
+}
+
+/** Whether the step gives the user the passwords that it has already, as far as the server shows them. */
+function keepsVerifiers(step: Step, { marker, verifier, verifiers }: FoundUser): boolean {
+  if (step.do === 'setPasswords') return isDeepStrictEqual(step.verifiers.toSorted(), verifiers)
+  if (step.do !== 'setPassword') return step.do === 'unlock'
+  const isSame = verifiers
+    ? isDeepStrictEqual(verifiers, [step.verifier])
+    : (verifier ?? step.verifier) === step.verifier
+  return isSame && marker?.passwordId === step.marker.passwordId
+}

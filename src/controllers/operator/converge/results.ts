@@ -1,0 +1,140 @@
+/** The results of a sweep for each user and each team. */
+import { describeUnchecked } from '../../../core/unchecked-replicas.ts'
+import {
+  type DesiredTeam,
+  type DesiredUser,
+  type DualPassword,
+  isRevoked,
+  passwordsOf,
+  type TeamResult,
+  type UserResult,
+} from '../../../databases/database.ts'
+import type { Plan } from './plan-types.ts'
+import { findPrivilegeSpecProblem } from './privileges.ts'
+import { describeGap, describeLag, type SessionSnapshot, sessionsOf } from './sessions.ts'
+import { uncheckedOf } from './unchecked-replicas.ts'
+import type { SweptUser } from './user.ts'
+import {
+  findMissingRole,
+  findRevokeProblem,
+  findTeamWarnings,
+  findWarnings,
+  type ServerFacts,
+  warnOfStoredCode,
+} from './warnings.ts'
+
+const MAX_ADDRESSES = 5
+
+export function toUserResult(user: SweptUser, facts: ServerFacts, snapshot: SessionSnapshot): UserResult {
+  const { desired, plan } = user
+  const leftAlone = plan?.leftAlone === undefined ? [] : [plan.leftAlone]
+  const warnings = [...leftAlone, ...(plan?.warnings ?? []), ...findWarnings(facts, user)]
+  const isLeavingPerson = desired.identity !== undefined && desired.isRemoved
+  const [leftBehind] = isLeavingPerson ? [...leftAlone, ...warnOfStoredCode(facts, desired)] : []
+  const result: UserResult = {
+    username: desired.username,
+    ...(desired.identity && { identity: desired.identity }),
+    secretVersion: desired.secretVersion,
+    ...stateOf(user),
+    ...(warnings.length > 0 && { warnings }),
+    ...(leftBehind && { leftBehind }),
+    ...(leftAlone.length > 0 && { isLeftAlone: true }),
+    ...(plan?.hasOtherPassword && { hasOtherPassword: true }),
+    ...(desired.password.is === 'dual' && { accounts: toAccountResults(desired.password, plan) }),
+    ...(!facts.canTerminateSessions && { keepsSessions: true }),
+    ...(desired.countsSessions && snapshot.isComplete && { sessions: summarize(snapshot, desired) }),
+  }
+  const unchecked = result.state === 'Applied' ? uncheckedOf(user) : undefined
+  return unchecked ? withUnchecked(result, desired, unchecked.replicas, facts) : result
+}
+
+/** An unchecked replica keeps a revocation pending. For a new password, it is only a warning. */
+function withUnchecked(
+  result: UserResult,
+  desired: DesiredUser,
+  uncheckedReplicas: readonly string[],
+  { replicas }: ServerFacts,
+): UserResult {
+  const warning = describeUnchecked(uncheckedReplicas)
+  const causes = replicas
+    .filter(({ name }) => uncheckedReplicas.includes(name))
+    .map(({ name, outage }) => (outage ? describeGap(outage) : describeLag(name)))
+  const pending = { state: 'Pending', message: [warning, ...causes].join(' ') } as const
+  if (isRevoked(desired)) return { ...result, uncheckedReplicas, ...pending }
+
+  const accounts = new Map(result.accounts)
+  const dualAccounts = desired.password.is === 'dual' ? desired.password.accounts : []
+  for (const { credential, password, secretVersion, fullRevokeId } of dualAccounts) {
+    if (password.is === 'revoked' && password.id === fullRevokeId)
+      accounts.set(credential, { secretVersion, ...pending })
+  }
+  const warnings = [warning, ...(result.warnings ?? [])]
+  return { ...result, uncheckedReplicas, warnings, ...(result.accounts && { accounts }) }
+}
+
+/** A user is applied if neither the plan nor the server has rejected anything. */
+function stateOf(user: SweptUser): Pick<UserResult, 'state' | 'message'> {
+  const { plan, rejection } = user
+  if (plan?.rejection) return { state: 'Failed', message: plan.rejection }
+  if (rejection === undefined) return { state: 'Applied' }
+  const consequence = describeConsequence(user)
+  return {
+    state: rejection.state,
+    message: consequence ? `${consequence} ${rejection.message}` : rejection.message,
+  }
+}
+
+/** What a rejection means for the user's passwords, where the server's message would not show it. */
+function describeConsequence(user: SweptUser): string | undefined {
+  if (user.plan?.withholdsPassword)
+    return 'The user still has a privilege that should have been revoked, so it does not get a new password.'
+  if (locksOutOtherPassword(user))
+    return "The user's other password does not work either until this is over, so its application cannot log in."
+  return undefined
+}
+
+/** With `dualPassword`, revoking one password locks the user until its sessions are terminated. */
+function locksOutOtherPassword({ desired, found }: SweptUser): boolean {
+  const passwords = passwordsOf(desired)
+  const hasOneOfEach =
+    passwords.some(({ is }) => is === 'live') && passwords.some(({ is }) => is === 'revoked')
+  return hasOneOfEach && found?.isLocked === true
+}
+
+export function toTeamResult(team: DesiredTeam, facts: ServerFacts): TeamResult {
+  const message = findPrivilegeSpecProblem(facts.server, team) ?? findMissingRole(facts, team)
+  const warnings = findTeamWarnings(facts, team)
+  return {
+    ...(message ? { state: 'Failed', message } : { state: 'Applied' }),
+    ...(warnings.length > 0 && { warnings }),
+    ...(!facts.canTerminateSessions && { keepsSessions: true }),
+  }
+}
+
+const toAccountResults = ({ accounts }: DualPassword, plan: Plan | undefined) =>
+  new Map(
+    accounts.map(({ credential, secretVersion }) => [
+      credential,
+      { ...plan?.accounts?.get(credential), secretVersion },
+    ]),
+  )
+
+function summarize(snapshot: SessionSnapshot, user: DesiredUser): NonNullable<UserResult['sessions']> {
+  const sessions = sessionsOf(snapshot, user.username)
+  const addresses = [...new Set(sessions.map((session) => session.address))].sort()
+  return {
+    count: sessions.length,
+    addresses: addresses.slice(0, MAX_ADDRESSES),
+    checkedAt: snapshot.checkedAt,
+  }
+}
+
+export function describeRevokeProblems(users: readonly SweptUser[]): string | undefined {
+  // Team members do not affect whether the AccountSet is ready. Their team gets the warning.
+  const ofAccounts = users.filter(({ desired }) => !desired.identity)
+  const [first, ...others] = ofAccounts.filter((user) => findRevokeProblem(user) !== undefined)
+  if (first === undefined) return undefined
+  const more = others.length > 0 ? ` (and ${others.length} more in status.users)` : ''
+  const user = JSON.stringify(first.desired.username)
+  return `The admin user would be unable to revoke the user ${user}${more}. ${findRevokeProblem(first)}`
+}

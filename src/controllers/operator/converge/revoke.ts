@@ -1,0 +1,48 @@
+/**
+ * The rest of a revocation, once the user is locked: remove the password, terminate the sessions, and update the
+ * marker.
+ */
+import type { OwnershipMarker } from '../../../databases/connection.ts'
+import { Rejection, rejectionOf } from '../../../databases/errors.ts'
+import type { Sweep } from './context.ts'
+import { changeDespiteSessions } from './lock.ts'
+import type { Finish } from './plan-types.ts'
+import { type Replica, terminateAllSessions } from './sessions.ts'
+
+/** The user must be locked. Until this has succeeded, the revocation is unfinished and no password unlocks the user. */
+export async function finishRevoke(
+  sweep: Sweep,
+  username: string,
+  { removal, finished, acceptsStoredCode }: Finish,
+): Promise<void> {
+  const { primary } = sweep
+  const { canTerminateSessions } = await sweep.checkAdminUser()
+  const rejection = await rejectionOf(changeDespiteSessions(sweep, username, removal))
+
+  // An event can delete itself and keep running, and a session can store code until it is terminated. Check both
+  // before and after.
+  const before = await primary.findStoredCode(username)
+  const unchecked = canTerminateSessions
+    ? await terminateAllSessions(sweep, username, (replica) => maySkip(sweep, replica, finished))
+    : undefined
+  const [code, ...others] = before.length > 0 ? before : await primary.findStoredCode(username)
+
+  const state =
+    canTerminateSessions && !unchecked ? 'The user is locked and has no session.' : 'The user is locked.'
+  if (rejection !== undefined)
+    throw new Rejection(rejection.state, `${state} Its password could not be removed. ${rejection.message}`)
+  if (code !== undefined && !acceptsStoredCode) {
+    const more = others.length > 0 ? ` (and ${others.length} more)` : ''
+    const danger = `${code.name}${more} could set its password again`
+    throw new Rejection('Failed', `${state} Minting will not unlock it, because ${danger}. ${code.remedy}`)
+  }
+  const marker = code === undefined ? finished : { ...finished, unfinishedRevokeId: finished.revokeId }
+  await primary.change(username, { do: 'writeMarker', marker: { ...marker, unchecked } })
+}
+
+/** A session on a writable replica could change the next password. A PostgreSQL standby is never writable. */
+function maySkip({ server }: Sweep, { name, isReadOnly }: Replica, { unchecked }: OwnershipMarker): boolean {
+  if (server.engine === 'postgresql') return true
+  // After a restart of the operator, the marker still shows that the replica was read-only.
+  return isReadOnly ?? unchecked?.replicas.includes(name) ?? false
+}

@@ -1,0 +1,196 @@
+/** Counts and terminates sessions, on the primary and on the replicas. */
+import { sleep } from '../../../core/time-limit.ts'
+import type { Connection, Peer, Session, UncheckedReplicas } from '../../../databases/connection.ts'
+import { Outage, Rejection, rejectionOf } from '../../../databases/errors.ts'
+
+/** The connections of one sweep. */
+export interface Hosts {
+  readonly primary: Connection
+  /** Connects to them when it is first called. */
+  readonly replicas: () => Promise<readonly Replica[]>
+}
+
+export interface Replica {
+  readonly name: string
+  /** Absent if the replica could not be reached. */
+  readonly serverId?: string
+  /** MySQL and MariaDB: as this process has last seen it, if ever. */
+  readonly isReadOnly?: boolean | undefined
+  readonly outage?: Outage
+  /** Rejects with an `Outage`. */
+  readonly use: <T>(work: (connection: Connection) => Promise<T>) => Promise<T>
+}
+
+/** How long one sweep waits for a session, a replica or another operator. Then the user is `Pending`. */
+const WAIT_TIMEOUT_MS = 4000
+const MAX_PAUSE_MS = 100
+
+/** False if the condition was still not met at the timeout. */
+export async function waitUntil(isDone: () => Promise<boolean>): Promise<boolean> {
+  const end = performance.now() + WAIT_TIMEOUT_MS
+  for (let pause = 2; !(await isDone()); pause = Math.min(pause * 2, MAX_PAUSE_MS)) {
+    if (performance.now() > end) return false
+    await sleep(pause)
+  }
+  return true
+}
+
+export interface SessionSnapshot {
+  readonly sessions: readonly Session[]
+  /** False if the sessions of a replica are missing. */
+  readonly isComplete: boolean
+  /** When the first query began. */
+  readonly checkedAt: string
+}
+
+export const sessionsOf = (snapshot: SessionSnapshot, username: string): readonly Session[] =>
+  snapshot.sessions.filter((session) => session.username === username)
+
+export async function snapshotSessions(hosts: Hosts, usernames: readonly string[]): Promise<SessionSnapshot> {
+  const checkedAt = new Date().toISOString()
+  if (usernames.length === 0) return { sessions: [], isComplete: true, checkedAt }
+  const sessions = [...(await hosts.primary.findSessions(usernames))]
+  let isComplete = true
+  async function addSessionsOf({ use }: Replica): Promise<void> {
+    try {
+      sessions.push(...(await use((connection) => connection.findSessions(usernames))))
+    } catch (error) {
+      if (!(error instanceof Outage || error instanceof Rejection)) throw error
+      isComplete = false
+    }
+  }
+  await Promise.all((await hosts.replicas()).map(addSessionsOf))
+  return { sessions, isComplete, checkedAt }
+}
+
+export const describeGap = ({ message }: Outage): string =>
+  `The sessions on a replica are unknown. ${message} If the replica is gone, remove it from server.replicas.`
+
+export const describeLag = (replica: string): string =>
+  `The replica ${replica} still lets the user in. Check its replication.`
+
+/** Does not wait for the sessions to exit. */
+export async function signalSessions(connection: Connection, username: string): Promise<void> {
+  const sessions = await connection.findSessions([username])
+  if (sessions.length > 0) await connection.terminateSessions(sessions.map((session) => session.id))
+}
+
+const MAY_BE_WRITABLE =
+  'The user stays locked, because the replica is not known to be read_only and a session there could change a new password.'
+
+/**
+ * The user must be locked on the primary. Resolves when no host has a session of it and none can appear, except on the
+ * replicas in the result. Those are unreachable or behind, and `maySkip` has accepted them.
+ */
+export async function terminateAllSessions(
+  hosts: Hosts,
+  username: string,
+  maySkip: (replica: Replica) => boolean,
+): Promise<UncheckedReplicas | undefined> {
+  const skipped = new Set<Replica>()
+  async function terminateOrSkip(replica: Replica): Promise<void> {
+    const problem = await terminateOnReplica(replica, username)
+    if (problem === undefined) return
+    if (!maySkip(replica)) throw new Rejection('Pending', `${problem} ${MAY_BE_WRITABLE}`)
+    skipped.add(replica)
+  }
+  await settleAll([
+    terminateOnHost(hosts.primary, username),
+    hosts.replicas().then((replicas) => settleAll(replicas.map(terminateOrSkip))),
+  ])
+  const replicas = await hosts.replicas()
+  return toUnchecked(
+    hosts.primary,
+    replicas,
+    replicas.filter((replica) => skipped.has(replica)),
+  )
+}
+
+/** Every server has been checked, except for those `replicas` that are `left`. */
+export function toUnchecked(
+  primary: Connection,
+  replicas: readonly Replica[],
+  left: readonly Replica[],
+): UncheckedReplicas | undefined {
+  if (left.length === 0) return undefined
+  const checked = [primary, ...replicas.filter((replica) => !left.includes(replica))]
+  return {
+    replicas: left.map(({ name }) => name),
+    checkedServers: checked.flatMap(({ serverId }) => serverId ?? []),
+  }
+}
+
+/** Unlike `Promise.all`, it leaves no query running. It rejects with the failure that comes first in the list. */
+export async function settleAll(work: readonly Promise<void>[]): Promise<void> {
+  const failure = (await Promise.allSettled(work)).find((outcome) => outcome.status === 'rejected')
+  if (failure !== undefined) throw failure.reason
+}
+
+/** Resolves to a message if the replica is unreachable, or has not received the lock. */
+async function terminateOnReplica({ name, use }: Replica, username: string): Promise<string | undefined> {
+  try {
+    return await use(async (connection) => {
+      const hasLock = await waitUntil(async () => {
+        await signalSessions(connection, username)
+        return (await connection.findUsers([username])).get(username)?.isLocked !== false
+      })
+      if (!hasLock) return describeLag(name)
+      await terminateOnHost(connection, username)
+      return undefined
+    })
+  } catch (error) {
+    // A replica's outage concerns only the users that need that replica.
+    if (error instanceof Outage) return describeGap(error)
+    throw error
+  }
+}
+
+/** For a user that can log in with a new password: its clients may reconnect at once, and those sessions stay. */
+export const terminateCurrentSessions = (connection: Connection, username: string): Promise<void> =>
+  terminateOnHost(connection, username, { sparesNewSessions: true })
+
+/**
+ * A connection whose user is hidden may belong to this user: one that began to log in before the lock can still
+ * succeed with the old password. Wait until each of them has shown its user or has closed.
+ */
+async function terminateOnHost(
+  connection: Connection,
+  username: string,
+  { sparesNewSessions = false } = {},
+): Promise<void> {
+  /** The connections that are this user's, or may be. */
+  let suspects: readonly Peer[] | undefined
+  const areGone = async () => {
+    const peers = await connection.findPeers()
+    const earlier = suspects && new Set(suspects.map((peer) => peer.id))
+    const wasThereAtFirst = ({ id }: Peer) => earlier === undefined || earlier.has(id)
+    const own = (sparesNewSessions ? peers.filter(wasThereAtFirst) : peers).filter(
+      (peer) => (peer.is === 'known' || peer.is === 'event') && peer.username === username,
+    )
+    const hidden = peers.filter((peer) => peer.is !== 'known' && wasThereAtFirst(peer))
+    if (own.length > 0) await connection.terminateSessions(own.map((peer) => peer.id))
+    suspects = [...own, ...hidden]
+    return suspects.length === 0
+  }
+  if (await waitUntil(areGone)) return
+
+  // A login that takes this long has stalled. A stored program may well run longer, so it is left alone.
+  for (const { id } of suspects?.filter((peer) => peer.is === 'starting') ?? []) {
+    // PostgreSQL lets only a superuser terminate a connection that has no user yet.
+    await rejectionOf(connection.terminateSessions([id]))
+  }
+  await sleep(MAX_PAUSE_MS)
+  await areGone()
+  const [left] = suspects ?? []
+  if (left !== undefined)
+    throw new Rejection('Pending', `The user is locked, but the connection ${left.id} ${LEFT[left.is]}`)
+}
+
+const LEFT: Readonly<Record<Peer['is'], string>> = {
+  known: 'has not ended yet. It may be rolling back.',
+  starting: 'is still logging in, and could belong to this user. The operator waits for it.',
+  masked:
+    'may be in a stored program, which hides its user. Wait until it finishes, or terminate it with KILL.',
+  event:
+    'is a running event, which could belong to this user. Wait until it finishes, or terminate it with KILL.',
+}

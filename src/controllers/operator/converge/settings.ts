@@ -1,0 +1,181 @@
+/**
+ * A user's own settings, such as `search_path`. A session does not get those of the role that it acts as, so a new user
+ * gets a copy. Any session can change both, so the operator only warns of a later difference.
+ */
+import { shortDigest } from '../../../credentials/secret/value-location.ts'
+import type { Change, FoundUser, OwnershipMarker, Setting } from '../../../databases/connection.ts'
+import type { LevelPrivileges } from '../../../databases/database.ts'
+import { SERVERS } from '../../../databases/index.ts'
+import type { Target } from './privileges.ts'
+
+export const idOf = ({ name, value, database }: Setting): string =>
+  shortDigest('setting', JSON.stringify([database, name, value]))
+
+export const listSettingIds = (settings: readonly Setting[] = []): readonly string[] | undefined =>
+  settings.length > 0 ? settings.map(idOf).sort() : undefined
+
+const without = (settings: readonly Setting[], ids: readonly string[] = []): readonly Setting[] =>
+  settings.filter((setting) => !ids.includes(idOf(setting)))
+
+const PRELOADED_LIBRARIES = ['local_preload_libraries', 'session_preload_libraries']
+/** The shortest timeouts that a session can work with, in milliseconds. */
+const SHORTEST_TIMEOUTS: ReadonlyMap<string, number> = new Map([
+  ['idle_session_timeout', 1000],
+  ['transaction_timeout', 1000],
+  ['statement_timeout', 100],
+])
+
+/** NaN for the rarer ways to write one. */
+function toMilliseconds(value: string): number {
+  const [, amount, unit = 'ms'] = /^\s*([1-9]\d*|\d+\.\d+|0)\s*(ms|s|min|h|d)?\s*$/.exec(value) ?? []
+  return Number(amount) * ({ ms: 1, s: 1000, min: 60_000, h: 3_600_000, d: 86_400_000 }[unit] ?? Number.NaN)
+}
+
+/** The server rejects a login if it cannot load a library, and a very short timeout makes a session useless. */
+export function canBlockLogin({ name, value }: Setting): boolean {
+  if (PRELOADED_LIBRARIES.includes(name)) return value !== '' && value !== '""'
+  const shortest = SHORTEST_TIMEOUTS.get(name)
+  if (shortest === undefined) return false
+  const milliseconds = toMilliseconds(value)
+  return !(milliseconds === 0 || milliseconds >= shortest)
+}
+
+/** The role whose settings the user should have, and those settings. Any member of that role can have made them. */
+function findSource({ role, settingsOf = role }: LevelPrivileges, found: FoundUser) {
+  const all = settingsOf === undefined ? [] : (found.settingsOfRoles?.get(settingsOf) ?? [])
+  return {
+    role: settingsOf,
+    settings: all.filter((setting) => !canBlockLogin(setting)),
+    blocking: all.filter(canBlockLogin),
+  }
+}
+
+/** See `shared-settings.ts`. */
+export const listSharedSettings = (role: string, found: FoundUser) => ({
+  ofRole: found.settingsOfRoles?.get(role) ?? [],
+  ofDatabases: found.settingsOfDatabases?.get(role) ?? [],
+})
+
+/** The next password stores this, so that its revocation can tell which of the shared settings have changed. */
+function withSharedSettings(
+  { role }: LevelPrivileges,
+  found: FoundUser,
+  marker: OwnershipMarker,
+): OwnershipMarker {
+  if (role === undefined || found.settingsOfRoles === undefined) return marker
+  const { ofRole, ofDatabases } = listSharedSettings(role, found)
+  return { ...marker, sharedSettings: listSettingIds([...ofRole, ...ofDatabases]) ?? [] }
+}
+
+/** The user must already have its privileges. If no step is needed, the next write should store `marker`. */
+export function planSettings(
+  privileges: LevelPrivileges,
+  found: FoundUser,
+  marker: OwnershipMarker,
+): { readonly steps: readonly Change[]; readonly marker: OwnershipMarker } {
+  const source = findSource(privileges, found)
+  const hasBeenUsed = marker.passwordId !== undefined || marker.revokeId !== undefined
+  // An entry may name the role of its access level in `memberOf`, in place of `access`.
+  const keepsFormerRole = source.role === undefined && found.settingsOfRoles?.has(marker.settingsOf ?? '')
+  const isSettled = hasBeenUsed && (marker.settingsOf === source.role || keepsFormerRole)
+  if (!marker.copiesSettings || isSettled)
+    return { steps: [], marker: withSharedSettings(privileges, found, marker) }
+
+  const next = { ...marker, settingsOf: source.role, settings: listSettingIds(source.settings) }
+  const copied = (found.settings ?? []).filter((setting) => marker.settings?.includes(idOf(setting)))
+  const [reset, set] = [without(copied, next.settings), without(source.settings, marker.settings)]
+  const needsWrite = hasBeenUsed || reset.length > 0 || set.length > 0
+  const steps: readonly Change[] = needsWrite ? [{ do: 'copySettings', reset, set, marker: next }] : []
+  return { steps, marker: withSharedSettings(privileges, found, next) }
+}
+
+/** A message has room for the SQL of this many. */
+export const NAMED_SETTINGS = 8
+
+export const namesOf = (settings: readonly Setting[]): string =>
+  [...new Set(settings.map(({ name }) => name))].join(', ')
+
+/** After a revocation: the settings that neither the operator nor one of the user's roles accounts for. */
+export function warnOfForeignSettings(
+  { engine }: Target,
+  username: string,
+  found: FoundUser,
+): readonly string[] {
+  const { settingSql } = SERVERS[engine]
+  const { marker, settings = [], settingsOfRoles } = found
+  if (settingSql === undefined || marker?.revokeId === undefined || settings.length === 0) return []
+  const ofRoles = [...(settingsOfRoles?.values() ?? [])].flat()
+  const foreign = without(settings, [...(marker.settings ?? []), ...ofRoles.map(idOf)]).slice(
+    0,
+    NAMED_SETTINGS,
+  )
+  if (foreign.length === 0) return []
+
+  const sql = settingSql.print(foreign.map((setting) => settingSql.reset(username, setting)))
+  return [
+    `The user has settings that the operator did not make and that persist after revocation: ${namesOf(foreign)}. An earlier session may have made them. If they are yours, add the same settings to one of the user's roles. Otherwise run as an administrator: ${sql}`,
+  ]
+}
+
+/**
+ * No message has the value of such a setting. One with a dot in its name is an extension's or an application's, and may
+ * hold a key. A value beyond ASCII could end its quotes in a client encoding that the database's owner has chosen.
+ */
+const isCustom = ({ name, value }: Setting): boolean => name.includes('.') || /[^ -~]/.test(value)
+
+/** The settings of the user's role that the user lacks. */
+export function warnOfMissingSettings(
+  { engine }: Target,
+  user: LevelPrivileges & { readonly username: string },
+  found: FoundUser,
+): readonly string[] {
+  const { settingSql } = SERVERS[engine]
+  const source = findSource(user, found)
+  const missing = without(source.settings, listSettingIds(found.settings))
+  if (settingSql === undefined || missing.length === 0) return []
+
+  const custom = missing.filter(isCustom)
+  const others = missing.filter((setting) => !isCustom(setting)).slice(0, NAMED_SETTINGS)
+  const sql = settingSql.print(others.map((setting) => settingSql.set(user.username, setting)))
+  const sentences = [
+    `The role ${JSON.stringify(source.role)} has settings that the user's sessions do not get: ${namesOf(missing)}.`,
+    ...(custom.length > 0 ? [`Copy ${namesOf(custom)} with ALTER ROLE … SET.`] : []),
+    ...(others.length > 0
+      ? [
+          `Any of the role's sessions can have made them, so reset them on the role after a leak. If you trust them, run as an administrator: ${sql}`,
+        ]
+      : []),
+  ]
+  return [sentences.join(' ')]
+}
+
+/** The settings that can block a login: those that the operator has not copied, and those that an earlier version has. */
+export function warnOfBlockingSettings(
+  { engine }: Target,
+  user: LevelPrivileges & { readonly username: string },
+  found: FoundUser,
+): readonly string[] {
+  const { settingSql } = SERVERS[engine]
+  const { role = '', blocking } = findSource(user, found)
+  const { settings = [], marker } = found
+  const skipped = without(blocking, listSettingIds(settings))
+  const copied = settings.filter(
+    (setting) => marker?.copiesSettings && canBlockLogin(setting) && marker.settings?.includes(idOf(setting)),
+  )
+  if (settingSql === undefined) return []
+
+  const warnings: string[] = []
+  if (skipped.length > 0) {
+    const sql = settingSql.print(skipped.map((setting) => settingSql.reset(role, setting)))
+    warnings.push(
+      `The role ${JSON.stringify(role)} has settings that can block a login, and the operator does not copy them: ${namesOf(skipped)}. Any of its members can have made them. If they are yours, set them on the user. Otherwise run as an administrator: ${sql}`,
+    )
+  }
+  if (copied.length > 0) {
+    const sql = settingSql.print(copied.map((setting) => settingSql.reset(user.username, setting)))
+    warnings.push(
+      `The user has settings from its role that can block a login: ${namesOf(copied)}. If it cannot log in, run as an administrator: ${sql}`,
+    )
+  }
+  return warnings
+}

@@ -1,0 +1,52 @@
+/**
+ * The settings that a user shares with others: those of the role that it acts as, and those of that role's databases.
+ * Any of its sessions can change them, and revoking its password does not undo that.
+ */
+
+import type { FoundRole, FoundUser, Setting } from '../../../databases/connection.ts'
+import { type DesiredUser, isRevoked } from '../../../databases/database.ts'
+import { SERVERS } from '../../../databases/index.ts'
+import type { Target } from './privileges.ts'
+import { canBlockLogin, idOf, listSharedSettings, NAMED_SETTINGS, namesOf } from './settings.ts'
+
+/** The server stores a Boolean as it was written, such as `on`, `true` or `1`. */
+const isReadOnly = ({ name, value }: Setting): boolean =>
+  name === 'default_transaction_read_only' && /^(on|t|y|1)/i.test(value)
+
+/**
+ * After a revocation: those that can stop the application, and those that have changed since the revoked password was
+ * set.
+ */
+export function warnOfSharedSettings(
+  { engine }: Target,
+  desired: DesiredUser,
+  found: FoundUser,
+  actsAs: FoundRole | undefined,
+): readonly string[] {
+  const { settingSql } = SERVERS[engine]
+  const { marker } = found
+  if (settingSql === undefined || actsAs === undefined || marker?.revokeId === undefined) return []
+
+  const baseline = isRevoked(desired) ? marker.sharedSettings : undefined
+  // A role that owns nothing may well be meant for reading.
+  const isSuspect = (setting: Setting) =>
+    canBlockLogin(setting) ||
+    (isReadOnly(setting) && actsAs.isOwner) ||
+    (baseline !== undefined && !baseline.includes(idOf(setting)))
+  const { ofRole, ofDatabases } = listSharedSettings(actsAs.name, found)
+  const onRole = ofRole.filter(isSuspect).slice(0, NAMED_SETTINGS)
+  const onDatabases = ofDatabases.filter(isSuspect).slice(0, NAMED_SETTINGS)
+  if (onRole.length === 0 && onDatabases.length === 0) return []
+
+  const places = [...Map.groupBy(onDatabases, ({ database }) => database)].map(
+    ([database, settings]) => `${namesOf(settings)} on the database ${JSON.stringify(database)}`,
+  )
+  if (onRole.length > 0) places.push(`${namesOf(onRole)} on the role ${JSON.stringify(actsAs.name)}`)
+  const sql = settingSql.print([
+    ...onDatabases.map(settingSql.resetOnDatabase),
+    ...onRole.map((setting) => settingSql.reset(actsAs.name, setting)),
+  ])
+  return [
+    `A session of this user may have changed settings that outlast its revoked password: ${places.join('; ')}. Unless they are yours, run as an administrator, from the database postgres: ${sql}`,
+  ]
+}

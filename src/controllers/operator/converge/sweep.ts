@@ -1,0 +1,173 @@
+/**
+ * A sweep goes over the users of an AccountSet once, on one connection. A reconciliation usually needs one sweep. It
+ * reads all users together, and visits only those that need a write.
+ */
+
+import type { FoundUser } from '../../../databases/connection.ts'
+import { type Converged, type DesiredTeam, type DesiredUser, isRevoked } from '../../../databases/database.ts'
+import { Rejection, rejectionOf } from '../../../databases/errors.ts'
+import { findUsernameProblem } from '../../../databases/index.ts'
+import { beginSweep, type Sweep, type SweepInput } from './context.ts'
+import { lockImmediately } from './lock.ts'
+import { createDatabaseCheck } from './missing-database.ts'
+import { findOpenUsers, findOtherUsers } from './other-users.ts'
+import { plan } from './plan.ts'
+import { syncPoolerAuth } from './pooler-auth.ts'
+import { describeRevokeProblems, toTeamResult, toUserResult } from './results.ts'
+import { type SessionSnapshot, sessionsOf, snapshotSessions } from './sessions.ts'
+import { checkSkippedServers } from './unchecked-replicas.ts'
+import { convergeUser, type SweptUser } from './user.ts'
+import { readServerFacts } from './warnings.ts'
+
+export interface DesiredState {
+  readonly users: readonly DesiredUser[]
+  readonly teams: readonly DesiredTeam[]
+}
+
+export interface Swept extends Converged {
+  /** With the passwords that the results are about. */
+  readonly users: readonly DesiredUser[]
+}
+
+/** The phases run in this order, the most urgent first. The last three only read. */
+export async function sweepUsers(input: SweepInput, { users, teams }: DesiredState): Promise<Swept> {
+  const sweep = beginSweep(input)
+  input.observer?.onServer(input.primary.serverId)
+  const planned = await readAndPlan(sweep, users)
+  const locked = await lockRevokedUsers(sweep, planned)
+  await followRenames(sweep, locked)
+  const written = await writeUsers(sweep, locked)
+  const checked = await completeRevokes(sweep, written)
+  const snapshot = await findSessions(sweep, checked)
+  const finished = await terminateStraySessions(sweep, checked, snapshot)
+  const { users: synced, poolerAuth } = await syncPoolerAuth(input, finished)
+  const openUsers = await findOpenUsers(sweep, input)
+  const otherUsers = input.countsOtherUsers ? await findOtherUsers(input) : undefined
+  return { ...(await report(sweep, synced, teams, snapshot)), openUsers, otherUsers, poolerAuth }
+}
+
+async function readAndPlan(sweep: Sweep, users: readonly DesiredUser[]): Promise<readonly SweptUser[]> {
+  const { server, owner, primary } = sweep
+  await primary.requireWritable()
+  const onServer = await findUsers(sweep, namesOf(withValidNames(sweep, users)))
+  const checkDatabases = createDatabaseCheck(sweep)
+  const all: SweptUser[] = []
+  for (const user of users) {
+    const found = onServer.get(user.username)
+    const desired = await checkDatabases(user, found)
+    const planned = { desired, found, plan: plan({ server, owner, desired, found, hasSessions: false }) }
+    if (planned.plan.steps.length === 0) sweep.repairs.recordState(planned)
+    all.push(planned)
+  }
+  return all
+}
+
+async function findUsers(
+  sweep: Sweep,
+  usernames: readonly string[],
+): Promise<ReadonlyMap<string, FoundUser>> {
+  if (usernames.length === 0) return new Map()
+  try {
+    return await sweep.primary.findUsers(usernames)
+  } catch (error) {
+    // The check knows which GRANT is missing.
+    if (error instanceof Rejection) await sweep.checkAdminUser()
+    throw error
+  }
+}
+
+/** Every revoked user is locked before anything can wait or fail. */
+async function lockRevokedUsers(sweep: Sweep, users: readonly SweptUser[]): Promise<readonly SweptUser[]> {
+  const after: SweptUser[] = []
+  for (const user of users) {
+    const isJustLocked = user.plan?.steps[0]?.do === 'lock' && (await lockImmediately(sweep, user.desired))
+    after.push(isJustLocked ? { ...user, isJustLocked } : user)
+  }
+  return after
+}
+
+/** This must precede creating a missing user again, which replaces its ownership marker. A first password skips it. */
+async function followRenames(sweep: Sweep, users: readonly SweptUser[]): Promise<void> {
+  const { primary, owner, repairs } = sweep
+  const missing = desiredOf(users.filter(({ found }) => found === undefined))
+  const lost = withValidNames(sweep, missing).filter((user) => isRevoked(user) || repairs.hasExisted(user))
+  if (primary.followRenames && lost.length > 0) await rejectionOf(primary.followRenames(owner, namesOf(lost)))
+}
+
+function writeUsers(sweep: Sweep, users: readonly SweptUser[]): Promise<readonly SweptUser[]> {
+  const due = users.filter(({ plan }) => plan?.steps.length)
+  const revokesFirst = [...due.filter(isRevoke), ...due.filter((user) => !isRevoke(user))]
+  return visit(sweep, users, revokesFirst)
+}
+
+function isRevoke({ desired, plan }: SweptUser): boolean {
+  const revokesOneOfTwoPasswords = desired.password.is === 'dual' && plan?.steps.at(-1)?.do === 'finishRevoke'
+  return isRevoked(desired) || revokesOneOfTwoPasswords
+}
+
+async function completeRevokes(sweep: Sweep, users: readonly SweptUser[]): Promise<readonly SweptUser[]> {
+  const after: SweptUser[] = []
+  for (const user of users) after.push(await checkSkippedServers(sweep, user))
+  return after
+}
+
+/** The sessions of revoked users, and those that a Login waits for. */
+async function findSessions(sweep: Sweep, users: readonly SweptUser[]): Promise<SessionSnapshot> {
+  // An admin user that cannot revoke passwords is reported even if nothing needs a write.
+  await sweep.checkAdminUser()
+  const watched = desiredOf(users).filter((user) => isRevoked(user) || user.countsSessions)
+  return snapshotSessions(sweep, namesOf(withValidNames(sweep, watched)))
+}
+
+/** A revoked user that has a session is revoked again. */
+async function terminateStraySessions(
+  sweep: Sweep,
+  users: readonly SweptUser[],
+  snapshot: SessionSnapshot,
+): Promise<readonly SweptUser[]> {
+  const { canTerminateSessions } = await sweep.checkAdminUser()
+  if (!canTerminateSessions) return users
+  const hasStraySessions = ({ desired, plan, rejection }: SweptUser) =>
+    isRevoked(desired) &&
+    !rejection &&
+    !plan?.sparesSessions &&
+    sessionsOf(snapshot, desired.username).length > 0
+  return visit(sweep, users, users.filter(hasStraySessions))
+}
+
+/** Converges the `due` users, one after the other. Returns all `users` as they are afterwards. */
+async function visit(
+  sweep: Sweep,
+  users: readonly SweptUser[],
+  due: readonly SweptUser[],
+): Promise<readonly SweptUser[]> {
+  const after = new Map<SweptUser, SweptUser>()
+  for (const user of due) after.set(user, await convergeUser(sweep, user))
+  return users.map((user) => after.get(user) ?? user)
+}
+
+/** Queries the server for conditions that need a warning, and builds the results. */
+async function report(
+  sweep: Sweep,
+  users: readonly SweptUser[],
+  teams: readonly DesiredTeam[],
+  snapshot: SessionSnapshot,
+): Promise<Swept> {
+  const facts = await readServerFacts(sweep, withValidNames(sweep, desiredOf(users)), teams)
+  const ofTeams = new Map(teams.map((team) => [team.name, toTeamResult(team, facts)]))
+  return {
+    users: desiredOf(users),
+    results: users.map((user) => toUserResult(user, facts, snapshot)),
+    teams: teams.length > 0 ? ofTeams : undefined,
+    cannotRevoke: describeRevokeProblems(users),
+    databaseState: facts.survey.databaseState,
+  }
+}
+
+/** The plan rejects invalid names, and the server might fail a whole query because of one. */
+const withValidNames = ({ server }: Sweep, users: readonly DesiredUser[]): readonly DesiredUser[] =>
+  users.filter(({ username }) => findUsernameProblem(server.engine, username) === undefined)
+
+const desiredOf = (users: readonly SweptUser[]): readonly DesiredUser[] => users.map(({ desired }) => desired)
+
+const namesOf = (users: readonly DesiredUser[]): readonly string[] => users.map(({ username }) => username)

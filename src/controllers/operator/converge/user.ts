@@ -1,0 +1,140 @@
+/**
+ * Converges one user, under a mutex in the database. Every write starts here, except the first lock of a revocation.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import type { FoundUser } from '../../../databases/connection.ts'
+import { type DesiredUser, isRevoked } from '../../../databases/database.ts'
+import { Rejection } from '../../../databases/errors.ts'
+import { reread, type Sweep } from './context.ts'
+import { changeDespiteSessions } from './lock.ts'
+import { ABANDONED_SECONDS, withMutex } from './mutex.ts'
+import { plan } from './plan.ts'
+import type { Plan, Step } from './plan-types.ts'
+import type { Planned } from './repairs.ts'
+import { finishRevoke } from './revoke.ts'
+import { settleAll, snapshotSessions } from './sessions.ts'
+
+export interface SweptUser {
+  /** With the password and the version that were read last. */
+  readonly desired: DesiredUser
+  /** As it was read last. */
+  readonly found: FoundUser | undefined
+  /** The last plan, which has no steps. */
+  readonly plan?: Plan
+  readonly rejection?: Rejection | undefined
+  /** This sweep has just locked it, so its password and sessions remain even if the marker says otherwise. */
+  readonly isJustLocked?: boolean
+}
+
+/** Enough for each phase of the plan, and for a Secret that changes meanwhile. */
+const MAX_ROUNDS = 10
+/** Well before another operator would consider this one lost. */
+const REREAD_MS = (ABANDONED_SECONDS - 5) * 1000
+
+interface Latest {
+  desired: DesiredUser
+  found: FoundUser | undefined
+}
+
+/** Rejects only if the primary cannot be used. */
+export async function convergeUser(sweep: Sweep, seen: SweptUser): Promise<SweptUser> {
+  const latest = { desired: seen.desired, found: seen.found }
+  try {
+    return await withMutex(sweep, latest.desired.username, (hasMutex) =>
+      runRounds(sweep, latest, { ...seen, hasMutex }),
+    )
+  } catch (error) {
+    if (error instanceof Rejection) return { ...latest, rejection: error }
+    throw error
+  }
+}
+
+async function runRounds(
+  sweep: Sweep,
+  latest: Latest,
+  { hasMutex, isJustLocked }: { readonly hasMutex: boolean; readonly isJustLocked?: boolean },
+): Promise<SweptUser> {
+  const { server, owner, primary } = sweep
+  const { username } = latest.desired
+  let privilegesRejection: Rejection | undefined
+  let privilegesRounds = 0
+  let hasSessions = false
+  const markerAtLock = latest.found?.marker
+
+  async function readUser(): Promise<void> {
+    latest.found = (await primary.findUsers([username])).get(username)
+    // Never set a password that the admin user could not revoke. The check runs while the Secret is read, and adds no
+    // latency.
+    await sweep.checkAdminUser()
+  }
+  async function readSecret(): Promise<void> {
+    latest.desired = await reread(latest.desired, REREAD_MS)
+  }
+  async function planNext(round: number): Promise<Plan> {
+    // If the marker has changed since the lock, another replica has taken over the revocation.
+    const isUntouched =
+      isJustLocked === true && round === 0 && isDeepStrictEqual(latest.found?.marker, markerAtLock)
+    const mustFinish = isUntouched && isRevoked(latest.desired)
+    hasSessions = mustFinish || (await hasSessionsToTerminate(sweep, latest))
+    return plan({ server, owner, ...latest, hasSessions, skipsPrivileges: privilegesRejection !== undefined })
+  }
+
+  for (let round = 0; round < MAX_ROUNDS; round++) {
+    // The last round only checks the writes. With the mutex, that needs no call to Kubernetes.
+    const needsSecret = round === 0 || !hasMutex
+    await (needsSecret ? settleAll([readUser(), readSecret()]) : readUser())
+    let next = await planNext(round)
+    if (!needsSecret && dependsOnSecret(next, latest.found)) {
+      await readSecret()
+      next = await planNext(round)
+    }
+    const planned = { ...latest, plan: next, hasSessions }
+    if (next.steps.length === 0) {
+      sweep.repairs.recordState(planned)
+      return { ...latest, plan: next, rejection: privilegesRejection }
+    }
+
+    // To a replica whose watch is behind, another replica's work for a newer spec looks like drift.
+    await sweep.repairs.requireCurrentSpec(planned)
+
+    try {
+      if (next.isForPrivileges && ++privilegesRounds > 2)
+        throw new Rejection('Failed', PRIVILEGES_DO_NOT_STAY)
+      await runSteps(sweep, planned)
+    } catch (error) {
+      if (!(next.isForPrivileges && error instanceof Rejection)) throw error
+      privilegesRejection = error
+    }
+  }
+  throw new Rejection('Pending', 'The user changes again after each write. Check what else manages it.')
+}
+
+/** Privileges are harmless while the user is locked, and the step that unlocks it reads the Secret again. */
+function dependsOnSecret({ steps, isForPrivileges }: Plan, found: FoundUser | undefined): boolean {
+  const isHarmless = isForPrivileges === true && found?.isLocked === true
+  return steps.length > 0 && !isHarmless
+}
+
+async function hasSessionsToTerminate(sweep: Sweep, { desired, found }: Latest): Promise<boolean> {
+  const { password } = desired
+  const isRecorded = password.is === 'revoked' ? found?.marker?.revokeId === password.id : found?.isLocked
+  const seemsDone = isRevoked(desired) && isRecorded
+  if (!seemsDone || !(await sweep.checkAdminUser()).canTerminateSessions) return false
+  return (await snapshotSessions(sweep, [desired.username])).sessions.length > 0
+}
+
+const PRIVILEGES_DO_NOT_STAY =
+  "The server accepted the change to the user's privileges, but does not show it. Check the spelling and the length of each name."
+
+async function runSteps(sweep: Sweep, planned: Planned): Promise<void> {
+  for (const step of planned.plan.steps) {
+    await runStep(sweep, planned.desired.username, step)
+    sweep.repairs.recordWrite(planned, step)
+  }
+}
+
+function runStep(sweep: Sweep, username: string, step: Step): Promise<void> {
+  if (step.do === 'finishRevoke') return finishRevoke(sweep, username, step)
+  if (step.do === 'lock') return changeDespiteSessions(sweep, username, step)
+  return sweep.primary.change(username, step)
+}

@@ -1,0 +1,248 @@
+/** What may go wrong for a user although the database holds what was asked for. */
+
+import { isOwnDatabase, warnOfDatabaseName } from '../../../databases/access.ts'
+import { warnOfBroadRole } from '../../../databases/broad-roles.ts'
+import type { FoundRole, Survey } from '../../../databases/connection.ts'
+import { type DesiredTeam, type DesiredUser, isRevoked } from '../../../databases/database.ts'
+import type { PrivilegeSpec } from '../../../k8s/crds/account-set.ts'
+import type { Sweep } from './context.ts'
+import { findPrivilegeSpecProblem, rolesOf, type Target } from './privileges.ts'
+import { describeGap, type Replica } from './sessions.ts'
+import { warnOfBlockingSettings, warnOfForeignSettings, warnOfMissingSettings } from './settings.ts'
+import { warnOfSharedSettings } from './shared-settings.ts'
+import type { SweptUser } from './user.ts'
+
+export interface ServerFacts {
+  readonly server: Target
+  readonly survey: Survey
+  readonly roles: readonly FoundRole[]
+  readonly replicas: readonly Replica[]
+  readonly canTerminateSessions: boolean
+  readonly teamWarnings: readonly string[]
+}
+
+/** The names of `users` must be valid. */
+export async function readServerFacts(
+  sweep: Sweep,
+  users: readonly DesiredUser[],
+  teams: readonly DesiredTeam[],
+): Promise<ServerFacts> {
+  const { server, primary } = sweep
+  const withUsablePrivileges = [...users, ...teams].filter(
+    (user) => findPrivilegeSpecProblem(server, user) === undefined,
+  )
+  const roleNames = [...new Set(withUsablePrivileges.flatMap(rolesOf))]
+  const usernames = users.map((user) => user.username)
+  const needsDefiners = users.some((user) => user.rotates || isPersonOrRevoked(user))
+  return {
+    server,
+    roles: roleNames.length > 0 ? await primary.findRoles(roleNames) : [],
+    survey: await primary.survey(server.database, usernames, needsDefiners),
+    replicas: await sweep.replicas(),
+    canTerminateSessions: (await sweep.checkAdminUser()).canTerminateSessions,
+    teamWarnings: teams.length > 0 ? ((await primary.warnOfTeams?.()) ?? []) : [],
+  }
+}
+
+export function findWarnings(facts: ServerFacts, outcome: SweptUser): readonly string[] {
+  const { desired } = outcome
+  const warnings = [...warnOfRevoke(facts, outcome), ...warnOfPrivileges(facts, desired)]
+  if (!desired.isRemoved) warnings.push(...warnOfLogin(facts, outcome))
+  warnings.push(...warnOfSettings(facts, outcome))
+  return [...warnings, ...warnOfStoredCode(facts, desired), ...facts.survey.warnings]
+}
+
+/** What may go wrong for each of the team's people. */
+export function findTeamWarnings(facts: ServerFacts, team: DesiredTeam): readonly string[] {
+  const { survey, canTerminateSessions } = facts
+  return [
+    ...(canTerminateSessions ? [...warnOfReplicaOutage(facts), ...warnOfUnlistedReplicas(facts)] : []),
+    ...warnOfListedPrivileges(facts, team),
+    ...warnOfDatabase(facts),
+    ...facts.teamWarnings,
+    ...survey.warnings,
+  ]
+}
+
+const quoted = (name: string): string => JSON.stringify(name)
+
+/** What to do, if the user is applied now but revoking it would fail. */
+export function findRevokeProblem({ found, plan, rejection }: SweptUser): string | undefined {
+  const isApplied = rejection === undefined && plan?.rejection === undefined
+  return isApplied ? found?.cannotBeLocked : undefined
+}
+
+function warnOfRevoke(facts: ServerFacts, outcome: SweptUser): readonly string[] {
+  const warnings: string[] = []
+  const remedy = findRevokeProblem(outcome)
+  if (remedy !== undefined) warnings.push(`The admin user would be unable to revoke this user. ${remedy}`)
+
+  if (!facts.canTerminateSessions) {
+    const stay =
+      'The user is locked, but its sessions remain open because the admin user cannot terminate them.'
+    const isLocked = isRevoked(outcome.desired) && outcome.found?.isLocked
+    return isLocked
+      ? [...warnings, `${stay} Terminate them by other means, or restart the server.`]
+      : warnings
+  }
+
+  if (outcome.rejection === undefined) warnings.push(...warnOfReplicaOutage(facts))
+  return [...warnings, ...warnOfUnlistedReplicas(facts)]
+}
+
+function warnOfReplicaOutage({ replicas }: ServerFacts): readonly string[] {
+  const outage = replicas.find((replica) => replica.outage)?.outage
+  return outage === undefined ? [] : [describeGap(outage)]
+}
+
+function warnOfUnlistedReplicas({ survey, replicas }: ServerFacts): readonly string[] {
+  if (survey.otherServers <= replicas.length) return []
+  const counts = `The server knows of ${survey.otherServers} replica or cluster node${survey.otherServers === 1 ? '' : 's'}, and server.replicas leads to ${replicas.length}.`
+  const advice = 'List each one, or a headless Service that has them all.'
+  return [`${counts} Revoking a password does not terminate sessions on the others. ${advice}`]
+}
+
+function warnOfDatabase({ server, survey }: ServerFacts): readonly string[] {
+  const ofName = warnOfDatabaseName(server.database ?? '', 'server.database')
+  // Only a warning: the users belong to the whole server, and the database may still be on its way.
+  const ofAbsence = survey.databaseState === 'missing' ? warnOfMissingDatabase(server) : undefined
+  return [server.warning, ofName, ofAbsence].filter((warning) => warning !== undefined)
+}
+
+function warnOfLogin(facts: ServerFacts, { desired, found }: SweptUser): readonly string[] {
+  const { survey } = facts
+  const warnings = [...warnOfDatabase(facts)]
+
+  // A revoked user gets its roles only with its next password.
+  const cannotConnect = isRevoked(desired) ? undefined : survey.cannotConnect?.get(desired.username)
+  if (cannotConnect !== undefined) warnings.push(cannotConnect)
+
+  const hasLevelRole = desired.settingsOf !== undefined
+  if (hasLevelRole && found?.attributeWarning !== undefined) warnings.push(found.attributeWarning)
+
+  if (found?.lifetimeWarning !== undefined) warnings.push(found.lifetimeWarning)
+
+  if (found?.otherPlugin !== undefined && desired.password.is === 'notIssued') {
+    const replaced = `The user logs in with the plugin ${quoted(found.otherPlugin)}, which is replaced when you first mint a password.`
+    const advice =
+      'Check that its clients can use the new one. On MySQL, they need TLS or the public key of the server.'
+    warnings.push(`${replaced} ${advice}`)
+  }
+  return warnings
+}
+
+function warnOfSettings({ server, roles }: ServerFacts, { desired, found }: SweptUser): readonly string[] {
+  if (desired.isRemoved || found === undefined) return []
+  const actsAs = roles.find((role) => role.name === desired.role)
+  const afterRevoke = [
+    ...warnOfForeignSettings(server, desired.username, found),
+    ...warnOfSharedSettings(server, desired, found, actsAs),
+  ]
+  if (isRevoked(desired)) return afterRevoke
+  return [
+    ...afterRevoke,
+    ...warnOfBlockingSettings(server, desired, found),
+    ...warnOfMissingSettings(server, desired, found),
+  ]
+}
+
+function warnOfMissingDatabase({ database = '', createDatabase }: Target): string {
+  const advice = createDatabase
+    ? 'Once the operator has seen a database, it never creates it again. Restore it, or create it yourself.'
+    : 'Correct server.database, or create the database if you want a new, empty one.'
+  return `The database ${quoted(database)} does not exist. ${advice}`
+}
+
+const warnOfOwnDatabase = (database: string): string =>
+  `The user has privileges on ${quoted(database)}, which is one of the server's own databases. They may let it read every verifier, or become an administrator. Set server.database to the application's.`
+
+/** Stored code should not depend on such a user. */
+const isPersonOrRevoked = (user: DesiredUser): boolean =>
+  user.identity !== undefined || (isRevoked(user) && user.rotates === undefined)
+
+export function warnOfStoredCode({ survey }: ServerFacts, user: DesiredUser): readonly string[] {
+  const { username, rotates } = user
+  if (rotates === undefined && !isPersonOrRevoked(user)) return []
+  const own = survey.definers?.filter((definer) => definer.username === username) ?? []
+  return own.flatMap(({ code, canSetPassword }) => {
+    if (canSetPassword) {
+      const harm = 'Once a revocation has locked the user, minting will not unlock it.'
+      return `The user is the definer of ${code}, which could set its password. ${harm} Create that code again with another definer.`
+    }
+    if (rotates === undefined) {
+      const harm =
+        "That code continues to run with the user's privileges after revocation, and fails if the user loses one of them."
+      return `The user is the definer of ${code}. ${harm} Drop that code, or create it again with another definer.`
+    }
+    const harm = 'After a rotation, the other user cannot alter or dump that.'
+    const advice = 'See docs/dual-password.md, which keeps one user.'
+    return rotates === 'twoUsers' ? `The user is the definer of ${code}. ${harm} ${advice}` : []
+  })
+}
+
+function warnOfListedPrivileges({ server, roles }: ServerFacts, user: PrivilegeSpec): readonly string[] {
+  const findRole = (name: string | undefined) => roles.find((role) => role.name === name)
+  const warnings = rolesOf(user).flatMap((name) => {
+    const role = findRole(name)
+    return role ? warnOfRole(user, role, findRole(user.role)) : []
+  })
+  const { database = '' } = server
+  if (user.privileges?.length && isOwnDatabase(database)) warnings.push(warnOfOwnDatabase(database))
+  return warnings
+}
+
+function warnOfPrivileges(facts: ServerFacts, user: DesiredUser): readonly string[] {
+  const { server, roles } = facts
+  const warnings = warnOfListedPrivileges(facts, user)
+  if (!isRevoked(user) || user.isRemoved) return warnings
+
+  // A revoked user gets its privileges only with its next password. Until then, nothing else would report a mistake in
+  // them.
+  const missing = rolesOf(user).find((name) => !roles.some((role) => role.name === name))
+  const problem = findPrivilegeSpecProblem(server, user) ?? (missing && warnOfMissingRole(missing))
+  return problem ? [problem, ...warnings] : warnings
+}
+
+/** A team has no user, so no GRANT would fail until a member mints a password. */
+export function findMissingRole({ roles }: ServerFacts, team: DesiredTeam): string | undefined {
+  const missing = rolesOf(team).find((name) => !roles.some((role) => role.name === name))
+  return missing && `The role ${quoted(missing)} does not exist. Create it, or correct the team.`
+}
+
+const warnOfMissingRole = (role: string): string =>
+  `The role ${quoted(role)} does not exist, so the next minted password cannot be applied. Create it, or correct the account.`
+
+/** `actsAs` is the account's `role`. */
+function warnOfRole(user: PrivilegeSpec, role: FoundRole, actsAs: FoundRole | undefined): readonly string[] {
+  const name = quoted(role.name)
+  const warnings: string[] = []
+  if (role.canLogIn) {
+    const danger = 'A member may be able to set its password and keep using it after revocation.'
+    warnings.push(
+      `The role ${name} can log in. ${danger} Use a role that cannot log in, or adopt and revoke this one when nothing logs in as it any more.`,
+    )
+  }
+  if (role.rejectsPasswords) {
+    const harm = "Amazon RDS then expects an IAM token from this user too, and rejects the user's password."
+    warnings.push(
+      `The role ${name} is a member of rds_iam. ${harm} Revoke rds_iam from that role, or use another role.`,
+    )
+  }
+  const broad = warnOfBroadRole(role.name)
+  if (broad !== undefined) warnings.push(broad)
+  for (const inherited of role.predefinedRoles ?? []) {
+    const warning = warnOfBroadRole(inherited)
+    if (warning !== undefined) warnings.push(`The role ${name} is a member of ${inherited}. ${warning}`)
+  }
+
+  if (actsAs?.includes !== undefined && !actsAs.includes.includes(role.name)) {
+    const other = quoted(actsAs.name)
+    const advice = `Grant ${name} to ${other}, or remove it from memberOf.`
+    warnings.push(`The user acts as ${other}, so its sessions lack the privileges of ${name}. ${advice}`)
+  }
+  if (user.role === undefined && role.isOwner) {
+    const harm = `The user will own the tables that it creates, and the role ${name} cannot use them.`
+    warnings.push(`${harm} Set role: ${name} in place of memberOf.`)
+  }
+  return warnings
+}

@@ -1,0 +1,238 @@
+/** What the operator reads from an account Secret, and what it writes to one. It never writes a password. */
+import { hash } from 'node:crypto'
+import type { PublicCa } from '../../../core/client-tls.ts'
+import { textAt } from '../../../core/json.ts'
+import { ACCOUNT_SET_LABEL, TEAM_LABEL } from '../../../core/labels.ts'
+import { cutBytes, encodeData, utf8 } from '../../../core/text.ts'
+import { credentialNamedBy, SECRET_SUFFIX } from '../../../credentials/naming.ts'
+import {
+  ACCOUNT_LABEL,
+  BASIC_AUTH,
+  hasAccountLabel,
+  readUsername,
+} from '../../../credentials/secret/account-secret.ts'
+import { ADDRESS } from '../../../credentials/secret/address.ts'
+import { DELIVER_TO } from '../../../credentials/secret/consent.ts'
+import { MAX_TTL, readExpiryTime } from '../../../credentials/secret/expiry-time.ts'
+import { examineSecret } from '../../../credentials/secret/origin.ts'
+import { FORMAT } from '../../../credentials/secret/ownership.ts'
+import { REQUIRE_REASON } from '../../../credentials/secret/reason.ts'
+import { type HistoryEntry, readRecord } from '../../../credentials/secret/record.ts'
+import { TLS_CA, TLS_MODE } from '../../../credentials/secret/tls.ts'
+import { TUNNEL, TUNNEL_ADDRESS, TUNNEL_TLS_CA, TUNNEL_TLS_MODE } from '../../../credentials/secret/tunnel.ts'
+import { shortDigest, valueId } from '../../../credentials/secret/value-location.ts'
+import { MAX_PERSON_BYTES } from '../../../credentials/team/names.ts'
+import { PERSON, TEAM_FORMAT, TEAM_OWNER } from '../../../credentials/team/secrets.ts'
+import type { DesiredPassword } from '../../../databases/database.ts'
+import { SERVERS } from '../../../databases/index.ts'
+import {
+  type AccountSet,
+  type AccountSpec,
+  DUAL_PASSWORD,
+  type ServerSpec,
+} from '../../../k8s/crds/account-set.ts'
+import type { Secret, StoredSecret } from '../../../k8s/objects.ts'
+import { type TunnelEnd, tunnelTlsMode } from './tunnel.ts'
+
+/** The annotations that tell clients where and how to connect. */
+export const FOR_CLIENTS = [
+  ADDRESS,
+  TLS_MODE,
+  TLS_CA,
+  TUNNEL,
+  TUNNEL_ADDRESS,
+  TUNNEL_TLS_MODE,
+  TUNNEL_TLS_CA,
+] as const
+
+/** The annotations that follow the AccountSet. */
+const MANAGED = [
+  FORMAT,
+  DELIVER_TO,
+  MAX_TTL,
+  ...FOR_CLIENTS,
+  DUAL_PASSWORD,
+  REQUIRE_REASON,
+  TEAM_OWNER,
+  TEAM_FORMAT,
+] as const
+type Annotations = { readonly [key in (typeof MANAGED)[number]]?: string | undefined }
+
+/** Longer than any valid name, annotation or verifier, so that cutting never makes a malformed one valid. */
+const MAX_BYTES = 1024
+const cut = (text: string | undefined) => (text ? cutBytes(text, MAX_BYTES) : undefined)
+
+/** A CA is longer than that, so a summary has its digest. */
+const summarizeAnnotation = (key: keyof Annotations, text: string | undefined) =>
+  (key === TLS_CA || key === TUNNEL_TLS_CA) && text !== undefined ? hash('sha256', text) : cut(text)
+
+/** A summary of limited size. Never log or show it: it has the verifier. */
+export interface AccountSecret {
+  readonly namespace: string
+  readonly credential: string
+  readonly uid: string
+  readonly version: string
+  /** The name of the AccountSet in its label. Undefined if the Secret is not the operator's. */
+  readonly set: string | undefined
+  /** The name in its team label. It is then the Secret of that team, or of one of its people. */
+  readonly team: string | undefined
+  readonly person: string | undefined
+  readonly username: string | undefined
+  readonly hasAccountLabel: boolean
+  readonly annotations: Annotations
+  readonly password: DesiredPassword
+  /** The id of the newest revocation that was not a Login's retirement. */
+  readonly fullRevokeId: string | undefined
+  /** When the password was revoked, or else its expiry time. */
+  readonly endsAt: string | undefined
+  /** Only a finalizer still keeps it. */
+  readonly isDeleted: boolean
+}
+
+export function summarizeSecret(secret: StoredSecret): AccountSecret {
+  const {
+    namespace = '',
+    name,
+    uid,
+    resourceVersion,
+    labels,
+    annotations,
+    deletionTimestamp,
+  } = secret.metadata
+  const credential = credentialNamedBy(name)
+  const person = textAt(annotations, PERSON)
+  return {
+    namespace,
+    credential: credential ?? name,
+    uid,
+    version: resourceVersion,
+    set: credential && textAt(labels, ACCOUNT_SET_LABEL),
+    team: textAt(labels, TEAM_LABEL),
+    person: person && utf8(person).length <= MAX_PERSON_BYTES ? person : undefined,
+    username: cut(readUsername(secret)),
+    hasAccountLabel: hasAccountLabel(secret),
+    annotations: Object.fromEntries(
+      MANAGED.map((key) => [key, summarizeAnnotation(key, textAt(annotations, key))]),
+    ),
+    ...readPassword(secret),
+    isDeleted: deletionTimestamp !== undefined,
+  }
+}
+
+/** The Login that gets this account's password. */
+export const loginOf = ({ annotations }: AccountSecret): string | undefined => annotations[DELIVER_TO]
+
+function readPassword(secret: Secret): Pick<AccountSecret, 'password' | 'fullRevokeId' | 'endsAt'> {
+  const record = readRecord(secret.metadata.annotations)
+  const { origin, value } = examineSecret(secret, record)
+  if (origin === 'NotIssued')
+    return { password: { is: 'notIssued' }, fullRevokeId: undefined, endsAt: undefined }
+
+  const revokes = record?.history.filter(({ operation }) => operation === 'Revoke') ?? []
+  const [lastRevokeId] = revokes.map(revokeId)
+  const [fullRevokeId] = revokes.filter(({ isRetirement }) => !isRetirement).map(revokeId)
+  if (origin === 'Revoked') {
+    const id = lastRevokeId ?? valueId(value)
+    return {
+      password: { is: 'revoked', id },
+      fullRevokeId: revokes.length > 0 ? fullRevokeId : id,
+      endsAt: revokes[0]?.at,
+    }
+  }
+  const expiresAt = readExpiryTime(secret, record)
+  const verifier = cutBytes(value, MAX_BYTES)
+  return {
+    password: { is: 'live', id: valueId(value), verifier, expiresAt, lastRevokeId },
+    fullRevokeId,
+    endsAt: expiresAt,
+  }
+}
+
+const revokeId = ({ wrote, at }: HistoryEntry): string => wrote?.id ?? shortDigest('revoke', at)
+
+/** The part of an account Secret that the AccountSet decides. */
+export interface Declaration {
+  readonly username: string
+  /** An undefined value removes the annotation. An absent one leaves it alone. */
+  readonly annotations: Annotations
+}
+
+/** What the server's Secrets say about clients. All are undefined while the admin Secret cannot be read. */
+export interface ForClients {
+  readonly address?: string | undefined
+  readonly clientCa?: PublicCa | undefined
+  readonly tunnelEnd?: TunnelEnd | undefined
+}
+
+export const declare = (
+  set: AccountSet,
+  account: AccountSpec,
+  username: string,
+  forClients: ForClients,
+): Declaration => ({
+  username,
+  annotations: {
+    [FORMAT]: SERVERS[set.spec.server.engine].format,
+    [DELIVER_TO]: account.deliverTo,
+    [MAX_TTL]: account.maxTTL,
+    [DUAL_PASSWORD]: account.dualPassword ? 'true' : undefined,
+    [REQUIRE_REASON]: account.requireReason ? 'true' : undefined,
+    ...declareForClients(set, forClients),
+  },
+})
+
+export const declareForClients = (
+  set: AccountSet,
+  { address, clientCa, tunnelEnd }: ForClients,
+): Annotations => ({
+  ...(address && { [ADDRESS]: address }),
+  // Even without its CA: it is better that a client fails than that it connects without a check.
+  [TLS_MODE]: set.spec.server.clientTLS?.mode,
+  ...(clientCa && !clientCa.problem && { [TLS_CA]: clientCa.pem }),
+  ...declareTunnel(set.spec.server, tunnelEnd),
+})
+
+const declareTunnel = (server: ServerSpec, end: TunnelEnd | undefined): Annotations => ({
+  [TUNNEL]: server.tunnel && `${server.tunnel.service}:${server.tunnel.port}`,
+  [TUNNEL_TLS_MODE]: tunnelTlsMode(server),
+  ...(end && { [TUNNEL_ADDRESS]: end.address }),
+  ...(end && !end.ca.problem && { [TUNNEL_TLS_CA]: end.ca.pem }),
+})
+
+export const fitsDeclaration = (secret: AccountSecret, declaration: Declaration): boolean =>
+  secret.hasAccountLabel &&
+  secret.username === declaration.username &&
+  fitsAnnotations(secret, declaration, MANAGED)
+
+export const fitsAnnotations = (
+  secret: AccountSecret,
+  { annotations }: Declaration,
+  keys: readonly (keyof Annotations)[],
+): boolean =>
+  keys.every(
+    (key) => !(key in annotations) || secret.annotations[key] === summarizeAnnotation(key, annotations[key]),
+  )
+
+/** It has no owner, so it outlives the AccountSet. */
+export const emptySecret = ({ metadata: { namespace, name } }: AccountSet, credential: string): Secret => ({
+  apiVersion: 'v1',
+  kind: 'Secret',
+  type: BASIC_AUTH,
+  metadata: { namespace, name: `${credential}${SECRET_SUFFIX}`, labels: { [ACCOUNT_SET_LABEL]: name } },
+})
+
+/** Keeps everything else that the Secret has. */
+export function withDeclaration(secret: Secret, { username, annotations }: Declaration): Secret {
+  const merged = Object.entries({ ...secret.metadata.annotations, ...annotations })
+  return {
+    ...secret,
+    metadata: {
+      ...secret.metadata,
+      labels: { ...secret.metadata.labels, [ACCOUNT_LABEL]: 'true' },
+      annotations: Object.fromEntries(
+        merged.flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])),
+      ),
+    },
+    data: { ...secret.data, username: encodeData(username) },
+  }
+}

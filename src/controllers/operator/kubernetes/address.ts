@@ -1,0 +1,60 @@
+/** The address in an account or team Secret. Clients get a new one only after the operator has found that it works. */
+
+import { parseServerAddress } from '../../../core/server-address.ts'
+import { SECRET_SUFFIX } from '../../../credentials/naming.ts'
+import { ADDRESS } from '../../../credentials/secret/address.ts'
+import { TUNNEL_ADDRESS } from '../../../credentials/secret/tunnel.ts'
+import { CallError } from '../../runtime/call-error.ts'
+import {
+  type AccountSecret,
+  type Declaration,
+  FOR_CLIENTS,
+  fitsAnnotations,
+  fitsDeclaration,
+  summarizeSecret,
+  withDeclaration,
+} from './account-secret.ts'
+import type { Cluster } from './cluster.ts'
+
+/** An account or a team. */
+export interface Declared {
+  readonly secret: AccountSecret | undefined
+  readonly declaration: Declaration
+}
+
+export const addressIn = (holder: Pick<Declaration, 'annotations'> | undefined) =>
+  parseServerAddress(holder?.annotations[ADDRESS])
+
+/** Whether the Secret has an address, and the declaration would send its clients somewhere else. */
+export function isMoving({ secret, declaration }: Declared): boolean {
+  if (secret === undefined) return false
+  // While the admin Secret is unusable, the address is unknown, and a TLS or tunnel change may belong to a new one.
+  const keys = ADDRESS in declaration.annotations ? ([ADDRESS, TUNNEL_ADDRESS] as const) : FOR_CLIENTS
+  return !fitsAnnotations(secret, declaration, keys) && addressIn(secret) !== undefined
+}
+
+/** The part of the declaration that can be written before the operator has tried the server. */
+export function withoutMove(declared: Declared): Declaration {
+  const { declaration } = declared
+  if (!isMoving(declared)) return declaration
+  const annotations = { ...declaration.annotations }
+  for (const key of FOR_CLIENTS) delete annotations[key]
+  return { ...declaration, annotations }
+}
+
+/** Whether the Secret exists, and lacks nothing except a new address. */
+export const fitsExceptForMove = (declared: Declared): boolean =>
+  declared.secret !== undefined && fitsDeclaration(declared.secret, withoutMove(declared))
+
+/** Throws a `CallError` if the Secret has changed, because it may then have a password that the new server lacks. */
+export async function publishAddress(
+  cluster: Cluster,
+  { namespace, credential, version }: AccountSecret,
+  declaration: Declaration,
+): Promise<AccountSecret> {
+  const name = `${credential}${SECRET_SUFFIX}`
+  const stored = await cluster.getSecret({ namespace, name })
+  if (stored?.metadata.resourceVersion !== version)
+    throw new CallError(`Secret "${name}" has just changed`, 409)
+  return summarizeSecret(await cluster.writeSecret(withDeclaration(stored, declaration)))
+}

@@ -1,0 +1,34 @@
+/** The CA that the operator gives to an AccountSet's clients. */
+import { CA_KEY, checksCertificate, type PublicCa, toPublicCa } from '../../../core/client-tls.ts'
+import { readPem } from '../../../databases/admin-secret/decode.ts'
+import type { ServerSpec } from '../../../k8s/crds/account-set.ts'
+import type { Secret } from '../../../k8s/objects.ts'
+
+/**
+ * Empty if clients need none. `operatorsCa` is the Secret in which the operator looks for its own CA.
+ * A mistake does not throw an `EndpointError`, because it must not block revocations.
+ */
+export async function readClientCa(
+  { clientTLS }: ServerSpec,
+  operatorsCa: Secret,
+  getSecret: (name: string) => Promise<Secret | undefined>,
+): Promise<PublicCa> {
+  if (!clientTLS || !checksCertificate(clientTLS.mode)) return {}
+  const { mode, caSecret } = clientTLS
+  const field = 'spec.server.clientTLS.caSecret'
+  const secret = caSecret ? await getSecret(caSecret) : operatorsCa
+  if (!secret) return { problem: `Secret "${caSecret}" does not exist: create it, or correct ${field}` }
+
+  const where = `Secret "${secret.metadata.name}"`
+  const text = readPem(secret, CA_KEY)
+  if (text === undefined) {
+    const usesPublicCas = mode === 'verify-full' && !caSecret
+    if (usesPublicCas) return {}
+    return {
+      problem: `${where} has no key ${CA_KEY} for the clients: add the CA, or name its Secret in ${field}`,
+    }
+  }
+  const ca = toPublicCa(text)
+  if (!ca.problem) return ca
+  return { problem: `for the clients, ${CA_KEY} in ${where} ${ca.problem}. ${field} can name another Secret` }
+}

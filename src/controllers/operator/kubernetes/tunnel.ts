@@ -1,0 +1,35 @@
+/**
+ * The settings that users need to verify the server at the end of `spec.server.tunnel`. The tunnel leads to the server
+ * itself, whereas `clientHost` and `clientTLS` may describe a pooler, which has another name and another CA.
+ */
+import { checksCertificate, type PublicCa, type TlsMode, toPublicCa } from '../../../core/client-tls.ts'
+import { toAddress } from '../../../databases/admin-secret/endpoint.ts'
+import type { Endpoint } from '../../../databases/database.ts'
+import type { AccountSet, ServerSpec } from '../../../k8s/crds/account-set.ts'
+
+export interface TunnelEnd {
+  /** Undefined if it is the account's address. */
+  readonly address: string | undefined
+  /** Empty if the tunnel needs no CA of its own. */
+  readonly ca: PublicCa
+}
+
+/** The operator's own mode. Undefined without a tunnel, or if `clientTLS` describes the server itself. */
+export function tunnelTlsMode({ tunnel, tls, clientTLS, clientHost }: ServerSpec): TlsMode | undefined {
+  if (!tunnel || (clientTLS && !clientHost)) return undefined
+  return tls?.mode ?? 'verify-full'
+}
+
+/** A CA that cannot be published does not throw, because that would block revocations. */
+export function describeTunnelEnd(set: AccountSet, endpoint: Endpoint): TunnelEnd {
+  const { clientHost, ...server } = set.spec.server
+  const bypassesClientHost = server.tunnel !== undefined && clientHost !== undefined
+  const address = bypassesClientHost ? toAddress({ ...set, spec: { server } }, endpoint) : undefined
+
+  const mode = tunnelTlsMode(set.spec.server)
+  if (!mode || !checksCertificate(mode) || !endpoint.tls.ca) return { address, ca: {} }
+  const ca = toPublicCa(endpoint.tls.ca)
+  if (!ca.problem) return { address, ca }
+  const secret = server.tls?.caSecret ?? server.adminSecret
+  return { address, ca: { problem: `for spec.server.tunnel, ca.crt in Secret "${secret}" ${ca.problem}` } }
+}

@@ -1,0 +1,205 @@
+/** The operator, `mintonce operator`: watches AccountSets and their Secrets, and schedules their reconciliations. */
+
+import type { Fetch } from '../../core/deps.ts'
+import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
+import { isFresh } from '../../core/time-limit.ts'
+import type { AccountSet } from '../../k8s/crds/account-set.ts'
+import { backOff } from '../runtime/back-off.ts'
+import { startInformer } from '../runtime/informer.ts'
+import { createQueue } from '../runtime/queue.ts'
+import { type AccountSecret, summarizeSecret } from './kubernetes/account-secret.ts'
+import { secretsPath, setsPath, summarizeSet } from './kubernetes/cluster.ts'
+import { createDatabaseCache } from './reconcile/database-cache.ts'
+import { ownerOf } from './reconcile/desired-state.ts'
+import type { FindNeighbor } from './reconcile/neighbors.ts'
+import { type Memory, reconcileAccountSet } from './reconcile/reconcile.ts'
+import type { OperatorServices } from './reconcile/services.ts'
+
+export interface OperatorOptions extends OperatorServices {
+  /** Calls the Kubernetes API, for the watches. */
+  readonly fetch: Fetch
+  /** Empty means all. */
+  readonly namespaces: readonly string[]
+  readonly signal: AbortSignal
+}
+
+/** The operator keeps a summary of each object in memory, so it serves only this many in one namespace. */
+const MAX_SETS = 500
+/** An AccountSet whose Secrets are not cached lists them in each reconciliation. */
+const MAX_SECRETS = 5000
+
+const RETRY_MS = { first: 200, longest: 10_000 }
+const MIN_SESSION_POLL_MS = 2000
+
+interface Entry extends Memory {
+  /** The passwords whose sessions a Login waits for, and since when. */
+  overlap: { readonly name: string; readonly since: number }
+  /** Tells the running reconciliation that another one is waiting. */
+  outdated?: AbortController
+}
+
+/**
+ * The delay until the next reconciliation. The longer an overlap has lasted, the less often its sessions are counted.
+ */
+function nextDelay({ retries, overlap }: Entry, now: number, resyncMs: number): number {
+  const delays = [resyncMs]
+  if (retries > 0) delays.push(backOff(RETRY_MS, retries))
+  if (overlap.name) delays.push(Math.max((now - overlap.since) / 10, MIN_SESSION_POLL_MS))
+  return Math.min(...delays)
+}
+
+const keyOf = ({ metadata }: AccountSet): string => `${metadata.namespace}/${metadata.name}`
+const setKeyOf = ({ namespace, set }: AccountSecret): string => `${namespace}/${set ?? ''}`
+
+function findNeighbor(
+  owner: string,
+  sets: ReadonlyMap<string, AccountSet>,
+  entries: ReadonlyMap<string, Entry>,
+  isWatching: boolean,
+): ReturnType<FindNeighbor> {
+  // An owner is [CLUSTER/]NAMESPACE/NAME.
+  const key = owner.split('/').slice(-2).join('/')
+  const set = sets.get(key)
+  if (set === undefined) return isWatching ? 'missing' : 'unknown'
+  return ownerOf(set) === owner ? (entries.get(key)?.lastServer ?? 'unknown') : 'missing'
+}
+
+/** Serves AccountSets until `signal` fires. */
+export function startOperator(options: OperatorOptions) {
+  const { namespaces, resyncMs, now, log, signal } = options
+  const sets = new Map<string, AccountSet>()
+  const secrets = createSecretIndex()
+  const entries = new Map<string, Entry>()
+  /** The AccountSets that have had a person's Secret beyond `MAX_SECRETS`. */
+  const overLimit = new Set<string>()
+  /** The AccountSets that are about to be queued, and whether that is urgent. */
+  const waking = new Map<string, boolean>()
+
+  async function serve(key: string): Promise<number | undefined> {
+    const set = sets.get(key)
+    const entry: Entry = entries.get(key) ?? {
+      databaseCache: createDatabaseCache(options),
+      retries: 0,
+      overlap: { name: '', since: 0 },
+    }
+    if (!set) {
+      entries.delete(key)
+      await entry.databaseCache.close()
+      return undefined
+    }
+    entries.set(key, entry)
+    entry.outdated = new AbortController()
+    const watched = {
+      set,
+      secrets: isReady() ? secrets.of(key) : undefined,
+      lacksPeople: overLimit.has(key),
+      outdated: entry.outdated.signal,
+      findNeighbor: (owner: string) => findNeighbor(owner, sets, entries, isReady()),
+    }
+    const outcome = await reconcileAccountSet(options, watched, entry)
+    // The next reconciliation may begin before the watch reports this one's status.
+    if (outcome.set && sets.get(key) === set) sets.set(key, outcome.set)
+    if (outcome.overlap !== entry.overlap.name) entry.overlap = { name: outcome.overlap, since: now() }
+    return Math.min(nextDelay(entry, now(), resyncMs), outcome.peopleDelay ?? resyncMs)
+  }
+  const queue = createQueue(serve, signal)
+
+  function onSet(set: AccountSet, isDeleted: boolean): void {
+    const key = keyOf(set)
+    const before = sets.get(key)?.metadata
+    if (isDeleted) sets.delete(key)
+    else sets.set(key, set)
+    // A status change needs no reconciliation. Two operators would otherwise keep triggering each other.
+    const isSame = before?.uid === set.metadata.uid && before.generation === set.metadata.generation
+    if (isDeleted || !isSame) wake(key, false)
+  }
+
+  function onSecret(secret: AccountSecret, isDeleted: boolean): void {
+    secrets.update(secret, isDeleted)
+    if (sets.has(setKeyOf(secret))) wake(setKeyOf(secret), true)
+  }
+
+  /** The informer reports the old object just before the new one. One reconciliation must start after both. */
+  function wake(key: string, isUrgent: boolean): void {
+    if (!waking.has(key)) queueMicrotask(() => enqueue(key))
+    waking.set(key, isUrgent || waking.get(key) === true)
+  }
+
+  function enqueue(key: string): void {
+    const isUrgent = waking.get(key)
+    waking.delete(key)
+    entries.get(key)?.outdated?.abort()
+    queue.add(key, isUrgent)
+  }
+
+  function onExcessSecret(secret: AccountSecret): void {
+    if (secret.team !== undefined) overLimit.add(setKeyOf(secret))
+    onSecret(secret, true)
+  }
+
+  let warnedAt: number | undefined
+  function onExcessSet(set: AccountSet): void {
+    if (isFresh(warnedAt, resyncMs, now())) return
+    warnedAt = now()
+    const error = `the operator serves only ${MAX_SETS} AccountSets in one namespace: delete some, or move them to another namespace`
+    log('warn', 'pass_failed', { accountSet: keyOf(set), error })
+  }
+
+  const informers = (namespaces.length > 0 ? namespaces : [undefined]).flatMap((namespace) => [
+    startInformer(options, {
+      path: setsPath(namespace),
+      keep: summarizeSet,
+      maxPerNamespace: MAX_SETS,
+      onChange: onSet,
+      onExcess: onExcessSet,
+    }),
+    startInformer(options, {
+      path: secretsPath(namespace),
+      labelSelector: ACCOUNT_SET_LABEL,
+      keep: summarizeSecret,
+      maxPerNamespace: MAX_SECRETS,
+      onChange: onSecret,
+      onExcess: onExcessSecret,
+    }),
+  ])
+  const isReady = (): boolean => informers.every(({ isConnected }) => isConnected())
+
+  return {
+    sets: (): readonly AccountSet[] => [...sets.values()],
+    countRepairs: (set: AccountSet): number => entries.get(keyOf(set))?.repairLog?.total ?? 0,
+    findAdminPasswordTime: (set: AccountSet) => entries.get(keyOf(set))?.databaseCache.passwordTime(),
+    isReady,
+    async finish(): Promise<void> {
+      await queue.finishRunning()
+      await Promise.all([...entries.values()].map(({ databaseCache }) => databaseCache.close()))
+    },
+  }
+}
+
+/** The watched Secrets, by the key of their AccountSet. */
+function createSecretIndex() {
+  /** By NAMESPACE/CREDENTIAL. */
+  const all = new Map<string, AccountSecret>()
+  const bySet = new Map<string, Set<AccountSecret>>()
+
+  function remove(secret: AccountSecret): void {
+    const ofSet = bySet.get(setKeyOf(secret))
+    ofSet?.delete(secret)
+    if (ofSet?.size === 0) bySet.delete(setKeyOf(secret))
+  }
+
+  return {
+    of: (key: string): readonly AccountSecret[] => [...(bySet.get(key) ?? [])],
+    update(secret: AccountSecret, isDeleted: boolean): void {
+      // Its name does not end with .account.
+      if (!secret.set) return
+      const name = `${secret.namespace}/${secret.credential}`
+      const before = all.get(name)
+      if (before) remove(before)
+      all.delete(name)
+      if (isDeleted) return
+      all.set(name, secret)
+      bySet.set(setKeyOf(secret), (bySet.get(setKeyOf(secret)) ?? new Set()).add(secret))
+    },
+  }
+}

@@ -1,0 +1,128 @@
+/** Builds the request that one reconciliation makes to the database. */
+import { isFresh } from '../../../core/time-limit.ts'
+import type {
+  Observer,
+  PeopleFilter,
+  ReconcileOptions,
+  Repair,
+  UserDirectory,
+} from '../../../databases/database.ts'
+import type { AccountSet } from '../../../k8s/crds/account-set.ts'
+import { byCredential, isAwaited, isServed, ownerOf, toDesiredUsers } from './desired-state.ts'
+import type { Item } from './match.ts'
+import { type LastServer, managesSameServer, nextLastServer } from './neighbors.ts'
+import type { Observed, Watched } from './observe.ts'
+import { listRemovedTeams } from './removed-users.ts'
+import { findRevokingAccounts, type Revoking } from './renamed.ts'
+import type { RepairLog } from './repair-log.ts'
+import type { OperatorServices } from './services.ts'
+import { type ConvergeRequest, isCurrent } from './strays.ts'
+import { NO_TEAMS, type TeamWork } from './teams/teams.ts'
+
+/** What a process remembers about an AccountSet's server. */
+export interface ServerMemory {
+  /** The last thorough search whose result is in the status, and the usernames that were listed then. */
+  lastSearch?: { readonly at: number; readonly usernames: readonly string[] } | undefined
+  lastServer?: LastServer | undefined
+}
+
+export interface Work {
+  readonly outdated: Watched['outdated']
+  readonly findNeighbor: Watched['findNeighbor']
+  readonly items: readonly Item[]
+  readonly teamWork: TeamWork
+  readonly memory: ServerMemory
+  readonly repairLog: RepairLog
+  readonly onRepair: (repair: Repair) => void
+}
+
+export function prepareConvergeRequest(
+  services: OperatorServices,
+  { set, server }: Observed,
+  work: Work,
+): ConvergeRequest {
+  const { cluster } = services
+  const { items, teamWork, onRepair } = work
+  const served = items.filter(isServed)
+  const lastStatus = byCredential(set.status?.users)
+  const usernames = new Set(items.map(({ username }) => username))
+  const isListed = (username: string) => usernames.has(username) || teamWork.getUsernames().has(username)
+  const revoking = [...findRevokingAccounts(cluster, served, lastStatus), ...teamWork.revoking]
+
+  const isUrgent = teamWork.isAwaited || served.some((item) => isAwaited(item, lastStatus))
+  const isThorough = needsThoroughSearch(services, set, work, { isUrgent, isListed })
+  if ('problem' in server) return { isListed, revoking, isThorough, onRepair, converge: async () => server }
+
+  const options: ReconcileOptions = {
+    generation: set.metadata.generation,
+    stopWaiting: isUrgent ? AbortSignal.abort() : work.outdated,
+    // While there is a team, its scheduler searches for the members once per round. Minting must not read a thousand
+    // of them.
+    searchScope: teamWork === NO_TEAMS ? 'all' : 'accounts',
+    searchPeople: listPeopleToSearch(set, revoking),
+    countsOtherUsers: isThorough,
+    directory: createUserDirectory(set, work, isListed),
+    observer: createObserver(services, set, work),
+  }
+  const users = [...toDesiredUsers(cluster, set, served), ...teamWork.people]
+  const converge: ConvergeRequest['converge'] = (more) =>
+    server.database.converge(ownerOf(set), [...users, ...more], teamWork.teams, options)
+  return { isListed, revoking, isThorough, onRepair, converge }
+}
+
+/** A thorough search also counts the server's other users and checks the names of former users. That takes more queries. */
+function needsThoroughSearch(
+  { now, resyncMs }: OperatorServices,
+  { metadata, status }: AccountSet,
+  { memory: { lastSearch }, teamWork }: Work,
+  { isUrgent, isListed }: { readonly isUrgent: boolean; readonly isListed: UserDirectory['isListed'] },
+): boolean {
+  const hasNewSpec = status?.observedGeneration !== metadata.generation
+  const hasUnlockedStray = status?.strayUsers?.some(({ state }) => state !== undefined)
+  if (hasNewSpec || hasUnlockedStray) return true
+  // A new password or a revocation must not wait for the periodic search.
+  if (isUrgent) return false
+  if (!lastSearch || !isFresh(lastSearch.at, resyncMs / 2, now())) return true
+  // A team's members are locked in batches, and one search after the last batch is enough.
+  if (teamWork.people.some(({ isRemoved }) => isRemoved)) return false
+  // A user's warnings disappear with its entry. If it can still log in, it is a stray user from then on.
+  return lastSearch.usernames.some((username) => !isListed(username))
+}
+
+/** A removed team's members may have come back, and the user of a member who is being revoked may have been renamed. */
+function listPeopleToSearch(set: AccountSet, revoking: readonly Revoking[]): readonly PeopleFilter[] {
+  const removedTeams = listRemovedTeams(set).map((team) => ({ team }))
+  const revokingPeople = revoking.flatMap(({ identity }) => (identity ? { person: identity.person } : []))
+  return [...removedTeams, ...revokingPeople]
+}
+
+function createUserDirectory(
+  set: AccountSet,
+  { memory, findNeighbor }: Work,
+  isListed: UserDirectory['isListed'],
+): UserDirectory {
+  return {
+    removed: (set.status?.removed?.users ?? []).map(({ username }) => username),
+    isListed,
+    managesServer(owner) {
+      const neighbor = findNeighbor?.(owner) ?? 'missing'
+      return managesSameServer(set, memory.lastServer, owner, neighbor)
+    },
+  }
+}
+
+function createObserver(
+  { cluster, now }: OperatorServices,
+  set: AccountSet,
+  { memory, repairLog, onRepair }: Work,
+): Observer {
+  return {
+    baselines: repairLog.baselines,
+    trustsStatus: repairLog.trustsStatus,
+    isSpecCurrent: () => isCurrent(cluster, set).catch(() => true),
+    onRepair,
+    onServer(serverId) {
+      memory.lastServer = nextLastServer(memory.lastServer, serverId, now())
+    },
+  }
+}

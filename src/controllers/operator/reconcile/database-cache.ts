@@ -1,0 +1,154 @@
+/** Keeps one AccountSet's database open between reconciliations, and follows changes of its admin Secret. */
+import { isDeepStrictEqual } from 'node:util'
+import type { PublicCa } from '../../../core/client-tls.ts'
+import { isFresh } from '../../../core/time-limit.ts'
+import { readEndpoint, toAddress } from '../../../databases/admin-secret/endpoint.ts'
+import {
+  EndpointError,
+  findLegacyDatabaseName,
+  findLegacyUsername,
+} from '../../../databases/admin-secret/keys.ts'
+import { withLostRotationHint } from '../../../databases/admin-secret/lost-rotation.ts'
+import { type PasswordTime, readPasswordTime } from '../../../databases/admin-secret/rotation.ts'
+import type { AdminPasswords, Database, Endpoint, PasswordSource } from '../../../databases/database.ts'
+import type { AccountSet } from '../../../k8s/crds/account-set.ts'
+import { readClientCa } from '../kubernetes/client-ca.ts'
+import { describeTunnelEnd, type TunnelEnd } from '../kubernetes/tunnel.ts'
+import { type LegacyNames, resolveLegacyNames } from './legacy-names.ts'
+import type { OperatorServices } from './services.ts'
+import type { Problem } from './status.ts'
+
+export type DatabaseOrProblem =
+  | {
+      readonly database: Database
+      readonly address: string
+      readonly clientCa: PublicCa
+      readonly tunnelEnd: TunnelEnd
+    }
+  | {
+      readonly problem: Problem
+      readonly address?: undefined
+      readonly clientCa?: undefined
+      readonly tunnelEnd?: undefined
+    }
+
+interface Open {
+  readonly database: Database
+  readonly address: string
+  readonly clientCa: PublicCa
+  readonly tunnelEnd: TunnelEnd
+  /** Without its passwords, so that a new password alone keeps the connection and any grants in progress. */
+  readonly endpoint: Endpoint
+  /** What the admin Secret has held, also without the passwords. */
+  readonly given: { readonly endpoint: Endpoint; readonly legacy: LegacyNames }
+  /** The database reads this object at each login. */
+  readonly latest: { passwords: AdminPasswords }
+  readonly passwordTime: PasswordTime | undefined
+  /** The AccountSet that `endpoint` comes from, and when its Secrets were read. */
+  readonly set: Pick<AccountSet, 'metadata' | 'spec'>
+  readonly readAt: number
+}
+
+function splitPasswords({ password, otherPasswords, passwordHint, ...endpoint }: Endpoint) {
+  return { endpoint, passwords: { password, otherPasswords, passwordHint } }
+}
+
+/** Throws an `EndpointError` if they are not usable. */
+async function readSecrets(cluster: OperatorServices['cluster'], set: AccountSet) {
+  const { namespace } = set.metadata
+  async function readSecret(name: string, field: string) {
+    const secret = await cluster.getSecret({ namespace, name })
+    if (secret) return secret
+    throw new EndpointError(
+      `Secret "${name}" does not exist in namespace ${namespace}: create it, or correct spec.server.${field}`,
+    )
+  }
+  const spec = set.spec.server
+  const admin = await readSecret(spec.adminSecret, 'adminSecret')
+  const ca = spec.tls?.caSecret ? await readSecret(spec.tls.caSecret, 'tls.caSecret') : undefined
+  const legacy = { username: findLegacyUsername(spec, admin), database: findLegacyDatabaseName(spec, admin) }
+  const { endpoint, passwords } = splitPasswords(
+    withLostRotationHint(readEndpoint(set, admin, ca), set, admin),
+  )
+  return { admin, ca, given: { endpoint, legacy }, passwords }
+}
+
+export type DatabaseCache = ReturnType<typeof createDatabaseCache>
+
+export function createDatabaseCache({ cluster, openDatabase, now, resyncMs }: OperatorServices) {
+  let open: Open | undefined
+
+  /** Lets a rejected login find a rotated password at once, before the reconciliation reports a problem. */
+  function followPasswords(latest: Open['latest']): PasswordSource {
+    async function refresh(): Promise<void> {
+      const before = open
+      if (before?.latest !== latest) return
+      // The next reconciliation encounters the same problem and reports it.
+      const read = await readSecrets(cluster, before.set).catch(() => undefined)
+      // A password for another server or user must not be sent to this one.
+      if (read && isDeepStrictEqual(read.given, before.given)) latest.passwords = read.passwords
+    }
+    return { current: () => latest.passwords, refresh }
+  }
+
+  async function reopen(set: AccountSet): Promise<DatabaseOrProblem> {
+    const { metadata, spec } = set
+    const readAt = now()
+    const { admin, ca, given, passwords } = await readSecrets(cluster, set)
+    const resolved =
+      open && isDeepStrictEqual(given, open.given)
+        ? open
+        : await resolveLegacyNames(openDatabase, { ...given.endpoint, ...passwords }, given.legacy)
+    if ('problem' in resolved) {
+      await close()
+      return resolved
+    }
+    const { endpoint } = splitPasswords(resolved.endpoint)
+    const address = toAddress(set, endpoint)
+    const clientCa = await readClientCa(spec.server, ca ?? admin, (name) =>
+      cluster.getSecret({ namespace: metadata.namespace, name }),
+    )
+    if (!isDeepStrictEqual(endpoint, open?.endpoint)) await close()
+    const latest = open?.latest ?? { passwords }
+    latest.passwords = passwords
+    const hasLastingPassword = passwords.password !== undefined && spec.server.adminAuth !== 'token'
+    open = {
+      database:
+        open?.database ??
+        openDatabase({ ...endpoint, ...passwords, passwordSource: followPasswords(latest) }),
+      address,
+      clientCa,
+      tunnelEnd: describeTunnelEnd(set, endpoint),
+      endpoint,
+      given,
+      latest,
+      passwordTime: hasLastingPassword ? readPasswordTime(admin) : undefined,
+      set: { metadata, spec },
+      readAt,
+    }
+    return open
+  }
+
+  async function close(): Promise<void> {
+    const database = open?.database
+    open = undefined
+    // A broken connection may also fail to close.
+    await database?.close().catch(() => undefined)
+  }
+
+  /** Reads the Secrets only periodically, so that applying a password does not wait for them. */
+  async function reach(set: AccountSet, mustRead: boolean): Promise<DatabaseOrProblem> {
+    const isCurrent =
+      isFresh(open?.readAt, resyncMs, now()) && isDeepStrictEqual(open?.set.spec.server, set.spec.server)
+    if (open && isCurrent && !mustRead) return open
+    try {
+      return await reopen(set)
+    } catch (error) {
+      if (!(error instanceof EndpointError)) throw error
+      await close()
+      return { problem: { reason: 'AdminSecretUnusable', message: error.message } }
+    }
+  }
+
+  return { reach, close, passwordTime: () => open?.passwordTime }
+}

@@ -1,0 +1,37 @@
+/**
+ * Version 0.5.0 took a byte order mark in the admin Secret as part of a name. A database or an admin user with that
+ * name may exist and be in use, so the server decides which name holds.
+ */
+import type { Database, Endpoint, ServerProblem } from '../../../databases/database.ts'
+
+/** Each is set only if it differs from the name in the endpoint. */
+export interface LegacyNames {
+  readonly username: string | undefined
+  readonly database: string | undefined
+}
+
+type Resolved = { readonly endpoint: Endpoint } | { readonly problem: ServerProblem }
+
+/** Connects only if there is a legacy name. */
+export async function resolveLegacyNames(
+  openDatabase: (endpoint: Endpoint) => Database,
+  clean: Endpoint,
+  legacy: LegacyNames,
+): Promise<Resolved> {
+  if (legacy.username === undefined && legacy.database === undefined) return { endpoint: clean }
+
+  async function probe(endpoint: Endpoint): Promise<Resolved> {
+    const server = openDatabase(endpoint)
+    const answer = await server.hasDatabase(legacy.database ?? '').finally(server.close)
+    if (typeof answer !== 'boolean') return answer
+    if (!answer || legacy.database === undefined) return { endpoint }
+    const warning = `The name of the database in the admin Secret starts with an invisible byte order mark, and a database with that name exists. The operator keeps using it. To use ${JSON.stringify(clean.database)} instead, rename or move that database, and remove the mark from the Secret.`
+    return { endpoint: { ...endpoint, database: legacy.database, warning } }
+  }
+
+  const resolved = await probe(clean)
+  const isRejected = 'problem' in resolved && resolved.problem.reason === 'LoginRefused'
+  if (!isRejected || legacy.username === undefined) return resolved
+  const withLegacyUser = await probe({ ...clean, username: legacy.username })
+  return 'problem' in withLegacyUser ? resolved : withLegacyUser
+}

@@ -1,0 +1,147 @@
+/** Matches an AccountSet's accounts with its Secrets. The result has one item for each Credential. */
+import { SECRET_SUFFIX } from '../../../credentials/naming.ts'
+import {
+  type AccountSet,
+  type AccountSpec,
+  DUAL_PASSWORD,
+  listCredentials,
+  type UserStatus,
+} from '../../../k8s/crds/account-set.ts'
+import {
+  type AccountSecret,
+  type Declaration,
+  declare,
+  type ForClients,
+  fitsDeclaration,
+} from '../kubernetes/account-secret.ts'
+
+interface Names {
+  readonly credential: string
+  readonly username: string
+}
+
+/** A user that the AccountSet lists. */
+export interface Listed extends Names {
+  readonly is: 'listed'
+  readonly account: AccountSpec
+  readonly declaration: Declaration
+  /** Undefined until the operator has created it. */
+  readonly secret: AccountSecret | undefined
+}
+
+/** A Secret whose account has been removed from the spec. */
+export interface Removed extends Names {
+  readonly is: 'removed'
+  readonly secret: AccountSecret
+}
+
+/** A user that is not passed to the database. */
+export interface Rejected extends Names {
+  readonly is: 'rejected'
+  readonly secret: AccountSecret | undefined
+  readonly state: Exclude<UserStatus['state'], 'Applied'>
+  readonly message: string
+}
+
+export type Item = Listed | Removed | Rejected
+
+export const toRejected = (
+  { credential, username, secret }: Item,
+  state: Rejected['state'],
+  message: string,
+): Rejected => ({
+  is: 'rejected',
+  credential,
+  username,
+  secret,
+  state,
+  message,
+})
+
+export interface MatchInput {
+  readonly set: AccountSet
+  readonly secrets: readonly AccountSecret[]
+  readonly forClients: ForClients
+  /** Why the server would reject or truncate this name. The text follows the name. */
+  readonly findUsernameProblem: (username: string) => string | undefined
+}
+
+export function match({ set, secrets, forClients, findUsernameProblem }: MatchInput): readonly Item[] {
+  const unmatched = new Map(secrets.map((secret) => [secret.credential, secret]))
+  const items = new Map<string, Item>()
+  for (const { account, credential, username } of listUsers(set)) {
+    const secret = unmatched.get(credential)
+    // The account came back with another username. The earlier user must be locked before its Secret can be deleted.
+    const isForEarlierUser = secret?.username !== undefined && secret.username !== username
+    if (isForEarlierUser) continue
+    unmatched.delete(credential)
+    const declaration = declare(set, account, username, forClients)
+    const listed: Listed = { is: 'listed', credential, username, account, declaration, secret }
+    const problem = secret ? undefined : findUsernameProblem(username)
+    const rejection = problem && `the username ${JSON.stringify(username)} ${problem}: choose another`
+    items.set(credential, rejection ? toRejected(listed, 'Failed', rejection) : listed)
+  }
+  for (const credential of [...unmatched.keys()].sort()) {
+    const secret = unmatched.get(credential)
+    if (secret) items.set(credential, toRemoved(secret))
+  }
+  return rejectDuplicates([...items.values()])
+}
+
+function listUsers({ metadata, spec }: AccountSet) {
+  return (spec.accounts ?? []).flatMap((account) =>
+    listCredentials(metadata.name, account).map((names) => ({ account, ...names })),
+  )
+}
+
+function toRemoved(secret: AccountSecret): Item {
+  const { credential, username = '' } = secret
+  const removed: Removed = { is: 'removed', credential, username, secret }
+  if (username) return removed
+  const message = `Secret "${credential}${SECRET_SUFFIX}" has no key username, so its user cannot be locked: restore the key, or delete the Secret`
+  return toRejected(removed, 'Failed', message)
+}
+
+/** Whether it belongs to an entry with `dualPassword`, or did until that entry was removed. */
+export const hasDualPassword = (item: Item): boolean =>
+  item.is === 'listed'
+    ? item.account.dualPassword === true
+    : item.secret?.annotations[DUAL_PASSWORD] === 'true'
+
+/** Removed accounts can share a user with `dualPassword`. Two entries in the spec cannot. */
+function canShare(items: readonly Item[]): boolean {
+  const entries = new Set(items.flatMap((item) => (item.is === 'listed' ? item.account : [])))
+  return items.some(hasDualPassword) && entries.size <= 1
+}
+
+/** Two Secrets for one user would overwrite each other's password. A Credential that has its Secret keeps the user. */
+function rejectDuplicates(items: readonly Item[]): readonly Item[] {
+  const served = items.filter(({ is }) => is !== 'rejected')
+  const secretsFirst = [...served.filter(({ secret }) => secret), ...served.filter(({ secret }) => !secret)]
+  const byUser = Map.groupBy(secretsFirst, ({ username }) => username)
+
+  return items.map((item) => {
+    const rivals = byUser.get(item.username) ?? []
+    const [holder] = rivals
+    if (item.is === 'rejected' || !holder || holder === item || canShare(rivals)) return item
+    const isSameEntry = item.is === 'listed' && holder.is === 'listed' && item.account === holder.account
+    if (isSameEntry) return item
+    const taken = `user ${JSON.stringify(item.username)} belongs to Credential "${holder.credential}"`
+    if (item.is === 'removed')
+      return toRejected(item, 'Failed', `${taken}: delete Secret "${item.credential}${SECRET_SUFFIX}"`)
+    return holder.is === 'removed'
+      ? toRejected(
+          item,
+          'Pending',
+          `${taken}, which has left the list: this account starts when that one is revoked`,
+        )
+      : toRejected(item, 'Failed', `${taken}: choose another name`)
+  })
+}
+
+const needsWrite = ({ secret, declaration }: Listed): boolean =>
+  !secret || !fitsDeclaration(secret, declaration)
+
+/** Whether every Secret is as the AccountSet wants it. */
+export const isSettled = (items: readonly Item[]): boolean =>
+  items.every((item) => item.is === 'listed' && !needsWrite(item))

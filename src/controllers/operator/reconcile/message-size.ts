@@ -1,0 +1,41 @@
+/** Keeps messages within the limits of an Event and of an object in Kubernetes. */
+import { cutBytes, utf8 } from '../../../core/text.ts'
+
+/** Half a script must not look like something to run, so a long message ends before its first statement. */
+export function fitMessage(message: string, maxBytes: number, ending: string): string {
+  if (utf8(message).length <= maxBytes) return message
+  const [beforeSql = ''] = message.split(/(?<=: )(?=SET search_path |DO \$|GRANT |REVOKE |ALTER )/)
+  return `${cutBytes(beforeSql, maxBytes - utf8(ending).length)}${ending}`
+}
+
+/** etcd stores at most 1.5 MiB for each object. A status that cannot be written would block all new passwords. */
+const MAX_WARNING_CHARACTERS = 200_000
+const SHORTENED_BYTES = 200
+
+interface Row {
+  readonly credential: string
+  readonly warnings?: readonly string[]
+}
+
+/**
+ * All users of an access level share its warnings. If the rows get too large, only the first has each warning in
+ * full.
+ */
+export function shortenRepeatedWarnings<T extends Row>(rows: readonly T[]): readonly T[] {
+  const all = rows.flatMap(({ warnings = [] }) => warnings)
+  if (all.reduce((sum, warning) => sum + warning.length, 0) <= MAX_WARNING_CHARACTERS) return rows
+
+  const firstRows = new Map<string, string>()
+  function shorten(warning: string, credential: string): string {
+    const first = firstRows.get(warning) ?? credential
+    firstRows.set(warning, first)
+    return first === credential
+      ? warning
+      : fitMessage(warning, SHORTENED_BYTES, `… See the warnings of ${first}.`)
+  }
+  return rows.map((row) =>
+    row.warnings
+      ? { ...row, warnings: row.warnings.map((warning) => shorten(warning, row.credential)) }
+      : row,
+  )
+}

@@ -1,0 +1,120 @@
+/**
+ * Decides when the accounts and teams get a new address, and what the status reports until then. `Applied` must
+ * always mean that the password works at the address in the same Secret, because a Login delivers the two together.
+ */
+
+import type { Converged } from '../../../databases/database.ts'
+import type { UserStatus } from '../../../k8s/crds/account-set.ts'
+import { CallError } from '../../runtime/call-error.ts'
+import { addressIn, type Declared, isMoving, publishAddress } from '../kubernetes/address.ts'
+import type { Cluster } from '../kubernetes/cluster.ts'
+import { findOverlapping, type Served, type StatusByCredential } from './desired-state.ts'
+import type { Listed } from './match.ts'
+import type { Answer, KeptAddress } from './status.ts'
+
+type Account = Served & Listed
+
+export const findMovingAccounts = (served: readonly Served[]): readonly Account[] =>
+  served.filter((item): item is Account => item.is === 'listed' && isMoving(item))
+
+const ADVICE =
+  'If that is a mistake, correct spec.server or the admin Secret. Clients move as soon as the operator finds the database, even if it is empty.'
+
+/** Why the new address does not lead to a database, if it does not. */
+export function findMissingDatabase(
+  { secret, declaration }: Declared,
+  { databaseState, lacksDatabase }: Converged,
+): string | undefined {
+  const database = addressIn(declaration)?.database
+  const subject = `The database ${JSON.stringify(database)}`
+  if (databaseState === 'missing')
+    return lacksDatabase ?? `${subject} does not exist on the server. ${ADVICE}`
+  // An admin user that grants nothing on the database may never have seen it. Only a new name is then in doubt.
+  if (databaseState === 'hidden' && database !== addressIn(secret)?.database)
+    return `${subject} does not exist, or the admin user has no privileges on it. ${ADVICE}`
+  return undefined
+}
+
+function changesServer({ secret, declaration }: Declared): boolean {
+  const [from, to] = [addressIn(secret), addressIn(declaration)]
+  return from?.host !== to?.host || from?.port !== to?.port
+}
+
+/** Clients stay away from a new server that lacks the database. What the operator has applied there does not count. */
+export function rejectWrongServer(answer: Answer, moving: readonly Declared[]): Answer {
+  const leaving = moving.find(changesServer)
+  const message = leaving && 'results' in answer && findMissingDatabase(leaving, answer)
+  return message ? { problem: { reason: 'NotPrepared', message } } : answer
+}
+
+/** Publishes each new address that works. Returns the statuses afterwards, and the accounts that keep their address. */
+export async function moveAccounts(
+  cluster: Cluster,
+  served: readonly Served[],
+  before: StatusByCredential,
+  answer: Answer,
+): Promise<{ readonly statuses: StatusByCredential; readonly waiting: readonly Declared[] }> {
+  const waiting = new Set(findMovingAccounts(served))
+  if ('problem' in answer || waiting.size === 0) return { statuses: before, waiting: [...waiting] }
+
+  const statuses = new Map(before)
+  const rotating = findOverlapping(served, before)
+  for (const account of waiting) {
+    const { credential, secret } = account
+    const status = before.get(credential)
+    if (status === undefined) continue
+    const message = findMissingDatabase(account, answer)
+    const isLive = secret.password.is === 'live'
+    if (message === undefined) {
+      if (isLive && status.state !== 'Applied') continue
+      const published = await tryPublish(cluster, account, status)
+      statuses.set(credential, published.status)
+      if (published.hasMoved) waiting.delete(account)
+    } else if (isLive) {
+      statuses.set(credential, statusWithoutDatabase(status, answer, message, rotating.includes(account)))
+    }
+  }
+  return { statuses, waiting: [...waiting] }
+}
+
+async function tryPublish(cluster: Cluster, { secret, declaration }: Account, status: UserStatus) {
+  try {
+    const { version } = await publishAddress(cluster, secret, declaration)
+    return { hasMoved: true, status: { ...status, secretVersion: version } }
+  } catch (error) {
+    if (!(error instanceof CallError)) throw error
+    // A revocation is reported even if the Secret cannot be updated.
+    const isRevoked = secret.password.is === 'revoked' && status.secretVersion === secret.version
+    const pending: UserStatus = { ...status, state: 'Pending', message: error.message }
+    return { hasMoved: false, status: isRevoked ? status : pending }
+  }
+}
+
+/**
+ * The server is the same, which means that a new password works at the old address. A rotation between two users still
+ * waits, because the idle user's privileges may be outdated. After a leak or with one user, waiting would be an outage.
+ */
+function statusWithoutDatabase(
+  status: UserStatus,
+  { usersAwaitingDatabase = [] }: Converged,
+  message: string,
+  isRotating: boolean,
+): UserStatus {
+  const hasPassword = status.state === 'Applied' || usersAwaitingDatabase.includes(status.username)
+  if (!hasPassword) return status
+  const { message: _message, ...rest } = status
+  return isRotating ? { ...rest, state: 'Pending', message } : { ...rest, state: 'Applied' }
+}
+
+export function describeKeptAddress(
+  [first, ...others]: readonly Declared[],
+  answer: Answer,
+): KeptAddress | undefined {
+  if (first === undefined) return undefined
+  const subject = `${first.secret?.credential} ${others.length > 0 ? `and ${others.length} more keep` : 'keeps'}`
+  const missing = 'results' in answer ? findMissingDatabase(first, answer) : undefined
+  return {
+    notice: `${subject} the address ${addressIn(first.secret)?.rest} until the new settings work.`,
+    cause: missing ?? 'The operator could not update the Secret, and will try again.',
+  }
+}

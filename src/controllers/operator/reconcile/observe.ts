@@ -1,0 +1,67 @@
+/** The start of a reconciliation: finds the AccountSet, its Secrets and its database. */
+import type { AccountSet } from '../../../k8s/crds/account-set.ts'
+import type { AccountSecret } from '../kubernetes/account-secret.ts'
+import type { DatabaseCache } from './database-cache.ts'
+import { type Item, isSettled, match } from './match.ts'
+import type { FindNeighbor } from './neighbors.ts'
+import type { OperatorServices } from './services.ts'
+import { areTeamsSettled, hasTeams, type ObservedTeams } from './teams/teams.ts'
+
+/** What the watches have seen. It may be out of date. */
+export interface Watched {
+  readonly set: AccountSet
+  /** Undefined while the watches do not work. */
+  readonly secrets: readonly AccountSecret[] | undefined
+  /** Some of its people's Secrets are missing there, because their namespace has too many. */
+  readonly lacksPeople?: boolean
+  /** Fires when the watches have seen something newer, so that another reconciliation is waiting. */
+  readonly outdated?: AbortSignal
+  /** Without it, there is no other AccountSet. */
+  readonly findNeighbor?: FindNeighbor
+}
+
+export interface Observed extends ObservedTeams {
+  readonly items: readonly Item[]
+}
+
+/**
+ * The watches are enough to apply or revoke a password, because the Secret is read again before each write. They are
+ * not enough to write a Secret or to remove an account: another operator may have seen a newer AccountSet.
+ */
+export async function observe(
+  services: OperatorServices,
+  watched: Watched,
+  databaseCache: DatabaseCache,
+  isRetry: boolean,
+): Promise<Observed | undefined> {
+  const watchedAccounts = watched.secrets?.filter(({ team }) => team === undefined)
+  const teamSecrets = await findTeamSecrets(services, watched)
+  async function observeWith(set: AccountSet, secrets: readonly AccountSecret[]): Promise<Observed> {
+    const server = await databaseCache.reach(set, isRetry)
+    const findUsernameProblem = (name: string) => services.findUsernameProblem(set.spec.server.engine, name)
+    return {
+      set,
+      server,
+      teamSecrets,
+      items: match({ set, secrets, forClients: server, findUsernameProblem }),
+    }
+  }
+
+  if (watchedAccounts && !isRetry) {
+    const observed = await observeWith(watched.set, watchedAccounts)
+    if (isSettled(observed.items) && areTeamsSettled(observed)) return observed
+  }
+  // The Secrets come first. Otherwise the Secret of an account that was added in between would look removed.
+  // A list scans every Secret in the namespace. A new AccountSet needs none, because each write reads its Secret first.
+  const isNew = watched.secrets?.length === 0 && watched.set.status?.users === undefined && !isRetry
+  const secrets = isNew ? [] : await services.cluster.listSecrets(watched.set.metadata)
+  const set = await services.cluster.getSet(watched.set.metadata)
+  return set && observeWith(set, secrets)
+}
+
+/** Listing them all would slow down minting. The watch is used where possible, and each write reads its Secret first. */
+async function findTeamSecrets({ cluster }: OperatorServices, { set, secrets, lacksPeople }: Watched) {
+  const mustList = lacksPeople || (secrets === undefined && hasTeams(set))
+  if (mustList) return cluster.listTeamSecrets(set.metadata)
+  return secrets?.filter(({ team }) => team !== undefined) ?? []
+}

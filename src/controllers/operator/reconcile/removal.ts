@@ -1,0 +1,92 @@
+/** Finishes the removal of an account from the spec: once its user is locked, its Secret is deleted. */
+
+import { SECRET_SUFFIX } from '../../../credentials/naming.ts'
+import type { UserResult } from '../../../databases/database.ts'
+import type { AccountSet, UserStatus } from '../../../k8s/crds/account-set.ts'
+import { CallError } from '../../runtime/call-error.ts'
+import { tidy } from '../../runtime/report.ts'
+import { loginOf } from '../kubernetes/account-secret.ts'
+import type { Cluster } from '../kubernetes/cluster.ts'
+import { byCredential, isInUse, removalIdOf, type Served, type StatusByCredential } from './desired-state.ts'
+import type { Item } from './match.ts'
+import { addRemovedUsers } from './removed-users.ts'
+import { announce, report } from './report.ts'
+import type { OperatorServices } from './services.ts'
+
+/**
+ * Stores the users that are about to lose their Secret in the status. That comes first, because afterwards nothing else
+ * in Kubernetes knows them. Returns the AccountSet as it is then.
+ */
+export async function rememberLocked(
+  services: OperatorServices,
+  set: AccountSet,
+  served: readonly Served[],
+  statuses: StatusByCredential,
+  results: readonly UserResult[],
+): Promise<AccountSet> {
+  const lastStatus = byCredential(set.status?.users)
+  const isGoing = ({ is, credential, secret }: Served) =>
+    is === 'removed' && !isInUse(secret, lastStatus) && statuses.get(credential)?.state === 'Applied'
+  const staying = new Set(served.filter((item) => !isGoing(item)).map(({ username }) => username))
+  const locked = served
+    .filter((item) => !staying.has(item.username) && !wasNeverManaged(item, results))
+    .map(({ username, secret }) => ({ username, revokeId: removalIdOf(secret) }))
+  if (locked.length === 0) return set
+  const removed = addRemovedUsers(set.status?.removed, locked)
+  return report(services, set, { observedGeneration: -1, ...set.status, ...(removed && { removed }) })
+}
+
+/** The entry named somebody else's user by mistake, so it is no incident that this user can log in. */
+const wasNeverManaged = ({ username, secret }: Served, results: readonly UserResult[]): boolean =>
+  secret.password.is === 'notIssued' &&
+  results.some((result) => result.username === username && result.isLeftAlone)
+
+/** Returns the status of a removed account, or undefined if its Secret is gone now. */
+export async function finishRemoval(
+  services: OperatorServices,
+  set: AccountSet,
+  item: Served,
+  user: UserStatus,
+): Promise<UserStatus | undefined> {
+  if (isInUse(item.secret, byCredential(set.status?.users))) {
+    // Released operators write the same text. If it differed, two versions would keep overwriting the status.
+    const warning = `the account has left the list, but Login "${loginOf(item.secret)}" may still use its password: it stays until the Login or kubectl revoke ends that password`
+    return { ...user, warnings: [warning, ...(user.warnings ?? [])] }
+  }
+  if (user.state !== 'Applied') return user
+  const remaining = await deleteSecret(services.cluster, item, user)
+  if (remaining) return remaining
+  const state = user.afterRevoke
+    ? 'The user keeps its other password.'
+    : 'The user is locked, and has no session.'
+  const outcome = user.warnings?.join(' ') ?? state
+  const note = tidy(`${item.credential} has left the list, and its Secret is deleted. ${outcome}`)
+  await announce(services, set, { reason: 'AccountRemoved', note, isWarning: false })
+  return undefined
+}
+
+/**
+ * Deletes the Secret of a removed account whose user the database has locked. Returns undefined when it is gone, and
+ * otherwise the user's status. That is never `Applied`, because the Secret may hold a password that no longer works.
+ */
+async function deleteSecret(
+  cluster: Cluster,
+  { secret, credential }: Item,
+  locked: UserStatus,
+): Promise<UserStatus | undefined> {
+  const pending = (why: string): UserStatus => ({
+    ...locked,
+    state: 'Pending',
+    message: `the account has left the list, and the database needs no further change, but ${why}`,
+  })
+  const name = `Secret "${credential}${SECRET_SUFFIX}"`
+  if (!secret || secret.version !== locked.secretVersion) return pending(`${name} has just changed`)
+  if (secret.isDeleted) return pending(`a finalizer keeps ${name}`)
+  try {
+    await cluster.deleteSecret(secret)
+    return undefined
+  } catch (error) {
+    if (!(error instanceof CallError)) throw error
+    return pending(`the operator ${error.message}`)
+  }
+}

@@ -1,0 +1,75 @@
+/**
+ * `status.removed`: the users that the AccountSet has removed, recorded so that it can lock them again after a database
+ * restore.
+ */
+
+import type { OpenUser } from '../../../databases/database.ts'
+import type { AccountSet, Removals, TeamStatus } from '../../../k8s/crds/account-set.ts'
+import type { Item } from './match.ts'
+
+/**
+ * The mint service reads the status for each password, so it must stay small. A user that has been forgotten still gets
+ * a warning.
+ */
+const MAX_REMEMBERED = 200
+
+export type RemovedUser = NonNullable<Removals['users']>[number]
+
+/** An operator has seen this removal, and has then given the user a password. So another cluster has an entry for it. */
+export const isMintedSinceRemoval = ({ revokeId }: RemovedUser, user: OpenUser): boolean =>
+  user.revokeId === revokeId && user.passwordId !== undefined
+
+/** The same for a team member. Only a version that records the time of a removal also records that of a password. */
+export function isMintedSinceTeamLeft({ teamTimes }: Removals, user: OpenUser): boolean {
+  const { identity, passwordId, passwordSetAt } = user
+  const { removedAt = '' } = teamTimes?.find(({ name }) => name === identity?.team) ?? {}
+  const removedAtMs = removedAt === '' ? 0 : Date.parse(removedAt)
+  return passwordId !== undefined && passwordSetAt !== undefined && passwordSetAt > removedAtMs
+}
+
+/** The teams whose removal is finished, unless they have come back. */
+export const listRemovedTeams = ({ spec, status }: AccountSet): readonly string[] =>
+  (status?.removed?.teams ?? []).filter((team) => !spec.teams?.some(({ name }) => name === team))
+
+function toRemovals({ users = [], teams = [], teamTimes = [] }: Removals): Removals | undefined {
+  if (users.length === 0 && teams.length === 0) return undefined
+  const lastTeams = teams.slice(-MAX_REMEMBERED)
+  const times = teamTimes.filter(({ name }) => lastTeams.includes(name))
+  return {
+    ...(users.length > 0 && { users: users.slice(-MAX_REMEMBERED) }),
+    ...(teams.length > 0 && { teams: lastTeams }),
+    ...(times.length > 0 && { teamTimes: times }),
+  }
+}
+
+export function addRemovedUsers(before: Removals | undefined, added: readonly RemovedUser[]) {
+  const byName = new Map([...(before?.users ?? []), ...added].map((user) => [user.username, user]))
+  return toRemovals({ ...before, users: [...byName.values()] })
+}
+
+interface Found {
+  readonly items: readonly Item[]
+  /** The rows of the next status. */
+  readonly teams: readonly TeamStatus[]
+  readonly openUsers: readonly OpenUser[]
+}
+
+/** Adds each team whose row has gone, and forgets what is in use again. */
+export function nextRemovals({ status }: AccountSet, { items, teams, openUsers }: Found, now: number) {
+  const isInUse = (removal: RemovedUser) =>
+    items.some(({ is, username }) => is === 'listed' && username === removal.username) ||
+    openUsers.some((user) => user.username === removal.username && isMintedSinceRemoval(removal, user))
+  const users = (status?.removed?.users ?? []).filter((removal) => !isInUse(removal))
+
+  const earlierTeams = new Set([
+    ...(status?.removed?.teams ?? []),
+    ...(status?.teams ?? []).map(({ name }) => name),
+  ])
+  for (const { name } of teams) earlierTeams.delete(name)
+  const justRemoved = [...earlierTeams].filter((name) => !status?.removed?.teams?.includes(name))
+  const teamTimes = [
+    ...(status?.removed?.teamTimes ?? []),
+    ...justRemoved.map((name) => ({ name, removedAt: new Date(now).toISOString() })),
+  ]
+  return toRemovals({ users, teams: [...earlierTeams], teamTimes })
+}

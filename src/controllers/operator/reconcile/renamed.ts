@@ -1,0 +1,91 @@
+/** A renamed user keeps its password and its ownership marker. Revocation must lock it under its new name too. */
+import { SECRET_SUFFIX } from '../../../credentials/naming.ts'
+import { readRecord } from '../../../credentials/secret/record.ts'
+import { type Identity, indexByUser, type OpenUser, type UserResult } from '../../../databases/database.ts'
+import type { Cluster } from '../kubernetes/cluster.ts'
+import { isInUse, type Served, type StatusByCredential } from './desired-state.ts'
+
+/** An account or a team member whose revocation is not applied yet. */
+export interface Revoking {
+  readonly username: string
+  readonly identity?: Identity
+  /** Whether this user has one of its revoked passwords. */
+  readonly hasHeld: (user: OpenUser) => Promise<boolean>
+}
+
+/** Earlier revocations do not count, so that an upgrade locks nobody. Their renamed users get a warning. */
+export function findRevokingAccounts(
+  cluster: Cluster,
+  served: readonly Served[],
+  lastStatus: StatusByCredential,
+): readonly Revoking[] {
+  return served.flatMap(({ is, credential, username, secret }) => {
+    const { password } = secret
+    const before = lastStatus.get(credential)
+    const isLeaving = is === 'removed' && !isInUse(secret, lastStatus)
+    const hasRevoke =
+      password.is === 'revoked' || (password.is === 'live' && password.lastRevokeId !== undefined)
+    const isApplied = before?.state === 'Applied' && before.secretVersion === secret.version
+    if (!isLeaving && (isApplied || !hasRevoke)) return []
+
+    // Renamed users are rare, so the operator does not keep each Secret's history in memory.
+    async function readRevokedIds(): Promise<readonly (string | undefined)[]> {
+      const stored = await cluster.getSecret({
+        namespace: secret.namespace,
+        name: `${credential}${SECRET_SUFFIX}`,
+      })
+      const history = readRecord(stored?.metadata.annotations)?.history ?? []
+      const lastRevoke = history.findIndex(({ operation }) => operation === 'Revoke')
+      const revoked = isLeaving
+        ? history
+        : history.filter((_, index) => lastRevoke >= 0 && index > lastRevoke)
+      return [
+        ...revoked.map(({ wrote }) => wrote?.id),
+        isLeaving && password.is === 'live' ? password.id : undefined,
+      ]
+    }
+    let ids: ReturnType<typeof readRevokedIds> | undefined
+    async function hasHeld({ passwordId, passwordIds = [] }: OpenUser): Promise<boolean> {
+      const held = passwordId === undefined ? passwordIds : [passwordId]
+      if (held.length === 0) return false
+      ids ??= readRevokedIds()
+      return (await ids).some((id) => id !== undefined && held.includes(id))
+    }
+    return { username, hasHeld }
+  })
+}
+
+export const toRevokingPerson = (username: string, identity: Identity): Revoking => ({
+  username,
+  identity,
+  hasHeld: async (user) => user.identity?.team === identity.team && user.identity.person === identity.person,
+})
+
+export async function findOriginal(
+  revoking: readonly Revoking[],
+  user: OpenUser,
+): Promise<Revoking | undefined> {
+  for (const original of revoking) if (await original.hasHeld(user)) return original
+  return undefined
+}
+
+/** A renamed user that is not locked yet. */
+export interface Unfinished extends Pick<UserResult, 'state' | 'message'> {
+  readonly original: Revoking
+  readonly newName: string
+}
+
+/** A revocation is not applied while its password works under another name. */
+export function withRenamedUsers(
+  results: readonly UserResult[],
+  unfinished: readonly Unfinished[],
+): readonly UserResult[] {
+  if (unfinished.length === 0) return results
+  const findUnfinished = indexByUser(unfinished.map((each) => ({ ...each, ...each.original })))
+  return results.map((result) => {
+    const renamed = findUnfinished(result)
+    if (renamed === undefined || result.state !== 'Applied') return result
+    const message = `The user was renamed to ${JSON.stringify(renamed.newName)}. ${renamed.message}`
+    return { ...result, state: renamed.state, message }
+  })
+}

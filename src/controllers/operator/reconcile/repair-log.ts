@@ -1,0 +1,92 @@
+/** Tracks the repairs for an AccountSet and detects when the same user needs repeated repairs. */
+import { isDeepStrictEqual } from 'node:util'
+import { parseTimestamp, toTimestamp } from '../../../core/text.ts'
+import type { Baseline, Repair } from '../../../databases/database.ts'
+import type { AccountSet, RepairedUser } from '../../../k8s/crds/account-set.ts'
+
+/** Repairs of one user that are closer together than this belong to one series. */
+const SERIES_MS = 30 * 60_000
+/** A restore repairs many users, but each of them only once. */
+const REPEATED = 3
+const MAX_LISTED = 20
+
+/** What a process remembers about the repairs of one AccountSet. */
+export interface RepairLog {
+  readonly uid: string
+  readonly server: AccountSet['spec']['server']
+  readonly trustsStatus: boolean
+  readonly baselines: Map<string, Baseline>
+  /** By username. The status has room for only some of them. */
+  readonly recent: Map<string, RepairedUser>
+  /** For the metric. */
+  total: number
+}
+
+/** A changed `spec.server` may lead to a server that has never had the users. */
+export function openRepairLog(before: RepairLog | undefined, { metadata, spec }: AccountSet): RepairLog {
+  const { uid } = metadata
+  const { server } = spec
+  if (before?.uid !== uid)
+    return { uid, server, trustsStatus: true, baselines: new Map(), recent: new Map(), total: 0 }
+  if (before.server === server || isDeepStrictEqual(before.server, server)) return before
+  return { ...before, server, trustsStatus: false, baselines: new Map() }
+}
+
+/** `repairs` are those of one reconciliation, which extends each user's series by one. */
+export function recordRepairs(
+  set: AccountSet,
+  log: RepairLog,
+  repairs: readonly Repair[],
+  now: number,
+): void {
+  log.total += repairs.length
+  for (const [username, [first]] of Map.groupBy(repairs, (repair) => repair.username))
+    if (first) log.recent.set(username, continueSeries(set, log, first, now))
+}
+
+const isRecent = ({ repairedAt }: RepairedUser, now: number): boolean =>
+  now - (parseTimestamp(repairedAt) ?? 0) < SERIES_MS
+
+/** The status has the repairs of an earlier process, or of another replica. */
+function continueSeries(
+  { status }: AccountSet,
+  log: RepairLog,
+  { username, change }: Repair,
+  now: number,
+): RepairedUser {
+  const earlier = [log.recent.get(username), status?.repairs?.find((each) => each.username === username)]
+  const counts = earlier.map((each) => (each && isRecent(each, now) ? each.count : 0))
+  return { username, change, count: Math.max(...counts) + 1, repairedAt: toTimestamp(now) }
+}
+
+/** The rows of `status.repairs`. Old ones stay until the next repair, so that an idle operator writes nothing. */
+export function listRepairs({ status }: AccountSet, log: RepairLog, now: number): readonly RepairedUser[] {
+  for (const [username, each] of log.recent) if (!isRecent(each, now)) log.recent.delete(username)
+  if (log.recent.size === 0) return status?.repairs ?? []
+
+  const all = [...log.recent.values(), ...(status?.repairs ?? [])].filter((each) => isRecent(each, now))
+  const sorted = all.toSorted(
+    (a, b) =>
+      b.count - a.count || b.repairedAt.localeCompare(a.repairedAt) || a.username.localeCompare(b.username),
+  )
+  const rows = [...Map.groupBy(sorted, ({ username }) => username).values()].flatMap((each) =>
+    each.slice(0, 1),
+  )
+  const hasNews = rows
+    .slice(0, MAX_LISTED)
+    .some((row) => !status?.repairs?.some((old) => isDeepStrictEqual(old, row)))
+  return hasNews ? rows.slice(0, MAX_LISTED) : (status?.repairs ?? [])
+}
+
+/** The message of the condition RepeatedRepairs, while it holds. */
+export function describeRepeatedRepairs(repairs: readonly RepairedUser[], now: number): string | undefined {
+  const [first, ...others] = repairs.filter((each) => each.count >= REPEATED && isRecent(each, now))
+  if (first === undefined) return undefined
+  const more = others.length > 0 ? ` (and ${others.length} more in status.repairs)` : ''
+  const problem = `The operator keeps repairing the user ${JSON.stringify(first.username)}${more}, so a revoked password may work between repairs.`
+  const cause =
+    "The likely cause is a second writer, such as a second cluster with a copy of this AccountSet, or a chart's init job."
+  const clusters =
+    'Each cluster needs its own spec.server.clusterName and usernames: see docs/blue-green.md#recovering-from-a-conflict.'
+  return `${problem} ${cause} ${clusters} For any other writer, find and stop it. See docs/guarantees.md#repairs.`
+}

@@ -1,0 +1,91 @@
+/** The end of a reconciliation: the status, Events and log lines. */
+import { isDeepStrictEqual } from 'node:util'
+import {
+  ACCOUNT_SET_API_VERSION,
+  type AccountSet,
+  type AccountSetStatus,
+} from '../../../k8s/crds/account-set.ts'
+import { type EventContent, sendEvent } from '../../runtime/report.ts'
+import { fitMessage } from './message-size.ts'
+import type { OperatorServices } from './services.ts'
+import { type Row, readyCondition, repeatedRepairsCondition, rowsOf } from './status.ts'
+
+/** One mistake can fail every user of an AccountSet. The status lists them all. */
+export const MAX_EVENTS = 10
+
+/** Writes the status, if it has changed. Returns the AccountSet as it is then. */
+export async function report(
+  services: OperatorServices,
+  set: AccountSet,
+  status: AccountSetStatus,
+): Promise<AccountSet> {
+  if (isDeepStrictEqual(JSON.parse(JSON.stringify(status)), set.status)) return set
+  const written = await services.cluster.setStatus(set, status)
+  const allNews = [...findSecondWriter(set.status, status), ...findNews(set.status, status)]
+  for (const news of allNews.slice(0, MAX_EVENTS)) await announce(services, set, news)
+  return written
+}
+
+function findSecondWriter(
+  before: AccountSetStatus | undefined,
+  status: AccountSetStatus,
+): readonly EventContent[] {
+  const condition = repeatedRepairsCondition(status)
+  if (condition === undefined || repeatedRepairsCondition(before) !== undefined) return []
+  return [{ reason: 'RepeatedRepairs', note: condition.message, isWarning: true }]
+}
+
+/** A reason, a failure or a warning gets an Event when it appears. */
+function findNews(before: AccountSetStatus | undefined, status: AccountSetStatus): readonly EventContent[] {
+  const known = new Map(allRowsOf(before).map((row) => [row.credential, row]))
+  const ofUsers = allRowsOf(status).flatMap((user) => findUserNews(known.get(user.credential), user))
+  const ready = readyCondition(status)
+  // A failed user has its own Event, and a pending one needs nobody's attention.
+  const isAboutUsers = ready?.reason === 'UserFailed' || ready?.reason === 'UserPending'
+  if (!ready || isAboutUsers || ready.reason === readyCondition(before)?.reason) return ofUsers
+  return [{ reason: ready.reason, note: ready.message, isWarning: ready.status === 'False' }, ...ofUsers]
+}
+
+function allRowsOf(status: AccountSetStatus | undefined): readonly Row[] {
+  const people = (status?.teams ?? []).flatMap(({ unapplied = [] }) => unapplied)
+  return [...rowsOf(status ?? {}), ...people]
+}
+
+function findUserNews(before: Row | undefined, user: Row): readonly EventContent[] {
+  const warn = (reason: string, text = ''): EventContent => ({
+    reason,
+    note: `${user.credential}: ${text}`,
+    isWarning: true,
+  })
+  const hasNewFailure =
+    user.state === 'Failed' && (before?.state !== 'Failed' || before.message !== user.message)
+  const newWarnings = (user.warnings ?? []).filter((warning) => !before?.warnings?.includes(warning))
+  return [
+    ...(hasNewFailure ? [warn('UserFailed', user.message)] : []),
+    ...newWarnings.map((warning) => warn('UserWarning', warning)),
+  ]
+}
+
+/** Logs the change and creates its Event. */
+export async function announce(
+  services: OperatorServices,
+  set: AccountSet,
+  news: EventContent,
+): Promise<void> {
+  const { namespace, name, uid } = set.metadata
+  services.log(news.isWarning ? 'warn' : 'info', 'account_set', {
+    accountSet: `${namespace}/${name}`,
+    reason: news.reason,
+    message: news.note,
+  })
+  const regarding = { apiVersion: ACCOUNT_SET_API_VERSION, kind: 'AccountSet', namespace, name, uid }
+  await sendEvent(
+    services,
+    services.instance,
+    { action: 'Apply', regarding },
+    { ...news, note: fitMessage(news.note, MAX_EVENT_BYTES, SEE_STATUS) },
+  )
+}
+
+const MAX_EVENT_BYTES = 1024
+const SEE_STATUS = "… The AccountSet's status has the whole message."

@@ -1,0 +1,16 @@
+/** The dependencies of a reconciliation. */
+import type { Deps } from '../../../core/deps.ts'
+import type { Database, Endpoint } from '../../../databases/database.ts'
+import type { ServerSpec } from '../../../k8s/crds/account-set.ts'
+import type { Cluster } from '../kubernetes/cluster.ts'
+
+export interface OperatorServices extends Pick<Deps, 'now' | 'log'> {
+  readonly cluster: Cluster
+  readonly openDatabase: (endpoint: Endpoint) => Database
+  /** Why the server would reject or truncate this name. The text follows the name. */
+  readonly findUsernameProblem: (engine: ServerSpec['engine'], username: string) => string | undefined
+  /** Differs in each process. */
+  readonly instance: string
+  /** The longest time between two reconciliations of an AccountSet, and between two reads of its admin Secret. */
+  readonly resyncMs: number
+}

@@ -1,0 +1,241 @@
+/** Builds an AccountSet's status from the results of a reconciliation. */
+
+import { toTimestamp, visible } from '../../../core/text.ts'
+import {
+  type Converged,
+  indexByUser,
+  type ServerProblem,
+  type UserResult,
+} from '../../../databases/database.ts'
+import type {
+  AccountSet,
+  AccountSetStatus,
+  OtherUsers,
+  PoolerAuthStatus,
+  Removals,
+  RepairedUser,
+  StrayUser,
+  TeamStatus,
+  UserStatus,
+} from '../../../k8s/crds/account-set.ts'
+import { byCredential, type Served, type StatusByCredential } from './desired-state.ts'
+import type { Rejected } from './match.ts'
+import { fitMessage, shortenRepeatedWarnings } from './message-size.ts'
+import { describeRepeatedRepairs } from './repair-log.ts'
+
+/** Something that is wrong with the AccountSet as a whole. The message is safe to show. */
+export interface Problem {
+  readonly reason: ServerProblem['reason'] | 'AdminSecretUnusable' | 'CallFailed'
+  readonly message: string
+}
+
+/** The response of the database, or why it could not be queried. */
+export type Answer = Converged | { readonly problem: Problem }
+
+/** The longest messages end with an SQL script. */
+const MAX_MESSAGE_BYTES = 8192
+const tidy = (message: string): string =>
+  fitMessage(visible(message), MAX_MESSAGE_BYTES, '… The rest is too long for the status.')
+
+export type Condition = NonNullable<AccountSetStatus['conditions']>[number]
+
+export const readyCondition = (status: AccountSetStatus | undefined): Condition | undefined =>
+  status?.conditions?.find(({ type }) => type === 'Ready')
+
+export const repeatedRepairsCondition = (status: AccountSetStatus | undefined): Condition | undefined =>
+  status?.conditions?.find(({ type }) => type === 'RepeatedRepairs')
+
+export function statusOfRejected({ credential, username, secret, state, message }: Rejected): UserStatus {
+  return { credential, username, ...(secret && { secretVersion: secret.version }), state, message }
+}
+
+/** The status of each account that was to be passed to the database, by Credential. */
+export function statusOfServed(
+  set: AccountSet,
+  served: readonly Served[],
+  answer: Answer,
+): StatusByCredential {
+  const before = byCredential(set.status?.users)
+  if ('problem' in answer)
+    return byCredential(
+      served.map((item) => statusWithoutServer(item, before.get(item.credential), answer.problem)),
+    )
+
+  const resultOf = indexByUser(answer.results)
+  const users = served.flatMap((item) => {
+    const { credential, username } = item
+    const result = resultOf({ username })
+    return result ? statusOfResult(item, before.get(credential), resultFor(credential, result)) : []
+  })
+  return byCredential(users)
+}
+
+/** The part of a user's result that is about one of its Credentials. */
+export function resultFor(
+  credential: string,
+  { accounts, isLeftAlone: _isLeftAlone, ...user }: UserResult,
+): Omit<UserStatus, 'credential'> {
+  const { state, message, warnings = [], afterRevoke, ...own } = accounts?.get(credential) ?? {}
+  const allWarnings = [...warnings, ...(user.warnings ?? [])]
+  return {
+    ...user,
+    ...own,
+    ...(state && message && { state, message }),
+    ...(allWarnings.length > 0 && { warnings: allWarnings }),
+    ...(afterRevoke && { afterRevoke: user.keepsSessions ? 'SessionsKept' : afterRevoke }),
+  }
+}
+
+function statusOfResult(
+  { credential, secret }: Served,
+  before: UserStatus | undefined,
+  result: UserResult,
+): UserStatus {
+  // Only a user that is applied has been examined to the end. Forgetting its other password could lock an application out.
+  const keepsPassword =
+    result.state !== 'Applied' && secret.password.is === 'notIssued' && before?.hasOtherPassword
+  return { credential, ...result, ...(keepsPassword && { hasOtherPassword: true }) }
+}
+
+/** A user's status while the server cannot be used. What was applied stays applied, but sessions are unknown. */
+function statusWithoutServer(item: Served, before: UserStatus | undefined, { message }: Problem): UserStatus {
+  const { is, username, secret } = item
+  if (is === 'listed' && before?.state === 'Applied' && before.secretVersion === secret.version) {
+    const { sessions: _sessions, ...applied } = before
+    return applied
+  }
+  return statusOfResult(item, before, { username, secretVersion: secret.version, state: 'Pending', message })
+}
+
+/** Some Secrets still have an earlier address. */
+export interface KeptAddress {
+  /** Precedes the message of the condition Ready. */
+  readonly notice: string
+  /** For when nothing else is wrong. */
+  readonly cause: string
+}
+
+/** The results of a reconciliation, apart from the conditions. */
+export interface Found {
+  readonly users?: readonly UserStatus[]
+  readonly teams?: readonly TeamStatus[]
+  readonly strayUsers?: readonly StrayUser[]
+  readonly removed?: Removals | undefined
+  readonly otherUsers?: OtherUsers | undefined
+  readonly repairs?: readonly RepairedUser[]
+  readonly poolerAuth?: PoolerAuthStatus | undefined
+  readonly keptAddress?: KeptAddress | undefined
+}
+
+export function nextStatus(
+  set: AccountSet,
+  found: Found,
+  problem: Problem | undefined,
+  now: number,
+): AccountSetStatus {
+  const users = shortenRepeatedWarnings((found.users ?? []).map(tidyRow))
+  const teams = shortenRepeatedWarnings((found.teams ?? []).map(tidyRow))
+  const strayUsers = (found.strayUsers ?? []).map((user) => ({ ...user, message: tidy(user.message) }))
+  const { removed, otherUsers, repairs = [], poolerAuth } = found
+  const observedGeneration = set.metadata.generation
+  const summary = withKeptAddress(problem ?? summarize({ users, teams, strayUsers }), found.keptAddress)
+  const status = summary.reason === 'Applied' ? 'True' : 'False'
+
+  function toCondition(
+    type: Condition['type'],
+    status: Condition['status'],
+    { reason, message } = summary,
+  ): Condition {
+    const before = set.status?.conditions?.find((condition) => condition.type === type)
+    const lastTransitionTime = before?.status === status ? before.lastTransitionTime : toTimestamp(now)
+    return { type, status, reason, message: tidy(message), observedGeneration, lastTransitionTime }
+  }
+  // Stalled tells GitOps tools to stop waiting. A server or an admin Secret may still be on its way.
+  const stalled = summary.reason === 'UserFailed' ? [toCondition('Stalled', 'True')] : []
+  const message = describeRepeatedRepairs(repairs, now)
+  const repeated = message
+    ? [toCondition('RepeatedRepairs', 'True', { reason: 'RepeatedRepairs', message })]
+    : []
+  return {
+    observedGeneration,
+    users,
+    ...(teams.length > 0 && { teams }),
+    ...(strayUsers.length > 0 && { strayUsers }),
+    ...(removed && { removed }),
+    ...(otherUsers && { otherUsers }),
+    ...(repairs.length > 0 && { repairs }),
+    ...(poolerAuth && { poolerAuth: tidyPoolerAuth(poolerAuth) }),
+    conditions: [toCondition('Ready', status), ...stalled, ...repeated],
+  }
+}
+
+const tidyPoolerAuth = ({ settings, message }: PoolerAuthStatus): PoolerAuthStatus => ({
+  settings,
+  ...(message && { message: tidy(message) }),
+})
+
+/** What a user and a team have in common. */
+export type Row = Pick<UserStatus, 'credential' | 'state' | 'message' | 'warnings' | 'missingRights'>
+
+/** A stray user has no Credential. If the operator leaves it alone, it counts as a warning. */
+function toRow({ username, state, message }: StrayUser): Row {
+  const credential = `user ${JSON.stringify(username)}`
+  return state ? { credential, state, message } : { credential, state: 'Applied', warnings: [message] }
+}
+
+/** The rows that decide the condition Ready. Stray users come first, because unintended access matters most. */
+export const rowsOf = ({ users = [], teams = [], strayUsers = [] }: Found): readonly Row[] => [
+  ...strayUsers.map(toRow),
+  ...users,
+  ...teams,
+]
+
+const count = ({ length }: readonly Row[], noun: string): string =>
+  `${length} ${noun}${length === 1 ? '' : 's'}`
+
+type Summary = Pick<Condition, 'reason' | 'message'>
+
+/** The notice comes first, because a message may end with SQL. */
+function withKeptAddress(summary: Summary, kept: KeptAddress | undefined): Summary {
+  if (kept === undefined) return summary
+  const { reason, message } =
+    summary.reason === 'Applied' ? { reason: 'AddressPending', message: kept.cause } : summary
+  return { reason, message: `${kept.notice} ${message}` }
+}
+
+function summarize(found: Found): Summary {
+  const { users = [], teams = [] } = found
+  const rows = rowsOf(found)
+  const failed = rows.filter(({ state }) => state === 'Failed')
+  if (failed.length > 0) return { reason: 'UserFailed', message: quoteFirst(failed, failed[0]?.message) }
+  const pending = rows.filter(({ state }) => state === 'Pending')
+  if (pending.length > 0) return { reason: 'UserPending', message: quoteFirst(pending, pending[0]?.message) }
+
+  const andTeams = teams.length > 0 ? ` and ${count(teams, 'team')}` : ''
+  const applied = `the database has ${count(users, 'user')}${andTeams} of this AccountSet`
+  const warned = rows.filter(({ warnings = [] }) => warnings.length > 0)
+  const warning = warned.length > 0 ? `. Warning for ${quoteRarest(warned)}` : ''
+  return { reason: 'Applied', message: `${applied}${warning}` }
+}
+
+/** A lasting warning that many users share, as about a table, must not hide a new one about a single user. */
+function quoteRarest(warned: readonly Row[]): string {
+  const all = warned.flatMap((row) => (row.warnings ?? []).map((text) => ({ row, text })))
+  const byText = [...Map.groupBy(all, ({ text }) => text).values()]
+  const [rarest] = byText.toSorted((a, b) => a.length - b.length).flat()
+  const others = warned.filter((row) => row !== rarest?.row)
+  return quoteFirst(rarest ? [rarest.row, ...others] : others, rarest?.text)
+}
+
+function quoteFirst([first, ...others]: readonly Row[], text = 'not applied yet'): string {
+  const where = others.every((row) => 'username' in row) ? 'status.users' : 'the status'
+  const more = others.length > 0 ? ` (and ${others.length} more in ${where})` : ''
+  return `${first?.credential}${more}: ${text}`
+}
+
+const tidyRow = <T extends Row>({ message, warnings = [], missingRights, ...row }: T) => ({
+  ...row,
+  ...(message && { message: tidy(message) }),
+  ...(warnings.length > 0 && { warnings: warnings.map(tidy) }),
+  ...(missingRights && { missingRights: tidy(missingRights) }),
+})

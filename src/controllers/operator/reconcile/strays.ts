@@ -1,0 +1,204 @@
+/**
+ * Handles the users that have this AccountSet's ownership marker and can log in, but have no entry. The operator
+ * locks one only if it knows that its password was revoked or has expired. Any other may belong to an AccountSet of
+ * the same name in another cluster.
+ */
+import { parseTimestamp } from '../../../core/text.ts'
+import { shortDigest } from '../../../credentials/secret/value-location.ts'
+import {
+  type DesiredUser,
+  indexByUser,
+  type OpenUser,
+  type Repair,
+  type UserResult,
+} from '../../../databases/database.ts'
+import type { AccountSet, Removals, StrayUser } from '../../../k8s/crds/account-set.ts'
+import type { Cluster } from '../kubernetes/cluster.ts'
+import { isMintedSinceRemoval, isMintedSinceTeamLeft } from './removed-users.ts'
+import { findOriginal, type Revoking, withRenamedUsers } from './renamed.ts'
+import { announce } from './report.ts'
+import type { OperatorServices } from './services.ts'
+import type { Answer } from './status.ts'
+
+const MAX_STRAYS = 20
+
+/** A user whose password was revoked or has expired, and why. */
+interface StrayToLock {
+  readonly desired: DesiredUser
+  readonly cause: string
+  /** The account or team member that had this user before a rename. */
+  readonly original?: Revoking
+}
+
+export interface ConvergeRequest {
+  /** Converges the database with the reconciliation's own users, and with these. */
+  readonly converge: (more: readonly DesiredUser[]) => Promise<Answer>
+  readonly isListed: (username: string) => boolean
+  readonly revoking: readonly Revoking[]
+  /** Whether the answer covers the accounts that have only the name of a former user. */
+  readonly isThorough: boolean
+  readonly onRepair: (repair: Repair) => void
+}
+
+export interface ConvergeOutcome {
+  readonly answer: Answer
+  /** Those of the last status, if the server cannot be used. */
+  readonly strayUsers: readonly StrayUser[]
+  /** By username: why each user without an entry had to be locked again. */
+  readonly causes: ReadonlyMap<string, string>
+}
+
+export async function convergeAndLockStrays(
+  services: OperatorServices,
+  set: AccountSet,
+  request: ConvergeRequest,
+): Promise<ConvergeOutcome> {
+  const { converge, isListed, revoking } = request
+  const findUnlisted = (answer: Answer) =>
+    'problem' in answer ? [] : (answer.openUsers ?? []).filter(({ username }) => !isListed(username))
+
+  const first = await converge([])
+  const toLock: StrayToLock[] = []
+  for (const user of findUnlisted(first).filter(({ foreign }) => !foreign)) {
+    const stray =
+      (await findRename(revoking, user)) ?? findReasonToLock(set.status?.removed, user, services.now())
+    if (stray) toLock.push(stray)
+  }
+  const locking =
+    toLock.length > 0 && (await isCurrent(services.cluster, set)) ? toLock.slice(0, MAX_STRAYS) : []
+  const answer = locking.length > 0 ? await converge(locking.map(({ desired }) => desired)) : first
+  const causes = new Map(
+    toLock.flatMap(({ desired, cause }) => (desired.wasRevoked ? [[desired.username, cause]] : [])),
+  )
+  if ('problem' in answer) return { answer, strayUsers: set.status?.strayUsers ?? [], causes }
+
+  const resultOf = indexByUser(answer.results)
+  const outcomes = toLock.map((stray) => ({ ...stray, ...toOutcome(resultOf(stray.desired)) }))
+  for (const stray of outcomes.filter(({ state }) => state === 'Applied'))
+    await reportLock(services, set, request, stray)
+  const unfinished = outcomes.flatMap(({ state, ...stray }) =>
+    state === 'Applied' ? [] : { ...stray, state },
+  )
+
+  const others = findUnlisted(answer).filter(
+    ({ username, canLogIn, foreign }) =>
+      foreign || (canLogIn && !toLock.some(({ desired }) => desired.username === username)),
+  )
+  const warnings = [...others.map(toWarning), ...(request.isThorough ? [] : listLastForeign(set, isListed))]
+  const rows = [
+    ...unfinished.map(({ desired: { username }, cause, state, message }) => ({
+      username,
+      state,
+      message: `It had a password again, although ${cause}. ${message}`,
+    })),
+    ...warnings.sort((a, b) => (a.username < b.username ? -1 : 1)),
+  ]
+  const strayUsers = rows.filter(
+    (row, index) => rows.findIndex(({ username }) => username === row.username) === index,
+  )
+  const renamed = unfinished.flatMap(({ original, desired, state, message }) =>
+    original ? { original, newName: desired.username, state, message } : [],
+  )
+  const results = withRenamedUsers(answer.results, renamed)
+  return { answer: { ...answer, results }, strayUsers: strayUsers.slice(0, MAX_STRAYS), causes }
+}
+
+/** The watch may be behind, and another operator may have applied an entry that has come back. */
+export async function isCurrent(cluster: Cluster, { metadata }: AccountSet): Promise<boolean> {
+  return (await cluster.getSet(metadata))?.metadata.generation === metadata.generation
+}
+
+async function findRename(revoking: readonly Revoking[], user: OpenUser): Promise<StrayToLock | undefined> {
+  const original = await findOriginal(revoking, user)
+  if (original === undefined) return undefined
+  const cause = `it was revoked as ${JSON.stringify(original.username)}`
+  return { desired: toRevoked(user), cause, original }
+}
+
+function findReasonToLock(
+  removed: Removals | undefined,
+  user: OpenUser,
+  now: number,
+): StrayToLock | undefined {
+  const { username, identity, passwordId, expiresAt = '' } = user
+  const again = (cause: string, revokeId?: string): StrayToLock => ({
+    desired: { ...toRevoked(user, revokeId), wasRevoked: true },
+    cause,
+  })
+  const removal = removed?.users?.find((each) => each.username === username)
+  if (removal && !isMintedSinceRemoval(removal, user))
+    return again('its account has left the list', removal.revokeId)
+  // With the marker's own id, the revocation remains finished, and only the sessions are left to terminate.
+  if (user.hasOnlySessions && user.revokeId !== undefined && passwordId === undefined)
+    return again('it was revoked', user.revokeId)
+  if (identity && removed?.teams?.includes(identity.team) && !isMintedSinceTeamLeft(removed, user))
+    return again(`its team ${identity.team} has left the list`)
+
+  const expiryTime = parseTimestamp(expiresAt.replace(/\.\d+Z$/, 'Z'))
+  const hasExpired = expiryTime !== undefined && expiryTime <= now
+  return hasExpired ? { desired: toRevoked(user), cause: `its password expired at ${expiresAt}` } : undefined
+}
+
+function toRevoked(
+  { username, identity, passwordId = '' }: OpenUser,
+  id = shortDigest('removal', passwordId),
+): DesiredUser {
+  const revoke = { password: { is: 'revoked', id }, secretVersion: '' } as const
+  const user = { username, ...(identity && { identity }), isRemoved: true, countsSessions: false }
+  return { ...user, ...revoke, reread: async () => revoke }
+}
+
+const toOutcome = (result: UserResult | undefined) => ({
+  state: result?.state ?? 'Pending',
+  message: result?.message ?? 'The operator is about to lock it.',
+  isLeftAlone: result?.isLeftAlone,
+})
+
+/** The sweep itself reports a user that was revoked before. An expiry undoes no change, so it is not a repair. */
+async function reportLock(
+  services: OperatorServices,
+  set: AccountSet,
+  { onRepair }: ConvergeRequest,
+  { desired, cause, original, isLeftAlone }: StrayToLock & Pick<ReturnType<typeof toOutcome>, 'isLeftAlone'>,
+): Promise<void> {
+  const { username } = desired
+  if (desired.wasRevoked || isLeftAlone) return
+  if (original) return onRepair({ username, change: 'Renamed' })
+  const note = `The user ${JSON.stringify(username)} had a password again, although ${cause}. It is locked now. Unless you have restored the database, find out who has changed it.`
+  await announce(services, set, { reason: 'UserLockedAgain', note, isWarning: true })
+}
+
+const REMOVED_NAME = 'This AccountSet has removed a user of that name, but the name can log in again.'
+const AT_OTHER_HOST =
+  "This AccountSet used to manage a user of that name, and the name can log in at a host other than '%'."
+
+/** Only some reconciliations search for these, so that applying a password does not wait for the search. */
+const listLastForeign = (
+  { status }: AccountSet,
+  isListed: ConvergeRequest['isListed'],
+): readonly StrayUser[] =>
+  (status?.strayUsers ?? []).filter(
+    ({ username, message }) =>
+      [REMOVED_NAME, AT_OTHER_HOST].some((start) => message.startsWith(start)) && !isListed(username),
+  )
+
+function describeForeign({ wasRemoved, lockSql }: NonNullable<OpenUser['foreign']>): string {
+  const unrelated = 'If it is an unrelated user, see docs/guarantees.md#a-removed-user-that-comes-back.'
+  if (!wasRemoved) {
+    const why = 'The operator cannot tell whether that account is the same user.'
+    return `${AT_OTHER_HOST} ${why} ${unrelated} Otherwise, lock it as an administrator: ${lockSql}`
+  }
+  const why = "It lacks this AccountSet's ownership marker, so the operator leaves it alone."
+  const remedy = `If a restore has brought the old user back, lock it as an administrator: ${lockSql}`
+  return `${REMOVED_NAME} ${why} ${unrelated} ${remedy}`
+}
+
+function toWarning({ username, identity, foreign }: OpenUser): StrayUser {
+  if (foreign) return { username, message: describeForeign(foreign) }
+  const remedy = identity
+    ? `list its team ${identity.team} again: the operator then locks each person who has no Secret`
+    : `add an entry with username: ${JSON.stringify(username)}, and remove that entry again`
+  const what = "It can log in and has this AccountSet's ownership marker, but no entry."
+  const otherCluster = 'Leave it if an AccountSet of this name in another cluster manages it.'
+  return { username, message: `${what} To revoke its password, ${remedy}. ${otherCluster}` }
+}

@@ -1,0 +1,138 @@
+/** The identity in a member's Secret, and the desired database state for that member. */
+import { parseTimestamp } from '../../../../core/text.ts'
+import { SECRET_SUFFIX } from '../../../../credentials/naming.ts'
+import { shortDigest } from '../../../../credentials/secret/value-location.ts'
+import { namePerson, teamCredential } from '../../../../credentials/team/names.ts'
+import type { DesiredPassword, DesiredUser, Identity, OpenPerson } from '../../../../databases/database.ts'
+import type { AccountSet, TeamSpec } from '../../../../k8s/crds/account-set.ts'
+import { type AccountSecret, summarizeSecret } from '../../kubernetes/account-secret.ts'
+import type { Cluster } from '../../kubernetes/cluster.ts'
+import { ownerOf, privilegesOf } from '../desired-state.ts'
+import { isTeamSecret } from './team-secret.ts'
+
+/** How long a Secret outlasts its password. Until then, its history records who had access. */
+const KEEP_MS = 30 * 24 * 3600_000
+
+export interface Person {
+  readonly credential: string
+  readonly team: string
+  /** Undefined if the Secret does not have the names derived from its person. It is never passed to the database. */
+  readonly user: { readonly username: string; readonly identity: Identity } | undefined
+  /** Undefined if somebody has deleted it while its password worked. */
+  readonly secret: AccountSecret | undefined
+  /** The Secret's version, or without a Secret the id from which the id of the revocation is derived. */
+  readonly version: string
+  /** When its Secret may go, in milliseconds. */
+  readonly keptUntil: number
+}
+
+/** Both parts count: two people's usernames can collide, and a renamed user keeps its ownership marker. */
+export const haveSameUser = (a: Person | undefined, b: Person): boolean =>
+  a?.user?.username === b.user?.username && a?.user?.identity.person === b.user?.identity.person
+
+/** The names are derived again, so that a manually created Secret cannot name another user. */
+export function readPersonIn(set: AccountSet, secret: AccountSecret): Person {
+  const { credential, team = '', person, version, endsAt } = secret
+  const identity = { team, person: person ?? '' }
+  const names = namesOf(set, identity)
+  const isGenuine =
+    person !== undefined && names.credential === credential && names.username === secret.username
+  const user = isGenuine ? { username: names.username, identity } : undefined
+  const keptUntil = (parseTimestamp(endsAt ?? '') ?? Number.POSITIVE_INFINITY) + KEEP_MS
+  return { credential, team, user, secret, version, keptUntil }
+}
+
+/** For a user that the database has, in case it has no Secret. */
+export function personOfUser(set: AccountSet, { username, identity, passwordId }: OpenPerson): Person {
+  const { credential } = namesOf(set, identity)
+  const user = { username, identity }
+  return {
+    credential,
+    team: identity.team,
+    user,
+    secret: undefined,
+    version: passwordId ?? 'unlocked',
+    keptUntil: 0,
+  }
+}
+
+const namesOf = (set: AccountSet, { team, person }: Identity) =>
+  namePerson({ set: set.metadata.name, name: team, owner: ownerOf(set) }, person)
+
+const teamOf = (set: AccountSet, person: Person): TeamSpec | undefined =>
+  set.spec.teams?.find(({ name }) => name === person.team)
+
+/** Its user must be locked, and then its Secret goes. */
+export const isLeaving = (set: AccountSet, person: Person, now: number): boolean =>
+  teamOf(set, person) === undefined || person.secret?.isDeleted === true || person.keptUntil <= now
+
+async function readSecret(cluster: Cluster, { metadata }: AccountSet, credential: string) {
+  const name = `${credential}${SECRET_SUFFIX}`
+  const stored = await cluster.getSecret({ namespace: metadata.namespace, name })
+  const secret = stored && summarizeSecret(stored)
+  return secret?.set === metadata.name ? secret : undefined
+}
+
+/** The person's Secret as it is now. Undefined if it is gone, or no longer theirs. */
+export async function rereadPerson(
+  cluster: Cluster,
+  set: AccountSet,
+  person: Person,
+): Promise<AccountSecret | undefined> {
+  const secret = await readSecret(cluster, set, person.credential)
+  const now = secret && readPersonIn(set, secret)
+  return now?.user && haveSameUser(now, person) ? secret : undefined
+}
+
+/** Undefined if the person has no user. */
+export function toDesiredPerson(
+  cluster: Cluster,
+  set: AccountSet,
+  person: Person,
+  now: number,
+): DesiredUser | undefined {
+  const { user, secret } = person
+  if (!user) return undefined
+  const team = teamOf(set, person)
+  const desired =
+    team && secret && !isLeaving(set, person, now)
+      ? {
+          ...privilegesOf(team),
+          password: secret.password,
+          secretVersion: secret.version,
+          requestedAt: now,
+          reread: () => rereadMember(cluster, set, person),
+        }
+      : toRemoval(cluster, set, person)
+  return { ...user, ...desired, countsSessions: false }
+}
+
+/**
+ * A team's Secret goes before its people are locked. So an operator that has not yet seen the team leave still unlocks
+ * nobody.
+ */
+async function rereadMember(cluster: Cluster, set: AccountSet, person: Person) {
+  const [secret, ofTeam] = await Promise.all([
+    rereadPerson(cluster, set, person),
+    readSecret(cluster, set, teamCredential({ set: set.metadata.name, name: person.team })),
+  ])
+  const hasTeam = ofTeam !== undefined && isTeamSecret(ofTeam) && !ofTeam.isDeleted
+  if (!secret || (secret.password.is === 'live' && !hasTeam)) return undefined
+  return { password: secret.password, secretVersion: secret.version }
+}
+
+function toRemoval(cluster: Cluster, set: AccountSet, person: Person) {
+  const removal = { password: toRevokedPassword(person), secretVersion: person.version }
+  async function reread() {
+    if (teamOf(set, person) === undefined) return removal
+    // In a team that is still listed, minting a new password keeps the member.
+    const current = await rereadPerson(cluster, set, person)
+    return current === undefined || current.version === person.version ? removal : undefined
+  }
+  return { ...removal, isRemoved: true, reread }
+}
+
+function toRevokedPassword({ secret, version }: Person): DesiredPassword {
+  if (secret?.password.is === 'revoked') return secret.password
+  return { is: 'revoked', id: shortDigest('removal', secret?.uid ?? version) }
+}

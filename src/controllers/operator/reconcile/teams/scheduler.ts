@@ -1,0 +1,187 @@
+/**
+ * Schedules the team members of one AccountSet. One reconciliation handles only a small batch, so that a new password
+ * or a revocation never waits for a thousand other members. A round covers every member once. Losing this state costs
+ * only time.
+ *
+ * A reconciliation that has a password or a revocation to apply defers all routine work, for at most `MAX_DEFERRAL_MS`.
+ */
+
+import type { AccountSet } from '../../../../k8s/crds/account-set.ts'
+import { backOff } from '../../../runtime/back-off.ts'
+import type { AccountSecret } from '../../kubernetes/account-secret.ts'
+import { createMembers, type Finding, type Member } from './members.ts'
+import { isLeaving, type Person } from './person.ts'
+
+/** How many members one reconciliation handles. A routine check needs the same few queries for any number. */
+const BATCH = { writes: 20, checks: 100 }
+/**
+ * Between two reconciliations of one round. The queue limits how many a namespace may start, and new passwords need
+ * some.
+ */
+const PAUSE_MS = 100
+/** After this time, routine work is no longer deferred in favor of new passwords and revocations. */
+const MAX_DEFERRAL_MS = 2000
+const RETRY_MS = { first: 200, longest: 10_000 }
+
+interface Round {
+  readonly number: number
+  readonly endsAt: number
+  /** The AccountSet that the people are checked against. */
+  readonly uid?: string
+  readonly generation?: number
+}
+
+export type Scheduler = ReturnType<typeof createScheduler>
+
+export function createScheduler(resyncMs: number) {
+  const members = createMembers()
+  const search = createSearchSchedule()
+  const deferral = createDeferral()
+  let round: Round = { number: 0, endsAt: 0 }
+
+  /** `secrets` are all that have a team's label. */
+  function beginReconcile(set: AccountSet, secrets: readonly AccountSecret[], now: number): void {
+    startRoundIfDue(set, now)
+    const { hasLostSecret } = members.update(set, secrets)
+    if (hasLostSecret) search.onSecretLost(now)
+    deferral.update(members.all().some(isAwaited), now)
+  }
+
+  function startRoundIfDue({ metadata: { uid, generation } }: AccountSet, now: number): void {
+    const isNewAccountSet = uid !== round.uid
+    if (isNewAccountSet) members.clear()
+
+    const hasNewSpec = isNewAccountSet || generation !== round.generation
+    if (hasNewSpec) {
+      for (const member of members.all()) member.round = undefined
+    }
+    if (hasNewSpec || isRoundOver(round, members.all(), now)) {
+      round = { number: round.number + 1, endsAt: now + resyncMs, uid, generation }
+      search.request(now)
+    }
+  }
+
+  /** `found` is undefined if the search has failed. */
+  function recordSearch(found: readonly Person[] | undefined, now: number): void {
+    if (found === undefined) {
+      search.request(now + RETRY_MS.longest)
+      return
+    }
+    // If no Secret was deleted since the last search, these users have come back on the server, as after a restore.
+    const hasReturned = !search.mayHaveLostSecret()
+    for (const person of found) members.addLost(person, hasReturned)
+    search.onSuccess()
+  }
+
+  function record(member: Member, finding: Finding, now: number): void {
+    const count = (member.retry?.count ?? 0) + 1
+    member.finding = finding
+    member.round = round.number
+    member.retry = finding.state === 'Pending' ? { count, at: now + backOff(RETRY_MS, count) } : undefined
+  }
+
+  /** If no routine work is waiting, none has been deferred. */
+  function endReconcile(now: number): void {
+    if (nextWorkAt(now) > now) deferral.reset()
+  }
+
+  function nextWorkAt(now: number): number {
+    let next = Math.min(round.endsAt, search.dueAt() ?? round.endsAt)
+    for (const member of members.all()) {
+      const isCheckedInThisRound = member.round === round.number
+      if (!isCheckedInThisRound) next = Math.min(next, now)
+      else if (member.retry) next = Math.min(next, member.retry.at)
+    }
+    return next
+  }
+
+  return {
+    beginReconcile,
+    recordSearch,
+    record,
+    forget: members.forget,
+    endReconcile,
+    /** The teams in which a member has left something behind, such as a user that the operator could not lock. */
+    teamsWithLeftovers: new Set<string>(),
+
+    // These only read.
+    all: members.all,
+    isSearchDue: (now: number): boolean => !deferral.isActive() && search.isDue(now),
+    hasSearched: (): boolean => search.dueAt() === undefined,
+    findAwaited: (): readonly Member[] => findAwaited(members.all()),
+    findDue: (set: AccountSet, now: number): readonly Member[] =>
+      deferral.isActive() ? [] : findDue(set, round, members.all(), now),
+    /** The delay until a reconciliation has something to do. */
+    nextDelay: (now: number): number => Math.max(nextWorkAt(now) - now, PAUSE_MS),
+  }
+}
+
+/** Tracks when to search the database for users that have lost their Secret. */
+function createSearchSchedule() {
+  /** Undefined if the search is done for this round. */
+  let dueAt: number | undefined
+  /** Whether a Secret may have been deleted since the last successful search. A new process cannot rule that out. */
+  let mayHaveLostSecret = true
+
+  return {
+    request(at: number): void {
+      dueAt = at
+    },
+    onSecretLost(now: number): void {
+      dueAt = now
+      mayHaveLostSecret = true
+    },
+    onSuccess(): void {
+      dueAt = undefined
+      mayHaveLostSecret = false
+    },
+    dueAt: (): number | undefined => dueAt,
+    isDue: (now: number): boolean => dueAt !== undefined && dueAt <= now,
+    mayHaveLostSecret: (): boolean => mayHaveLostSecret,
+  }
+}
+
+/** Defers routine work while new passwords and revocations are waiting, but never long enough to starve it. */
+function createDeferral() {
+  let startedAt: number | undefined
+
+  return {
+    update(hasUrgentWork: boolean, now: number): void {
+      const since = startedAt ?? now
+      const mayDefer = now - since < MAX_DEFERRAL_MS
+      startedAt = hasUrgentWork && mayDefer ? since : undefined
+    },
+    reset(): void {
+      startedAt = undefined
+    },
+    isActive: (): boolean => startedAt !== undefined,
+  }
+}
+
+/** Somebody may be waiting for this member's password to be applied or revoked. */
+const isAwaited = ({ finding }: Member): boolean => finding === undefined
+
+/** A round lasts until every member from the previous round has been checked again. */
+const isRoundOver = (round: Round, members: readonly Member[], now: number): boolean =>
+  now >= round.endsAt && members.every((member) => member.round !== round.number - 1)
+
+/** Revocations come first, and then the newest. */
+function findAwaited(members: readonly Member[]): readonly Member[] {
+  const rank = ({ secret }: Member) => Number(secret?.password.is === 'live')
+  return members
+    .filter(isAwaited)
+    .sort((a, b) => rank(a) - rank(b) || b.version.localeCompare(a.version, 'en', { numeric: true }))
+    .slice(0, BATCH.writes)
+}
+
+/** Members who are being removed come first, and then those whose privileges may have changed. */
+function findDue(set: AccountSet, round: Round, members: readonly Member[], now: number): readonly Member[] {
+  const known = members.filter((member) => !isAwaited(member))
+  const unchecked = known.filter((member) => member.round === undefined)
+  const rank = (member: Member) => Number(!isLeaving(set, member, now))
+  if (unchecked.length > 0) return unchecked.sort((a, b) => rank(a) - rank(b)).slice(0, BATCH.writes)
+
+  const retries = known.filter(({ retry }) => retry !== undefined && retry.at <= now)
+  const checks = known.filter((member) => member.round !== round.number && !retries.includes(member))
+  return [...retries.slice(0, BATCH.writes), ...checks.slice(0, BATCH.checks)]
+}

@@ -1,0 +1,149 @@
+/**
+ * Builds `status.teams` from the known state of each team and its members. A member is listed only if there is a
+ * problem.
+ */
+
+import { teamCredential } from '../../../../credentials/team/names.ts'
+import type { TeamResult } from '../../../../databases/database.ts'
+import type { AccountSet, TeamStatus } from '../../../../k8s/crds/account-set.ts'
+import { tidy } from '../../../runtime/report.ts'
+import type { Problem } from '../status.ts'
+import { type Finding, isOnlyReported, type Member } from './members.ts'
+import type { ListedTeam } from './team-secret.ts'
+
+const MAX_UNAPPLIED = 20
+
+type OwnStatus = Omit<TeamStatus, 'name' | 'credential' | 'people'>
+
+/** `found` is the database's result for the team's privileges, or why there is none. */
+export function statusOfListed(
+  set: AccountSet,
+  team: ListedTeam,
+  found: TeamResult | Problem,
+  members: readonly Member[],
+): TeamStatus {
+  const { spec, credential, secret, problem } = team
+  const {
+    state,
+    message,
+    warnings = [],
+    missingRights,
+    keepsSessions,
+  } = 'reason' in found ? withoutServer(set, team, found) : awaitPeople(set, team, found, members)
+  const ofPeople = members.some(isOnlyReported) ? findLastWarningOfPeople(set, team) : warnOfPeople(members)
+  const allWarnings = [...new Set([...warnings, ...ofPeople])]
+  const applied = members.filter(({ finding }) => finding?.state === 'Applied')
+  return {
+    name: spec.name,
+    credential,
+    ...(secret && { secretVersion: secret.version }),
+    ...(problem ?? { state, ...(message && { message }) }),
+    ...(allWarnings.length > 0 && { warnings: allWarnings }),
+    ...(missingRights && { missingRights }),
+    ...(keepsSessions && { keepsSessions }),
+    ...describePeople(members, 'reason' in found ? found : undefined),
+    ...(applied.length > 0 && { appliedVersions: listVersions(applied) }),
+    ...listUnchecked(members),
+  }
+}
+
+function listUnchecked(
+  members: readonly Member[],
+): Pick<TeamStatus, 'uncheckedReplicas' | 'uncheckedVersions'> {
+  const unchecked = members.filter(({ secret, finding }) => secret && finding?.uncheckedReplicas)
+  if (unchecked.length === 0) return {}
+  const replicas = new Set(unchecked.flatMap(({ finding }) => finding?.uncheckedReplicas ?? []))
+  return { uncheckedReplicas: [...replicas].sort(), uncheckedVersions: listVersions(unchecked) }
+}
+
+/** Sorted, so that two operators write the same text. */
+const listVersions = (members: readonly Member[]): string =>
+  members
+    .map(({ version }) => version)
+    .sort()
+    .join(' ')
+
+/** The team's last row, if that was `Applied` for the current AccountSet. */
+export function findApplied(
+  { metadata, status }: AccountSet,
+  { spec }: Pick<ListedTeam, 'spec'>,
+): TeamStatus | undefined {
+  if (status?.observedGeneration !== metadata.generation) return undefined
+  return status.teams?.find(({ name, state }) => name === spec.name && state === 'Applied')
+}
+
+/**
+ * A change of the AccountSet may have reduced the team's privileges. It is applied once each member has been checked.
+ */
+function awaitPeople(set: AccountSet, team: ListedTeam, found: TeamResult, members: readonly Member[]) {
+  const hasUnchecked = members.some(({ finding, round }) => finding !== undefined && round === undefined)
+  if (found.state !== 'Applied' || !hasUnchecked || findApplied(set, team)) return found
+  const message = "the operator is checking the team's people against the changed AccountSet"
+  return { ...found, state: 'Pending', message } as const
+}
+
+/** What was applied stays applied. */
+function withoutServer(set: AccountSet, team: ListedTeam, { message }: Problem): OwnStatus {
+  const before = findApplied(set, team)
+  return before && before.secretVersion === team.secret?.version ? before : { state: 'Pending', message }
+}
+
+/** A team that has been removed from the spec. `obstacle` is what keeps its Secret, or the server's problem. */
+export function statusOfRemoved(
+  set: AccountSet,
+  name: string,
+  members: readonly Member[],
+  obstacle: string | undefined,
+): TeamStatus {
+  const people = describePeople(members)
+  const [first] = people.unapplied ?? []
+  const why =
+    obstacle ?? (first ? `${first.credential}: ${first.message}` : 'the operator is locking its people')
+  return {
+    name,
+    credential: teamCredential({ set: set.metadata.name, name }),
+    state: first?.state ?? 'Pending',
+    message: `the team has left the list, but is not gone yet: ${why}`,
+    ...people,
+  }
+}
+
+const byCredential = (a: { credential: string }, b: { credential: string }): number =>
+  a.credential < b.credential ? -1 : 1
+
+/**
+ * While the server has a `problem`, a new password or revocation waits for it. Otherwise it is applied within moments.
+ */
+function describePeople(
+  members: readonly Member[],
+  problem?: Problem,
+): Pick<TeamStatus, 'people' | 'unapplied'> {
+  const waiting: Finding | undefined = problem && { state: 'Pending', message: problem.message }
+  const rows = members.flatMap(({ credential, secret, finding = waiting }) => {
+    if (finding === undefined || finding.state === 'Applied') return []
+    const { state, message = '' } = finding
+    return { credential, ...(secret && { secretVersion: secret.version }), state, message }
+  })
+  const failedFirst = (['Failed', 'Pending'] as const).flatMap((desired) =>
+    rows.filter(({ state }) => state === desired).sort(byCredential),
+  )
+  const unapplied = failedFirst.slice(0, MAX_UNAPPLIED).map((row) => ({ ...row, message: tidy(row.message) }))
+  return { people: members.filter(({ secret }) => secret).length, ...(unapplied.length > 0 && { unapplied }) }
+}
+
+/** It stays until this process has checked everybody. Otherwise each restart would announce it again. */
+function findLastWarningOfPeople(
+  { status }: AccountSet,
+  { spec, credential }: ListedTeam,
+): readonly string[] {
+  const { warnings = [] } = status?.teams?.find(({ name }) => name === spec.name) ?? {}
+  return warnings.filter((warning) => warning.startsWith(`${credential}.`))
+}
+
+/** One warning stands for all that concern single people. */
+function warnOfPeople(members: readonly Member[]): readonly string[] {
+  const [first, ...others] = members.filter(({ finding }) => finding?.warnings?.length).sort(byCredential)
+  if (!first) return []
+  const more = others.length > 0 ? ` (and ${others.length} more)` : ''
+  return [`${first.credential}${more}: ${first.finding?.warnings?.[0]}`]
+}

@@ -1,0 +1,133 @@
+/** The team Secret, which tells the mint service that the team exists and how to mint passwords for its members. */
+
+import { TEAM_LABEL } from '../../../../core/labels.ts'
+import { SECRET_SUFFIX } from '../../../../credentials/naming.ts'
+import { MAX_TTL } from '../../../../credentials/secret/expiry-time.ts'
+import { FORMAT } from '../../../../credentials/secret/ownership.ts'
+import { REQUIRE_REASON } from '../../../../credentials/secret/reason.ts'
+import { teamCredential } from '../../../../credentials/team/names.ts'
+import { TEAM_FORMAT, TEAM_OWNER } from '../../../../credentials/team/secrets.ts'
+import { SERVERS } from '../../../../databases/index.ts'
+import type { AccountSet, TeamSpec, TeamStatus } from '../../../../k8s/crds/account-set.ts'
+import type { Secret } from '../../../../k8s/objects.ts'
+import { CallError } from '../../../runtime/call-error.ts'
+import {
+  type AccountSecret,
+  type Declaration,
+  declareForClients,
+  emptySecret,
+  type ForClients,
+  fitsDeclaration,
+  summarizeSecret,
+  withDeclaration,
+} from '../../kubernetes/account-secret.ts'
+import { fitsExceptForMove, isMoving, publishAddress, withoutMove } from '../../kubernetes/address.ts'
+import type { Cluster } from '../../kubernetes/cluster.ts'
+import { ownerOf } from '../desired-state.ts'
+import { findMissingDatabase } from '../moves.ts'
+import type { Answer } from '../status.ts'
+
+/** A team that the AccountSet lists. */
+export interface ListedTeam {
+  readonly spec: TeamSpec
+  readonly credential: string
+  readonly declaration: Declaration
+  /** Undefined until the operator has created it. */
+  readonly secret: AccountSecret | undefined
+  /** Why its Secret is not as the AccountSet wants it. */
+  readonly problem?: Required<Pick<TeamStatus, 'state' | 'message'>>
+}
+
+export const isTeamSecret = ({ set = '', team, credential }: AccountSecret): boolean =>
+  team !== undefined && credential === teamCredential({ set, name: team })
+
+/**
+ * After a rollback, version 0.3.0 takes a team's Secret for that of a removed account, and deletes it only if it
+ * names a user. Every server rejects this name as too long, so that version does not touch any user.
+ */
+const placeholderUsername = (team: string): string =>
+  `(The team ${team} has no user, because each of its people has their own. This text is too long to be the name of a user on any server.)`
+
+const declareTeam = (set: AccountSet, team: TeamSpec, forClients: ForClients): Declaration => ({
+  username: placeholderUsername(team.name),
+  annotations: {
+    [FORMAT]: undefined,
+    [TEAM_FORMAT]: SERVERS[set.spec.server.engine].format,
+    [TEAM_OWNER]: ownerOf(set),
+    [MAX_TTL]: team.maxTTL,
+    [REQUIRE_REASON]: team.requireReason ? 'true' : undefined,
+    ...declareForClients(set, forClients),
+  },
+})
+
+export function listTeams(
+  set: AccountSet,
+  secrets: readonly AccountSecret[],
+  forClients: ForClients,
+): readonly ListedTeam[] {
+  const ofTeams = secrets.filter(isTeamSecret)
+  return (set.spec.teams ?? []).map((spec) => ({
+    spec,
+    credential: teamCredential({ set: set.metadata.name, name: spec.name }),
+    declaration: declareTeam(set, spec, forClients),
+    secret: ofTeams.find(({ team }) => team === spec.name),
+  }))
+}
+
+export const hasItsSecret = ({ secret, declaration }: ListedTeam): boolean =>
+  secret !== undefined && fitsDeclaration(secret, declaration)
+
+/** Creates or updates the Secret. A call that fails becomes the team's problem. */
+export async function writeTeamSecret(
+  cluster: Cluster,
+  set: AccountSet,
+  team: ListedTeam,
+): Promise<ListedTeam> {
+  if (fitsExceptForMove(team)) return team
+  const empty = emptyTeamSecret(set, team)
+  const { name } = empty.metadata
+  try {
+    const stored = await cluster.getSecret({ namespace: set.metadata.namespace, name })
+    const found = stored && summarizeSecret(stored)
+    const problem = found && findObstacle(set, found)
+    if (problem) return { ...team, secret: undefined, problem }
+    const declaration = withoutMove({ ...team, secret: found })
+    if (found && fitsDeclaration(found, declaration)) return { ...team, secret: found }
+    const written = await cluster.writeSecret(withDeclaration(stored ?? empty, declaration))
+    return { ...team, secret: summarizeSecret(written) }
+  } catch (error) {
+    return withFailedCall(team, error)
+  }
+}
+
+/** A team has no password of its own. It gets a new address as soon as the operator has found the database there. */
+export async function moveTeam(cluster: Cluster, team: ListedTeam, answer: Answer): Promise<ListedTeam> {
+  if (!team.secret || !isMoving(team) || 'problem' in answer || findMissingDatabase(team, answer)) return team
+  try {
+    return { ...team, secret: await publishAddress(cluster, team.secret, team.declaration) }
+  } catch (error) {
+    return withFailedCall(team, error)
+  }
+}
+
+function withFailedCall(team: ListedTeam, error: unknown): ListedTeam {
+  if (!(error instanceof CallError)) throw error
+  return { ...team, problem: { state: 'Pending', message: error.message } }
+}
+
+function emptyTeamSecret(set: AccountSet, { spec, credential }: ListedTeam): Secret {
+  const { metadata, ...secret } = emptySecret(set, credential)
+  const labels = { ...metadata.labels, [TEAM_LABEL]: spec.name }
+  return { ...secret, type: 'Opaque', metadata: { ...metadata, labels } }
+}
+
+function findObstacle(set: AccountSet, found: AccountSecret): ListedTeam['problem'] {
+  const name = `Secret "${found.credential}${SECRET_SUFFIX}"`
+  if (found.set !== set.metadata.name) {
+    const message = `${name} exists, and this AccountSet did not create it: rename the team, or delete the Secret`
+    return { state: 'Failed', message }
+  }
+  if (isTeamSecret(found)) return undefined
+  const message = `${name} belongs to an account that has left the list: this team starts when that one is revoked`
+  return { state: 'Pending', message }
+}

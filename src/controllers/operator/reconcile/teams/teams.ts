@@ -1,0 +1,313 @@
+/**
+ * The teams' part of a reconciliation: their Secrets before the database converges, and their members and status
+ * after.
+ */
+
+import { SECRET_SUFFIX } from '../../../../credentials/naming.ts'
+import { teamCredential } from '../../../../credentials/team/names.ts'
+import {
+  type Converged,
+  type Database,
+  type DesiredTeam,
+  type DesiredUser,
+  indexByUser,
+  type TeamResult,
+  type UserResult,
+} from '../../../../databases/database.ts'
+import type { AccountSet, TeamStatus } from '../../../../k8s/crds/account-set.ts'
+import { CallError } from '../../../runtime/call-error.ts'
+import { tidy } from '../../../runtime/report.ts'
+import type { AccountSecret } from '../../kubernetes/account-secret.ts'
+import { isMoving } from '../../kubernetes/address.ts'
+import type { Cluster } from '../../kubernetes/cluster.ts'
+import type { DatabaseOrProblem } from '../database-cache.ts'
+import { ownerOf, privilegesOf } from '../desired-state.ts'
+import { listRemovedTeams } from '../removed-users.ts'
+import { type Revoking, toRevokingPerson } from '../renamed.ts'
+import { announce } from '../report.ts'
+import type { OperatorServices } from '../services.ts'
+import type { Answer, Problem } from '../status.ts'
+import type { Finding, Member } from './members.ts'
+import { isLeaving, type Person, personOfUser, rereadPerson, toDesiredPerson } from './person.ts'
+import type { Scheduler } from './scheduler.ts'
+import { findApplied, statusOfListed, statusOfRemoved } from './status.ts'
+import {
+  hasItsSecret,
+  isTeamSecret,
+  type ListedTeam,
+  listTeams,
+  moveTeam,
+  writeTeamSecret,
+} from './team-secret.ts'
+
+export interface ObservedTeams {
+  readonly set: AccountSet
+  readonly server: DatabaseOrProblem
+  /** The Secrets of the teams and of their people. */
+  readonly teamSecrets: readonly AccountSecret[]
+}
+
+/** A removed team stays in the status until its last person is locked. */
+export const hasTeams = ({ spec, status }: AccountSet): boolean =>
+  Boolean(spec.teams?.length || status?.teams?.length)
+
+/** Whether no team's Secret needs a write, and no team has left. */
+export function areTeamsSettled({ set, server, teamSecrets }: ObservedTeams): boolean {
+  const listed = new Set(set.spec.teams?.map(({ name }) => name))
+  return (
+    teamSecrets.every(({ team = '' }) => listed.has(team)) &&
+    (set.status?.teams ?? []).every(({ name }) => listed.has(name)) &&
+    listTeams(set, teamSecrets, server).every(hasItsSecret)
+  )
+}
+
+export interface TeamWork {
+  readonly teams: readonly DesiredTeam[]
+  /** The members in this reconciliation's batch. */
+  readonly people: readonly DesiredUser[]
+  /** Somebody may be waiting for a member's password to be applied or revoked. */
+  readonly isAwaited: boolean
+  /** The people whose revocation is not applied yet. */
+  readonly revoking: readonly Revoking[]
+  /** The usernames of all members, including those outside this batch. */
+  readonly getUsernames: () => ReadonlySet<string>
+  /** The teams whose Secret still has an earlier address. */
+  readonly findMoving: () => readonly ListedTeam[]
+  readonly finish: (answer: Answer) => Promise<readonly TeamStatus[]>
+}
+
+export const NO_TEAMS: TeamWork = {
+  teams: [],
+  people: [],
+  isAwaited: false,
+  revoking: [],
+  getUsernames: () => new Set(),
+  findMoving: () => [],
+  finish: async () => [],
+}
+
+/** One member's part in this reconciliation. */
+interface Turn {
+  readonly member: Member
+  /** Undefined if the person has no user. */
+  readonly desired: DesiredUser | undefined
+  readonly isLeaving: boolean
+}
+
+interface Context extends OperatorServices {
+  readonly set: AccountSet
+  readonly scheduler: Scheduler
+}
+
+export async function beginTeams(
+  services: OperatorServices,
+  { set, server, teamSecrets }: ObservedTeams,
+  scheduler: Scheduler,
+): Promise<TeamWork> {
+  const { cluster } = services
+  const context = { ...services, set, scheduler }
+  const obstacles = await deleteRemovedTeams(context, teamSecrets)
+  const teams: ListedTeam[] = []
+  for (const team of listTeams(set, teamSecrets, server))
+    teams.push(await writeTeamSecret(cluster, set, team))
+
+  const now = services.now()
+  scheduler.beginReconcile(set, teamSecrets, now)
+  if (scheduler.isSearchDue(now) && 'database' in server)
+    scheduler.recordSearch(await findLost(context, server.database), now)
+  const awaited = scheduler.findAwaited()
+  const turns = [...awaited, ...scheduler.findDue(set, now)].map((member) => ({
+    member,
+    desired: withAppliedVersion(set, member, toDesiredPerson(cluster, set, member, now)),
+    isLeaving: isLeaving(set, member, now),
+  }))
+  let usernames: ReadonlySet<string> | undefined
+
+  return {
+    teams: teams.map(({ spec }) => ({ name: spec.name, ...privilegesOf(spec) })),
+    people: turns.flatMap(({ desired }) => desired ?? []),
+    isAwaited: awaited.length > 0,
+    revoking: turns.flatMap(({ member: { user, secret, finding } }) => {
+      const isRevoking = secret?.password.is === 'revoked' && finding?.state !== 'Applied'
+      return user && isRevoking ? toRevokingPerson(user.username, user.identity) : []
+    }),
+    getUsernames() {
+      usernames ??= new Set(scheduler.all().flatMap(({ user }) => user?.username ?? []))
+      return usernames
+    },
+    findMoving: () => teams.filter(isMoving),
+    async finish(answer) {
+      for (const [index, team] of teams.entries()) teams[index] = await moveTeam(cluster, team, answer)
+      if ('results' in answer) await finishTurns(context, turns, answer)
+      return report(context, teams, answer, obstacles)
+    },
+  }
+}
+
+function withAppliedVersion(set: AccountSet, member: Member, desired: DesiredUser | undefined) {
+  if (desired === undefined) return undefined
+  const spec = set.spec.teams?.find(({ name }) => name === member.team)
+  // The status lists a person as applied even before they have been checked against a changed team.
+  const isApplied = member.finding?.state === 'Applied' && spec !== undefined && findApplied(set, { spec })
+  const wasInSync = desired.isRemoved ? member.hasReturned : isApplied
+  return wasInSync ? { ...desired, appliedVersion: member.version } : desired
+}
+
+/** By the name of each team whose Secret this reconciliation has tried to delete: why it is still there, if it is. */
+type Obstacles = ReadonlyMap<string, string | undefined>
+
+/** This comes first, so that no further password is minted while the members are being locked. */
+async function deleteRemovedTeams({ cluster, set }: Context, secrets: readonly AccountSecret[]) {
+  const obstacles = new Map<string, string | undefined>()
+  for (const secret of secrets.filter(isTeamSecret)) {
+    const { team = '' } = secret
+    if (!set.spec.teams?.some(({ name }) => name === team))
+      obstacles.set(team, await tryDelete(cluster, secret))
+  }
+  return obstacles
+}
+
+/** Returns why the Secret is still there. */
+async function tryDelete(cluster: Cluster, secret: AccountSecret): Promise<string | undefined> {
+  if (secret.isDeleted) return `a finalizer keeps Secret "${secret.credential}${SECRET_SUFFIX}"`
+  try {
+    await cluster.deleteSecret(secret)
+    return undefined
+  } catch (error) {
+    if (!(error instanceof CallError)) throw error
+    return `the operator ${error.message}`
+  }
+}
+
+/**
+ * The members whose password works although their Secret is gone, or is for another username. Nothing else would
+ * revoke it.
+ */
+async function findLost(
+  { cluster, set, scheduler }: Context,
+  database: Database,
+): Promise<readonly Person[] | undefined> {
+  const open = await database.findOpenPeople(ownerOf(set))
+  if (!open) return undefined
+  // Two people's usernames can collide, and a renamed user keeps its ownership marker.
+  const keyOf = ({ username, identity }: NonNullable<Person['user']>) =>
+    JSON.stringify([username, identity.team, identity.person])
+  const known = new Set(scheduler.all().map(({ user }) => user && keyOf(user)))
+  const lost: Person[] = []
+  // The people of a team that has left are stray users, because another cluster may have taken the team over.
+  const removedTeams = listRemovedTeams(set)
+  for (const user of open.filter(
+    (each) => !known.has(keyOf(each)) && !removedTeams.includes(each.identity.team),
+  )) {
+    const person = personOfUser(set, user)
+    // Another operator may have applied a first password that this one has not seen yet.
+    if (!(await rereadPerson(cluster, set, person))) lost.push(person)
+  }
+  return lost
+}
+
+const NOT_GENUINE: Finding = {
+  state: 'Failed',
+  message:
+    "The Secret's name or username does not match its person, so the operator does not apply it. Delete the Secret and mint the team's Credential.",
+}
+
+async function finishTurns(
+  context: Context,
+  turns: readonly Turn[],
+  { results, teams }: Converged,
+): Promise<void> {
+  const resultOf = indexByUser(results)
+  for (const turn of turns)
+    await finishTurn(context, turn, turn.desired && resultOf(turn.desired), teams?.get(turn.member.team))
+  context.scheduler.endReconcile(context.now())
+}
+
+/** `result` is undefined for a person without a user, and `ofTeam` if the team has been removed. */
+async function finishTurn(
+  context: Context,
+  { member, isLeaving }: Turn,
+  result: UserResult | undefined,
+  ofTeam: TeamResult | undefined,
+): Promise<void> {
+  const { cluster, scheduler, now } = context
+  const isLocked = isLeaving && (result === undefined || result.state === 'Applied')
+  if (!isLocked) {
+    scheduler.record(member, result ? toFinding(member, result, ofTeam) : NOT_GENUINE, now())
+    return
+  }
+  const obstacle = member.secret && (await tryDelete(cluster, member.secret))
+  if (obstacle) {
+    const message = `the database needs no further change, but ${obstacle}`
+    scheduler.record(member, { state: 'Pending', message }, now())
+    return
+  }
+  scheduler.forget(member)
+  if (result?.leftBehind) await announceLeftBehind(context, member, result)
+}
+
+/** The person has no Secret and no row any more, so only an Event can report this. */
+async function announceLeftBehind(context: Context, member: Member, { username, leftBehind }: UserResult) {
+  context.scheduler.teamsWithLeftovers.add(member.team)
+  const note = tidy(
+    `${member.credential}, with the user ${JSON.stringify(username)}, has left. ${leftBehind}`,
+  )
+  await announce(context, context.set, { reason: 'UserWarning', note, isWarning: true })
+}
+
+function toFinding(member: Member, result: UserResult, ofTeam: TeamResult | undefined): Finding {
+  if (result.secretVersion !== member.version)
+    return { state: 'Pending', message: 'its Secret has just changed' }
+  const { state, message, warnings = [], uncheckedReplicas } = result
+  // The team's own warnings and problems would come again for each of its people.
+  const own = ofTeam?.state === 'Applied' ? warnings.filter((each) => !ofTeam.warnings?.includes(each)) : []
+  return {
+    state,
+    ...(message && { message }),
+    warnings: own,
+    ...(uncheckedReplicas && { uncheckedReplicas }),
+  }
+}
+
+function findResult(answer: Answer, team: string): TeamResult | Problem {
+  if ('problem' in answer) return answer.problem
+  const result = answer.teams?.get(team)
+  if (!result) throw new Error(`the database has not answered for the team ${team}`)
+  return result
+}
+
+async function report(
+  context: Context,
+  teams: readonly ListedTeam[],
+  answer: Answer,
+  obstacles: Obstacles,
+): Promise<readonly TeamStatus[]> {
+  const { set, scheduler } = context
+  const serverProblem = 'problem' in answer ? answer.problem.message : undefined
+  const byTeam = Map.groupBy(scheduler.all(), ({ team }) => team)
+  const rows = teams.map((team) =>
+    statusOfListed(set, team, findResult(answer, team.spec.name), byTeam.get(team.spec.name) ?? []),
+  )
+
+  const reported = (set.status?.teams ?? []).map(({ name }) => name)
+  const removed = new Set([...reported, ...obstacles.keys(), ...byTeam.keys()])
+  for (const { spec } of teams) removed.delete(spec.name)
+  for (const name of [...removed].sort()) {
+    const members = byTeam.get(name) ?? []
+    const obstacle = obstacles.get(name) ?? serverProblem
+    const isGone = members.length === 0 && obstacle === undefined && scheduler.hasSearched()
+    if (!isGone) rows.push(statusOfRemoved(set, name, members, obstacle))
+    else if (reported.includes(name)) await announceRemoval(context, name)
+  }
+  return rows
+}
+
+async function announceRemoval(context: Context, name: string): Promise<void> {
+  const { set, scheduler } = context
+  const hasLeftovers = scheduler.teamsWithLeftovers.delete(name)
+  const outcome = hasLeftovers
+    ? "Its people's Secrets are deleted, but see the warnings about some of their users."
+    : 'Its people are locked, and their Secrets are deleted.'
+  const note = `${teamCredential({ set: set.metadata.name, name })} has left the list. ${outcome}`
+  await announce(context, set, { reason: 'TeamRemoved', note, isWarning: false })
+}

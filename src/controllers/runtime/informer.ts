@@ -1,0 +1,166 @@
+/** Lists and watches one kind of object, and keeps a summary of each. */
+import { isDeepStrictEqual } from 'node:util'
+import type { Fetch, Log } from '../../core/deps.ts'
+import { textAt } from '../../core/json.ts'
+import { sleep } from '../../core/time-limit.ts'
+import { backOff } from './back-off.ts'
+import { CallError, describeError } from './call-error.ts'
+import { readList } from './responses.ts'
+import { SilentWatch, type WatchEvent, watchOnce } from './watch.ts'
+
+interface Options<T, Summary> {
+  readonly path: string
+  readonly labelSelector?: string
+  /** The API server then sends no data, and so no password. */
+  readonly isMetadataOnly?: true
+  /** Reduces an object to a summary of limited size. A change that leaves the summary alone is not reported. */
+  readonly keep: (object: T) => Summary
+  readonly maxPerNamespace: number
+  /** After a change, it gets the old summary and then the new one. */
+  readonly onChange: (summary: Summary, isDeleted: boolean) => void
+  /** Gets the objects that are not kept because their namespace is full. */
+  readonly onExcess: (summary: Summary) => void
+}
+
+const RETRY_MS = { first: 250, longest: 15_000 }
+const HINTS: Readonly<Record<number, string>> = {
+  403: ': check its roles, and --namespace',
+  404: ': it is not installed',
+}
+const EXPIRED = 410
+
+/** Runs until `signal` fires, and reconnects after any failure. */
+export function startInformer<T, Summary>(
+  { fetch, log, signal }: { readonly fetch: Fetch; readonly log: Log; readonly signal: AbortSignal },
+  options: Options<T, Summary>,
+) {
+  const { path, labelSelector, isMetadataOnly } = options
+  const query = labelSelector ? { labelSelector } : {}
+  const accept = (kind: string) => `application/json${isMetadataOnly ? `;as=${kind};g=meta.k8s.io;v=v1` : ''}`
+  const store = createStore(options)
+  let version = ''
+  let failures = 0
+  let isConnected = false
+  /** After a watch has gone silent, response headers alone do not prove that the connection works. */
+  let wasSilent = false
+
+  function onSignOfLife(): void {
+    failures = 0
+    isConnected = true
+    wasSilent = false
+  }
+
+  async function list(): Promise<void> {
+    store.beginList()
+    const request = { what: path, path, query, accept: accept('PartialObjectMetadataList'), signal }
+    version = await readList<T>(fetch, { ...request, onItem: store.put })
+    store.endList()
+  }
+
+  function onOpen(): void {
+    isConnected = !wasSilent
+  }
+
+  function onEvent(event: WatchEvent<T>): void {
+    onSignOfLife()
+    version = event.version
+    if (event.type === 'DELETED') store.remove(event.object)
+    else if (event.type !== 'BOOKMARK') store.put(event.object)
+  }
+
+  async function watch(): Promise<void> {
+    const request = { path, query, accept: accept('PartialObjectMetadata'), version, signal }
+    await watchOnce(fetch, { ...request, onOpen, onEvent })
+    onSignOfLife()
+  }
+
+  async function recover(error: unknown): Promise<void> {
+    if (error instanceof SilentWatch) wasSilent = true
+    const status = error instanceof CallError ? error.status : undefined
+    // Versions expire in normal operation. Only a repeat is a fault.
+    if (status !== EXPIRED || failures > 0) {
+      isConnected = false
+      const message = status
+        ? `could not watch ${path} (${status})${HINTS[status] ?? ''}`
+        : describeError(error)
+      log('warn', 'watch_failed', { path, error: message })
+    }
+    failures += 1
+    await sleep(backOff(RETRY_MS, failures))
+  }
+
+  async function run(): Promise<void> {
+    while (!signal.aborted) {
+      try {
+        // After an outage the version may mean nothing, as when etcd was restored. So every failure leads to a new list.
+        await list()
+        do await watch()
+        while (!signal.aborted && !store.hasRoomForExcess())
+      } catch (error) {
+        if (!signal.aborted) await recover(error)
+      }
+    }
+  }
+
+  void run()
+  return { isConnected: () => isConnected }
+}
+
+/** The summaries, by namespace and name. */
+function createStore<T, Summary>({ keep, maxPerNamespace, onChange, onExcess }: Options<T, Summary>) {
+  const namespaces = new Map<string, Map<string, { readonly summary: Summary; readonly list: number }>>()
+  /** The namespaces that have had objects in excess since the last list began. */
+  const crowded = new Set<string>()
+  let list = 0
+
+  const nameOf = (object: T) => ({
+    namespace: textAt(object, 'metadata', 'namespace') ?? '',
+    name: textAt(object, 'metadata', 'name') ?? '',
+  })
+
+  function put(object: T): void {
+    const { namespace, name } = nameOf(object)
+    const summary = keep(object)
+    const objects = namespaces.get(namespace) ?? new Map()
+    const before = objects.get(name)
+    if (!before && objects.size >= maxPerNamespace) {
+      crowded.add(namespace)
+      onExcess(summary)
+      return
+    }
+    const isSame = before !== undefined && isDeepStrictEqual(before.summary, summary)
+    namespaces.set(namespace, objects.set(name, { summary: isSame ? before.summary : summary, list }))
+    if (isSame) return
+    if (before) onChange(before.summary, false)
+    onChange(summary, false)
+  }
+
+  function forget(namespace: string, name: string): void {
+    const objects = namespaces.get(namespace)
+    const before = objects?.get(name)
+    objects?.delete(name)
+    if (objects?.size === 0) namespaces.delete(namespace)
+    if (before) onChange(before.summary, true)
+  }
+
+  return {
+    put,
+    remove(object: T): void {
+      const { namespace, name } = nameOf(object)
+      if (namespaces.get(namespace)?.has(name)) forget(namespace, name)
+      else onExcess(keep(object))
+    },
+    beginList(): void {
+      list += 1
+      crowded.clear()
+    },
+    /** Removes the objects that were missing from the list. */
+    endList(): void {
+      for (const [namespace, objects] of namespaces)
+        for (const [name, object] of objects) if (object.list !== list) forget(namespace, name)
+    },
+    /** Only a new list brings back the objects that were left out. */
+    hasRoomForExcess: (): boolean =>
+      [...crowded].some((namespace) => (namespaces.get(namespace)?.size ?? 0) < maxPerNamespace),
+  }
+}

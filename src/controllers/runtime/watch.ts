@@ -1,0 +1,85 @@
+/** A single Kubernetes watch, from the request until the server closes it. */
+import { createInterface } from 'node:readline'
+import { Readable } from 'node:stream'
+import type { Fetch } from '../../core/deps.ts'
+import { sleep, timeLimit } from '../../core/time-limit.ts'
+import { KUBE_ORIGIN } from '../../k8s/send.ts'
+import { CallError } from './call-error.ts'
+import { discard } from './responses.ts'
+
+export interface WatchEvent<T> {
+  /** A bookmark's object has nothing but a version. */
+  readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK'
+  readonly object: T
+  /** The next watch resumes from this version. */
+  readonly version: string
+  readonly bytes: number
+}
+
+interface WatchRequest<T> {
+  readonly path: string
+  readonly query: Readonly<Record<string, string>>
+  readonly accept?: string
+  /** The watch reports the changes after this resourceVersion. */
+  readonly version: string
+  readonly signal: AbortSignal
+  /** The server has accepted the watch. */
+  readonly onOpen?: () => void
+  readonly onEvent: (event: WatchEvent<T>) => void
+}
+
+/**
+ * A dead connection looks like an idle one, and bookmarks are optional. The server must therefore close each watch
+ * after this time, and a watch that outlasts the grace period is considered broken. Together, these limits bound how
+ * long a revocation can go unnoticed.
+ */
+export const WATCH_SECONDS = 25
+const GRACE_SECONDS = 10
+/**
+ * How long a controller keeps an idle connection. A fault that silences a watch also affects idle connections, and a
+ * call that reuses one hangs until it times out. Idle connections must therefore close before the grace period ends,
+ * and such a call must be aborted with the watch.
+ */
+export const IDLE_CONNECTION_MS = 5000
+/** Prevents a tight loop if the server closes every watch immediately. */
+const SHORTEST_WATCH_MS = 1000
+
+export class SilentWatch extends CallError {}
+
+/** Resolves when the server closes the watch normally. */
+export async function watchOnce<T>(fetch: Fetch, request: WatchRequest<T>): Promise<void> {
+  const limit = timeLimit((WATCH_SECONDS + GRACE_SECONDS) * 1000, request.signal)
+  try {
+    await Promise.all([readEvents(fetch, { ...request, signal: limit.signal }), sleep(SHORTEST_WATCH_MS)])
+  } catch (error) {
+    if (!limit.signal.aborted) throw error
+    throw new SilentWatch('the watch has gone silent: check the network and any proxy before the API server')
+  } finally {
+    limit.release()
+  }
+}
+
+async function readEvents<T>(fetch: Fetch, request: WatchRequest<T>): Promise<void> {
+  const { path, query, accept = 'application/json', version, signal, onOpen, onEvent } = request
+  const search = new URLSearchParams({
+    ...query,
+    watch: 'true',
+    resourceVersion: version,
+    allowWatchBookmarks: 'true',
+    timeoutSeconds: String(WATCH_SECONDS),
+  })
+  const headers = { Accept: accept }
+  const response = await fetch(new Request(`${KUBE_ORIGIN}${path}?${search}`, { headers, signal }))
+  if (!response.ok) {
+    await discard(response)
+    throw new CallError('refused', response.status)
+  }
+  onOpen?.()
+  // The stream may fail after this loop has ended, which would otherwise crash the process.
+  const lines = createInterface({ input: Readable.from(response.body ?? []) }).on('error', () => undefined)
+  for await (const line of lines) {
+    const { type, object } = JSON.parse(line)
+    if (type === 'ERROR') throw new CallError('ended', object.code)
+    onEvent({ type, object, version: object.metadata.resourceVersion, bytes: line.length })
+  }
+}

@@ -1,0 +1,46 @@
+/** Types for third-party objects. Manifests are not validated, so any field may contain any value. */
+import { isObject, type Json, own } from './json.ts'
+
+/** Describes the fields to read: `{ name: String, roles: [{ login: Boolean }] }`. `Object` is a map with any keys. */
+type Shape = Leaf | readonly Shape[] | { readonly [field: string]: Shape }
+type Leaf = StringConstructor | BooleanConstructor | NumberConstructor | ObjectConstructor
+
+export type Shaped<S> = S extends StringConstructor
+  ? string
+  : S extends BooleanConstructor | NumberConstructor
+    ? ReturnType<S> | undefined
+    : S extends ObjectConstructor
+      ? Json
+      : { readonly [Field in keyof S]: Shaped<S[Field]> }
+
+/** Never throws. As in Go, a missing string, list or object is empty; so is one of the wrong type. */
+export const read = <S extends Shape>(shape: S, value: unknown) => conform(shape, value) as Shaped<S>
+
+function conform(shape: Shape, value: unknown): unknown {
+  if (shape === String) return typeof value === 'string' ? value : ''
+  if (shape === Boolean) return typeof value === 'boolean' ? value : undefined
+  if (shape === Number) return typeof value === 'number' ? value : undefined
+  if (shape === Object) return isObject(value) ? value : {}
+  if (Array.isArray(shape)) return Array.isArray(value) ? value.map((item) => conform(shape[0], item)) : []
+  return Object.fromEntries(Object.entries(shape).map(([key, part]) => [key, conform(part, own(value, key))]))
+}
+
+/** All Credentials in a namespace use the same objects, so each object is read only once. */
+export function oncePerObject<T, Key extends object = Json>(compute: (object: Key) => T): (object: Key) => T {
+  const known = new WeakMap<Key, T>()
+  return (object) => {
+    if (!known.has(object)) known.set(object, compute(object))
+    return known.get(object) as T
+  }
+}
+
+const EMPTY: readonly Json[] = []
+
+/** Likewise, each list of objects is indexed only once. All empty lists count as one. */
+export function oncePerList<T>(compute: (objects: readonly Json[]) => T): (objects: readonly Json[]) => T {
+  const once = oncePerObject(compute)
+  return (objects) => once(objects.length > 0 ? objects : EMPTY)
+}
+
+export const NAMED = { name: String }
+export const SECRET_KEY = { name: String, key: String }

@@ -1,0 +1,131 @@
+/** The interface that each kind of server implements for `access` and `createDatabase`. */
+import type { Access } from '../k8s/crds/account-set.ts'
+import type { Endpoint, LevelPrivileges, Repair } from './database.ts'
+
+/** What an AccountSet asks of the application's database. */
+export interface DesiredAccess {
+  readonly database: string
+  /** They differ from each other, and from `database`. */
+  readonly additionalDatabases: readonly string[]
+  readonly owners: readonly string[]
+  readonly createsDatabase: boolean
+  readonly levels: readonly Access[]
+  /** The roles that its accounts name in `role`. */
+  readonly roles: readonly string[]
+  /** The roles that the entries with each access level add in `memberOf`. */
+  readonly memberOf: Readonly<Record<Exclude<Access, 'owner'>, readonly string[]>>
+}
+
+export const databasesOf = ({ database, additionalDatabases }: DesiredAccess): readonly string[] => [
+  database,
+  ...additionalDatabases,
+]
+
+/** The application's databases as the server stores their names, each once. The first is `server.database`. */
+export function listDatabasesOf(
+  { database, additionalDatabases = [] }: Endpoint,
+  lowersNames: boolean,
+): readonly string[] {
+  const names = database === undefined ? [] : [database, ...additionalDatabases]
+  return [...new Set(names.map((name) => (lowersNames ? name.toLowerCase() : name)))]
+}
+
+/** A preparation has failed in this database. `cause` says why. */
+export class DatabaseFailure extends Error {
+  readonly database: string
+  constructor(database: string, cause: unknown) {
+    super('a preparation has failed', { cause })
+    this.database = database
+  }
+}
+
+/** Does the work in each database, so that a broken one holds up no other. Then rejects with the first failure. */
+export async function inEachDatabase(
+  databases: readonly string[],
+  work: (database: string) => Promise<void>,
+): Promise<void> {
+  const failures: DatabaseFailure[] = []
+  for (const database of databases)
+    await work(database).catch((error: unknown) => failures.push(new DatabaseFailure(database, error)))
+  if (failures[0]) throw failures[0]
+}
+
+export interface FoundLevel {
+  /** What the access level resolves to, in the fields of an account. Absent until the server has its role. */
+  readonly privileges?: LevelPrivileges | undefined
+  /** A preparation has granted the access level its privileges, or it needs no preparation. */
+  readonly isReady: boolean
+  /** Why the operator must not use the role of the access level, and what to do. */
+  readonly rejection?: string | undefined
+}
+
+export interface FoundAccess {
+  /** The markers record that this server has had each database. Only `createDatabase` writes that. */
+  readonly hasSeenDatabase: boolean
+  /** Changes when a database is dropped or created, if the access levels depend on that. */
+  readonly databaseId?: string | undefined
+  readonly levels: Readonly<Record<Access, FoundLevel>>
+}
+
+/** What a preparation has found in the database. */
+export interface LevelReport {
+  /** Why the accounts with this access level cannot do their work, and what to do. */
+  readonly failure?: string | undefined
+  readonly warnings: readonly string[]
+  /** What the access level cannot read or write. Unlike the warnings, its own users may see this. */
+  readonly missingRights?: readonly string[] | undefined
+  /** Warnings for individual users of the access level, by username. */
+  readonly warningsOfUsers?: ReadonlyMap<string, string> | undefined
+  /** The roles in `memberOf` that no further user may have together with this access level. */
+  readonly withheldRoles?: readonly string[] | undefined
+  /** An object was locked, so the next reconciliation should try again. */
+  readonly isUnfinished?: boolean | undefined
+}
+
+export type LevelReports = { readonly [level in Access]?: LevelReport }
+
+export interface AccessCalls {
+  /** False if an access level is only a list of privileges. */
+  readonly hasLevelRoles: boolean
+  /** One query, which the database's owner cannot hold up. */
+  readonly findAccess: (desiredAccess: DesiredAccess) => Promise<FoundAccess>
+  /**
+   * Creates what is missing, and writes nothing otherwise. It can take long, so it opens its own connections, one at a
+   * time. They close when `signal` fires. `onRepair` is called for each write that restores one of the operator's roles.
+   */
+  readonly prepare: (
+    desiredAccess: DesiredAccess,
+    signal: AbortSignal,
+    onRepair: (repair: Repair) => void,
+  ) => Promise<LevelReports>
+}
+
+/** Runs `work` on a new connection, and closes that. */
+export async function withClient<Client extends { readonly close: () => void }, T>(
+  opening: Promise<Client>,
+  signal: AbortSignal,
+  work: (client: Client) => Promise<T>,
+): Promise<T> {
+  const client = await opening
+  signal.addEventListener('abort', client.close)
+  try {
+    signal.throwIfAborted()
+    return await work(client)
+  } finally {
+    signal.removeEventListener('abort', client.close)
+    client.close()
+  }
+}
+
+/** The CRD has the same pattern. */
+export const OWN_DATABASES = /^(mysql|mintonce|sys|(information|performance)_schema|template[01])$/i
+
+/** A server may ignore case, accents and spaces at the end when it compares the names of databases. */
+export const isOwnDatabase = (name: string): boolean =>
+  OWN_DATABASES.test(name.normalize('NFKD').replace(/\p{M}/gu, '').trimEnd())
+
+/** A server accepts these names, so `createDatabase` creates a database that is called `*`. */
+export function warnOfDatabaseName(name: string, field: string): string | undefined {
+  if (!/[*%,]/.test(name)) return undefined
+  return `${field} takes ${JSON.stringify(name)} for the name of one database, and not for a pattern or a list. To use several, list the others in additionalDatabases.`
+}

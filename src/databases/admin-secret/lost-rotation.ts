@@ -1,0 +1,21 @@
+/** A failover or a restore can bring back an earlier admin password, which only `mintonce rotate-admin` tries. */
+import { joinSentences } from '../../core/message.ts'
+import type { AccountSet } from '../../k8s/crds/account-set.ts'
+import type { Secret } from '../../k8s/objects.ts'
+import type { Endpoint } from '../database.ts'
+import { readText } from './decode.ts'
+import { readAdminCredentials } from './keys.ts'
+import { previousKeysOf } from './rotation.ts'
+
+/** Adds the remedy to the message for a rejected password, if the Secret has an earlier password of this user. */
+export function withLostRotationHint(
+  endpoint: Endpoint,
+  { metadata, spec }: AccountSet,
+  admin: Secret,
+): Endpoint {
+  if (spec.server.adminAuth === 'token') return endpoint
+  const { passwordKeys } = readAdminCredentials(spec.server, admin, Boolean(endpoint.tls.cert))
+  if (!passwordKeys.flatMap(previousKeysOf).some((key) => readText(admin, key))) return endpoint
+  const hint = `If a failover or a restore has undone a rotation of the admin password, run "mintonce rotate-admin ${metadata.name} -n ${metadata.namespace}" again. It also tries the previous passwords.`
+  return { ...endpoint, passwordHint: joinSentences([endpoint.passwordHint, hint]) }
+}

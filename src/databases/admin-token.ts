@@ -1,0 +1,38 @@
+/** Explains a rejected admin token. Servers report an expired token like any other wrong password. */
+import { at, parseJson } from '../core/json.ts'
+import { fieldAt, type Message, message } from '../core/message.ts'
+
+const PAGE = 'docs/admin-tokens.md'
+
+/** An RDS token is a presigned URL without its scheme. */
+function readRdsExpiry(token: string): number {
+  const query = new URLSearchParams(token.split('?')[1])
+  const signedAt = query.get('X-Amz-Date')?.replace(/^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)/, '$1-$2-$3T$4:$5:')
+  return Date.parse(signedAt ?? '') + Number(query.get('X-Amz-Expires') ?? Number.NaN) * 1000
+}
+
+/** Azure issues JWTs. */
+function readJwtExpiry(token: string): number {
+  const claims = parseJson(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString())
+  const seconds = at(claims, 'exp')
+  return typeof seconds === 'number' ? seconds * 1000 : Number.NaN
+}
+
+/** Undefined for an opaque token, such as Google's. */
+const readExpiry = (token: string): Date | undefined =>
+  [readRdsExpiry(token), readJwtExpiry(token)]
+    .map((time) => new Date(time))
+    .find((date) => !Number.isNaN(date.getTime()))
+
+/** The expiry time is the only part of the token that the advice shows. */
+export function adviseOnRejectedToken(token = ''): Message {
+  const subject = message`The token in ${fieldAt('server.adminSecret')}`
+  const checkCronJob = `Check the CronJob that refreshes it (see ${PAGE}).`
+  const checkIdentity = 'that it was issued for this server and user, and that the cloud identity may log in'
+  const expiry = readExpiry(token)
+  if (!expiry)
+    return message`${subject} may have expired. ${checkCronJob} If it is current, check ${checkIdentity}.`
+  if (expiry.getTime() > Date.now())
+    return message`${subject} has not expired. Check ${checkIdentity} (see ${PAGE}).`
+  return message`${subject} expired at ${expiry.toISOString().replace('.000', '')}. ${checkCronJob}`
+}

@@ -1,0 +1,116 @@
+/** Turns a driver's exception into an error that is safe to show, by the table of that server's errors. */
+import { fieldAt, joinSentences, type Message, message } from '../core/message.ts'
+import { adviseOnRejectedToken } from './admin-token.ts'
+import type { Endpoint, HostAndPort } from './database.ts'
+import {
+  Blocked,
+  ConnectionLimit,
+  connectionFailed,
+  Denied,
+  hasNoTls,
+  Missing,
+  nameOf,
+  notPrepared,
+  Outage,
+  Rejection,
+  readOnly,
+  safeMessage,
+  WrongPassword,
+} from './errors.ts'
+
+/** One row of such a table. The first row that fits an error wins. */
+export interface Cause {
+  /** The server's codes for the error. A row without any is for an error of the driver. */
+  readonly codes?: readonly (string | number)[]
+  /** Tells errors with the same code apart. */
+  readonly says?: RegExp
+  /** The row fits only while the operator logs in. */
+  readonly atLogin?: true
+  /** The row fits only with `adminAuth: token`. */
+  readonly withToken?: true
+  readonly is: keyof typeof ERRORS
+  /** What to do, in whole sentences. */
+  readonly remedy?: Message
+}
+
+export interface ErrorTable {
+  readonly causes: readonly Cause[]
+  /** Undefined unless the server sent this error. */
+  readonly codeOf: (error: unknown) => string | number | undefined
+}
+
+export interface ErrorContext {
+  readonly endpoint: Endpoint
+  readonly host: HostAndPort
+  readonly isLogin: boolean
+  /** What the statement held that no message may show. */
+  readonly secrets?: readonly (string | undefined)[]
+}
+
+interface Parts extends ErrorContext {
+  readonly error: unknown
+  /** The server's message, without secrets. */
+  readonly serverMessage: string
+  readonly remedy: Message
+}
+
+const quote = ({ serverMessage, remedy }: Parts): Message =>
+  joinSentences([`The server said: ${serverMessage}.`, remedy])
+
+const describeRejectedLogin = ({ host, serverMessage, remedy }: Parts): Message =>
+  joinSentences([message`The server ${nameOf(host)} rejected the admin user: ${serverMessage}.`, remedy])
+
+const ERRORS = {
+  wrongPassword(parts: Parts) {
+    const { adminAuth, password, passwordHint } = parts.endpoint
+    const checkSecret = message`Check the Secret in ${fieldAt('server.adminSecret')}.`
+    const remedy = joinSentences(
+      adminAuth === 'token'
+        ? [adviseOnRejectedToken(password), passwordHint]
+        : [checkSecret, passwordHint, parts.remedy],
+    )
+    return new WrongPassword('LoginRefused', describeRejectedLogin({ ...parts, remedy }))
+  },
+  loginRefused: (parts: Parts) => new Outage('LoginRefused', describeRejectedLogin(parts)),
+  // The driver's own message recommends an option that the reader cannot set.
+  wantsCleartext: (parts: Parts) =>
+    new Outage(
+      'LoginRefused',
+      describeRejectedLogin({ ...parts, serverMessage: 'it asks for the password in cleartext' }),
+    ),
+  connectionLimit: (parts: Parts) => new ConnectionLimit('LoginRefused', describeRejectedLogin(parts)),
+  full: (parts: Parts) => new Outage('Unreachable', describeRejectedLogin(parts)),
+  lost: ({ host, error, serverMessage }: Parts) => connectionFailed(host, error, serverMessage),
+  noTls: ({ host }: Parts) => hasNoTls(host),
+  readOnly: (parts: Parts) => readOnly(parts.host, quote(parts)),
+  notPrepared: (parts: Parts) => notPrepared(parts.host, quote(parts)),
+  blocked: (parts: Parts) =>
+    new Blocked('Pending', message`${parts.remedy} ${quote({ ...parts, remedy: '' })}`),
+  denied: (parts: Parts) => new Denied('Failed', quote(parts)),
+  missing: (parts: Parts) => new Missing('Pending', quote(parts)),
+  rejected: (parts: Parts) => new Rejection('Failed', quote(parts)),
+}
+
+const UNKNOWN = {
+  ofDriver: { is: 'lost' },
+  atLogin: { is: 'loginRefused', remedy: "Look for the reason in the server's log." },
+  ofStatement: { is: 'rejected', remedy: 'Correct the account or the server.' },
+} as const
+
+export function explain(table: ErrorTable, error: unknown, context: ErrorContext): Outage | Rejection {
+  if (error instanceof Outage) return error
+  const code = table.codeOf(error)
+  // The redacted message cannot be used here, because a password can contain the words that a row matches.
+  const original = error instanceof Error ? error.message : ''
+
+  function fits({ codes, says, atLogin, withToken }: Cause): boolean {
+    const hasCode = code === undefined ? codes === undefined : codes?.includes(code) === true
+    const fitsAuth = !withToken || context.endpoint.adminAuth === 'token'
+    return hasCode && fitsAuth && (says?.test(original) ?? true) && (context.isLogin || !atLogin)
+  }
+  const ofServer = context.isLogin ? UNKNOWN.atLogin : UNKNOWN.ofStatement
+  const cause: Cause = table.causes.find(fits) ?? (code === undefined ? UNKNOWN.ofDriver : ofServer)
+
+  const serverMessage = safeMessage(error, [context.endpoint.password, ...(context.secrets ?? [])])
+  return ERRORS[cause.is]({ ...context, error, serverMessage, remedy: cause.remedy ?? '' })
+}

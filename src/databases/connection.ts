@@ -1,0 +1,357 @@
+/** The interface that each kind of server implements, and the types that they share. */
+
+import type { AccessCalls } from './access.ts'
+import type { Converged, Endpoint, HostAndPort, Identity, PeopleFilter, Scope } from './database.ts'
+
+/** A membership in a role, or a privilege on one database. */
+export type Privilege =
+  { readonly memberOf: string } | { readonly privilege: string; readonly database: string }
+
+/**
+ * What the operator stores in the database for each user. It holds no secret. The property names are a stored format.
+ */
+export interface OwnershipMarker {
+  /** The AccountSet that has created or adopted the user. */
+  readonly owner: string
+  /** Only for a team member. Version 0.3.0 ignores it, and leaves it out when it writes the marker. */
+  readonly identity?: Identity | undefined
+  /** The AccountSet that owned the user before. */
+  readonly formerOwner?: string | undefined
+  /** The password that the user has. Absent while the user is locked. */
+  readonly passwordId?: string | undefined
+  /** That password's expiry time. With it, the operator can revoke a password whose Secret is lost. */
+  readonly expiresAt?: string | undefined
+  /** For a team member: when the operator set that password, in milliseconds. */
+  readonly passwordSetAt?: number | undefined
+  /** PostgreSQL: the admin user could read that password's verifier, so the operator undoes a change of it. */
+  readonly enforcesVerifier?: true | undefined
+  /** The last revocation whose sessions have all been terminated, except on the replicas in `unchecked`. */
+  readonly revokeId?: string | undefined
+  /** Version 0.6.0 ignores it, and leaves it out when it writes the marker. */
+  readonly unchecked?: UncheckedReplicas | undefined
+  /**
+   * A revocation that has begun. It must finish before an unlock, even if the Secret no longer remembers it. If it
+   * equals `revokeId`, only stored code is left.
+   */
+  readonly unfinishedRevokeId?: string | undefined
+  /** With `dualPassword`, in place of `passwordId`: the Credential that each password belongs to. */
+  readonly passwords?: readonly { readonly credential: string; readonly id: string }[] | undefined
+  /** With `dualPassword`: each account's last revocation whose sessions have all been terminated. */
+  readonly revokeIds?: readonly string[] | undefined
+  /** The role that the operator has made the user act as. */
+  readonly role?: string | undefined
+  /** The privileges that the operator has granted. It revokes no others. */
+  readonly rights?: readonly Privilege[] | undefined
+  /** The ids of the settings that the operator has copied to the user, or that the user had when it was adopted. */
+  readonly settings?: readonly string[] | undefined
+  /** The operator has created the user, and gives it the settings of its role. Users of 0.4.0 and older lack this. */
+  readonly copiesSettings?: true | undefined
+  /** The role whose settings the operator has copied last. */
+  readonly settingsOf?: string | undefined
+  /** The ids of the settings that `role` and its databases had when the operator set the last password. */
+  readonly sharedSettings?: readonly string[] | undefined
+}
+
+/** What is left of a revocation that has skipped a replica. The property names are a stored format. */
+export interface UncheckedReplicas {
+  /** Their names, for the status. */
+  readonly replicas: readonly string[]
+  /**
+   * The `serverId` of each server whose sessions have been terminated. Names cannot tell which servers are left, because a
+   * replica can return at another address, or as the primary.
+   */
+  readonly checkedServers: readonly string[]
+}
+
+/** PostgreSQL: one setting from ALTER ROLE … SET, other than `role`. Its value may be a secret. */
+export interface Setting {
+  readonly name: string
+  readonly value: string
+  /** Absent if it holds in all databases. */
+  readonly database?: string | undefined
+}
+
+/** An ownership marker as the server stores it. `note` is the name of the column in mintonce.users. */
+export interface MarkerRow {
+  readonly username: string
+  readonly note: string
+  readonly canLogIn: boolean | number
+}
+
+/** An account on the server. MySQL and MariaDB have one for each host of a username. */
+export interface AccountRow {
+  readonly username: string
+  readonly host?: string | undefined
+  /** On MySQL and MariaDB, only the account at the host '%' has the ownership marker of its name. */
+  readonly note: string | null
+  readonly canLogIn: boolean | number
+}
+
+/** An account that can log in. */
+export type OtherUserRow = Omit<AccountRow, 'canLogIn'>
+
+export interface FoundRole {
+  readonly name: string
+  readonly canLogIn: boolean
+  /** PostgreSQL: it owns a database or a table. */
+  readonly isOwner?: boolean
+  /** PostgreSQL: those of the roles in the same answer whose privileges it has. */
+  readonly includes?: readonly string[]
+  /** PostgreSQL: the server's own roles of which it is a member, at any depth. */
+  readonly predefinedRoles?: readonly string[]
+  /** PostgreSQL: it is a member of `rds_iam`. */
+  readonly rejectsPasswords?: boolean
+}
+
+/** Stands for a way to log in that the server cannot keep beside a minted password. */
+export const UNRETAINABLE = 'unkeepable'
+
+/** A user as the server has it. Never log or show this: it may have the verifier. */
+export interface FoundUser {
+  /** Why the operator must not adopt this user or give it a password. */
+  readonly ineligibility?: 'superuser' | 'adminUser' | 'otherHost' | 'levelRole' | undefined
+  /** It can manage other users, so the operator must not adopt it. */
+  readonly managesUsers?: boolean | undefined
+  /** What an administrator must do before the admin user can lock this user. */
+  readonly cannotBeLocked?: string | undefined
+  /** On MySQL and MariaDB: at every host that has this name. */
+  readonly isLocked: boolean
+  /** MySQL and MariaDB: the hosts at which this name is not locked. */
+  readonly openHosts?: readonly string[] | undefined
+  readonly marker?: OwnershipMarker | undefined
+  /** PostgreSQL: the verifier, if the admin user can read it. Unlike `verifier`, a difference causes only a warning. */
+  readonly observedVerifier?: string | undefined
+  /** Absent if the server does not show it. Empty if the user has any other way to log in, or an expired password. */
+  readonly verifier?: string | undefined
+  /** MySQL and MariaDB: the verifiers of all its passwords, or only `UNRETAINABLE`. */
+  readonly verifiers?: readonly string[] | undefined
+  /** With `UNRETAINABLE`: the reason and a remedy, as sentences. */
+  readonly whyUnretainable?: string | undefined
+  /** MySQL and MariaDB: its password has expired, or a setting that accompanies a minted password is missing. */
+  readonly lacksPasswordSettings?: boolean | undefined
+  /** The user's authentication plugin, if minting would replace it. */
+  readonly otherPlugin?: string | undefined
+  /** The server's default would expire its password by age. */
+  readonly hasLifetime?: boolean | undefined
+  /** It has its own password expiry interval, which is kept. The text gives the impact and a remedy. */
+  readonly lifetimeWarning?: string | undefined
+  /** PostgreSQL: it has an attribute such as BYPASSRLS. The text is for a user with `read` or `write`, and has a remedy. */
+  readonly attributeWarning?: string | undefined
+  /** In milliseconds, or infinite. Absent if the server has no expiry times. */
+  readonly validUntil?: number | undefined
+  /** The roles that its sessions start as. The one for all databases has no `database`. */
+  readonly actsAs: readonly { readonly role: string; readonly database?: string | undefined }[]
+  readonly settings?: readonly Setting[] | undefined
+  /** The settings of each role in `privileges`. A session does not get them. */
+  readonly settingsOfRoles?: ReadonlyMap<string, readonly Setting[]> | undefined
+  /** The settings of the databases that each of those roles owns. */
+  readonly settingsOfDatabases?: ReadonlyMap<string, readonly Setting[]> | undefined
+  readonly privileges: readonly Privilege[]
+  /**
+   * MySQL and MariaDB: it has a grant on a pattern of names, which `privileges` leaves out. The text includes a remedy.
+   */
+  readonly wildcardWarning?: string | undefined
+  /** Those of `privileges` that a new session does not get. */
+  readonly inactivePrivileges?: readonly Privilege[] | undefined
+}
+
+/** One change of a user. A step with a `marker` stores that too. */
+export type Change =
+  /** The new user is locked, and has no usable password. */
+  | { readonly do: 'create'; readonly marker: OwnershipMarker }
+  /** The minimal statement that locks the user, at every host. No password policy can reject it. */
+  | { readonly do: 'lock'; readonly sparesOtherHosts?: true }
+  /** The user stays locked. */
+  | { readonly do: 'removePassword'; readonly marker: OwnershipMarker }
+  | { readonly do: 'removeLifetime' }
+  | { readonly do: 'writeMarker'; readonly marker: OwnershipMarker }
+  | { readonly do: 'grant' | 'revokePrivileges'; readonly privileges: readonly Privilege[] }
+  /** Also removes the user's roles in these `databases`. */
+  | { readonly do: 'actAs'; readonly role: string | undefined; readonly databases: readonly string[] }
+  /** The server may reject individual settings, which the user then lacks. */
+  | {
+      readonly do: 'copySettings'
+      readonly reset: readonly Setting[]
+      readonly set: readonly Setting[]
+      readonly marker: OwnershipMarker
+    }
+  /** One statement sets the verifier and the expiry time, unlocks the user, and removes every other password. */
+  | {
+      readonly do: 'setPassword'
+      readonly verifier: string
+      readonly validUntil: number
+      readonly marker: OwnershipMarker
+    }
+  /** With `dualPassword`: one statement leaves the user exactly these verifiers, the newest last. It can be repeated. */
+  | {
+      readonly do: 'setPasswords'
+      readonly verifiers: readonly string[]
+      readonly isLocked: boolean
+      readonly marker: OwnershipMarker
+    }
+  | { readonly do: 'unlock' }
+
+export interface Session {
+  readonly id: number
+  readonly username: string
+  readonly address: string
+}
+
+/** A connection to the server. The server does not always show its user. */
+export type Peer = { readonly id: number } & (
+  | { readonly is: 'known'; readonly username: string }
+  /** It is still logging in. */
+  | { readonly is: 'starting' }
+  /** It may run a stored program. The server then shows that program's definer in place of the user. */
+  | { readonly is: 'masked' }
+  /** A running event. The name is its definer's, or that of the definer of a program that it has called. */
+  | { readonly is: 'event'; readonly username: string }
+)
+
+/** Stored code that could set its user's password again, once a new password has unlocked that user. */
+export interface StoredCode {
+  /** Such as "the event `shop`.`nightly`". */
+  readonly name: string
+  /** What an administrator can do about it, as a sentence. */
+  readonly remedy: string
+}
+
+/** A user whose privileges some stored code runs with. */
+export interface Definer {
+  readonly username: string
+  /** One example, such as "the view `totals`". It is an event, if the user has one. */
+  readonly code: string
+  /** It would block a revocation: see `StoredCode`. */
+  readonly canSetPassword: boolean
+}
+
+/** What the server reports about itself. It leads only to warnings. */
+export interface Survey {
+  readonly databaseState?: Converged['databaseState']
+  /** The replicas, or the other nodes of its cluster, that are connected to it. */
+  readonly otherServers: number
+  /** These concern every user. */
+  readonly warnings: readonly string[]
+  /** The users that may not connect to the database, each with its warning. */
+  readonly cannotConnect?: ReadonlyMap<string, string>
+  /** MySQL and MariaDB, if the survey was asked for them. They may be a minute old. */
+  readonly definers?: readonly Definer[]
+}
+
+export type MutexAnswer =
+  | { readonly is: 'taken' }
+  /** The server has no named locks, or a user other than the admin user holds this one. */
+  | { readonly is: 'unavailable' }
+  /** A connection of the admin user holds it, or did a moment ago. */
+  | { readonly is: 'held'; readonly by?: { readonly id: number; readonly silentSeconds: number } | undefined }
+
+/** A password that PgBouncer must accept. Never log or show this: it has the verifier. */
+export interface PoolerRow {
+  readonly username: string
+  readonly passwordId: string
+  readonly verifier: string
+}
+
+export interface PoolerRequest {
+  readonly owner: string
+  /** The users of this sweep. */
+  readonly usernames: readonly string[]
+  /** For those of them that have a password. */
+  readonly rows: readonly PoolerRow[]
+  /** Also covers the AccountSet's other rows, which a new password should not wait for. */
+  readonly isThorough: boolean
+}
+
+/** One connection as the admin user. Its calls throw a `Rejection` or an `Outage`. */
+export interface Connection extends AccessCalls {
+  /** Equal for two connections to the same running server. */
+  readonly serverId: string
+  /** The server stores the names of databases in lower case. */
+  readonly lowersDatabaseNames: boolean
+  /** Only for servers whose replicas can accept writes. */
+  readonly isReadOnly?: () => Promise<boolean>
+  /** Rejects if the server is read-only. */
+  readonly requireWritable: () => Promise<void>
+  /**
+   * Rejects if the admin user lacks a privilege that a revocation needs. `canTerminateSessions` can be false only with
+   * `allowOpenSessions`.
+   */
+  readonly checkAdminUser: () => Promise<{ readonly canTerminateSessions: boolean }>
+  /** Needs the same few queries for any number of names. */
+  readonly findUsers: (usernames: readonly string[]) => Promise<ReadonlyMap<string, FoundUser>>
+  /** The markers that match `openMarkersIn`. */
+  readonly findOpenMarkers: (
+    owner: string,
+    scope: Scope,
+    people?: readonly PeopleFilter[],
+  ) => Promise<readonly MarkerRow[]>
+  /** Much cheaper than `findUsers`. */
+  readonly findAccounts: (usernames: readonly string[]) => Promise<readonly AccountRow[]>
+  /** For servers with hosts: the names that have this owner's marker and are unlocked at a host other than '%'. */
+  readonly findNamesAtOtherHosts?: (owner: string) => Promise<readonly string[]>
+  /** The users without this owner's marker that can log in to one of the databases. Without any database, to the server. */
+  readonly findOtherUsers: (owner: string, databases: readonly string[]) => Promise<readonly OtherUserRow[]>
+  /**
+   * For servers whose ownership markers belong to a name. If one of these missing users was renamed, it copies the marker
+   * to the new name.
+   */
+  readonly followRenames?: (owner: string, usernames: readonly string[]) => Promise<void>
+  /** What lets one person log in as another. Only an AccountSet with a team asks. */
+  readonly warnOfTeams?: () => Promise<readonly string[]>
+  readonly hasDatabase: (name: string) => Promise<boolean>
+  /** Those of the roles that exist. */
+  readonly findRoles: (names: readonly string[]) => Promise<readonly FoundRole[]>
+  readonly survey: (
+    database: string | undefined,
+    usernames: readonly string[],
+    needsDefiners: boolean,
+  ) => Promise<Survey>
+  readonly findStoredCode: (username: string) => Promise<readonly StoredCode[]>
+  readonly change: (username: string, change: Change) => Promise<void>
+  /** PostgreSQL: updates the table behind `poolerAuth`. Without that field, it removes the AccountSet's rows. */
+  readonly syncPoolerAuth?: (request: PoolerRequest) => Promise<void>
+  readonly findSessions: (usernames: readonly string[]) => Promise<readonly Session[]>
+  /** All connections to the server, of any user. */
+  readonly findPeers: () => Promise<readonly Peer[]>
+  /** Does not wait for the sessions to exit. */
+  readonly terminateSessions: (ids: readonly number[]) => Promise<void>
+  /** Tries to take the named lock, which is released when the connection closes. */
+  readonly tryMutex: (name: string) => Promise<MutexAnswer>
+  readonly releaseMutex: (name: string) => Promise<void>
+  readonly close: () => void
+}
+
+/** The statements for settings that a message prints. */
+export interface SettingSql {
+  readonly set: (role: string, setting: Setting) => string
+  readonly reset: (role: string, setting: Setting) => string
+  readonly resetOnDatabase: (setting: Setting) => string
+  /** Makes them safe to paste. */
+  readonly print: (statements: readonly string[]) => string
+}
+
+/** One kind of server. Only `connect` loads its library. */
+export interface Driver {
+  /** Matches a well-formed verifier. */
+  readonly verifier: RegExp
+  /** Which of the fields for roles it supports. */
+  readonly roleFields: readonly ('role' | 'memberOf')[]
+  /** Matches the server's own roles, whose names are reserved. */
+  readonly builtInRoles?: RegExp
+  /** The privileges on a database that the operator can grant. */
+  readonly privileges: readonly string[]
+  /** Absent if users have no settings. */
+  readonly settingSql?: SettingSql
+  /** The SQL with which an administrator locks a user. `hosts` is for MySQL and MariaDB. */
+  readonly lockSql: (username: string, hosts: readonly string[]) => string
+  readonly findNameProblem: (name: string) => string | undefined
+  /** Rejects with an `Outage`. */
+  readonly connect: (endpoint: Endpoint, host: HostAndPort) => Promise<Connection>
+}
+
+export const CONNECT_MS = 15_000
+export const QUERY_MS = 20_000
+/** How long a statement waits for another transaction. */
+export const LOCK_WAIT_SECONDS = 2
+/** The server closes an idle connection, so that an operator that has vanished does not keep its lock. */
+export const IDLE_SECONDS = 120

@@ -1,0 +1,152 @@
+/**
+ * The only two error types that a connection throws. A driver exception contains the SQL, which can include a verifier.
+ * It is never propagated, not even as a `cause`.
+ */
+
+import { codeOf, isUntrusted } from '../core/error-code.ts'
+import { ExplainedError, fieldAt, type Message, message } from '../core/message.ts'
+import { visible } from '../core/text.ts'
+import { timeLimit, whenAborted } from '../core/time-limit.ts'
+import type { HostAndPort, ServerProblem } from './database.ts'
+
+/** An operation on one user has failed. The connection still works, and the message is safe to show. */
+export class Rejection extends ExplainedError {
+  readonly state: 'Pending' | 'Failed'
+  constructor(state: Rejection['state'], explanation: Message) {
+    super(explanation)
+    this.state = state
+  }
+}
+
+/** Another transaction is in the way of a statement. */
+export class Blocked extends Rejection {}
+
+/**
+ * The admin user lacks a privilege for a statement. The code that sent the statement knows which, and adds the
+ * remedy.
+ */
+export class Denied extends Rejection {}
+
+/** The session, the database or the procedure does not exist. */
+export class Missing extends Rejection {}
+
+/** The server cannot be used. The message is safe to show. */
+export class Outage extends ExplainedError {
+  readonly reason: ServerProblem['reason']
+  constructor(reason: Outage['reason'], explanation: Message) {
+    super(explanation)
+    this.reason = reason
+  }
+}
+
+/** The server has rejected the admin password. */
+export class WrongPassword extends Outage {}
+
+/** The admin user has reached its connection limit. */
+export class ConnectionLimit extends Outage {}
+
+/** The admin user lacks a privilege that a revocation needs, but it can safely terminate the sessions that it sees. */
+export class PartlyPrepared extends Outage {}
+
+/** Waits for the work, and returns its `Rejection` if there is one. Any other error is rethrown. */
+export async function rejectionOf(work: Promise<unknown>): Promise<Rejection | undefined> {
+  try {
+    await work
+    return undefined
+  } catch (error) {
+    if (error instanceof Rejection) return error
+    throw error
+  }
+}
+
+const ADMIN_USER_PAGE = 'docs/account-sets-login.md'
+
+export function nameOf({ host, port, address = host, displayName }: HostAndPort): string {
+  if (displayName !== undefined) return displayName
+  const name = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
+  return address === host ? name : `${name} (${address})`
+}
+
+/** `why` names the setting, and says what to do. */
+export const readOnly = (host: HostAndPort, why: Message): Outage =>
+  new Outage('ReadOnly', message`The server ${nameOf(host)} is read-only. ${why}`)
+
+export function notPrepared(host: HostAndPort, what: Message, { canTerminateSessions = false } = {}): Outage {
+  const explanation = message`The server ${nameOf(host)} is not prepared (see ${ADMIN_USER_PAGE}). ${what}`
+  return canTerminateSessions
+    ? new PartlyPrepared('NotPrepared', explanation)
+    : new Outage('NotPrepared', explanation)
+}
+
+export const cannotTerminateSessions = (host: HostAndPort, grant: string): Outage =>
+  notPrepared(
+    host,
+    message`The admin user cannot terminate sessions. Run as an administrator: ${grant} If nobody may grant that, see ${fieldAt('server.allowOpenSessions')} on that page.`,
+  )
+
+export const hasNoTls = (host: HostAndPort): Outage =>
+  new Outage(
+    'CertificateRefused',
+    message`The server ${nameOf(host)} does not offer TLS. Turn it on there, or set ${fieldAt('server.tls.mode')} to disable.`,
+  )
+
+/** Describes a network or TLS error. `serverMessage` must be free of secrets. */
+export function connectionFailed(host: HostAndPort, error: unknown, serverMessage: string): Outage {
+  const server = nameOf(host)
+  const code = codeOf(error) ?? ''
+  // mysql2 gives every failure during the TLS handshake the same code, also a lost connection.
+  const isLost =
+    (error instanceof Error && 'syscall' in error) || serverMessage.includes('socket disconnected')
+  const isAboutTls = isUntrusted(code) || /SSL|TLS/.test(code) || serverMessage.includes('certificate')
+  if (isAboutTls && !isLost) {
+    const hasOtherName = /does not match certificate|does not contain a DNS name/.test(serverMessage)
+    const advice = hasOtherName
+      ? message`Use a name that the certificate has. To check only its CA, set ${fieldAt('server.tls.mode')} to verify-ca.`
+      : message`Check ${fieldAt('server.tls.caSecret')}, and any client certificate. To encrypt without verifying the server, set ${fieldAt('server.tls.mode')} to require.`
+    // Node adds advice about its own flags.
+    const why = serverMessage.replace(/; if the root CA is installed locally.*/, '')
+    return new Outage('CertificateRefused', message`TLS with the server ${server} failed: ${why}. ${advice}`)
+  }
+  const advice = {
+    inStatus:
+      'Check the host, the port and the engine, that the server runs, and that the operator may connect to it.',
+    inCommand: 'Check --host, --port and --engine, that the server runs, and that this machine can reach it.',
+  }
+  return new Outage(
+    'Unreachable',
+    message`The server ${server} cannot be reached: ${serverMessage || code}. ${advice}`,
+  )
+}
+
+/** Rejects with an `Outage` on timeout. The caller must then close the connection. */
+export async function withTimeout<T>(host: HostAndPort, milliseconds: number, work: Promise<T>): Promise<T> {
+  const limit = timeLimit(milliseconds)
+  try {
+    return await Promise.race([work, whenAborted(limit.signal)])
+  } catch (error) {
+    if (!limit.signal.aborted) throw error
+    const silence = `The server ${nameOf(host)} did not answer within ${milliseconds / 1000} seconds.`
+    throw new Outage('TimedOut', `${silence} Check its load, the port, and the network policies on the way.`)
+  } finally {
+    limit.end()
+  }
+}
+
+const MAX_CHARACTERS = 400
+/** A server may quote only a part of a statement, so every piece of this length is hidden. */
+const PIECE = 6
+
+/** The message of a driver's exception, without any piece of the secrets. */
+export function safeMessage(error: unknown, secrets: readonly (string | undefined)[]): string {
+  const text = error instanceof Error ? error.message.slice(0, MAX_CHARACTERS * 4) : ''
+  const characters = text.split('')
+  for (const secret of secrets) {
+    if (!secret) continue
+    const length = Math.min(PIECE, secret.length)
+    for (let start = 0; start + length <= text.length; start++) {
+      if (secret.includes(text.slice(start, start + length))) characters.fill('\0', start, start + length)
+    }
+  }
+  const hidden = characters.join('').replace(/\0+/g, '***')
+  return visible(hidden).slice(0, MAX_CHARACTERS).replace(/\.$/, '')
+}

@@ -1,0 +1,111 @@
+/** Checks whether the admin user and the server are set up for revoking passwords. */
+import { fieldAt, message } from '../../core/message.ts'
+import {
+  cannotTerminateSessions,
+  Denied,
+  Missing,
+  notPrepared,
+  Outage,
+  Rejection,
+  readOnly,
+} from '../errors.ts'
+import { WRITE_MARKER } from './alter-user.ts'
+import { withMarkerTable } from './marker-table.ts'
+import { isReadOnly, type Server } from './server.ts'
+
+export async function requireWritable(server: Server): Promise<void> {
+  if (!(await isReadOnly(server))) return
+  throw readOnly(
+    server.host,
+    message`Its read_only is on. Set ${fieldAt('server.host')} to the primary, or turn that off.`,
+  )
+}
+
+/** How the admin user can terminate the sessions of other users. */
+export interface AdminCapabilities {
+  readonly canTerminateSessions: boolean
+  /** The procedure of a managed service that does it, if the admin user may not KILL. */
+  readonly killProcedure?: string | undefined
+}
+
+/** Checks the global privileges each time, and everything else once for this connection. */
+export function createAdminUserCheck(server: Server): () => Promise<AdminCapabilities> {
+  let last: { readonly privileges: string; readonly capabilities: AdminCapabilities } | undefined
+  return async () => {
+    const held = await findGlobalPrivileges(server)
+    const privileges = held.join()
+    if (last?.privileges !== privileges)
+      last = { privileges, capabilities: await checkAdminUser(server, held) }
+    return last.capabilities
+  }
+}
+
+/** Includes those of the admin user's active roles. */
+async function findGlobalPrivileges({ query }: Server): Promise<readonly string[]> {
+  const grants = (await query<object>('SHOW GRANTS')).map((row) => String(Object.values(row)[0]))
+  return grants.flatMap((grant) => /^GRANT ([A-Z0-9_, ]+) ON \*\.\* /.exec(grant)?.[1]?.split(/, ?/) ?? [])
+}
+
+async function checkAdminUser(server: Server, held: readonly string[]): Promise<AdminCapabilities> {
+  const { query, dialect, endpoint, host, adminUser } = server
+  const has = (privilege: string) => held.includes(privilege) || held.includes('ALL PRIVILEGES')
+  const grant = (privileges: readonly string[]) =>
+    `GRANT ${privileges.join(', ')} ON *.* TO ${adminUser.account};`
+
+  const mayKill = has(dialect.connectionAdmin) || (server.superTerminatesSessions && has('SUPER'))
+  const killProcedure = mayKill ? undefined : await findKillProcedure(server)
+  const canTerminateSessions = mayKill || killProcedure !== undefined
+
+  // Without PROCESS, the server would hide all sessions, and a revocation would appear to be finished.
+  const missing = ['CREATE USER', 'PROCESS'].filter((privilege) => !has(privilege))
+  if (missing.length > 0) throw notPrepared(host, `Run as an administrator: ${grant(missing)}`)
+  if (!canTerminateSessions && !endpoint.allowOpenSessions)
+    throw cannotTerminateSessions(host, grant([dialect.connectionAdmin]))
+
+  const setup =
+    mayKill && !has('SUPER') ? await dialect.findMissingSetup?.(query, adminUser.account) : undefined
+  if (setup !== undefined) throw notPrepared(host, setup)
+  await checkTables(server, mayKill)
+  return { canTerminateSessions, killProcedure }
+}
+
+/** Of RDS and Aurora, and of Azure. Each takes the id of a connection. */
+const KILL_PROCEDURES = ['mysql.rds_kill', 'mysql.az_kill']
+
+/**
+ * A call without its argument terminates nothing. The server complains about the argument only if the admin user may
+ * call the procedure.
+ */
+async function findKillProcedure({ query }: Server): Promise<string | undefined> {
+  for (const procedure of KILL_PROCEDURES) {
+    try {
+      await query(`CALL ${procedure}()`)
+    } catch (error) {
+      if (!(error instanceof Rejection)) throw error
+      if (!(error instanceof Denied || error instanceof Missing)) return procedure
+    }
+  }
+  return undefined
+}
+
+async function checkTables(server: Server, canTerminateSessions: boolean): Promise<void> {
+  const { query, host, adminUser } = server
+  async function probe(advice: string, read: () => Promise<unknown>): Promise<void> {
+    try {
+      await read()
+    } catch (error) {
+      if (error instanceof Rejection)
+        throw notPrepared(host, `${error.message} ${advice}`, { canTerminateSessions })
+      // Markers are never written on a replica.
+      if (!(error instanceof Outage && error.reason === 'ReadOnly')) throw error
+    }
+  }
+  await probe(`Run: GRANT SELECT ON mysql.* TO ${adminUser.account};`, () =>
+    query('SELECT 1 FROM mysql.db LIMIT 0'),
+  )
+  const forMarkerTable = `Create that table if it is missing, and run: GRANT SELECT, INSERT, UPDATE ON mintonce.users TO ${adminUser.account};`
+  await probe(forMarkerTable, () =>
+    withMarkerTable(server, () => query('SELECT username, note FROM mintonce.users LIMIT 0')),
+  )
+  await probe(forMarkerTable, () => query(`EXPLAIN ${WRITE_MARKER}`, ['', '', '']))
+}

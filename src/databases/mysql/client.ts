@@ -1,0 +1,77 @@
+/** A connection through mysql2, with time limits and with errors that are safe to show. */
+import { connect } from 'node:net'
+import { checksCertificate } from '../../core/client-tls.ts'
+import { explain } from '../causes.ts'
+import { CONNECT_MS, QUERY_MS } from '../connection.ts'
+import type { Endpoint, HostAndPort } from '../database.ts'
+import { withTimeout } from '../errors.ts'
+import { MYSQL_ERRORS } from './errors.ts'
+
+export const identifier = (name: string): string => `\`${name.replaceAll('`', '``')}\``
+
+/** The `verifiers` are hidden in any error. */
+export type Query = <Row>(
+  sql: string,
+  values?: readonly unknown[],
+  verifiers?: readonly string[],
+) => Promise<readonly Row[]>
+
+/** MySQL's verifier is a hexadecimal literal, which a message could show as text. */
+const asText = (verifier: string): string | undefined =>
+  verifier.startsWith('0x') ? Buffer.from(verifier.slice(2), 'hex').toString('latin1') : undefined
+
+function tlsOf({ tls: { mode, ca, cert, key } }: Endpoint) {
+  // Without TLS, MySQL wants the password encrypted with a key that it sends.
+  if (mode === 'disable') return { allowPublicKeyRetrieval: true }
+  const pem = { ...(ca && { ca }), ...(cert && { cert }), ...(key && { key }) }
+  return { ssl: { ...pem, rejectUnauthorized: mode !== 'require', verifyIdentity: mode === 'verify-full' } }
+}
+
+export async function openClient(
+  endpoint: Endpoint,
+  host: HostAndPort,
+): Promise<{ query: Query; close: () => void }> {
+  const { default: mysql } = await import('mysql2/promise')
+  const socket = connect({ host: host.address ?? host.host, port: host.port, noDelay: true })
+  // For an IP address, mysql2 gives Node no name to check, and Node would compare the certificate with "localhost".
+  Object.assign(socket, { _host: host.host })
+  socket.on('error', () => undefined)
+  const connecting = mysql.createConnection({
+    host: host.host,
+    port: host.port,
+    stream: socket,
+    user: endpoint.username,
+    password: endpoint.password ?? '',
+    connectTimeout: 0,
+    // Otherwise the server could ask for the operator's files.
+    flags: ['-LOCAL_FILES'],
+    // A server must see a token to validate it, so only a verified server may ask for it.
+    enableCleartextPlugin: endpoint.adminAuth === 'token' && checksCertificate(endpoint.tls.mode),
+    ...tlsOf(endpoint),
+  })
+  const client = await withTimeout(host, CONNECT_MS, connecting).catch((error: unknown) => {
+    socket.destroy()
+    throw explain(MYSQL_ERRORS, error, { endpoint, host, isLogin: true })
+  })
+  // The next query reports a broken connection.
+  client.on('error', () => undefined)
+
+  return {
+    async query<Row>(sql: string, values: readonly unknown[] = [], verifiers: readonly string[] = []) {
+      try {
+        // Without values, a question mark in a quoted name stays text.
+        const running = values.length === 0 ? client.query(sql) : client.query(sql, [...values])
+        const [rows] = await withTimeout(host, QUERY_MS, running)
+        return rows as unknown as readonly Row[]
+      } catch (error) {
+        const secrets = [...verifiers, ...verifiers.map(asText)]
+        throw explain(MYSQL_ERRORS, error, { endpoint, host, isLogin: false, secrets })
+      }
+    },
+    close() {
+      // `end` notifies the server, but would then wait for a server that may never answer.
+      client.end().catch(() => undefined)
+      socket.destroy()
+    },
+  }
+}

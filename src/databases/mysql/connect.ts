@@ -1,0 +1,133 @@
+/**
+ * What MySQL and MariaDB share. Each user is NAME@'%', and its ownership marker is a row of the table mintonce.users.
+ */
+import { type Message, message } from '../../core/message.ts'
+import { withClient } from '../access.ts'
+import { type Connection, IDLE_SECONDS, LOCK_WAIT_SECONDS } from '../connection.ts'
+import type { Endpoint, HostAndPort } from '../database.ts'
+import { nameOf, notPrepared, Outage, Rejection } from '../errors.ts'
+import { tryEachPassword } from '../passwords.ts'
+import { accessCalls } from './access.ts'
+import { type AdminCapabilities, createAdminUserCheck, requireWritable } from './admin-user.ts'
+import { applyChange } from './alter-user.ts'
+import { identifier, openClient, type Query } from './client.ts'
+import { findOpenMarkers, withMarkerTable } from './marker-table.ts'
+import { findAccounts, findNamesAtOtherHosts, findOtherUsers } from './other-users.ts'
+import { findRoles, findUsers } from './read-users.ts'
+import { followRenames } from './renames.ts'
+import { type Dialect, isReadOnly, type Server } from './server.ts'
+import { sessionCalls } from './sessions.ts'
+import { createSurvey, hasDatabase } from './survey.ts'
+
+/** The server's configuration can override the character set that a client requests when it logs in. */
+const SET_UP = `SET NAMES utf8mb4, SESSION autocommit = 1, wait_timeout = ${IDLE_SECONDS},
+  lock_wait_timeout = ${LOCK_WAIT_SECONDS}, innodb_lock_wait_timeout = ${LOCK_WAIT_SECONDS}`
+
+export async function connectWith(
+  dialect: Dialect,
+  endpoint: Endpoint,
+  host: HostAndPort,
+): Promise<Connection> {
+  const { query, close } = await openClient(endpoint, host)
+  try {
+    await query(SET_UP)
+    const settings = await readSettings(query)
+    checkVersion(dialect, host, settings.version)
+    await query(`SET SESSION sql_mode = '${dialect.sqlMode}'`)
+    const server: Server = {
+      query,
+      dialect,
+      endpoint,
+      host,
+      adminUser: await readAdminUser(query),
+      superTerminatesSessions: superTerminatesSessions(dialect, settings.version),
+      hasWildcards: settings.partial_revokes !== 'ON',
+      lowersDatabaseNames: Number(settings.lower_case_table_names) > 0,
+      isGalera: settings.wsrep_on === 'ON',
+    }
+    const serverId = JSON.stringify(IDENTITY.map((name) => settings[name]))
+    return { serverId, ...operations(server), close }
+  } catch (error) {
+    close()
+    throw error instanceof Rejection ? notPrepared(host, error.message) : error
+  }
+}
+
+/** Runs `work` on a second connection to the same server. */
+function onSecondConnection(server: Server, signal: AbortSignal, work: (second: Server) => Promise<void>) {
+  // The password or token may have changed since the first connection.
+  const opening = tryEachPassword(openClient)(server.endpoint, server.host)
+  return withClient(opening, signal, async ({ query }) => {
+    await query(`${SET_UP}, sql_mode = '${server.dialect.sqlMode}'`)
+    await work({ ...server, query })
+  })
+}
+
+/** MariaDB has no UUID, and the nodes of a Galera cluster may share their server_id. */
+const IDENTITY = ['server_uuid', 'server_id', 'hostname', 'port'] as const
+const SETTINGS = [...IDENTITY, 'version', 'partial_revokes', 'lower_case_table_names', 'wsrep_on'] as const
+type Settings = { readonly [name in (typeof SETTINGS)[number]]?: string }
+
+/** Unlike a SELECT, this leaves out the variables that a server does not have. */
+async function readSettings(query: Query): Promise<Settings> {
+  const sql = 'SHOW GLOBAL VARIABLES WHERE Variable_name IN (?)'
+  const rows = await query<{ Variable_name: string; Value: string }>(sql, [SETTINGS])
+  return Object.fromEntries(rows.map((row) => [row.Variable_name, row.Value]))
+}
+
+/** Both kinds speak one protocol, so the wrong one would connect, and then get advice that it cannot run. */
+function checkVersion({ engine, versions }: Dialect, host: HostAndPort, version: string | undefined): void {
+  if (version === undefined) return
+  const unsupported = (why: Message) => new Outage('NotPrepared', message`The server ${nameOf(host)} ${why}.`)
+  const found = version.includes('MariaDB') ? 'mariadb' : 'mysql'
+  if (found !== engine) {
+    const remedy = { inStatus: 'create the AccountSet again with the engine', inCommand: 'use --engine' }
+    throw unsupported(message`is not ${engine}: ${remedy} ${found}`)
+  }
+  if (isOlder(version, versions.usable))
+    throw unsupported(`is too old. The operator needs ${versions.supported} or newer`)
+}
+
+const isOlder = (version: string, other: string): boolean =>
+  version.localeCompare(other, 'en', { numeric: true }) < 0
+
+/** A server that hides its version counts as a new one. */
+function superTerminatesSessions({ superIsSplitFrom }: Dialect, version: string | undefined): boolean {
+  if (superIsSplitFrom === undefined) return true
+  return version !== undefined && isOlder(version, superIsSplitFrom)
+}
+
+async function readAdminUser(query: Query): Promise<Server['adminUser']> {
+  const [{ adminUser = '' } = {}] = await query<{ adminUser?: string }>('SELECT CURRENT_USER() AS adminUser')
+  const at = adminUser.lastIndexOf('@')
+  const [name, host] = [adminUser.slice(0, at), adminUser.slice(at + 1)]
+  return { name, host, account: `${identifier(name)}@${identifier(host)}` }
+}
+
+function operations(server: Server): Omit<Connection, 'serverId' | 'close'> {
+  const { query, dialect, lowersDatabaseNames } = server
+  const checkAdminUser = createAdminUserCheck(server)
+  let capabilities: AdminCapabilities | undefined
+  return {
+    lowersDatabaseNames,
+    isReadOnly: () => isReadOnly(server),
+    requireWritable: () => requireWritable(server),
+    async checkAdminUser() {
+      capabilities = await checkAdminUser()
+      return capabilities
+    },
+    findUsers: (usernames) => withMarkerTable(server, () => findUsers(server, usernames)),
+    findOpenMarkers: (owner, scope, people) => findOpenMarkers(server, owner, scope, people),
+    findAccounts: (usernames) => findAccounts(server, usernames),
+    findNamesAtOtherHosts: (owner) => findNamesAtOtherHosts(server, owner),
+    followRenames: (owner, usernames) => followRenames(server, owner, usernames),
+    findOtherUsers: (owner, databases) => findOtherUsers(server, owner, databases),
+    findRoles: (names) => findRoles(server, names),
+    hasDatabase: (name) => hasDatabase(server, name),
+    survey: createSurvey(server),
+    findStoredCode: async (username) => (await dialect.findStoredCode?.(query, username)) ?? [],
+    change: (username, change) => applyChange(server, username, change),
+    ...sessionCalls(server, () => capabilities?.killProcedure),
+    ...accessCalls(server, (signal, work) => onSecondConnection(server, signal, work)),
+  }
+}

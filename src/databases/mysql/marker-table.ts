@@ -1,0 +1,51 @@
+/** The table mintonce.users, which holds the ownership markers. The operator creates it if the admin user may. */
+
+import type { MarkerRow } from '../connection.ts'
+import type { PeopleFilter, Scope } from '../database.ts'
+import { Blocked, Denied, Rejection, rejectionOf } from '../errors.ts'
+import { filterInMarker, openMarkersIn, ownerInMarker } from '../ownership-marker.ts'
+import { bytes } from './names.ts'
+import { isReadOnly, type Server } from './server.ts'
+
+export const CREATE_TABLE = `CREATE TABLE IF NOT EXISTS mintonce.users
+  (username VARBINARY(512) PRIMARY KEY, note TEXT NOT NULL) CHARACTER SET utf8mb4`
+
+/** The operator's user is the account at '%'. An account of that name at another host may be unrelated. */
+export async function findOpenMarkers(
+  server: Server,
+  owner: string,
+  scope: Scope,
+  people: readonly PeopleFilter[] = [],
+) {
+  const canLogIn = `username IN (SELECT ${bytes('User')} FROM ${server.dialect.unlocked} AND Host = '%')`
+  const exists = `username IN (SELECT ${bytes('User')} FROM ${server.dialect.accounts})`
+  const isAlsoIncluded = ['FALSE', ...people.map(() => 'LOCATE(?, note) > 0')].join(' OR ')
+  const sql = `
+    SELECT CONVERT(username USING utf8mb4) AS username, note,
+      CASE WHEN ${canLogIn} THEN 1 WHEN ${exists} THEN 0 END AS canLogIn FROM mintonce.users
+    WHERE LOCATE(?, note) > 0 AND ${openMarkersIn(scope, isAlsoIncluded, canLogIn)}`
+  const rows = await withMarkerTable(server, () =>
+    server.query<MarkerRow>(sql, [ownerInMarker(owner), ...people.map(filterInMarker)]),
+  )
+  // A marker outlasts DROP USER.
+  return rows.filter((row) => row.canLogIn !== null)
+}
+
+/** `read` uses the table. If that fails, it runs once more after the table is created. */
+export async function withMarkerTable<T>(server: Server, read: () => Promise<T>): Promise<T> {
+  try {
+    return await read()
+  } catch (error) {
+    const mayBeMissing = error instanceof Rejection && !(error instanceof Denied || error instanceof Blocked)
+    // A replica gets the table from its primary, although root could write there too.
+    if (!mayBeMissing || !isPrimary(server) || (await isReadOnly(server))) throw error
+    // The admin user may have privileges on the table only.
+    await rejectionOf(server.query('CREATE DATABASE IF NOT EXISTS mintonce'))
+    await rejectionOf(server.query(CREATE_TABLE))
+    return read()
+  }
+}
+
+/** A replica has another name, or is one address of a name that stands for several. */
+const isPrimary = ({ host, endpoint }: Server): boolean =>
+  host.host === endpoint.host && host.port === endpoint.port && host.address === undefined

@@ -1,0 +1,39 @@
+/** RENAME USER leaves the ownership marker under the old name. The verifier moves with the user, and so identifies it. */
+import { valueId } from '../../credentials/secret/value-location.ts'
+import type { MarkerRow, OwnershipMarker } from '../connection.ts'
+import { readMarker, writeMarker } from '../ownership-marker.ts'
+import { WRITE_MARKER } from './alter-user.ts'
+import { bytes } from './names.ts'
+import { findVerifiers } from './read-users.ts'
+import type { Server } from './server.ts'
+
+const MARKERS = 'SELECT note FROM mintonce.users WHERE username IN (?)'
+
+const unmarked = ({ dialect }: Server): string =>
+  `SELECT DISTINCT User AS username FROM ${dialect.accounts} AND ${bytes('User')} NOT IN (SELECT username FROM mintonce.users)`
+
+const passwordIdsOf = ({ passwordId, passwords = [] }: OwnershipMarker): readonly string[] =>
+  passwordId === undefined ? passwords.map(({ id }) => id) : [passwordId]
+
+export async function followRenames(
+  server: Server,
+  owner: string,
+  usernames: readonly string[],
+): Promise<void> {
+  const rows = await server.query<Pick<MarkerRow, 'note'>>(MARKERS, [usernames])
+  const markers = rows.flatMap((row) => readMarker(row.note) ?? []).filter((marker) => marker.owner === owner)
+  const byPassword = new Map(
+    markers.flatMap((marker) => passwordIdsOf(marker).map((id) => [id, marker] as const)),
+  )
+  if (byPassword.size === 0) return
+
+  const candidates = await server.query<{ username: string }>(unmarked(server))
+  if (candidates.length === 0) return
+  const names = candidates.map(({ username }) => username)
+  for (const { username, verifier } of await findVerifiers(server, names)) {
+    const marker = byPassword.get(valueId(verifier))
+    if (marker === undefined) continue
+    const text = writeMarker(marker)
+    await server.query(WRITE_MARKER, [username, text, text])
+  }
+}

@@ -1,0 +1,72 @@
+/** The server information that the files in this directory share. */
+
+import type { StoredCode } from '../connection.ts'
+import type { Endpoint, HostAndPort } from '../database.ts'
+import type { Query } from './client.ts'
+
+/** The differences between MySQL and MariaDB. */
+export interface Dialect {
+  readonly engine: 'mysql' | 'mariadb'
+  /** The first version that has the statements and tables that the operator needs, and the first that it supports. */
+  readonly versions: { readonly usable: string; readonly supported: string }
+  /** It must not contain NO_BACKSLASH_ESCAPES or ANSI_QUOTES. */
+  readonly sqlMode: string
+  /** The name of the privilege to terminate the sessions of other users. */
+  readonly connectionAdmin: string
+  /** The first version in which SUPER does not include that privilege. */
+  readonly superIsSplitFrom?: string
+  /** What else an admin user without SUPER needs before it can terminate sessions safely. */
+  readonly findMissingSetup?: (query: Query, account: string) => Promise<string | undefined>
+  /** A query for the `UserRow`s of the names in `?`, without their markers. */
+  readonly users: string
+  /** A table with the columns `User` and `Host`, and a WHERE that leaves all accounts. */
+  readonly accounts: string
+  /** The same for the accounts that are not locked. */
+  readonly unlocked: string
+  /** The table of roles' members, and its columns for the member. */
+  readonly memberships: Readonly<Record<'table' | 'user' | 'host', string>>
+  /** A query for the `RoleRow`s of the names in `?`. */
+  readonly roles?: string
+  /** The authentication plugin that a user gets with a minted password. */
+  readonly plugin: string
+  /** A verifier that no password matches. A user without any would admit everybody once it is unlocked. */
+  readonly noPassword: string
+  /** The clause that gives a user this verifier. */
+  readonly identified: (verifier: string) => string
+  /** What must follow that clause in ALTER USER, so that the user has no other password. */
+  readonly discardOthers: (account: string) => string
+  /** What follows ALTER USER, so that the user has exactly these one or two verifiers, whatever it has now. */
+  readonly setBoth: (account: string, newer: string, older: string | undefined) => string
+  /** Matches a verifier of `plugin` that can be written back, as the query `users` shows it. */
+  readonly retainable: RegExp
+  /** The clause that gives a user a password for `plugin`, for a person to complete. */
+  readonly manualPasswordClause: string
+  /** A query for the `id` and the true `username` of sessions, also of those that run a stored program. */
+  readonly trueUsers?: string
+  /** Makes the server give up on a query. */
+  readonly limitTime: (select: string, seconds: number) => string
+  /** A query for the `kind`, `name` and `definer` of all code that `findStoredCode` would report. */
+  readonly storedCode?: string
+  /** Absent if stored code cannot change a user's password. */
+  readonly findStoredCode?: (query: Query, username: string) => Promise<readonly StoredCode[]>
+}
+
+export interface Server {
+  readonly query: Query
+  readonly dialect: Dialect
+  readonly endpoint: Endpoint
+  readonly host: HostAndPort
+  readonly adminUser: { readonly name: string; readonly host: string; readonly account: string }
+  /** SUPER includes the privilege to terminate the sessions of other users. */
+  readonly superTerminatesSessions: boolean
+  /** In a GRANT, `_` and `%` in a database's name match other names, unless MySQL's `partial_revokes` is on. */
+  readonly hasWildcards: boolean
+  readonly lowersDatabaseNames: boolean
+  readonly isGalera: boolean
+}
+
+/** A write would not fail: the privilege to terminate sessions also allows writes to a read-only server. */
+export async function isReadOnly({ query }: Server): Promise<boolean> {
+  const flags = await query<{ flag: number | string }>('SELECT @@global.read_only AS flag')
+  return flags.some(({ flag }) => flag !== 0 && flag !== 'OFF')
+}

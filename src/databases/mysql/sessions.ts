@@ -1,0 +1,101 @@
+/** The sessions of MySQL and MariaDB, and the locks that they hold for the operator. */
+import { fingerprint } from '../../core/text.ts'
+import type { Connection, MutexAnswer, Peer, Session } from '../connection.ts'
+import { Denied, Missing, Rejection } from '../errors.ts'
+import type { Server } from './server.ts'
+
+/** `HOST` is the client's address and port, unless the session runs a stored program of another user. */
+const SESSIONS = `
+  SELECT ID AS id, USER AS username, HOST AS address FROM information_schema.PROCESSLIST
+  WHERE USER IN (?) AND LOCATE('%', HOST) = 0`
+
+/**
+ * In a stored program, a session shows the definer's account: a host such as %, or exactly the host of an account.
+ * On a Unix socket that host has no port, so every busy session of root@localhost looks the same. An event's command
+ * is `Connect`.
+ */
+const PEERS = `
+  SELECT ID AS id, peer.USER AS username, CASE
+      WHEN peer.USER = 'unauthenticated user' THEN 'starting'
+      WHEN COMMAND IN ('Sleep', 'Daemon') OR COMMAND LIKE 'Binlog Dump%' OR ID = CONNECTION_ID() THEN 'known'
+      WHEN LOCATE('%', peer.HOST) > 0 OR EXISTS (
+        SELECT 1 FROM mysql.user account WHERE CAST(account.User AS BINARY) = CAST(peer.USER AS BINARY)
+          AND LOCATE(CAST(CONCAT(account.Host, ':') AS BINARY), CAST(CONCAT(peer.HOST, ':') AS BINARY)) = 1
+      ) THEN IF(COMMAND = 'Connect', 'event', 'masked')
+      ELSE 'known' END AS \`is\`
+  FROM information_schema.PROCESSLIST peer`
+
+async function findPeers({ query, dialect }: Server): Promise<readonly Peer[]> {
+  const peers = await query<Peer>(PEERS)
+  if (dialect.trueUsers === undefined || peers.every((peer) => peer.is === 'known')) return peers
+  const rows = await query<{ id: number; username: string }>(dialect.trueUsers)
+  const names = new Map(rows.map(({ id, username }) => [id, username]))
+  return peers.map((peer) => {
+    // Where stored code cannot change a password, it does not matter whose event this really is.
+    if (peer.is === 'event' && dialect.findStoredCode === undefined) return { ...peer, is: 'known' }
+    const username = peer.is === 'masked' ? names.get(peer.id) : undefined
+    return username === undefined ? peer : { id: peer.id, is: 'known', username }
+  })
+}
+
+/** `procedure` terminates a session in place of KILL. If one attempt fails, the other sessions are still terminated. */
+async function terminateSessions(
+  server: Server,
+  procedure: string | undefined,
+  ids: readonly number[],
+): Promise<void> {
+  const kill = procedure === undefined ? 'KILL CONNECTION ?' : `CALL ${procedure}(?)`
+  let rejection: Rejection | undefined
+  for (const id of ids) {
+    await server.query(kill, [id]).catch((error: unknown) => {
+      if (!(error instanceof Rejection)) throw error
+      if (error instanceof Missing) return
+      const remedy = error instanceof Denied ? ` Run as an administrator: KILL ${id};` : ''
+      rejection ??= new Rejection(
+        error.state,
+        `The connection ${id} could not be terminated. ${error.message}${remedy}`,
+      )
+    })
+  }
+  if (rejection !== undefined) throw rejection
+}
+
+const MUTEX_HOLDER = `
+  SELECT ID AS id, USER AS name, TIME AS silentSeconds FROM information_schema.PROCESSLIST WHERE ID = IS_USED_LOCK(?)`
+const mutexKey = (name: string) => `mintonce.${fingerprint(name)}`
+
+async function tryMutex({ query, adminUser }: Server, name: string): Promise<MutexAnswer> {
+  try {
+    const [row] = await query<{ isTaken: number }>('SELECT GET_LOCK(?, 0) AS isTaken', [mutexKey(name)])
+    if (row?.isTaken === 1) return { is: 'taken' }
+  } catch (error) {
+    // Percona XtraDB Cluster rejects GET_LOCK by default.
+    if (error instanceof Rejection) return { is: 'unavailable' }
+    throw error
+  }
+  const [holder] = await query<{ id: number; name: string; silentSeconds: number }>(MUTEX_HOLDER, [
+    mutexKey(name),
+  ])
+  const isOfOtherUser = holder !== undefined && holder.name !== adminUser.name
+  return isOfOtherUser ? { is: 'unavailable' } : { is: 'held', by: holder }
+}
+
+/** `killProcedure` returns the procedure that the last check of the admin user chose. */
+export function sessionCalls(server: Server, killProcedure: () => string | undefined) {
+  const { query } = server
+  return {
+    async findSessions(usernames) {
+      const rows = await query<Session>(SESSIONS, [usernames])
+      // The process list compares names without their case, and adds the port to an address.
+      return rows
+        .filter((row) => usernames.includes(row.username))
+        .map((row) => ({ ...row, address: row.address.replace(/:\d+$/, '') }))
+    },
+    findPeers: () => findPeers(server),
+    terminateSessions: (ids) => terminateSessions(server, killProcedure(), ids),
+    tryMutex: (name) => tryMutex(server, name),
+    async releaseMutex(name) {
+      await query('DO RELEASE_LOCK(?)', [mutexKey(name)])
+    },
+  } satisfies Partial<Connection>
+}

@@ -1,0 +1,178 @@
+/** The stored form of an ownership marker. */
+import { filledAt, isObject, own, parseJson } from '../core/json.ts'
+import { ACCESS_LEVELS, type Access } from '../k8s/crds/account-set.ts'
+import type { MarkerRow, OwnershipMarker, Privilege } from './connection.ts'
+import type { Identity, OpenUser, PeopleFilter, Scope } from './database.ts'
+
+/** A person's name can have characters that the server's encoding lacks, so the text is ASCII. */
+const toAsciiJson = (value: object): string =>
+  JSON.stringify(value).replace(
+    /[\u0080-\uffff]/g,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  )
+
+export const writeMarker = (marker: OwnershipMarker): string => toAsciiJson({ mintonce: marker })
+
+export const withoutPassword = (marker: OwnershipMarker): OwnershipMarker => ({
+  ...marker,
+  passwordId: undefined,
+  expiresAt: undefined,
+  passwordSetAt: undefined,
+  enforcesVerifier: undefined,
+})
+
+const IN_SCOPE: Readonly<Record<Scope, string>> = {
+  accounts: `note NOT LIKE '%"identity":%'`,
+  people: `note LIKE '%"identity":%'`,
+  all: 'TRUE',
+}
+
+/**
+ * An SQL condition on the column `note`. It only keeps the result small: `listOpenUsers` decides. `isAlsoIncluded` is
+ * a condition that extends the scope.
+ */
+export const openMarkersIn = (scope: Scope, isAlsoIncluded: string, canLogIn: string): string =>
+  `(${IN_SCOPE[scope]} OR ${isAlsoIncluded})
+    AND (note LIKE '%"passwordId":%' OR note LIKE '%"unfinishedRevokeId":%' OR note LIKE '%"unchecked":%' OR ${canLogIn})`
+
+/** Each ownership marker of this AccountSet contains this text. */
+export const ownerInMarker = (owner: string): string => `"owner":${JSON.stringify(owner)}`
+
+/** The ownership marker of each matching person has that text. */
+export const filterInMarker = (filter: PeopleFilter): string => toAsciiJson(filter).slice(1, -1)
+
+export function toOpenUser(username: string, marker: OwnershipMarker, canLogIn: boolean): OpenUser {
+  const { identity, passwordId, revokeId, expiresAt, passwordSetAt } = marker
+  const passwordIds = marker.passwords?.map(({ id }) => id)
+  return { username, identity, canLogIn, passwordId, passwordIds, revokeId, expiresAt, passwordSetAt }
+}
+
+export function listOpenUsers(owner: string, rows: readonly MarkerRow[]): readonly OpenUser[] {
+  return rows.flatMap((row) => {
+    const marker = readMarker(row.note)
+    if (marker?.owner !== owner) return []
+    const { passwordId, revokeId, unfinishedRevokeId, unchecked } = marker
+    const canLogIn = Boolean(row.canLogIn)
+    const isRevoking = unfinishedRevokeId !== undefined && unfinishedRevokeId !== revokeId
+    const isOpen = canLogIn || passwordId !== undefined || isRevoking || unchecked !== undefined
+    return isOpen ? toOpenUser(row.username, marker, canLogIn) : []
+  })
+}
+
+/** Undefined for any other text, such as a person's comment. */
+export function readMarker(text: string | null | undefined): OwnershipMarker | undefined {
+  const marker = own(parseJson(text ?? ''), 'mintonce')
+  const owner = filledAt(marker, 'owner')
+  if (owner === undefined) return undefined
+  const rights = own(marker, 'rights')
+  const passwords = own(marker, 'passwords')
+  const revokeIds = own(marker, 'revokeIds')
+  const settings = own(marker, 'settings')
+  const sharedSettings = own(marker, 'sharedSettings')
+  const passwordSetAt = own(marker, 'passwordSetAt')
+  return {
+    owner,
+    identity: readIdentity(own(marker, 'identity')),
+    formerOwner: filledAt(marker, 'formerOwner'),
+    passwordId: filledAt(marker, 'passwordId'),
+    expiresAt: filledAt(marker, 'expiresAt'),
+    ...(typeof passwordSetAt === 'number' && { passwordSetAt }),
+    ...(own(marker, 'enforcesVerifier') === true && { enforcesVerifier: true }),
+    revokeId: filledAt(marker, 'revokeId'),
+    unfinishedRevokeId: filledAt(marker, 'unfinishedRevokeId'),
+    ...readUnchecked(own(marker, 'unchecked')),
+    ...(Array.isArray(passwords) && { passwords: passwords.flatMap(readPassword) }),
+    ...(Array.isArray(revokeIds) && { revokeIds: revokeIds.filter(isText) }),
+    role: filledAt(marker, 'role'),
+    rights: Array.isArray(rights) ? rights.filter(isPrivilege) : [],
+    ...(Array.isArray(settings) && { settings: settings.filter(isText) }),
+    ...(Array.isArray(sharedSettings) && { sharedSettings: sharedSettings.filter(isText) }),
+    ...(own(marker, 'copiesSettings') === true && {
+      copiesSettings: true,
+      settingsOf: filledAt(marker, 'settingsOf'),
+    }),
+  }
+}
+
+const isText = (value: unknown): value is string => typeof value === 'string'
+
+/** What the operator stores about a database. It has no `owner`, so it is never mistaken for the marker of a user. */
+export interface DatabaseMarker {
+  readonly database: string
+  /**
+   * PostgreSQL: the purpose of the role with this comment. `notes` is the stored name of the marker role,
+   * DATABASE_mintonce. Only that one has `creation` and `ownerRole`.
+   */
+  readonly is: Access | 'notes'
+  /** `seen` means that the server has had the database, so the operator must not create it. */
+  readonly creation?: 'begun' | 'seen' | undefined
+  /** PostgreSQL: the role that accounts with `access: owner` act as. */
+  readonly ownerRole?: string | undefined
+  /**
+   * For `read` and `write`: `done` once the access level has first received all its privileges. A role of 0.4.0 has
+   * neither.
+   */
+  readonly grants?: 'begun' | 'done' | undefined
+  /** For `notes`: the admin that owned the database when the access levels were created without `server.owners`. */
+  readonly adminSource?: string | undefined
+  /** For `notes`: the progress of the grants for each source, keyed by a digest of the source and its database. */
+  readonly sources?: Readonly<Record<string, string>> | undefined
+}
+
+export const writeDatabaseMarker = ({
+  database,
+  is,
+  creation,
+  ownerRole,
+  grants,
+  adminSource,
+  sources,
+}: DatabaseMarker): string =>
+  JSON.stringify({ mintonce: { database, is, creation, ownerRole, grants, adminSource, sources } })
+
+export function readDatabaseMarker(text: string | null | undefined): DatabaseMarker | undefined {
+  const marker = own(parseJson(text ?? ''), 'mintonce')
+  const database = filledAt(marker, 'database')
+  const is = ([...ACCESS_LEVELS, 'notes'] as const).find((kind) => kind === own(marker, 'is'))
+  if (database === undefined || is === undefined) return undefined
+  const creation = (['begun', 'seen'] as const).find((step) => step === own(marker, 'creation'))
+  const grants = (['begun', 'done'] as const).find((step) => step === own(marker, 'grants'))
+  return {
+    database,
+    is,
+    creation,
+    ownerRole: filledAt(marker, 'ownerRole'),
+    grants,
+    adminSource: filledAt(marker, 'adminSource'),
+    sources: readTexts(own(marker, 'sources')),
+  }
+}
+
+function readTexts(value: unknown): Readonly<Record<string, string>> | undefined {
+  if (!isObject(value)) return undefined
+  return Object.fromEntries(
+    Object.entries(value).filter((entry): entry is [string, string] => isText(entry[1])),
+  )
+}
+
+function readUnchecked(value: unknown): Pick<OwnershipMarker, 'unchecked'> {
+  const [replicas, checkedServers] = [own(value, 'replicas'), own(value, 'checkedServers')]
+  if (!Array.isArray(replicas) || !Array.isArray(checkedServers)) return {}
+  return { unchecked: { replicas: replicas.filter(isText), checkedServers: checkedServers.filter(isText) } }
+}
+
+function readIdentity(value: unknown): Identity | undefined {
+  const [team, person] = [filledAt(value, 'team'), filledAt(value, 'person')]
+  return team && person ? { team, person } : undefined
+}
+
+function readPassword(value: unknown): NonNullable<OwnershipMarker['passwords']> {
+  const [credential, id] = [filledAt(value, 'credential'), filledAt(value, 'id')]
+  return credential && id ? [{ credential, id }] : []
+}
+
+function isPrivilege(value: unknown): value is Privilege {
+  if (!isObject(value)) return false
+  if ('memberOf' in value) return typeof value.memberOf === 'string'
+  return typeof value.privilege === 'string' && typeof value.database === 'string'
+}

@@ -1,0 +1,255 @@
+/** `access` and `createDatabase` on PostgreSQL, where an access level is a role. */
+import { utf8 } from '../../core/text.ts'
+import {
+  type AccessCalls,
+  type DesiredAccess,
+  databasesOf,
+  inEachDatabase,
+  type LevelReports,
+  withClient,
+} from '../access.ts'
+import { Rejection } from '../errors.ts'
+import type { AdminUser } from './admin-user.ts'
+import { type Client, identifier, type Query } from './client.ts'
+import { closePublicSchema, createDatabase, joinOwnRole } from './create-database.ts'
+import { type DatabaseContext, isMainDatabase, LEVELS, type Level } from './database-context.ts'
+import {
+  type Catalog,
+  MAX_NAME_BYTES,
+  readCatalog,
+  runInTransaction,
+  toEnsureRole,
+  toFoundAccess,
+} from './level-roles.ts'
+import { findWrongChoice } from './owner-checks.ts'
+import { chooseOwner, grantOwner, type Owner } from './owner-role.ts'
+import { printSql } from './printed-sql.ts'
+import { findSearchPaths } from './read-users.ts'
+import { listBegun, mergeReports, reconcileDatabase } from './reconcile-database.ts'
+import { type Actor, findActors } from './set-role.ts'
+import { setSetting } from './settings.ts'
+
+/** `connectTo` connects to the named database, or else to the admin database. */
+export function accessCalls(
+  query: Query,
+  adminUser: AdminUser,
+  connectTo: (database?: string) => Promise<Client>,
+): AccessCalls {
+  return {
+    hasLevelRoles: true,
+    async findAccess({ database, additionalDatabases }) {
+      const additional: Catalog[] = []
+      for (const name of additionalDatabases) additional.push(await readCatalog(query, name))
+      return toFoundAccess(await readCatalog(query, database), additional)
+    },
+    prepare: (desiredAccess, signal, onRepair) =>
+      prepare({
+        adminUser,
+        desiredAccess,
+        onRepair,
+        within: (database, work) => withClient(connectTo(database), signal, ({ query }) => work(query)),
+      }),
+  }
+}
+
+interface Preparation {
+  readonly adminUser: AdminUser
+  readonly desiredAccess: DesiredAccess
+  readonly onRepair: DatabaseContext['onRepair']
+  /** Runs the work on a new connection to the named database, or else to the operator's own. */
+  readonly within: <T>(database: string | undefined, work: (query: Query) => Promise<T>) => Promise<T>
+}
+
+/** In this order: the databases, the roles, `owner`, and then the grants of `read` and `write`, which can take long. */
+async function prepare(preparation: Preparation): Promise<LevelReports> {
+  const { desiredAccess, within } = preparation
+  if (desiredAccess.createsDatabase)
+    await inEachDatabase(databasesOf(desiredAccess), (name) => create(preparation, name))
+  if (desiredAccess.levels.length === 0) return {}
+  const chosen = await within(undefined, (query) => prepareRoles(query, preparation))
+  if (chosen === undefined) return {}
+
+  const owner =
+    chosen.isRecorded || chosen.role === undefined ? chosen : await startOwner(preparation, chosen.role)
+  const reports: LevelReports[] = []
+  let isFirstTime = false
+  await withEachContext(preparation, owner, async (context) => {
+    isFirstTime ||= listBegun(context.catalog).length > 0
+    reports.push(await reconcileDatabase(context, owner))
+  })
+  const merged = mergeReports(reports)
+  if (isFirstTime) await finishLevels(preparation, merged)
+  return merged
+}
+
+function requireShortName(name: string): void {
+  if (utf8(name).length <= MAX_NAME_BYTES) return
+  throw new Rejection('Failed', `The name is longer than ${MAX_NAME_BYTES} bytes. Correct it in spec.server.`)
+}
+
+async function create({ adminUser, desiredAccess, within }: Preparation, name: string): Promise<void> {
+  requireShortName(name)
+  const isNew = await within(undefined, (query) => createDatabase(query, adminUser, desiredAccess, name))
+  if (isNew) await within(name, (query) => closePublicSchema(query, desiredAccess))
+}
+
+function rejectMissing({ createsDatabase }: DesiredAccess, field: string): never {
+  const advice = createsDatabase
+    ? 'The operator has seen it before, so restore it or create it yourself.'
+    : `Correct ${field}. Only if you want a new, empty database, create it or set server.createDatabase.`
+  throw new Rejection('Pending', `It does not exist. ${advice}`)
+}
+
+/** Creates the roles. Undefined if nothing is left to do within the databases. */
+async function prepareRoles(
+  query: Query,
+  { adminUser, desiredAccess, onRepair }: Preparation,
+): Promise<Owner | undefined> {
+  requireShortName(desiredAccess.database)
+  const before = await readCatalog(query, desiredAccess.database)
+  if (before.database === null) {
+    const found = toFoundAccess(before).levels
+    if (desiredAccess.levels.every((level) => found[level].isReady)) return undefined
+    rejectMissing(desiredAccess, 'server.database')
+  }
+
+  const owner = await chooseOwner(query, adminUser, before, desiredAccess)
+  const isOwnRole = owner.role === before.roles.owner.name && before.roles.owner.rejection === undefined
+  const needsLevels = LEVELS.some((level) => desiredAccess.levels.includes(level))
+  const levels = needsLevels ? LEVELS.filter((level) => before.roles[level].rejection === undefined) : []
+  const newLevels = levels.filter((level) => before.roles[level].marker === undefined)
+  const needsMarkerRole = needsLevels && before.roles.notes.rejection === undefined
+  const adminSource =
+    newLevels.length === LEVELS.length && !hasExisted(before, 'read')
+      ? await findAdminSource(query, adminUser, before, desiredAccess)
+      : undefined
+  await runInTransaction(query, [
+    ...(await toCreateLevels(query, before, desiredAccess, newLevels)),
+    ...(isOwnRole ? toEnsureRole(before, 'owner') : []),
+    ...(needsMarkerRole ? toEnsureRole(before, 'notes', adminSource ? { adminSource } : {}) : []),
+  ])
+  const created = [
+    ...newLevels,
+    ...(isOwnRole && before.roles.owner.marker === undefined ? (['owner'] as const) : []),
+  ]
+  for (const kind of created.filter((each) => hasExisted(before, each)))
+    onRepair({ username: before.roles[kind].name, change: 'Dropped' })
+  if (isOwnRole || before.roles.owner.marker !== undefined)
+    await joinOwnRole(query, adminUser, before.roles.owner.name)
+  return owner
+}
+
+/**
+ * Whether the other roles show that the operator has created this one before. `read` and `write` are created
+ * together.
+ */
+function hasExisted({ roles }: Catalog, kind: Level | 'owner'): boolean {
+  if (kind === 'owner') return roles.notes.marker?.ownerRole === roles.owner.name
+  const otherLevel = roles[kind === 'read' ? 'write' : 'read']
+  return otherLevel.marker !== undefined || roles.notes.marker?.sources !== undefined
+}
+
+/**
+ * Without `server.owners`, a cloud's master user that owns the database is a source. This is decided only when the
+ * access levels are created, so that removing `server.owners` later gives them nothing new.
+ */
+async function findAdminSource(
+  query: Query,
+  adminUser: AdminUser,
+  { database }: Catalog,
+  { owners }: DesiredAccess,
+) {
+  if (owners.length > 0 || database === null) return undefined
+  const [owner] = await findActors(query, adminUser, [database.owner])
+  return owner?.isAdministrative && !owner.isSuperuser ? owner.name : undefined
+}
+
+/** The role of an access level starts with the first owner's search_path, so that its users find the same tables. */
+async function toCreateLevels(
+  query: Query,
+  catalog: Catalog,
+  { owners: [first] }: DesiredAccess,
+  levels: readonly Level[],
+) {
+  const paths = first !== undefined && levels.length > 0 ? await findSearchPaths(query, first) : []
+  return levels.flatMap((level) => [
+    ...toEnsureRole(catalog, level, { grants: 'begun' }),
+    ...paths.map((path) => setSetting(catalog.roles[level].name, path)),
+  ])
+}
+
+function requireConnectPrivilege(adminUser: AdminUser, { database, databaseName }: Catalog): void {
+  const name = identifier(databaseName)
+  if (!database?.allowsConnections)
+    throw new Rejection(
+      'Failed',
+      `It admits nobody. Run as its owner: ${printSql([`ALTER DATABASE ${name} ALLOW_CONNECTIONS true`])}`,
+    )
+  if (!database.adminMayConnect) {
+    const grant = printSql([`GRANT CONNECT ON DATABASE ${name} TO ${identifier(adminUser.name)}`])
+    throw new Rejection(
+      'Failed',
+      `The admin user is not allowed to connect to it. Run as its owner: ${grant}`,
+    )
+  }
+}
+
+function withEachContext(
+  { adminUser, desiredAccess, within, onRepair }: Preparation,
+  owner: Owner,
+  work: (context: DatabaseContext) => Promise<void>,
+) {
+  const assignedRoles = owner.role === undefined ? desiredAccess.roles : [owner.role, ...desiredAccess.roles]
+  return inEachDatabase(databasesOf(desiredAccess), async (name) => {
+    requireShortName(name)
+    const catalog = await within(undefined, (query) => readCatalog(query, desiredAccess.database, name))
+    const { database } = catalog
+    if (database === null) rejectMissing(desiredAccess, 'server.additionalDatabases')
+    requireConnectPrivilege(adminUser, catalog)
+    await within(name, async (query) => {
+      const actors = await findActors(query, adminUser, [
+        database.owner,
+        ...desiredAccess.owners,
+        ...assignedRoles,
+      ])
+      const databaseOwner = actors.find((actor) => actor.name === database.owner) as Actor
+      await work({ query, adminUser, desiredAccess, catalog, databaseOwner, actors, assignedRoles, onRepair })
+    })
+  })
+}
+
+/**
+ * Accounts start to act as the role once the marker records it. Until it can do their work, they keep their current
+ * privileges.
+ */
+async function startOwner(preparation: Preparation, role: string): Promise<Owner> {
+  const { desiredAccess, within } = preparation
+  let failure: string | undefined
+  await withEachContext(preparation, { role }, async (context) => {
+    if (failure !== undefined) return
+    const { problem, withheld } = await grantOwner(context, role)
+    // An account is of use even if it cannot create objects in an additional database.
+    failure =
+      problem ?? (isMainDatabase(context) ? withheld : undefined) ?? (await findWrongChoice(context, role))
+  })
+  if (failure !== undefined) return { role, failure }
+  await within(undefined, async (query) => {
+    const catalog = await readCatalog(query, desiredAccess.database)
+    await runInTransaction(query, toEnsureRole(catalog, 'notes', { ownerRole: role }))
+  })
+  return { role, isRecorded: true }
+}
+
+/** Both access levels get their grants together, so both are done when the desired ones are. */
+async function finishLevels({ desiredAccess, within }: Preparation, reports: LevelReports): Promise<void> {
+  const found = LEVELS.flatMap((level) => reports[level] ?? [])
+  if (found.length === 0 || found.some(({ failure }) => failure)) return
+  await within(undefined, async (query) => {
+    const catalog = await readCatalog(query, desiredAccess.database)
+    const begun = listBegun(catalog)
+    await runInTransaction(
+      query,
+      begun.flatMap((level) => toEnsureRole(catalog, level, { grants: 'done' })),
+    )
+  })
+}

@@ -1,0 +1,89 @@
+/** Reads the admin user, and checks whether it and the server are set up for revoking passwords. */
+
+import { fieldAt, message } from '../../core/message.ts'
+import type { Endpoint, HostAndPort } from '../database.ts'
+import { cannotTerminateSessions, notPrepared, readOnly } from '../errors.ts'
+import { identifier, type Query } from './client.ts'
+import { printSql } from './printed-sql.ts'
+import { adviseOnIam } from './rds-iam.ts'
+
+export interface AdminUser {
+  readonly name: string
+  /** From version 16 on, CREATEROLE applies only to the roles on which the admin user has the ADMIN option. */
+  readonly needsAdminOption: boolean
+  readonly serverId: string
+}
+
+const ADMIN_USER = `
+  SELECT current_user AS name, current_setting('server_version_num')::int >= 160000 AS "needsAdminOption",
+    extract(epoch FROM pg_postmaster_start_time())::text AS "serverId"`
+
+export async function readAdminUser(query: Query): Promise<AdminUser> {
+  const [adminUser] = await query<AdminUser>(ADMIN_USER)
+  return adminUser as AdminUser
+}
+
+const READ_ONLY = `SELECT pg_is_in_recovery() AS "isStandby" WHERE current_setting('transaction_read_only')::boolean`
+
+export async function requireWritable(query: Query, host: HostAndPort): Promise<void> {
+  const [found] = await query<{ isStandby: boolean }>(READ_ONLY)
+  if (found === undefined) return
+  if (found.isStandby)
+    throw readOnly(host, message`It is a standby. Set ${fieldAt('server.host')} to the primary.`)
+  const where = 'for the server, the admin user or its database'
+  throw readOnly(host, `It is a primary, but default_transaction_read_only is on ${where}. Turn that off.`)
+}
+
+interface AdminPrivileges {
+  readonly createsRoles: boolean
+  readonly seesSessions: boolean
+  readonly canTerminateSessions: boolean
+}
+
+const ADMIN_PRIVILEGES = `
+  SELECT rolcreaterole OR rolsuper AS "createsRoles", pg_has_role('pg_read_all_stats', 'USAGE') AS "seesSessions",
+    pg_has_role('pg_signal_backend', 'USAGE') AS "canTerminateSessions"
+  FROM pg_roles WHERE rolname = current_user`
+
+/** The master user of a managed service often has ADMIN on only one of the two. */
+const OR_MONITOR = 'If you may not grant pg_read_all_stats, grant pg_monitor, which includes it.'
+
+export async function checkAdminUser(
+  query: Query,
+  adminUser: AdminUser,
+  endpoint: Endpoint,
+  host: HostAndPort,
+) {
+  const [privileges] = await query<AdminPrivileges>(ADMIN_PRIVILEGES)
+  const { createsRoles = false, seesSessions = false, canTerminateSessions = false } = privileges ?? {}
+  const name = identifier(adminUser.name)
+  const toTerminateSessions = `GRANT pg_signal_backend TO ${name};`
+  const mustTerminateSessions = !canTerminateSessions && !endpoint.allowOpenSessions
+
+  if (createsRoles && seesSessions) {
+    if (mustTerminateSessions) throw cannotTerminateSessions(host, printSql([toTerminateSessions]))
+    return { canTerminateSessions }
+  }
+  const sql = printSql([
+    ...(mustTerminateSessions ? [toTerminateSessions] : []),
+    ...(seesSessions ? [] : [`GRANT pg_read_all_stats TO ${name}`]),
+    ...(createsRoles ? [] : [`ALTER ROLE ${name} CREATEROLE`]),
+  ])
+  const advice = `Run as an administrator: ${sql}${seesSessions ? '' : ` ${OR_MONITOR}`}`
+  throw notPrepared(host, advice, { canTerminateSessions })
+}
+
+/**
+ * The admin user can then manage the roles without inheriting their privileges. A member keeps SET, which is needed
+ * to grant the access levels.
+ */
+export function adviseAdminOption(
+  adminUser: AdminUser,
+  roles: readonly { readonly name: string; readonly locksOutAdmin: boolean }[],
+  isMember = false,
+): string {
+  const harmful = roles.find((role) => role.locksOutAdmin)
+  if (harmful) return adviseOnIam(harmful.name)
+  const grant = `GRANT ${roles.map(({ name }) => identifier(name)).join(', ')} TO ${identifier(adminUser.name)}`
+  return `Run as an administrator: ${printSql([`${grant} WITH ADMIN TRUE${isMember ? '' : ', INHERIT FALSE, SET FALSE'}`])}`
+}

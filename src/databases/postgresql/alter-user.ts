@@ -1,0 +1,163 @@
+/** The SQL for each change of a user. */
+
+import { toTimestamp } from '../../core/text.ts'
+import type { Change, Privilege } from '../connection.ts'
+import { Blocked, Denied, Rejection, rejectionOf } from '../errors.ts'
+import { writeMarker } from '../ownership-marker.ts'
+import { type AdminUser, adviseAdminOption } from './admin-user.ts'
+import { identifier, literal, type Query } from './client.ts'
+import { printSql } from './printed-sql.ts'
+import { locksOutCurrentUser } from './rds-iam.ts'
+import { resetSetting, setSetting } from './settings.ts'
+import { requireOrdinaryRoles } from './unsafe-grants.ts'
+
+const rolesIn = (privileges: readonly Privilege[]): readonly string[] =>
+  privileges.flatMap((grant) => ('memberOf' in grant ? [grant.memberOf] : []))
+
+function statementsOf(user: string, change: Change): readonly string[] {
+  switch (change.do) {
+    case 'create':
+      return [`CREATE ROLE ${user} NOLOGIN`]
+    case 'lock':
+      return [`ALTER ROLE ${user} NOLOGIN`]
+    case 'removePassword':
+      return [`ALTER ROLE ${user} NOLOGIN PASSWORD NULL`]
+    case 'writeMarker':
+    case 'copySettings':
+    case 'removeLifetime':
+      return []
+    case 'setPasswords':
+    case 'unlock':
+      throw new Rejection('Failed', 'PostgreSQL has only one password for each user. Remove dualPassword.')
+    case 'grant':
+      return rolesIn(change.privileges).map((role) => `GRANT ${identifier(role)} TO ${user}`)
+    case 'revokePrivileges':
+      return rolesIn(change.privileges).map((role) => `REVOKE ${identifier(role)} FROM ${user}`)
+    case 'actAs':
+      return [
+        `ALTER ROLE ${user} ${change.role === undefined ? 'RESET role' : `SET role = ${literal(change.role)}`}`,
+        ...change.databases.map((name) => `ALTER ROLE ${user} IN DATABASE ${identifier(name)} RESET role`),
+      ]
+    case 'setPassword': {
+      const until = Number.isFinite(change.validUntil) ? toTimestamp(change.validUntil) : 'infinity'
+      return [`ALTER ROLE ${user} LOGIN PASSWORD ${literal(change.verifier)} VALID UNTIL ${literal(until)}`]
+    }
+  }
+}
+
+interface ChangeOptions {
+  /** More statements for the same transaction. */
+  readonly alsoRuns?: readonly string[]
+  /** `poolerAuth.user`, of which no user may become a member. */
+  readonly lookupUser?: string
+}
+
+export async function applyChange(
+  query: Query,
+  adminUser: AdminUser,
+  username: string,
+  change: Change,
+  { alsoRuns = [], lookupUser }: ChangeOptions = {},
+): Promise<void> {
+  // Before version 16, a REVOKE removes the membership no matter who has granted it.
+  if (change.do === 'revokePrivileges' && adminUser.needsAdminOption)
+    return revokeGrants(query, username, rolesIn(change.privileges))
+  if (change.do === 'grant') await requireOrdinaryRoles(query, rolesIn(change.privileges), lookupUser)
+  if (change.do === 'copySettings') await copySettings(query, username, change)
+  const user = identifier(username)
+  const comment =
+    'marker' in change ? [`COMMENT ON ROLE ${user} IS ${literal(writeMarker(change.marker))}`] : []
+  try {
+    // The statements of one query are one transaction.
+    const sql = [...statementsOf(user, change), ...comment, ...alsoRuns].join('; ')
+    await query(sql, [], 'verifier' in change ? change.verifier : undefined)
+  } catch (error) {
+    if (error instanceof Blocked) throw (await findPreparedTransactions(query)) ?? error
+    if (!(error instanceof Denied)) throw error
+    const roles = 'privileges' in change ? rolesIn(change.privileges) : [username]
+    throw new Rejection('Failed', `${error.message} ${await adviseGrant(query, adminUser, roles)}`)
+  }
+}
+
+/** One at a time, because only a superuser may make some of them. The status warns of those that the user then lacks. */
+async function copySettings(
+  query: Query,
+  username: string,
+  { reset, set }: Extract<Change, { do: 'copySettings' }>,
+) {
+  const resets = reset.map((setting) => resetSetting(username, setting))
+  for (const sql of [...resets, ...set.map((setting) => setSetting(username, setting))]) {
+    const rejection = await rejectionOf(query(sql))
+    if (rejection instanceof Blocked) throw rejection
+  }
+}
+
+const GRANTS = `
+  SELECT pg_get_userbyid(roleid) AS role, pg_get_userbyid(grantor) AS grantor, pg_has_role(grantor, 'USAGE') AS "mayRevoke"
+  FROM pg_auth_members JOIN pg_roles r ON r.oid = member
+  WHERE rolname = $1 AND pg_get_userbyid(roleid) = ANY($2::text[]) ORDER BY 1, 2`
+
+interface Grant {
+  readonly role: string
+  readonly grantor: string
+  /** The admin user has the grantor's privileges, as a superuser always does. */
+  readonly mayRevoke: boolean
+}
+
+/**
+ * A user can have one role from several grantors. A plain REVOKE removes only the admin user's grant, and still
+ * succeeds.
+ */
+async function revokeGrants(query: Query, username: string, roles: readonly string[]): Promise<void> {
+  const toRevoke = ({ role, grantor }: Grant) =>
+    `REVOKE ${identifier(role)} FROM ${identifier(username)} GRANTED BY ${identifier(grantor)};`
+  const grants = await query<Grant>(GRANTS, [username, roles])
+  const own = grants.filter(({ mayRevoke }) => mayRevoke)
+  if (own.length > 0) await query(own.map(toRevoke).join(' '))
+
+  const others = grants.filter(({ mayRevoke }) => !mayRevoke)
+  const [first] = others
+  if (first === undefined) return
+  const cause = `The user still has the role ${identifier(first.role)}, because the admin user cannot revoke what ${identifier(first.grantor)} has granted.`
+  throw new Rejection('Failed', `${cause} Run as a superuser: ${printSql(others.map(toRevoke))}`)
+}
+
+const WITHOUT_ADMIN = `
+  SELECT rolname AS name, pg_has_role(oid, 'MEMBER') AS "isMember", ${locksOutCurrentUser('r.oid')} AS "locksOutAdmin" FROM pg_roles r
+  WHERE rolname = ANY($1::text[]) AND NOT rolsuper AND NOT pg_has_role(oid, 'USAGE WITH ADMIN OPTION')`
+
+async function adviseGrant(query: Query, adminUser: AdminUser, roles: readonly string[]): Promise<string> {
+  const missing = await query<{ name: string; isMember: boolean; locksOutAdmin: boolean }>(WITHOUT_ADMIN, [
+    roles,
+  ])
+  // Before version 16, CREATEROLE is enough for every role that a GRANT could help with.
+  const wouldHelp = adminUser.needsAdminOption && missing.length > 0
+  return wouldHelp
+    ? adviseAdminOption(
+        adminUser,
+        missing,
+        missing.every((row) => row.isMember),
+      )
+    : 'Only a superuser may change or grant this role.'
+}
+
+/** The locks of a prepared transaction have no pid. One of them is on its own id. */
+const PREPARED = `
+  SELECT DISTINCT gid, prepared.database FROM pg_prepared_xacts prepared
+  JOIN pg_locks own ON own.transactionid = prepared.transaction AND own.pid IS NULL
+  JOIN pg_locks other ON other.virtualtransaction = own.virtualtransaction AND other.pid IS NULL
+  WHERE other.relation IN ('pg_authid'::regclass, 'pg_db_role_setting'::regclass, 'pg_auth_members'::regclass)
+    AND other.mode = 'RowExclusiveLock'
+  LIMIT 3`
+
+async function findPreparedTransactions(query: Query): Promise<Rejection | undefined> {
+  const rows = await query<{ gid: string; database: string }>(PREPARED)
+  if (rows.length === 0) return undefined
+  const commands = rows.map(
+    ({ gid, database }) =>
+      `in the database ${identifier(database)}: ${printSql([`ROLLBACK PREPARED ${literal(gid)}`])}`,
+  )
+  const what =
+    'A prepared transaction that changes a role blocks this user, and the operator is not allowed to roll it back.'
+  return new Blocked('Failed', `${what} Run in psql as a superuser, ${commands.join(' ')}`)
+}

@@ -1,0 +1,125 @@
+/** A connection through pg, with time limits and with errors that are safe to show. */
+import { isIP } from 'node:net'
+import type { ClientConfig } from 'pg'
+import { explain } from '../causes.ts'
+import { CONNECT_MS, IDLE_SECONDS, LOCK_WAIT_SECONDS, QUERY_MS } from '../connection.ts'
+import type { Endpoint, HostAndPort } from '../database.ts'
+import { withTimeout } from '../errors.ts'
+import { POSTGRESQL_ERRORS } from './errors.ts'
+
+export const identifier = (name: string): string => `"${name.replaceAll('"', '""')}"`
+export const literal = (text: string): string => `E'${text.replaceAll('\\', '\\\\').replaceAll("'", "''")}'`
+
+/** `verifier` is hidden in any error. */
+export type Query = <Row>(
+  sql: string,
+  values?: readonly unknown[],
+  verifier?: string,
+) => Promise<readonly Row[]>
+
+export interface Client {
+  readonly query: Query
+  readonly close: () => void
+}
+
+/**
+ * These override `ALTER DATABASE … SET`, with which a database's owner could run code as the admin user or block it.
+ */
+const SETTINGS = {
+  search_path: 'pg_catalog,pg_temp',
+  role: 'none',
+  lock_timeout: `${LOCK_WAIT_SECONDS}s`,
+  statement_timeout: `${QUERY_MS}ms`,
+  idle_session_timeout: `${IDLE_SECONDS}s`,
+}
+
+export function tlsOf({ tls: { mode, ...pem } }: Endpoint, { host }: HostAndPort): ClientConfig['ssl'] {
+  if (mode === 'disable') return false
+  return {
+    ...pem,
+    ...(isIP(host) === 0 && { servername: host }),
+    rejectUnauthorized: mode !== 'require',
+    ...(mode === 'verify-ca' && { checkServerIdentity: () => undefined }),
+  }
+}
+
+interface Options {
+  /**
+   * The server plans each query with parameters only once. Planning a query of the catalog takes longer than running it,
+   * and a new password waits for several. Use this only if the text of those queries never varies.
+   */
+  readonly keepsPlans?: boolean
+  /**
+   * A commit does not wait for a synchronous standby. While one waits, its change is invisible and keeps its row locks,
+   * so even a password change could block a revocation. Use this only for writes that are repeated if a failover loses them.
+   */
+  readonly commitsLocally?: boolean
+}
+
+function configOf(
+  endpoint: Endpoint,
+  host: HostAndPort,
+  { keepsPlans, commitsLocally }: Options,
+): ClientConfig {
+  const settings = {
+    ...SETTINGS,
+    // By default, the server would plan the first five runs anew, and few connections live to see a sixth.
+    ...(keepsPlans && { plan_cache_mode: 'force_generic_plan' }),
+    ...(commitsLocally && { synchronous_commit: 'local' }),
+  }
+  return {
+    host: host.address ?? host.host,
+    port: host.port,
+    user: endpoint.username,
+    // With a function, the driver does not look for a password in the environment or in a file.
+    password: () => endpoint.password ?? '',
+    database: endpoint.adminDatabase ?? 'postgres',
+    application_name: 'mintonce-operator',
+    options: Object.entries(settings)
+      .map(([name, value]) => `-c ${name}=${value}`)
+      .join(' '),
+    ssl: tlsOf(endpoint, host),
+  }
+}
+
+export async function openClient(
+  endpoint: Endpoint,
+  host: HostAndPort,
+  options: Options = {},
+): Promise<Client> {
+  const { default: pg } = await import('pg')
+  const client = new pg.Client(configOf(endpoint, host, options))
+  // The next query reports a broken connection.
+  client.on('error', () => undefined)
+
+  function close(): void {
+    // `end` notifies the server, but would then wait for a server that may never answer.
+    client.end().catch(() => undefined)
+    client.connection.stream.destroy()
+  }
+
+  const names = new Map<string, string>()
+  function nameOf(sql: string): string {
+    const name = names.get(sql) ?? `mintonce_${names.size}`
+    names.set(sql, name)
+    return name
+  }
+
+  const query: Query = async (sql, values = [], verifier = undefined) => {
+    const isPrepared = options.keepsPlans && values.length > 0
+    const statement = { text: sql, values: [...values], ...(isPrepared && { name: nameOf(sql) }) }
+    try {
+      return (await withTimeout(host, QUERY_MS, client.query(statement))).rows
+    } catch (error) {
+      throw explain(POSTGRESQL_ERRORS, error, { endpoint, host, isLogin: false, secrets: [verifier] })
+    }
+  }
+
+  try {
+    await withTimeout(host, CONNECT_MS, client.connect())
+    return { query, close }
+  } catch (error) {
+    close()
+    throw explain(POSTGRESQL_ERRORS, error, { endpoint, host, isLogin: true })
+  }
+}

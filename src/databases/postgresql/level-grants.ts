@@ -1,0 +1,206 @@
+/**
+ * Grants `read` and `write` their privileges in one of the application's databases, as far as `unsafe-grants.ts`
+ * allows.
+ */
+import { sleep } from '../../core/time-limit.ts'
+import { Blocked } from '../errors.ts'
+import { type DatabaseObject, grantInBatches, IS_LOCKABLE, type Ungranted } from './batches.ts'
+import { identifier } from './client.ts'
+import { type DatabaseContext, levelsOf, type Source, whereIs } from './database-context.ts'
+import { grantsForNew, grantsForWithheld, isMarked, isWithheld, type Job } from './level-privileges.ts'
+import { runInTransaction } from './level-roles.ts'
+import { RELATION_NAME, RELATIONS, SCHEMAS } from './objects.ts'
+import { findActors, mayActAs, runAs } from './set-role.ts'
+import { isNew, isStripped, recordBegun, recordFinished } from './source-progress.ts'
+import { findMissingSet, findSources, setDefaults } from './sources.ts'
+import {
+  decidePolicy,
+  findTempRisk,
+  type GrantPolicy,
+  isGrantableOf,
+  isGrantableSchema,
+  mayWriteTablesOf,
+} from './unsafe-grants.ts'
+
+/** Most migrations hold a table only for a moment. */
+const RETRY_PAUSES_MS = [50, 150, 400]
+
+export interface Granted {
+  /** As they were before the grants. */
+  readonly sources: readonly Source[]
+  readonly policy: GrantPolicy
+  /** The objects that another transaction has held. */
+  readonly busy: readonly Ungranted[]
+  /** The objects whose grants the server has rejected. */
+  readonly failed: readonly Ungranted[]
+  /** Why `write` has just not got TEMP, as a sentence. */
+  readonly withheldTemp: string | undefined
+  /** What the admin user may not grant, and what to do. */
+  readonly problem?: string | undefined
+}
+
+const isBusy = ({ rejection }: Ungranted): boolean => rejection instanceof Blocked
+
+/** Writes nothing if every object of a source has its marker. */
+export async function grantLevels(context: DatabaseContext): Promise<Granted> {
+  const { adminUser, catalog } = context
+  const sources = await findSources(context)
+  const withheldTemp = await admitLevels(context, sources)
+  // The policy depends on the privileges on the database, so it comes after them.
+  const policy = await decidePolicy(context)
+
+  const { rejection } = catalog.roles.notes
+  if (rejection !== undefined) {
+    const needsMarkerRole = sources.some(({ kind }) => kind !== 'legacy')
+    return {
+      sources,
+      policy,
+      withheldTemp,
+      busy: [],
+      failed: [],
+      problem: needsMarkerRole ? rejection : undefined,
+    }
+  }
+
+  // The sources whose objects get a marker grant.
+  const marking = sources.filter((source) => source.kind !== 'legacy' && mayActAs(adminUser, source))
+  await recordBegun(context, marking)
+  // In the other order, a table that is created in between would get neither.
+  await setDefaults(context, sources)
+  let ungranted = await grantObjects(context, sources, marking, policy)
+  for (const pause of RETRY_PAUSES_MS) {
+    if (!ungranted.some(isBusy)) break
+    await sleep(pause)
+    ungranted = await grantObjects(context, sources, marking, policy)
+  }
+  if (ungranted.length === 0) await recordFinished(context, marking)
+  const busy = ungranted.filter(isBusy)
+  const failed = ungranted.filter((object) => !isBusy(object))
+  return { sources, policy, withheldTemp, busy, failed, problem: findMissingSet(context, sources) }
+}
+
+async function grantObjects(
+  context: DatabaseContext,
+  sources: readonly Source[],
+  marking: readonly Source[],
+  policy: GrantPolicy,
+) {
+  const ungranted: Ungranted[] = []
+  for (const source of sources.filter((each) => mayActAs(context.adminUser, each))) {
+    const jobs = [
+      ...(source.kind === 'legacy' ? [] : [jobForNew(context, source, policy)]),
+      // Such a table may have changed owner since, so each source searches for them.
+      ...(mayWriteTablesOf(policy, source) ? [jobForWithheld(context, source)] : []),
+    ]
+    for (const job of jobs) ungranted.push(...(await runJob(context, source, job)))
+  }
+  // Some schemas are granted only for the sake of a relation in them.
+  return [...ungranted, ...(await grantSchemas(context, sources, marking))]
+}
+
+async function runJob({ query }: DatabaseContext, source: Source, job: Job): Promise<readonly Ungranted[]> {
+  const objects = await query<DatabaseObject>(
+    `SELECT ${RELATION_NAME} AS name, relkind, ${IS_LOCKABLE} FROM ${RELATIONS} AND ${job.condition} ORDER BY c.oid`,
+  )
+  const tables = objects.filter(({ relkind }) => relkind !== 'S')
+  const sequences = objects.filter(({ relkind }) => relkind === 'S')
+  return [
+    ...(await grantInBatches(query, source, tables, job.onTables)),
+    ...(await grantInBatches(query, source, sequences, job.onSequences)),
+  ]
+}
+
+const isReachable = (source: Source): string =>
+  `${isGrantableOf(source)} AND has_schema_privilege(relowner, n.oid, 'USAGE')`
+
+export const jobForNew = (context: DatabaseContext, source: Source, policy: GrantPolicy): Job => ({
+  condition: `${isReachable(source)} AND ${isNew(context, source)}`,
+  onTables: grantsForNew(context, 'TABLE', !mayWriteTablesOf(policy, source)),
+  onSequences: grantsForNew(context, 'SEQUENCE', false),
+})
+
+/** Only if the policy lets `write` modify this source's tables. */
+export const jobForWithheld = (context: DatabaseContext, source: Source): Job => ({
+  condition: `${isReachable(source)} AND ${isWithheld(context)}`,
+  onTables: grantsForWithheld(context),
+  onSequences: [],
+})
+
+/**
+ * The schemas of the roles $1, and those of any other owner that have a granted relation of the roles $2. `public` may
+ * belong to the database's owner, $3.
+ */
+const unmarkedSchemas = (context: DatabaseContext): string => `
+  SELECT name, owner, "isStripped" FROM (
+    SELECT n.oid, quote_ident(nspname) AS name, ${isStripped('nspacl', 'nspowner')} AS "isStripped",
+      CASE nspowner WHEN 'pg_database_owner'::regrole THEN $3::name ELSE pg_get_userbyid(nspowner) END AS owner
+    FROM ${SCHEMAS} AND NOT ${isMarked(context, 'nspacl')} AND ${isGrantableSchema(context)}) unmarked
+  WHERE owner = ANY($1::name[]) OR ((owner = ANY($2::name[]) OR NOT has_schema_privilege('public', oid, 'USAGE')) AND oid IN (
+    SELECT relnamespace FROM pg_class
+    WHERE relowner IN (SELECT oid FROM pg_roles WHERE rolname = ANY($2::name[])) AND ${isMarked(context, 'relacl')}))`
+
+async function grantSchemas(
+  context: DatabaseContext,
+  sources: readonly Source[],
+  marking: readonly Source[],
+): Promise<readonly Ungranted[]> {
+  const { query, adminUser, databaseOwner } = context
+  if (marking.length === 0) return []
+  const schemas = await query<{ name: string; owner: string; isStripped: boolean }>(
+    unmarkedSchemas(context),
+    [
+      marking.filter((source) => !source.isAdministrative).map(({ name }) => name),
+      marking.map(({ name }) => name),
+      databaseOwner.name,
+    ],
+  )
+  // A legacy source has granted its schemas already, so one that lacks the grant is hidden.
+  const due = schemas.filter(({ owner, isStripped }) => {
+    const source = sources.find(({ name }) => name === owner)
+    return source?.kind !== 'legacy' && !(source?.isSettled && isStripped)
+  })
+
+  const byOwner = Map.groupBy(due, ({ owner }) => owner)
+  const ungranted: Ungranted[] = []
+  for (const owner of byOwner.size > 0 ? await findActors(query, adminUser, [...byOwner.keys()]) : []) {
+    const owned = mayActAs(adminUser, owner) ? (byOwner.get(owner.name) ?? []) : []
+    ungranted.push(...(await grantInBatches(query, owner, owned, grantsForNew(context, 'SCHEMA', false))))
+  }
+  return ungranted
+}
+
+const HAS_TEMP = "SELECT WHERE has_database_privilege($1, current_database(), 'TEMP')"
+
+const CONNECTING = `
+  SELECT pg_get_userbyid(grantee) AS role FROM pg_database, aclexplode(datacl)
+  WHERE datname = current_database() AND privilege_type = 'CONNECT'`
+
+/**
+ * Lets new access levels connect, even if the database is closed to PUBLIC. If the admin user may not grant that, the
+ * status has a warning. In a database that the operator has created, `write` gets TEMP too. Resolves to a warning if
+ * that would be unsafe.
+ */
+async function admitLevels(
+  context: DatabaseContext,
+  sources: readonly Source[],
+): Promise<string | undefined> {
+  const { query, adminUser, catalog, databaseOwner } = context
+  const newLevels = levelsOf(context).filter((level) => !catalog.roles[level].hasDefaults)
+  if (newLevels.length === 0 || !mayActAs(adminUser, databaseOwner)) return undefined
+  const admitted = (await query<{ role: string }>(CONNECTING)).map((row) => row.role)
+  const due = newLevels.filter((level) => !admitted.includes(catalog.roles[level].name))
+  const isOperators =
+    databaseOwner.name === catalog.roles.owner.name && catalog.roles.owner.marker !== undefined
+  const isTempDue = isOperators && due.includes('write')
+  const risk = isTempDue ? await findTempRisk(context, sources) : undefined
+
+  const statements = due.map((level) => {
+    const privileges = level === 'write' && isTempDue && risk === undefined ? 'CONNECT, TEMP' : 'CONNECT'
+    return `GRANT ${privileges} ON DATABASE ${identifier(catalog.databaseName)} TO ${identifier(catalog.roles[level].name)}`
+  })
+  await runInTransaction(query, runAs(databaseOwner, statements))
+  const { name } = catalog.roles.write
+  // After a restore, PUBLIC may have it anyway.
+  if (risk === undefined || (await query(HAS_TEMP, [name])).length > 0) return undefined
+  return `The role ${identifier(name)} cannot create temporary tables${whereIs(context)}, because ${risk}.`
+}

@@ -1,0 +1,141 @@
+/** The roles that the operator keeps for a database. All databases share the catalogs that this file reads. */
+import { cutBytes, utf8 } from '../../core/text.ts'
+import { shortDigest } from '../../credentials/secret/value-location.ts'
+import type { FoundAccess, FoundLevel } from '../access.ts'
+import { type DatabaseMarker, readDatabaseMarker, writeDatabaseMarker } from '../ownership-marker.ts'
+import { identifier, literal, type Query } from './client.ts'
+
+export const MAX_NAME_BYTES = 63
+
+/**
+ * The marker role, of the kind `notes`, has no users. Its comment outlives the database, and a grant to it marks an
+ * object.
+ */
+type Kind = DatabaseMarker['is']
+const SUFFIXES: Readonly<Record<Kind, string>> = {
+  read: '_read',
+  write: '_write',
+  owner: '_owner',
+  notes: '_mintonce',
+}
+
+export function roleNameOf(database: string, kind: Kind): string {
+  const whole = `${database}${SUFFIXES[kind]}`
+  if (utf8(whole).length <= MAX_NAME_BYTES) return whole
+  const end = `_${shortDigest('database', database)}${SUFFIXES[kind]}`
+  return `${cutBytes(database, MAX_NAME_BYTES - end.length)}${end}`
+}
+
+interface RoleRow {
+  readonly name: string
+  readonly comment: string | null
+  /** Default privileges in the database name it. */
+  readonly hasDefaults: boolean
+}
+
+interface Row {
+  readonly database: {
+    readonly id: string
+    readonly owner: string
+    readonly allowsConnections: boolean
+    readonly adminMayConnect: boolean
+    readonly connectionLimit: number
+  } | null
+  readonly roles: readonly RoleRow[] | null
+}
+
+const CATALOG = `
+  SELECT (SELECT json_build_object('id', oid::text, 'owner', pg_get_userbyid(datdba), 'allowsConnections', datallowconn,
+      'connectionLimit', datconnlimit, 'adminMayConnect', has_database_privilege(oid, 'CONNECT')) FROM pg_database WHERE datname = $1) AS database,
+    (SELECT json_agg(json_build_object('name', rolname, 'comment', shobj_description(r.oid, 'pg_authid'),
+      'hasDefaults', EXISTS (SELECT FROM pg_shdepend JOIN pg_database d ON d.oid = dbid
+        WHERE datname = $1 AND classid = 'pg_default_acl'::regclass AND deptype = 'a'
+          AND refclassid = 'pg_authid'::regclass AND refobjid = r.oid)))
+      FROM pg_roles r WHERE rolname = ANY($2::text[])) AS roles`
+
+interface LevelRole {
+  readonly name: string
+  /** Absent if the role is missing, or is not the operator's. */
+  readonly marker: DatabaseMarker | undefined
+  /** Why the operator must not use the role that has this name. */
+  readonly rejection: string | undefined
+  readonly hasDefaults: boolean
+}
+
+export interface Catalog {
+  /** The roles are named after this database. */
+  readonly name: string
+  /** `database` and `hasDefaults` are about this one, which may be an additional database. */
+  readonly databaseName: string
+  readonly database: Row['database']
+  readonly roles: Readonly<Record<Kind, LevelRole>>
+}
+
+export async function readCatalog(query: Query, name: string, databaseName = name): Promise<Catalog> {
+  const kinds = Object.keys(SUFFIXES) as readonly Kind[]
+  const [row] = await query<Row>(CATALOG, [databaseName, kinds.map((kind) => roleNameOf(name, kind))])
+  const { database, roles } = row as Row
+
+  function roleOf(kind: Kind): LevelRole {
+    const roleName = roleNameOf(name, kind)
+    const found = roles?.find((role) => role.name === roleName)
+    const marker = readDatabaseMarker(found?.comment)
+    const isOurs = marker?.database === name && marker.is === kind
+    return {
+      name: roleName,
+      marker: isOurs ? marker : undefined,
+      rejection: found && !isOurs ? describeForeign(roleName) : undefined,
+      hasDefaults: found?.hasDefaults ?? false,
+    }
+  }
+  return {
+    name,
+    databaseName,
+    database,
+    roles: { read: roleOf('read'), write: roleOf('write'), owner: roleOf('owner'), notes: roleOf('notes') },
+  }
+}
+
+const describeForeign = (role: string): string =>
+  `The operator needs a role named ${identifier(role)}, but one exists that it did not create. Rename that role with ALTER ROLE … RENAME TO, or use role or memberOf in place of access and createDatabase.`
+
+/** `additional` has the catalog of each additional database, under that database's own name. */
+export function toFoundAccess(
+  { database, roles }: Catalog,
+  additional: readonly Catalog[] = [],
+): FoundAccess {
+  function toLevel({ name, marker, rejection, hasDefaults }: LevelRole): FoundLevel {
+    if (marker === undefined) return { isReady: false, rejection }
+    const hasPrivileges = marker.grants === undefined ? hasDefaults : marker.grants === 'done'
+    // Nothing can be granted in a database that is gone. The survey warns of that.
+    return { privileges: { memberOf: [name], settingsOf: name }, isReady: hasPrivileges || database === null }
+  }
+  const { ownerRole, creation } = roles.notes.marker ?? {}
+  const owner: FoundLevel = ownerRole
+    ? { privileges: { role: ownerRole }, isReady: true }
+    : { isReady: false, rejection: roles.notes.rejection }
+  return {
+    hasSeenDatabase:
+      creation === 'seen' && additional.every((each) => each.roles.notes.marker?.creation === 'seen'),
+    databaseId: [database, ...additional.map((each) => each.database)].map((each) => each?.id).join(),
+    levels: { read: toLevel(roles.read), write: toLevel(roles.write), owner },
+  }
+}
+
+/** The statements that create the role if it is missing, and store its marker. They must run in one transaction. */
+export function toEnsureRole(
+  catalog: Catalog,
+  kind: Kind,
+  facts: Partial<DatabaseMarker> = {},
+): readonly string[] {
+  const { name, marker } = catalog.roles[kind]
+  const text = writeDatabaseMarker({ ...marker, ...facts, database: catalog.name, is: kind })
+  const comment = `COMMENT ON ROLE ${identifier(name)} IS ${literal(text)}`
+  if (marker === undefined) return [`CREATE ROLE ${identifier(name)} NOLOGIN`, comment]
+  return text === writeDatabaseMarker(marker) ? [] : [comment]
+}
+
+/** The statements of one query are one transaction. */
+export async function runInTransaction(query: Query, statements: readonly string[]): Promise<void> {
+  if (statements.length > 0) await query(statements.join('; '))
+}

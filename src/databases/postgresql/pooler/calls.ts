@@ -1,0 +1,72 @@
+/** The calls of a connection that depend on `spec.server.poolerAuth`. */
+
+import type { Change, Connection, PoolerRequest } from '../../connection.ts'
+import type { Endpoint } from '../../database.ts'
+import { rejectionOf } from '../../errors.ts'
+import type { AdminUser } from '../admin-user.ts'
+import { applyChange } from '../alter-user.ts'
+import type { Query } from '../client.ts'
+import { requireLookupUser, syncLookupUsers } from './lookup-users.ts'
+import { isUsable, prepareSchema, REQUIRE_OWN_SCHEMA, readSchema } from './schema.ts'
+import { deleteVerifiers, syncVerifiers, toUpsert } from './verifiers.ts'
+
+type Calls = Pick<Connection, 'change' | 'syncPoolerAuth'>
+
+export function poolerAwareCalls(query: Query, adminUser: AdminUser, { poolerAuth }: Endpoint): Calls {
+  return poolerAuth ? withPoolerAuth(query, adminUser, poolerAuth.user) : withoutPoolerAuth(query, adminUser)
+}
+
+function withPoolerAuth(query: Query, adminUser: AdminUser, lookupUser: string): Calls {
+  /** As the last sweep on this connection has found it, so that applying a password needs no extra round trip. */
+  let isSchemaUsable: boolean | undefined
+
+  async function change(username: string, step: Change): Promise<void> {
+    if (step.do === 'setPassword') {
+      isSchemaUsable ??= isUsable(await readSchema(query, lookupUser))
+      if (isSchemaUsable && (await setPasswordWithRow(username, step))) return
+      // The old password may have leaked, so the new one does not wait for the table. The sync reports the problem.
+      isSchemaUsable = false
+    }
+    await applyChange(query, adminUser, username, step, { lookupUser })
+  }
+
+  /** Resolves to whether it has succeeded. */
+  async function setPasswordWithRow(username: string, step: Extract<Change, { do: 'setPassword' }>) {
+    const { owner, passwordId = '' } = step.marker
+    const alsoRuns = [REQUIRE_OWN_SCHEMA, toUpsert(owner, { username, passwordId, verifier: step.verifier })]
+    return (await rejectionOf(applyChange(query, adminUser, username, step, { alsoRuns }))) === undefined
+  }
+
+  async function syncPoolerAuth(request: PoolerRequest): Promise<void> {
+    isSchemaUsable = false
+    let state = await readSchema(query, lookupUser)
+    if (!isUsable(state)) {
+      await prepareSchema(query, adminUser, state)
+      state = await readSchema(query, lookupUser)
+    }
+    await syncVerifiers(query, request)
+    isSchemaUsable = true
+    // After a misspelled change of the field, the previous lookup user keeps working.
+    requireLookupUser(lookupUser, adminUser, state)
+    await syncLookupUsers(query, state, request.owner, lookupUser)
+  }
+
+  return { change, syncPoolerAuth }
+}
+
+/** Removes what the AccountSet has left from a time with `poolerAuth`, once for each connection. */
+function withoutPoolerAuth(query: Query, adminUser: AdminUser): Calls {
+  let isClean = false
+  return {
+    change: (username, step) => applyChange(query, adminUser, username, step),
+    async syncPoolerAuth({ owner, isThorough }) {
+      if (isClean || !isThorough) return
+      const state = await readSchema(query, undefined)
+      if (isUsable(state)) {
+        await syncLookupUsers(query, state, owner, undefined)
+        await deleteVerifiers(query, owner)
+      }
+      isClean = true
+    },
+  }
+}

@@ -1,0 +1,74 @@
+/** PostgreSQL 14 and newer. A user's ownership marker is the comment on its role. */
+import { utf8 } from '../../core/text.ts'
+import { scramSha256 } from '../../formats/scram-sha-256.ts'
+import type { Connection, Driver } from '../connection.ts'
+import type { Endpoint, HostAndPort } from '../database.ts'
+import { tryEachPassword } from '../passwords.ts'
+import { accessCalls } from './access.ts'
+import { checkAdminUser, readAdminUser, requireWritable } from './admin-user.ts'
+import { openClient } from './client.ts'
+import { MAX_NAME_BYTES, readCatalog } from './level-roles.ts'
+import { poolerAwareCalls } from './pooler/calls.ts'
+import {
+  createUserReader,
+  findAccounts,
+  findOpenMarkers,
+  findOtherUsers,
+  findRoles,
+  lockSql,
+} from './read-users.ts'
+import { sessionCalls } from './sessions.ts'
+import { settingSql } from './settings.ts'
+import { findStoredCode } from './stored-code.ts'
+import { survey } from './survey.ts'
+import { warnOfTrust } from './trust.ts'
+
+export const postgresql: Driver = {
+  verifier: scramSha256.canonical,
+  roleFields: ['role', 'memberOf'],
+  builtInRoles: /^pg_\w{1,60}$/,
+  privileges: [],
+  settingSql,
+  lockSql,
+  findNameProblem(name) {
+    if (utf8(name).length > MAX_NAME_BYTES) return `is longer than ${MAX_NAME_BYTES} bytes`
+    const isReserved = name.startsWith('pg_') || name === 'public' || name === 'none'
+    return isReserved ? 'is reserved by PostgreSQL' : undefined
+  },
+  connect,
+}
+
+async function connect(endpoint: Endpoint, host: HostAndPort): Promise<Connection> {
+  const { query, close } = await openClient(endpoint, host, { keepsPlans: true, commitsLocally: true })
+  const adminUser = await readAdminUser(query).catch((error: unknown) => {
+    close()
+    throw error
+  })
+  // The admin password may have changed since this connection logged in.
+  const logIn = tryEachPassword((candidate) => openClient(candidate, host, { commitsLocally: true }))
+  const connectTo = (adminDatabase = endpoint.adminDatabase) => logIn({ ...endpoint, adminDatabase }, host)
+  // A connection lasts about a minute, so a new password rarely waits for this.
+  let trustWarnings: readonly string[] | undefined
+  return {
+    serverId: adminUser.serverId,
+    lowersDatabaseNames: false,
+    requireWritable: () => requireWritable(query, host),
+    checkAdminUser: () => checkAdminUser(query, adminUser, endpoint, host),
+    findUsers: createUserReader(query, adminUser),
+    findAccounts: (usernames) => findAccounts(query, usernames),
+    findOpenMarkers: (owner, scope, people) => findOpenMarkers(query, owner, scope, people),
+    async warnOfTeams() {
+      trustWarnings ??= await warnOfTrust(query)
+      return trustWarnings
+    },
+    findOtherUsers: (owner, databases) => findOtherUsers(query, owner, databases),
+    hasDatabase: async (name) => (await readCatalog(query, name)).database !== null,
+    findRoles: (names) => findRoles(query, names),
+    survey: (database, usernames) => survey(query, adminUser, database, usernames),
+    findStoredCode: (username) => findStoredCode(query, username, connectTo),
+    ...poolerAwareCalls(query, adminUser, endpoint),
+    ...sessionCalls(query),
+    ...accessCalls(query, adminUser, connectTo),
+    close,
+  }
+}

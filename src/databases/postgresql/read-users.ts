@@ -1,0 +1,252 @@
+/** Reads users and roles from PostgreSQL's catalog. */
+
+import type {
+  AccountRow,
+  Connection,
+  FoundRole,
+  FoundUser,
+  MarkerRow,
+  OtherUserRow,
+  Setting,
+} from '../connection.ts'
+import type { PeopleFilter, Scope } from '../database.ts'
+import { Denied } from '../errors.ts'
+import {
+  filterInMarker,
+  openMarkersIn,
+  ownerInMarker,
+  readDatabaseMarker,
+  readMarker,
+} from '../ownership-marker.ts'
+import { type AdminUser, adviseAdminOption } from './admin-user.ts'
+import { identifier, literal, type Query } from './client.ts'
+import { POOLER_ROLE } from './pooler/names.ts'
+import { printSql } from './printed-sql.ts'
+import { locksOutCurrentUser, usesIam } from './rds-iam.ts'
+
+interface UserRow {
+  readonly name: string
+  readonly isAdminUser: boolean
+  readonly isSuperuser: boolean
+  readonly managesUsers: boolean
+  readonly canLogIn: boolean
+  readonly replicates: boolean
+  readonly bypassesRowSecurity: boolean
+  readonly createsDatabases: boolean
+  readonly createsRoles: boolean
+  readonly hasAdminOption: boolean
+  readonly locksOutAdmin: boolean
+  readonly adminIsSuperuser: boolean
+  readonly validUntil: number | null
+  readonly comment: string | null
+  /** Null if the admin user cannot read it. */
+  readonly verifier: string | null
+  readonly memberOf: readonly string[]
+  /** Those of the user and of its roles. */
+  readonly settings: readonly SettingRow[] | null
+}
+
+interface SettingRow {
+  readonly role: string
+  /** NAME=VALUE */
+  readonly setting: string
+  readonly database: string | null
+  /** It is a setting of the database itself, and `role` owns that database. */
+  readonly isOfDatabase?: true
+}
+
+/**
+ * A member of a role can become that role, and so gets its attributes. The server would scan its catalogs of memberships and
+ * settings again for each user, so the query first picks the rows that it needs. With ANY, it would compare each role with each name.
+ */
+const usersWith = (verifier: string): string => `
+  WITH administrators AS MATERIALIZED (SELECT oid, rolsuper FROM pg_roles WHERE rolsuper OR rolcreaterole),
+    wanted AS MATERIALIZED (SELECT oid FROM pg_roles WHERE rolname IN (SELECT unnest($1::text[]))),
+    memberships AS MATERIALIZED (SELECT DISTINCT member, roleid FROM pg_auth_members WHERE member = ANY(ARRAY(TABLE wanted))),
+    stored AS MATERIALIZED (
+      SELECT setrole, json_build_object('role', pg_get_userbyid(setrole), 'setting', setting, 'database', datname) AS setting
+      FROM pg_db_role_setting LEFT JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting
+      WHERE setrole = ANY(ARRAY(TABLE wanted UNION SELECT roleid FROM memberships))
+      UNION ALL SELECT datdba, json_build_object('role', pg_get_userbyid(datdba), 'setting', setting, 'database', datname, 'isOfDatabase', TRUE)
+      FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting WHERE setrole = 0)
+  SELECT rolname AS name, rolname = session_user AS "isAdminUser", rolcanlogin AS "canLogIn",
+    power."isSuperuser", power."managesUsers", rolreplication AS replicates,
+    rolbypassrls AS "bypassesRowSecurity", rolcreatedb AS "createsDatabases", rolcreaterole AS "createsRoles",
+    pg_has_role(r.oid, 'MEMBER WITH ADMIN OPTION') AS "hasAdminOption",
+    ${locksOutCurrentUser('r.oid')} AS "locksOutAdmin",
+    current_setting('is_superuser')::boolean AS "adminIsSuperuser",
+    extract(epoch FROM rolvaliduntil)::float8 * 1000 AS "validUntil",
+    shobj_description(r.oid, 'pg_authid') AS comment, ${verifier} AS verifier,
+    ARRAY(SELECT pg_get_userbyid(roleid)::text FROM memberships WHERE member = r.oid ORDER BY 1) AS "memberOf",
+    (SELECT json_agg(setting) FROM stored
+      WHERE setrole = ANY(ARRAY(SELECT r.oid UNION ALL SELECT roleid FROM memberships WHERE member = r.oid))) AS settings
+  FROM pg_roles r, LATERAL (
+    SELECT bool_or(a.rolsuper) IS TRUE AS "isSuperuser", count(*) > 0 AS "managesUsers"
+    FROM administrators a WHERE pg_has_role(r.oid, a.oid, 'MEMBER')) power
+  WHERE r.oid IN (TABLE wanted)`
+
+const USERS = usersWith('NULL')
+const USERS_WITH_VERIFIERS = usersWith("(SELECT coalesce(rolpassword, '') FROM pg_authid WHERE oid = r.oid)")
+
+/** Usually only a superuser can. No catalog that other users can read shows that a password has changed. */
+const READS_VERIFIERS = "SELECT WHERE has_table_privilege('pg_authid', 'SELECT')"
+
+/** For one connection. */
+export function createUserReader(query: Query, adminUser: AdminUser): Connection['findUsers'] {
+  let readsVerifiers: boolean | undefined
+
+  async function read(usernames: readonly string[]): Promise<readonly UserRow[]> {
+    readsVerifiers ??= (await query(READS_VERIFIERS)).length > 0
+    try {
+      return await query<UserRow>(readsVerifiers ? USERS_WITH_VERIFIERS : USERS, [usernames])
+    } catch (error) {
+      // Losing that privilege must not block a revocation.
+      if (!(readsVerifiers && error instanceof Denied)) throw error
+      readsVerifiers = false
+      return read(usernames)
+    }
+  }
+  return async (usernames) =>
+    new Map((await read(usernames)).map((row) => [row.name, toUser(adminUser, row)]))
+}
+
+function toUser(adminUser: AdminUser, row: UserRow): FoundUser {
+  const marker = readMarker(row.comment)
+  const observedVerifier = row.verifier ?? undefined
+  return {
+    ineligibility: findIneligibility(row, marker),
+    managesUsers: row.managesUsers,
+    cannotBeLocked: adviseOnLocking(adminUser, row),
+    isLocked: !row.canLogIn,
+    attributeWarning: warnOfAttributes(row),
+    marker,
+    observedVerifier,
+    verifier: marker?.enforcesVerifier ? observedVerifier : undefined,
+    validUntil: row.validUntil ?? Number.POSITIVE_INFINITY,
+    ...readSettings(row),
+    privileges: row.memberOf.map((memberOf) => ({ memberOf })),
+  }
+}
+
+function warnOfAttributes(row: UserRow): string | undefined {
+  const attributes = [
+    ...(row.bypassesRowSecurity ? ['BYPASSRLS'] : []),
+    ...(row.createsDatabases ? ['CREATEDB'] : []),
+    ...(row.createsRoles ? ['CREATEROLE'] : []),
+    ...(row.replicates ? ['REPLICATION'] : []),
+  ]
+  if (attributes.length === 0) return undefined
+  const sql = printSql([
+    `ALTER ROLE ${identifier(row.name)} ${attributes.map((name) => `NO${name}`).join(' ')}`,
+  ])
+  return `The user has ${attributes.join(', ')}, which its access level does not include. Unless that is intended, run as a superuser: ${sql}`
+}
+
+/** These say who a session is. They are never copied. */
+const IDENTITY = ['role', 'session_authorization']
+
+function readSettings(
+  row: UserRow,
+): Pick<FoundUser, 'actsAs' | 'settings' | 'settingsOfRoles' | 'settingsOfDatabases'> {
+  const byRole = Map.groupBy(row.settings ?? [], ({ role }) => role)
+  const rowsOf = (role: string) => byRole.get(role) ?? []
+  const settingsOf = (role: string) =>
+    rowsOf(role)
+      .filter((each) => !each.isOfDatabase)
+      .map(toSetting)
+  const ofDatabases = (role: string) =>
+    rowsOf(role)
+      .filter((each) => each.isOfDatabase)
+      .map(toSetting)
+  const othersOf = (role: string) => settingsOf(role).filter(({ name }) => !IDENTITY.includes(name))
+  const roleSettings = settingsOf(row.name).filter(({ name }) => name === 'role')
+  return {
+    actsAs: roleSettings.map(({ value, database }) => ({ role: value, database })),
+    settings: othersOf(row.name),
+    settingsOfRoles: new Map(row.memberOf.map((role) => [role, othersOf(role)])),
+    settingsOfDatabases: new Map(row.memberOf.map((role) => [role, ofDatabases(role)])),
+  }
+}
+
+const SEARCH_PATHS = `
+  SELECT setting, datname AS database FROM pg_db_role_setting LEFT JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting
+  WHERE pg_get_userbyid(setrole) = $1 AND starts_with(setting, 'search_path=')`
+
+export const findSearchPaths = async (query: Query, role: string): Promise<readonly Setting[]> =>
+  (await query<SettingRow>(SEARCH_PATHS, [role])).map(toSetting)
+
+function toSetting({ setting, database }: SettingRow): Setting {
+  const end = setting.indexOf('=')
+  return { name: setting.slice(0, end), value: setting.slice(end + 1), database: database ?? undefined }
+}
+
+function findIneligibility(row: UserRow, marker: FoundUser['marker']): FoundUser['ineligibility'] {
+  if (row.isAdminUser) return 'adminUser'
+  if (row.isSuperuser) return 'superuser'
+  if (row.name === POOLER_ROLE) return 'levelRole'
+  return marker === undefined && readDatabaseMarker(row.comment) ? 'levelRole' : undefined
+}
+
+/** Undefined if the admin user may alter the user. */
+function adviseOnLocking(adminUser: AdminUser, row: UserRow): string | undefined {
+  if (row.adminIsSuperuser) return undefined
+  if (adminUser.needsAdminOption) return row.hasAdminOption ? undefined : adviseAdminOption(adminUser, [row])
+  return row.replicates
+    ? `Run as a superuser: ${printSql([`ALTER ROLE ${identifier(row.name)} NOREPLICATION`])}`
+    : undefined
+}
+
+const openMarkers = (scope: Scope): string => `
+  SELECT rolname::text AS username, note, rolcanlogin AS "canLogIn"
+  FROM (SELECT objoid, description AS note FROM pg_shdescription WHERE classoid = 'pg_authid'::regclass) comments
+  JOIN pg_roles r ON r.oid = objoid
+  WHERE strpos(note, $1) > 0 AND ${openMarkersIn(scope, 'note LIKE ANY($2::text[])', 'rolcanlogin')}`
+
+export const findOpenMarkers = (
+  query: Query,
+  owner: string,
+  scope: Scope,
+  people: readonly PeopleFilter[] = [],
+) =>
+  query<MarkerRow>(openMarkers(scope), [
+    ownerInMarker(owner),
+    people.map(filterInMarker).map(toContainsPattern),
+  ])
+
+const toContainsPattern = (text: string): string => `%${text.replace(/[\\_%]/g, '\\$&')}%`
+
+const ACCOUNTS = `
+  SELECT rolname::text AS username, shobj_description(oid, 'pg_authid') AS note, rolcanlogin AS "canLogIn"
+  FROM pg_roles WHERE rolname = ANY($1::text[])`
+
+export const findAccounts = (query: Query, usernames: readonly string[]) =>
+  query<AccountRow>(ACCOUNTS, [usernames])
+
+const OTHER_USERS = `
+  SELECT rolname::text AS username, description AS note FROM pg_roles r
+  LEFT JOIN pg_shdescription ON objoid = r.oid AND classoid = 'pg_authid'::regclass
+  WHERE rolcanlogin AND (description LIKE '{"mintonce":%}}' AND strpos(description, $1) > 0) IS NOT TRUE
+    AND (cardinality($2::text[]) = 0 OR EXISTS (SELECT FROM pg_database d
+      WHERE datname = ANY($2::text[]) AND has_database_privilege(r.oid, d.oid, 'CONNECT')))`
+
+export const findOtherUsers = (query: Query, owner: string, databases: readonly string[]) =>
+  query<OtherUserRow>(OTHER_USERS, [ownerInMarker(owner), databases])
+
+export const lockSql = (username: string): string =>
+  printSql([
+    `ALTER ROLE ${identifier(username)} NOLOGIN`,
+    `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = ${literal(username)}`,
+  ])
+
+const ROLES = `
+  SELECT rolname AS name, rolcanlogin AS "canLogIn",
+    EXISTS (SELECT FROM pg_shdepend WHERE refclassid = 'pg_authid'::regclass AND refobjid = r.oid AND deptype = 'o'
+      AND classid IN ('pg_database'::regclass, 'pg_class'::regclass)) AS "isOwner",
+    ARRAY(SELECT other.rolname::text FROM pg_roles other
+      WHERE other.rolname = ANY($1::text[]) AND pg_has_role(r.oid, other.oid, 'USAGE')) AS includes,
+    ARRAY(SELECT predefined.rolname::text FROM pg_roles predefined WHERE predefined.oid < 16384 AND NOT r.rolsuper
+      AND predefined.oid <> r.oid AND pg_has_role(r.oid, predefined.oid, 'MEMBER') ORDER BY 1) AS "predefinedRoles",
+    NOT rolsuper AND ${usesIam('r.oid')} AS "rejectsPasswords"
+  FROM pg_roles r WHERE rolname = ANY($1::text[])`
+
+export const findRoles = (query: Query, names: readonly string[]) => query<FoundRole>(ROLES, [names])

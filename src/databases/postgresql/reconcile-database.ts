@@ -1,0 +1,173 @@
+/** Reconciles one of the application's databases: grants what is missing, and reports on each access level. */
+
+import type { Access } from '../../k8s/crds/account-set.ts'
+import type { LevelReport, LevelReports } from '../access.ts'
+import { Blocked } from '../errors.ts'
+import { identifier } from './client.ts'
+import {
+  type DatabaseContext,
+  isMainDatabase,
+  LEVELS,
+  type Level,
+  levelsOf,
+  whereIs,
+} from './database-context.ts'
+import { warnOfEscalations } from './escalations.ts'
+import { warnOfExcessPrivileges } from './excess-privileges.ts'
+import {
+  describeMissingPrivileges,
+  warnOfMissingConnect,
+  warnOfMissingPrivileges,
+  warnOfPrivilegesBeyondLevel,
+} from './level-checks.ts'
+import { type Granted, grantLevels } from './level-grants.ts'
+import { type Catalog, readCatalog } from './level-roles.ts'
+import { warnOfLeftDatabase, warnOfOwnedDatabase } from './other-databases.ts'
+import { warnOfAdminCode, warnOfCallableCode, warnOfForeignObjects } from './owner-checks.ts'
+import { describeMissingOwner, grantOwner, type Owner } from './owner-role.ts'
+import { printSql } from './printed-sql.ts'
+import { mayActAs } from './set-role.ts'
+import { hasLostDefaults } from './sources.ts'
+import { findUnsafeMemberships } from './unsafe-grants.ts'
+
+/** The access levels that have never had all their privileges. */
+export const listBegun = ({ roles }: Catalog): readonly Level[] =>
+  LEVELS.filter((level) => roles[level].marker?.grants === 'begun')
+
+export async function reconcileDatabase(context: DatabaseContext, owner: Owner): Promise<LevelReports> {
+  return { owner: await reconcileOwner(context, owner), ...(await reconcileLevels(context)) }
+}
+
+/** Once `owner` has its role, a finding is only a warning. Otherwise one stray table would stop every rotation. */
+async function reconcileOwner(
+  context: DatabaseContext,
+  { role, isRecorded, failure }: Owner,
+): Promise<LevelReport> {
+  if (role === undefined || !isRecorded || !context.desiredAccess.levels.includes('owner'))
+    return { failure, warnings: [] }
+  const { problem, withheld, hasGranted } = await grantOwner(context, role)
+  // An additional database may be new to the list.
+  if (hasGranted && isMainDatabase(context)) context.onRepair({ username: role, change: 'Privileges' })
+  const warnings = [
+    ...warnOfConnectionLimit(context),
+    ...[problem, withheld].filter((warning) => warning !== undefined),
+    ...(await warnOfAdminCode(context, role)),
+    ...(await warnOfCallableCode(context, role)),
+    ...(isMainDatabase(context) ? await warnOfOwnedDatabase(context, role) : []),
+    ...(await warnOfForeignObjects(context, role)),
+  ]
+  return { warnings }
+}
+
+async function reconcileLevels(context: DatabaseContext): Promise<LevelReports> {
+  const { query, desiredAccess, catalog } = context
+  if (levelsOf(context).length === 0 || !(catalog.roles.notes.marker || catalog.roles.notes.rejection))
+    return {}
+  const granted = await grantLevels(context)
+  const { problem, busy } = granted
+  const desired = levelsOf(context).filter((level) => desiredAccess.levels.includes(level))
+  if (busy.length > 0 && listBegun(catalog).length > 0) throw new Blocked('Pending', 'Some objects are busy.')
+
+  const after = await readCatalog(query, catalog.name, catalog.databaseName)
+  const warningsOfUsers = desired.length > 0 ? await warnOfPrivilegesBeyondLevel(context) : undefined
+  const reports: { [level in Access]?: LevelReport } = {}
+  for (const level of desired) {
+    const warnings = await findWarnings(context, level, granted)
+    const { hasDefaults, marker } = after.roles[level]
+    // With privileges on the objects of one source, the access level is already usable.
+    const isOfUse = hasDefaults || marker?.grants === 'done'
+    const finding = problem && isOfUse ? { warnings: [problem, ...warnings] } : { failure: problem, warnings }
+    const hasFindings = problem !== undefined || warnings.length > 0
+    const missingRights = hasFindings ? await describeMissingPrivileges(context, level, granted) : []
+    const withheldRoles = level === 'write' ? await findUnsafeMemberships(context) : []
+    reports[level] = {
+      ...finding,
+      missingRights,
+      warningsOfUsers,
+      withheldRoles,
+      isUnfinished: busy.length > 0,
+    }
+  }
+  return reports
+}
+
+async function findWarnings(
+  context: DatabaseContext,
+  level: Level,
+  granted: Granted,
+): Promise<readonly string[]> {
+  const { desiredAccess, actors } = context
+  const missingOwners = desiredAccess.owners.filter((name) => !actors.some((actor) => actor.name === name))
+  return [
+    ...missingOwners.map(describeMissingOwner),
+    ...warnOfConnectionLimit(context),
+    ...warnOfUngranted(context, granted),
+    ...(await warnOfEscalations(context, level, granted)),
+    ...(level === 'write' && granted.withheldTemp ? [granted.withheldTemp] : []),
+    ...(await warnOfExcessPrivileges(context, level)),
+    ...warnOfLostDefaults(context, level, granted),
+    ...(await warnOfMissingPrivileges(context, level, granted)),
+    ...(isMainDatabase(context)
+      ? await warnOfLeftDatabase(context, level)
+      : await warnOfMissingConnect(context, level)),
+  ]
+}
+
+/** The database's owner can set this, and a superuser as the admin user would not notice. */
+function warnOfConnectionLimit({ catalog }: DatabaseContext): readonly string[] {
+  if (catalog.database?.connectionLimit !== 0) return []
+  const database = identifier(catalog.databaseName)
+  const sql = printSql([`ALTER DATABASE ${database} CONNECTION LIMIT -1`])
+  return [
+    `The database ${database} has CONNECTION LIMIT 0, so only superusers can connect. Unless that is intended, run as its owner: ${sql}`,
+  ]
+}
+
+function warnOfUngranted(
+  context: DatabaseContext,
+  { busy: [busy], failed: [failed, ...others] }: Granted,
+): readonly string[] {
+  const warnings: string[] = []
+  if (busy)
+    warnings.push(
+      `Another transaction holds ${busy.name}${whereIs(context)}. The operator grants it afterwards.`,
+    )
+  if (failed) {
+    const which = `${failed.name}${others.length > 0 ? ` and at least ${others.length} more` : ''}${whereIs(context)}`
+    warnings.push(
+      `The operator could not grant privileges on ${which}, and will try again. ${failed.rejection.message}`,
+    )
+  }
+  return warnings
+}
+
+/** The operator restores them only if all of them are gone. An admin may have removed those for tables on purpose. */
+function warnOfLostDefaults(context: DatabaseContext, level: Level, { sources }: Granted): readonly string[] {
+  const { name } = context.catalog.roles[level]
+  const affected = sources.filter((source) => hasLostDefaults(context, source, level))
+  return affected.map((source) => {
+    const what = `Somebody removed the default privileges that give ${identifier(name)} the new tables of ${identifier(source.name)}${whereIs(context)}.`
+    const isRestored = !source.defaultsFor.includes(name) && mayActAs(context.adminUser, source)
+    return isRestored
+      ? `${what} Any user with access: ${level} can do that with DROP OWNED. The operator has restored them, but a table that was created in between looks hidden.`
+      : `${what} Each new table is hidden from that role until you restore them with ALTER DEFAULT PRIVILEGES.`
+  })
+}
+
+/** One report for each database becomes one for all. */
+export function mergeReports(reports: readonly LevelReports[]): LevelReports {
+  const merged: { [level in Access]?: LevelReport } = {}
+  for (const level of ['owner', ...LEVELS] as const) {
+    const parts = reports.flatMap((report) => report[level] ?? [])
+    if (parts.length === 0) continue
+    merged[level] = {
+      failure: parts.find(({ failure }) => failure)?.failure,
+      warnings: [...new Set(parts.flatMap(({ warnings }) => warnings))],
+      missingRights: parts.flatMap(({ missingRights = [] }) => missingRights),
+      warningsOfUsers: new Map(parts.flatMap(({ warningsOfUsers = [] }) => [...warningsOfUsers])),
+      withheldRoles: parts.flatMap(({ withheldRoles = [] }) => withheldRoles),
+      isUnfinished: parts.some(({ isUnfinished }) => isUnfinished),
+    }
+  }
+  return merged
+}

@@ -1,0 +1,119 @@
+/** The longer scripts that messages print. Each is complete for any number of objects, and keeps the application working. */
+import { visible } from '../../core/text.ts'
+import { identifier, literal } from './client.ts'
+import { type DatabaseContext, LEVELS, type Level, levelsOf } from './database-context.ts'
+import { type Grant, type Job, KINDS } from './level-privileges.ts'
+import { isGranted, RELATION_NAME, RELATIONS } from './objects.ts'
+import { printSql } from './printed-sql.ts'
+import { isGrantableSchema } from './unsafe-grants.ts'
+
+/** A DO statement on one line. No name in `body` can end its quotes. */
+function toScript(body: string): string {
+  let tag = '$$'
+  for (let count = 1; body.includes(tag); count++) tag = `$sql${count}$`
+  return printSql([`DO ${tag} ${body.trim().replace(/\n\s*/g, ' ')} ${tag}`])
+}
+
+const NAMED_OBJECTS = 5
+
+/** The SQL for a job that concerns one access level and about `count` relations. Undefined if none is left. */
+export async function toGrantSql(
+  context: DatabaseContext,
+  level: Level,
+  job: Job,
+  count: number,
+): Promise<string | undefined> {
+  if (count > NAMED_OBJECTS) return toJobScript(context, job, [level])
+  const objects = await context.query<{ name: string; schema: string; relkind: string }>(
+    `SELECT ${RELATION_NAME} AS name, quote_ident(nspname) AS schema, relkind FROM ${RELATIONS} AND ${job.condition} AND ${isGrantableSchema(context)} ORDER BY 1`,
+  )
+  if (objects.length === 0) return undefined
+  // The status replaces invisible characters, so such a name would not survive.
+  if (objects.some(({ name }) => visible(name) !== name)) return toJobScript(context, job, [level])
+  const schemas = [...new Set(objects.map(({ schema }) => schema))]
+  const grants = objects.flatMap(({ name, relkind }) =>
+    (relkind === 'S' ? job.onSequences : job.onTables).map((grant) => grant.join(` ${name} `)),
+  )
+  const role = identifier(context.catalog.roles[level].name)
+  return printSql([`GRANT USAGE ON SCHEMA ${schemas.join(', ')} TO ${role}`, ...grants])
+}
+
+/** One object in each transaction, behind a lock, so that it disturbs the application as little as the operator does. */
+const forEachRelation = (columns: string, condition: string, statement: string): string =>
+  toScript(`DECLARE o record; BEGIN
+    FOR o IN SELECT c.oid, ${RELATION_NAME} AS name, relkind, ${columns} FROM ${RELATIONS} AND ${condition} LOOP
+      IF o.relkind IN ('r', 'p') AND has_table_privilege(o.oid, 'UPDATE') THEN EXECUTE format('LOCK ONLY %s IN ROW EXCLUSIVE MODE', o.name); END IF;
+      EXECUTE ${statement};
+      COMMIT;
+    END LOOP; END`)
+
+/** The script checks each schema when it runs, because an admin may run it again for later tables. */
+export function toJobScript(context: DatabaseContext, job: Job, levels = levelsOf(context)): string {
+  const grantees = levels.map((level) => identifier(context.catalog.roles[level].name)).join(', ')
+  const toText = (grants: readonly Grant[]) => {
+    const statements = grants.map(([before, after]) => `${before} %1$s ${after.replaceAll('%', '%%')}`)
+    return literal(
+      [...statements, `GRANT USAGE ON SCHEMA %2$I TO ${grantees.replaceAll('%', '%%')}`].join('; '),
+    )
+  }
+  return forEachRelation(
+    'nspname',
+    `${job.condition} AND ${isGrantableSchema(context)}`,
+    `format(CASE o.relkind WHEN 'S' THEN ${toText(job.onSequences)} ELSE ${toText(job.onTables)} END, o.name, o.nspname)`,
+  )
+}
+
+/** `privileges` is an SQL expression about the relation `c`. */
+export const toRevokeOnRelations = (role: string, privileges: string, condition: string): string =>
+  forEachRelation(
+    `${privileges} AS privileges`,
+    condition,
+    `format('REVOKE %s ON %s FROM %I CASCADE', o.privileges, o.name, ${literal(role)})`,
+  )
+
+/** DROP OWNED would be shorter, but it also takes away CONNECT on the other databases. */
+export function toRevokeAll(role: string): string {
+  const from = (statement: string) => `EXECUTE format('${statement} FROM %I', o.name, ${literal(role)});`
+  return toScript(`DECLARE o record; BEGIN
+    FOR o IN SELECT DISTINCT defaclrole::regrole::text AS name FROM pg_default_acl WHERE ${isGranted('defaclacl', role)} LOOP
+      ${KINDS.map((kind) => from(`ALTER DEFAULT PRIVILEGES FOR ROLE %s REVOKE ALL ON ${kind}S`)).join(' ')} END LOOP;
+    FOR o IN SELECT c.oid::regclass::text AS name, relkind FROM pg_class c WHERE ${isGranted('relacl', role)} LOOP
+      IF o.relkind IN ('r', 'p') THEN EXECUTE format('LOCK ONLY %s IN ROW EXCLUSIVE MODE', o.name); END IF;
+      ${from('REVOKE ALL ON %s')} COMMIT; END LOOP;
+    FOR o IN SELECT quote_ident(nspname) AS name FROM pg_namespace WHERE ${isGranted('nspacl', role)} LOOP
+      ${from('REVOKE ALL ON SCHEMA %s')} END LOOP; END`)
+}
+
+/**
+ * Runs the statements with the privileges of the role that the query `owner` names. A cloud's master user lacks those
+ * privileges, and its REVOKE would only warn. A membership that it needs lasts only until the end of the script.
+ */
+const asOwner = (owner: string, statements: string): string => `
+  DECLARE owner name := pg_get_userbyid((${owner})); acts boolean := NOT pg_has_role(owner, 'USAGE');
+    joins boolean := acts AND NOT pg_has_role(owner, CASE WHEN current_setting('server_version_num')::int < 160000 THEN 'MEMBER' ELSE 'SET' END);
+  BEGIN
+    IF joins THEN EXECUTE format('GRANT %I TO SESSION_USER', owner); END IF;
+    IF acts THEN EXECUTE format('SET LOCAL ROLE %I', owner); END IF;
+    ${statements}
+    IF acts THEN SET LOCAL ROLE NONE; END IF;
+    IF joins THEN EXECUTE format('REVOKE %I FROM SESSION_USER', owner); END IF;
+  END`
+
+/**
+ * Revokes a privilege, such as `TEMP ON DATABASE shop`, from PUBLIC and the access levels. Every other existing role
+ * is granted it by name first. A group that includes a user with an access level would give it back, so only that
+ * group's other members get it. `owner` is a query for the oid of the object's owner.
+ */
+export function toRevokeFromPublic(context: DatabaseContext, privilege: string, owner: string): string {
+  const levelRoles = LEVELS.map((level) => context.catalog.roles[level].name)
+  const markerOf = (id: string) => `coalesce(shobj_description(${id}, 'pg_authid'), '')`
+  const closed = levelsOf(context).map((level) => identifier(context.catalog.roles[level].name))
+  const close = `DECLARE keeper name; BEGIN
+    FOR keeper IN SELECT rolname FROM pg_roles r WHERE NOT rolsuper AND rolname !~ '^pg_'
+      AND ${markerOf('r.oid')} !~ '"memberOf"|"identity"|"is":"(read|write|notes)"'
+      AND NOT EXISTS (SELECT FROM pg_auth_members WHERE pg_get_userbyid(roleid) IN (${levelRoles.map(literal).join(', ')})
+        AND ${markerOf('member')} ~ '"memberOf"' AND pg_has_role(member, r.oid, 'USAGE'))
+    LOOP EXECUTE ${literal(`GRANT ${privilege} TO `)} || quote_ident(keeper); END LOOP;
+    REVOKE ${privilege} FROM ${['PUBLIC', ...closed].join(', ')}; END;`
+  return toScript(asOwner(owner, close))
+}

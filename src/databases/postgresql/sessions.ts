@@ -1,0 +1,60 @@
+/** PostgreSQL's sessions, and the locks that they hold for the operator. */
+import { fingerprint } from '../../core/text.ts'
+import type { Connection, Peer, Session } from '../connection.ts'
+import type { Query } from './client.ts'
+
+/** A parallel worker ends with its leader. */
+const SESSIONS = `
+  SELECT pid AS id, usename AS username, coalesce(host(client_addr), 'local') AS address
+  FROM pg_stat_activity WHERE usename = ANY($1::text[]) AND leader_pid IS NULL`
+
+/**
+ * A connection logs in within a transaction, so it has a lock before pg_stat_activity shows its user. A client can
+ * stay in that state after its password was accepted, with the setting `post_auth_delay`.
+ */
+const STARTING = `
+  SELECT DISTINCT pid AS id, 'starting' AS is FROM pg_locks LEFT JOIN pg_stat_activity activity USING (pid)
+  WHERE locktype = 'virtualxid' AND pid IS NOT NULL AND (activity.pid IS NULL OR state = 'starting')`
+
+const KNOWN = `SELECT pid AS id, 'known' AS is, usename AS username FROM pg_stat_activity WHERE usename IS NOT NULL`
+
+const MUTEX_HOLDER = `
+  SELECT pid AS id, usename = session_user AS "isOperator",
+    coalesce(extract(epoch FROM clock_timestamp() - state_change), 0)::float8 AS "silentSeconds"
+  FROM pg_locks JOIN pg_stat_activity USING (pid)
+  WHERE locktype = 'advisory' AND granted AND database = datid AND datname = current_database()
+    AND classid = $1::int::oid AND objid = $2::int::oid AND objsubid = 2`
+
+/** The two numbers of an advisory lock. The first is "mint" in ASCII. */
+const mutexKey = (name: string) => [0x6d696e74, Number.parseInt(fingerprint(name).slice(-7), 16)]
+
+interface Holder {
+  readonly id: number
+  readonly isOperator: boolean
+  readonly silentSeconds: number
+}
+
+export function sessionCalls(query: Query) {
+  return {
+    findSessions: (usernames) => query<Session>(SESSIONS, [usernames]),
+    async findPeers() {
+      // In the other order, a connection that finishes authenticating between the two queries would be in neither.
+      const starting = await query<Peer>(STARTING)
+      return [...starting, ...(await query<Peer>(KNOWN))]
+    },
+    async terminateSessions(ids) {
+      await query('SELECT pg_terminate_backend(pid) FROM unnest($1::int[]) pid', [ids])
+    },
+    async tryMutex(name) {
+      const taken = await query('SELECT WHERE pg_try_advisory_lock($1, $2)', mutexKey(name))
+      if (taken.length > 0) return { is: 'taken' }
+      const holders = await query<Holder>(MUTEX_HOLDER, mutexKey(name))
+      return holders.every((holder) => holder.isOperator)
+        ? { is: 'held', by: holders[0] }
+        : { is: 'unavailable' }
+    },
+    async releaseMutex(name) {
+      await query('SELECT pg_advisory_unlock($1, $2)', mutexKey(name))
+    },
+  } satisfies Partial<Connection>
+}

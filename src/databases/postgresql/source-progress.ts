@@ -1,0 +1,72 @@
+/**
+ * Records whether the operator has finished granting a source's objects in a database. Until then, every object without
+ * a marker is due. Afterwards, such an object may have been stripped of all its grants, including the marker.
+ */
+import { shortDigest } from '../../credentials/secret/value-location.ts'
+import { type DatabaseContext, levelsOf, type Source } from './database-context.ts'
+import { isMarked } from './level-privileges.ts'
+import { readCatalog, runInTransaction, toEnsureRole } from './level-roles.ts'
+import { roleId } from './objects.ts'
+import type { Actor } from './set-role.ts'
+
+const BEGUN = 'begun'
+
+const keyOf = ({ catalog }: DatabaseContext, { name }: Actor): string =>
+  shortDigest('source', JSON.stringify([catalog.databaseName, name]))
+
+const progressOf = (context: DatabaseContext, source: Actor): string | undefined =>
+  context.catalog.roles.notes.marker?.sources?.[keyOf(context, source)]
+
+export async function isSettled(
+  context: DatabaseContext,
+  source: Omit<Source, 'isSettled'>,
+): Promise<boolean> {
+  const { query, catalog } = context
+  const { notes } = catalog.roles
+  const progress = progressOf(context, source)
+  if (notes.marker === undefined || progress === BEGUN) return false
+  if (source.kind !== 'administrator' && !source.defaultsFor.includes(notes.name)) return false
+  if (progress === catalog.database?.id) return true
+
+  // There is no record after a restore, after an upgrade from 0.5.0, or if an admin has run the printed SQL.
+  if (levelsOf(context).some((level) => catalog.roles[level].marker?.grants === 'begun')) return false
+  if (source.kind !== 'administrator') return true
+  const marked = `SELECT FROM pg_class WHERE relowner = ${roleId(source.name)} AND ${isMarked(context, 'relacl')} LIMIT 1`
+  return (await query(marked)).length > 0
+}
+
+/** Call this before the first grant. */
+export async function recordBegun(context: DatabaseContext, sources: readonly Source[]): Promise<void> {
+  const unrecorded = sources.filter((source) => !source.isSettled && progressOf(context, source) !== BEGUN)
+  await record(context, unrecorded, BEGUN)
+}
+
+/** The record has the id of the database, so that a new database of the same name starts again. */
+export async function recordFinished(context: DatabaseContext, sources: readonly Source[]): Promise<void> {
+  const id = context.catalog.database?.id ?? ''
+  const needsRecord = (source: Source) =>
+    !source.isSettled || (source.kind === 'administrator' && progressOf(context, source) !== id)
+  await record(context, sources.filter(needsRecord), id)
+}
+
+async function record(context: DatabaseContext, sources: readonly Source[], progress: string): Promise<void> {
+  if (sources.length === 0) return
+  // Another AccountSet may share the role, so this starts from its current comment.
+  const catalog = await readCatalog(context.query, context.catalog.name)
+  const changed = Object.fromEntries(sources.map((source) => [keyOf(context, source), progress]))
+  const all = { ...catalog.roles.notes.marker?.sources, ...changed }
+  await runInTransaction(context.query, toEnsureRole(catalog, 'notes', { sources: all }))
+}
+
+/** A condition on an ACL: a REVOKE has left only the entry of the object's owner. A new object has no ACL at all. */
+export const isStripped = (acl: string, owner: string): string =>
+  `(${acl} IS NOT NULL AND NOT EXISTS (SELECT FROM aclexplode(${acl}) WHERE grantee <> ${owner}))`
+
+/** A condition on the source's relation `c`: the access levels have never had it. */
+export function isNew(context: DatabaseContext, source: Source): string {
+  const isUnmarked = `NOT ${isMarked(context, 'relacl')}`
+  if (!source.isSettled) return isUnmarked
+  // An admin's new table gets no marker from default privileges, and may have grants for other roles.
+  if (source.kind === 'administrator') return `${isUnmarked} AND NOT ${isStripped('relacl', 'relowner')}`
+  return 'relacl IS NULL'
+}

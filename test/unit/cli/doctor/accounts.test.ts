@@ -1,0 +1,370 @@
+import { describe, expect, test } from 'vitest'
+import { writeRecord } from '../../../../src/credentials/secret/record.ts'
+import { valueId } from '../../../../src/credentials/secret/value-location.ts'
+import { FIXED_USERNAME, ON_DELETE, ownedBy, POOLER, READS_A_COPY } from '../check/applications.ts'
+import {
+  account,
+  answerTo,
+  type Case,
+  check,
+  complaints,
+  follows,
+  login,
+  mint,
+  PREFIX,
+  set,
+  setReady,
+  VERIFIER,
+} from './cases.ts'
+import { ago, type Cluster, createCluster, DAY, EXAMPLES, object } from './cluster.ts'
+
+describe('accounts and Logins', () =>
+  check('knative', [
+    ['every example', (c) => c.add(...EXAMPLES)],
+    [
+      "another program's Secret",
+      (c) => c.add(object('v1', 'Secret', 'db/acme.account', { stringData: { key: 'hunter2' } })),
+    ],
+    [
+      'no label',
+      (c) => delete account(c).metadata.labels[`${PREFIX}account`],
+      /^error accounts .* => kubectl -n db label secret orders.web-a.account \S+account=true/,
+    ],
+    [
+      "a placeholder in an account's annotation",
+      (c) => set(account(c).metadata.annotations, { [`${PREFIX}address`]: '$ADDRESS' }),
+      /^error accounts .*address is ignored/,
+    ],
+    [
+      "a placeholder in a Login's time zone",
+      (c) => set(login(c).spec, { rotation: { schedule: '@daily', timeZone: '$ZONE' } }),
+      /^error logins .* is not a time zone/,
+    ],
+    [
+      'a request of 64 bits',
+      (c) => set(login(c).spec, { rotation: { request: 1_767_000_000_000_000_000 } }),
+      /^warning logins .* the Login controller rounds it.* => use quotes/,
+    ],
+    [
+      'a password written by hand',
+      (c) => [mint(c), set(account(c).data, { password: btoa('hunter2') })],
+      /^warning accounts .* replaced from outside/,
+    ],
+    [
+      'a client that reads the hash',
+      (c) =>
+        c.add(
+          object('v1', 'Pod', 'db/app', {
+            spec: {
+              containers: [
+                {
+                  env: [
+                    {
+                      name: 'PASS',
+                      valueFrom: { secretKeyRef: { name: 'orders.web-a.account', key: 'password' } },
+                    },
+                  ],
+                },
+              ],
+            },
+          }),
+        ),
+      /^error accounts .* env PASS of Pod "app" reads the stored hash/,
+    ],
+    [
+      'a KafkaUser that reads the username',
+      (c) => {
+        c.add(...EXAMPLES)
+        c.find('KafkaUser', 'orders').spec.authentication.password.valueFrom.secretKeyRef.key = 'username'
+      },
+      /^error accounts .* of KafkaUser "orders" must have the key password/,
+    ],
+    [
+      'a hash that Envoy Gateway does not take',
+      (c) => {
+        c.add(...EXAMPLES)
+        c.find('Secret', 'docs.admin.account').metadata.annotations[`${PREFIX}format`] = 'bcrypt'
+      },
+      /^error accounts .* of SecurityPolicy "docs" takes only .* => use the format htpasswd-sha1/,
+    ],
+    [
+      'an ExternalSecret that owns an account',
+      (c) => c.add(object('external-secrets.io/v1', 'ExternalSecret', 'db/orders.web-a.account')),
+      /^error accounts externalsecret.* overwrite every mint.* => declare that Secret/,
+    ],
+    [
+      'a password that the operator cannot apply',
+      (c) => [
+        mint(c),
+        set(c.find('Cluster', 'orders'), {
+          status: { managedRolesStatus: { cannotReconcile: { 'web-a': [`bad ${VERIFIER}`] } } },
+        }),
+      ],
+      /^error accounts credential\/orders.web-a in db: the password is not applied: .* reports: /,
+    ],
+    [
+      'no consent',
+      (c) => [
+        delete account(c).metadata.annotations[`${PREFIX}deliver-to`],
+        setReady(c, 'WaitingForAccount'),
+      ],
+      /^error logins .* does not name this Login => add the annotation/,
+    ],
+    [
+      'no helper',
+      (c) => [c.remove('Deployment', 'mintonce-logins'), delete login(c).status],
+      /^error logins .* is missing.* => kubectl apply -k knative\/logins/,
+    ],
+    [
+      'a helper for other namespaces',
+      (c) => [
+        c
+          .find('Deployment', 'mintonce-logins')
+          .spec.template.spec.containers[0].args.push('--namespace=other'),
+        delete login(c).status,
+      ],
+      /^error logins .* does not serve the Logins in namespace shop/,
+    ],
+    [
+      'a helper that does not run',
+      (c) => [set(c.find('Deployment', 'mintonce-logins').spec, { replicas: 0 }), delete login(c).status],
+      /^error helper .* --replicas=1$/,
+      follows('logins', 'helper'),
+    ],
+    ['a rotation', (c) => setReady(c, 'WaitingForPods', { lastTransitionTime: ago(0) })],
+    ['a stuck rotation', (c) => setReady(c, 'WaitingForPods'), /^warning logins .* WaitingForPods since/],
+    [
+      'a revoked Login',
+      (c) => setReady(c, 'Revoked'),
+      /^error logins .* => kubectl -n shop patch login orders/,
+    ],
+    [
+      'Secrets that are closed to the user',
+      (c) => answerTo(c, /^\/api\/v1\/secrets/, 403),
+      /^skipped accounts .* list secrets in the cluster => .* -n$/,
+    ],
+  ]))
+
+/** A Role of provider-sql that has no namespace, and would read the account's password only once. */
+function addSqlRole(cluster: Cluster): void {
+  const apiVersion = 'postgresql.sql.crossplane.io/v1alpha1'
+  const passwordSecretRef = { namespace: 'db', name: 'orders.web-a.account', key: 'password' }
+  cluster.objects.push(object(apiVersion, 'Role', 'web-a', { spec: { forProvider: { passwordSecretRef } } }))
+  const resources = [{ kind: 'Role', name: 'roles', namespaced: false }]
+  cluster.intercept = ({ pathname }) =>
+    pathname === `/apis/${apiVersion}` ? Response.json({ resources }) : undefined
+}
+
+/** An account that was minted a day ago, while Altinity's operator still has an earlier hash. */
+function addClickHouse(cluster: Cluster): void {
+  const [hash, earlier] = ['a'.repeat(64), 'b'.repeat(64)]
+  const wrote = { id: valueId(hash), format: 'sha256', key: 'password', username: 'web' }
+  const record = writeRecord({
+    origin: 'Minted',
+    history: [{ operation: 'Mint', at: ago(DAY), by: 'ann', wrote }],
+  })
+  const secret = object('v1', 'Secret', 'db/events.web.account', {
+    stringData: { username: 'web', password: hash },
+  })
+  set(secret.metadata, {
+    labels: { [`${PREFIX}account`]: 'true', 'reconcile.fluxcd.io/watch': 'Enabled' },
+    annotations: { [`${PREFIX}format`]: 'sha256', ...record },
+  })
+  const completed = JSON.stringify({
+    spec: { configuration: { users: { 'web/password_sha256_hex': earlier } } },
+  })
+  cluster.add(
+    secret,
+    object('v1', 'ConfigMap', 'db/chi-storage-events', { data: { 'status-normalizedCompleted': completed } }),
+  )
+}
+
+describe('other operators', () =>
+  check('knative', [
+    [
+      'provider-sql',
+      addSqlRole,
+      /^error accounts .* of Role "web-a" is read only once.* => set writeConnectionSecretToRef/,
+    ],
+    [
+      'ClickHouse',
+      addClickHouse,
+      /^warning accounts credential\/events.web .* has not applied the password yet/,
+    ],
+  ]))
+
+const database = (cluster: Cluster) => cluster.find('Cluster', 'orders').spec
+const run = (cluster: Cluster, ...workloads: readonly object[]) => [
+  cluster.remove('Deployment', 'orders'),
+  cluster.add(...workloads),
+]
+const addCondition = (
+  cluster: Cluster,
+  type: string,
+  status: string,
+  message: string,
+  observedGeneration = 1,
+) => login(cluster).status.conditions.push({ type, status, reason: 'Why', message, observedGeneration })
+
+describe('PostgreSQL roles', () =>
+  check('knative', [
+    [
+      'an owner that can log in',
+      (c) => database(c).managed.roles.pop(),
+      ...Array(2).fill(
+        /^warning accounts .* member of the role "app", which can log in.* => give "app" an entry/,
+      ),
+    ],
+    [
+      'no sign of the role',
+      (c) => delete database(c).bootstrap,
+      /^warning logins .* no object in the cluster shows .* Unless the database has that setting.* => run ALTER ROLE "web-a"/,
+    ],
+    [
+      "the Login's annotation that names the users",
+      (c) => {
+        delete database(c).bootstrap
+        login(c).metadata.annotations = { 'delivery.credentials.cozystack.io/role-set-for': 'web-a,web-b' }
+      },
+    ],
+    [
+      'the statement in the comments of the roles',
+      (c) => {
+        delete database(c).bootstrap
+        for (const role of database(c).managed.roles)
+          role.comment = `ALTER ROLE "${role.name}" SET role = app`
+      },
+    ],
+    [
+      'options through a Pooler',
+      (c) => {
+        delete database(c).bootstrap
+        c.add(POOLER)
+        login(c).spec.secret.data.DATABASE_URL =
+          'postgresql://{username}:{password}@orders-pool.db/app?options=-crole=app'
+      },
+      /^error logins .* Pooler "orders-pool" silently drops.* => remove that option/,
+    ],
+    [
+      'a role of that name in another namespace, whose Secret is missing',
+      (c) => {
+        const other = structuredClone(c.find('Cluster', 'orders'))
+        c.add({ ...other, metadata: { name: 'orders', namespace: 'shop' } })
+      },
+    ],
+  ]))
+
+const BLOCK =
+  "deployment/web takes the password from the Secret but not the username, so after a rotation it tries one account with the other's password: use one account"
+
+describe('whether a rotation can finish', () =>
+  check('knative', [
+    [
+      'a fixed user name',
+      (c) => run(c, FIXED_USERNAME),
+      /^error logins .* not the username.* => make it take the username .* use one account .* users: 1/,
+    ],
+    [
+      'the helper says so too',
+      (c) => [run(c, FIXED_USERNAME), addCondition(c, 'Rotatable', 'False', BLOCK)],
+      /^error logins .* Rotatable is False \(Why\): deployment\/web takes/,
+    ],
+    [
+      'and Ready as well, beside a second obstacle',
+      (c) => [
+        run(c, FIXED_USERNAME, { ...FIXED_USERNAME, metadata: { name: 'worker', namespace: 'shop' } }),
+        addCondition(c, 'Rotatable', 'False', `${BLOCK}. And more`),
+        setReady(c, 'RotationBlocked', { message: BLOCK }),
+      ],
+      /^error logins .* RotationBlocked since .*: deployment\/web takes/,
+      /^error logins .*: deployment\/worker takes/,
+    ],
+    [
+      'a fixed user name in a rotation that is stuck',
+      (c) => [run(c, FIXED_USERNAME), setReady(c, 'WaitingForPods')],
+      /^error logins .* not the username/,
+      /^warning logins .* WaitingForPods since/,
+    ],
+    [
+      'a copy of the Secret',
+      (c) => run(c, READS_A_COPY),
+      /^warning logins .* no pod, workload or CronJob reads/,
+    ],
+    [
+      'Deployments that are closed to the user',
+      (c) => answerTo(c, /shop\/deployments$/, 403),
+      /^skipped accounts .* list deployments.apps in namespace shop/,
+    ],
+    [
+      'OnDelete',
+      (c) => run(c, ON_DELETE),
+      /^warning logins .* statefulset\/web has the update strategy OnDelete/,
+    ],
+    [
+      "Knative's Deployment and its ReplicaSet",
+      (c) =>
+        run(c, ownedBy('Revision', 'Deployment', 'web-1'), ownedBy('Deployment', 'ReplicaSet', 'web-1-a')),
+      /^warning logins .* deployment\/web-1 belongs to Knative/,
+    ],
+    ['no obstacle', (c) => addCondition(c, 'Rotatable', 'True', 'fine')],
+    [
+      'an obstacle that only the helper sees',
+      (c) => addCondition(c, 'Rotatable', 'Unknown', 'a webhook refuses'),
+      /^warning logins .* Rotatable is Unknown \(Why\): a webhook refuses/,
+    ],
+    ['an obstacle to an earlier spec', (c) => addCondition(c, 'Rotatable', 'False', BLOCK, 0)],
+    [
+      'an application that broke after a rotation',
+      (c) => addCondition(c, 'Degraded', 'True', 'no ready pod'),
+      /^warning logins .* Degraded is True \(Why\): no ready pod/,
+    ],
+    ['a long overlap', (c) => setReady(c, 'Overlapping')],
+    [
+      'a long wait for standbys',
+      (c) => [
+        set(login(c).spec, { standbyLagSeconds: 3600 }),
+        setReady(c, 'WaitingForEngine', { lastTransitionTime: ago(1_800_000) }),
+      ],
+    ],
+  ]))
+
+describe('an account whose Login is gone', () => {
+  const ORPHAN =
+    /^warning logins credential\/orders.web-a in db: it has a password, minted by ann, but this cluster has no Login shop\/orders\. Unless .* => kubectl revoke -n db orders.web-a && kubectl -n db annotate secret orders.web-a.account \S+deliver-to- #/
+  const orphan = (cluster: Cluster) => [mint(cluster), cluster.remove('Login', 'orders')]
+
+  check('knative', [
+    ['it is listed, unlike the account that has no password', orphan, ORPHAN],
+    ['after a revoke', (c) => [orphan(c), mint(c, undefined, 'Revoke')]],
+    [
+      'without the right to list Logins',
+      (c) => [mint(c), answerTo(c, /\/logins$/, 403)],
+      /^skipped logins .* list logins/,
+    ],
+  ])
+
+  test("the remedy for an AccountSet's account does not touch the annotation, which the operator keeps", async () => {
+    const cluster = createCluster('knative')
+    orphan(cluster)
+    account(cluster).metadata.labels[`delivery.${PREFIX}account-set`] = 'orders'
+    expect(await complaints(cluster)).toContainEqual(
+      expect.stringContaining(
+        '=> kubectl revoke -n db orders.web-a --wait # then remove its entry from spec.accounts of AccountSet orders;',
+      ),
+    )
+  })
+
+  test.for<Case>([
+    ['the Login is in its own namespace', (c) => mint(c)],
+    ['the Login is gone', orphan, ORPHAN],
+    [
+      "the Login's namespace is closed to the user",
+      (c) => [mint(c), answerTo(c, /shop\/logins$/, 403)],
+      /^skipped logins .* list logins\S+ in namespace shop/,
+    ],
+  ])('with -n: %s', async ([, change, ...expected]) => {
+    const cluster = createCluster('knative')
+    change(cluster)
+    expect(await complaints(cluster, 'db')).toEqual(expected.map((each) => expect.stringMatching(each)))
+  })
+})

@@ -1,0 +1,336 @@
+/** What `verify` and `finish` make of the cluster's state. test/engines/import has the comparison of credentials. */
+import { describe, expect, test } from 'vitest'
+import { parseCommandLine } from '../../../../src/cli/command-line.ts'
+import type { Sessions } from '../../../../src/cli/import/findings.ts'
+import type { Difference } from '../../../../src/cli/import/server.ts'
+import type { ImportServices } from '../../../../src/cli/import/services.ts'
+import {
+  deployment,
+  fetchOver,
+  runInProcess,
+  secret,
+  toEnv,
+} from '../../../support/in-memory/import-world.ts'
+import type { Anything } from '../../../support/kube.ts'
+import { HOST, importWith, PASSWORD, postgresql, role, SERVER, serverWith } from './findings.ts'
+
+const FOUND = postgresql([role('app')], ['app'])
+const NEW_PASSWORD = 'minted-by-the-login'
+const fromSecret = (name: string, secretName: string, key: string) => ({
+  name,
+  valueFrom: { secretKeyRef: { name: secretName, key } },
+})
+const OLD_ENV = [...toEnv({ DB_HOST: HOST, DB_USER: 'app' }), fromSecret('DB_PASSWORD', 'db', 'password')]
+const NEW_ENV = [
+  ...toEnv({ DB_HOST: HOST }),
+  fromSecret('DB_USER', 'web-login', 'username'),
+  fromSecret('DB_PASSWORD', 'web-login', 'password'),
+]
+const OLD_SECRET = secret('shop', 'db', { password: PASSWORD })
+
+const asReady = (object: Anything) => ({
+  ...object,
+  metadata: { ...object.metadata, generation: 1 },
+  status: { conditions: [{ type: 'Ready', status: 'True', observedGeneration: 1 }] },
+})
+
+/** The state after the import's steps, except the last. A test changes it before it runs a command. */
+async function afterDeploying(found = FOUND, flags: readonly string[] = []) {
+  const { folder, read } = await importWith(
+    found,
+    [OLD_SECRET, ...deployment('shop/web', { env: OLD_ENV })],
+    flags,
+  )
+  const [web, pod] = deployment('shop/web', { env: NEW_ENV }) as Anything[]
+  const applied = [...read('accountset.yaml'), ...read('logins.yaml')].map(asReady)
+  const world = {
+    web,
+    pod,
+    objects: [
+      ...SERVER,
+      OLD_SECRET,
+      secret('shop', 'web-login', { username: 'web-a', password: NEW_PASSWORD }),
+      web,
+      pod,
+      ...applied,
+    ] as Anything[],
+    sessions: [] as Sessions[],
+    differences: [] as Difference[],
+    revoked: [] as string[],
+    forbidden: undefined as RegExp | undefined,
+    sleeps: 0,
+    /** Runs whenever the command waits. */
+    meanwhile: () => undefined as unknown,
+    async run(...args: readonly string[]) {
+      const [name = '', ...more] = args
+      const withServer = serverWith(found, {
+        readSessions: async () => world.sessions,
+        compare: async () => ({ differences: world.differences, skipped: [] }),
+        canLogIn: async () => world.revoked.length === 0,
+      })
+      const revoke = async ({ name }: { name: string }) => ({ ok: world.revoked.push(name) > 0 })
+      let now = 0
+      const { code, stdout, stderr } = await runInProcess(['import', name, folder, ...more], {
+        withServer,
+        fetch: (request) => fetchOver(world.objects, world.forbidden)(request),
+        mintonce: { revoke } as unknown as ImportServices['mintonce'],
+        now: () => now,
+        async sleep(milliseconds) {
+          now += milliseconds
+          world.sleeps++
+          world.meanwhile()
+        },
+      })
+      const text = `${stdout} ${stderr}`.replace(/\s+/g, ' ').replaceAll(folder, 'shop')
+      for (const password of [PASSWORD, NEW_PASSWORD]) expect(text).not.toContain(password)
+      return { code, text, ids: [...text.matchAll(/\[([-\w]+:\S+)\]/g)].map(([, id]) => id) }
+    },
+  }
+  return world
+}
+
+type World = Awaited<ReturnType<typeof afterDeploying>>
+
+const sessionFrom = (address: string, isIdle = false): Sessions => ({
+  username: 'app',
+  database: 'shop',
+  address,
+  count: 1,
+  isIdle,
+})
+const oldPod = (): Anything => ({ ...deployment('shop/web', { env: OLD_ENV }, { podIP: '10.244.0.6' })[1] })
+const setEnv = ({ web }: World, env: readonly object[]) =>
+  Object.assign(web.spec.template.spec.containers[0], { env })
+const remove = (world: World, kind: string, name: string) =>
+  Object.assign(world, {
+    objects: world.objects.filter((each) => each.kind !== kind || each.metadata.name !== name),
+  })
+
+test('when everything has moved, verify prints the last step, and finish revokes once', async () => {
+  const world = await afterDeploying()
+  expect(await world.run('verify', '--ready', '--context=prod')).toMatchObject({
+    code: 0,
+    text: expect.stringContaining('Next step: mintonce import finish shop --context=prod'),
+  })
+  expect(world.revoked).toEqual([])
+  for (const _ of ['first', 'repeated']) expect((await world.run('finish')).code).toBe(0)
+  expect(world.revoked).toEqual(['shop.old-app'])
+  expect((await world.run('verify')).text).toContain('The import is finished.')
+})
+
+const OBSTACLES: readonly [string, string, (world: World) => unknown][] = [
+  [
+    'a pod from before the patch runs',
+    'rollout:shop/deployment/web',
+    (world) => world.objects.push(oldPod()),
+  ],
+  [
+    'the new pods are not available',
+    'rollout:shop/deployment/web',
+    ({ web }) => Object.assign(web, { status: { observedGeneration: 1, replicas: 1, updatedReplicas: 1 } }),
+  ],
+  [
+    'the username has stayed',
+    'old-username:shop/deployment/web',
+    (world) => setEnv(world, [...OLD_ENV.slice(0, 2), NEW_ENV[2] ?? {}]),
+  ],
+  [
+    'a container that shares a volume still has the old username',
+    'old-username:shop/deployment/web',
+    ({ web }) => {
+      const { spec } = web.spec.template
+      const volumeMounts = [{ name: 'shared', mountPath: '/shared' }]
+      spec.volumes = [{ name: 'shared', emptyDir: {} }]
+      spec.containers = [
+        { ...spec.containers[0], volumeMounts },
+        { name: 'worker', env: toEnv({ PGHOST: HOST, PGUSER: 'app' }), volumeMounts },
+      ]
+    },
+  ],
+  [
+    'another variable has the old password',
+    'old-password:shop/deployment/web',
+    (world) => setEnv(world, [...NEW_ENV, fromSecret('PGPASSWORD', 'db', 'password')]),
+  ],
+  [
+    'only a running pod has the old password',
+    'old-password:shop/deployment/web',
+    ({ pod }) =>
+      Object.assign(pod, {
+        spec: {
+          containers: [{ name: 'main', env: [...NEW_ENV, fromSecret('PGPASSWORD', 'db', 'password')] }],
+        },
+      }),
+  ],
+  [
+    "a workload gets the user's password from somewhere else",
+    'old-password:shop/deployment/job',
+    (world) =>
+      world.objects.push(
+        ...deployment('shop/job', {
+          env: toEnv({ DB_HOST: HOST, DB_USER: 'app', DB_PASSWORD: 'vault:db#password' }),
+        }),
+      ),
+  ],
+  [
+    'nothing uses the new Secret',
+    'unused-secret:shop/web-login',
+    (world) => remove(remove(world, 'Deployment', 'web'), 'Pod', world.pod.metadata.name),
+  ],
+  ['the old user has a session', 'sessions:app', (world) => world.sessions.push(sessionFrom('192.0.2.1'))],
+  [
+    'a part of the cluster cannot be read',
+    'incomplete-search:cluster',
+    (world) => Object.assign(world, { forbidden: /^\/apis\/batch\/v1\/cronjobs/ }),
+  ],
+  [
+    'Flux would undo the patch',
+    'live-patch:shop/deployment/web',
+    ({ web }) =>
+      Object.assign(web.metadata, {
+        labels: {
+          'kustomize.toolkit.fluxcd.io/name': 'apps',
+          'kustomize.toolkit.fluxcd.io/namespace': 'flux',
+        },
+      }),
+  ],
+]
+
+test.each(OBSTACLES)('finish changes nothing while %s', async (_, id, change) => {
+  const world = await afterDeploying()
+  change(world)
+  expect(await world.run('verify')).toMatchObject({ code: 0, ids: [id] })
+  expect((await world.run('verify', '--ready')).code).toBe(1)
+  expect(await world.run('finish')).toMatchObject({ code: 1, ids: [id] })
+  expect([world.revoked, world.sleeps]).toEqual([[], 0])
+
+  expect((await world.run('finish', `--accept=${id}`)).code).toBe(0)
+  expect(world.revoked).toEqual(['shop.old-app'])
+})
+
+test('an overridden key, a finished pod and an unused Secret do not count', async () => {
+  const world = await afterDeploying()
+  const overridden = secret('shop', 'all', { DB_PASSWORD: PASSWORD })
+  Object.assign(world.web.spec.template.spec.containers[0], { envFrom: [{ secretRef: { name: 'all' } }] })
+  world.objects.push(overridden, { ...oldPod(), status: { phase: 'Succeeded' } })
+  expect(await world.run('finish')).toMatchObject({ code: 0, ids: [] })
+})
+
+test('a difference fails verify, unless it is intended or accepted', async () => {
+  const world = await afterDeploying()
+  world.differences = [
+    { topic: 'privileges', text: 'only app has the attribute CREATEROLE', isIntended: true },
+  ]
+  expect(await world.run('verify')).toMatchObject({ code: 0, text: expect.stringContaining('CREATEROLE') })
+  world.differences.push({ topic: 'settings', text: 'the setting timezone differs' })
+  expect(await world.run('verify')).toMatchObject({
+    code: 1,
+    ids: ['settings:shop/web-login'],
+    text: expect.stringContaining('Do not deploy'),
+  })
+  expect((await world.run('finish')).code).toBe(1)
+  expect(await world.run('verify', '--accept=settings:shop/web-login', '--accept=typo')).toMatchObject({
+    code: 0,
+    text: expect.stringContaining('--accept typo matches no finding.'),
+  })
+})
+
+test('without the old password, verify says what it has skipped', async () => {
+  const world = remove(await afterDeploying(), 'Secret', 'db')
+  expect(await world.run('verify', '--ready')).toMatchObject({
+    code: 0,
+    text: expect.stringContaining('Skipped: the cluster no longer has the old password'),
+  })
+})
+
+test.each([
+  [
+    'AccountSet',
+    'shop',
+    'the cluster has no AccountSet db/shop, so there are no new credentials yet. Next step: kubectl apply -k shop',
+  ],
+  ['Login', 'web-login', 'The Login shop/web-login does not exist.'],
+  ['Secret', 'web-login', 'The Login shop/web-login has delivered no password yet'],
+])('verify fails without the %s', async (kind, name, message) => {
+  const world = remove(await afterDeploying(), kind, name)
+  expect(await world.run('verify')).toMatchObject({ code: 1, text: expect.stringContaining(message) })
+})
+
+test('a user with sessions from outside the cluster is not revoked until its entry is uncommented', async () => {
+  const world = await afterDeploying({ ...FOUND, sessions: [sessionFrom('192.0.2.1')] })
+  expect(await world.run('finish')).toMatchObject({
+    code: 1,
+    ids: ['not-adopted:app'],
+    text: expect.stringContaining('192.0.2.1'),
+  })
+  world.objects
+    .find(({ kind }) => kind === 'AccountSet')
+    .spec.accounts.push({ name: 'old-app', username: 'app', adopt: true })
+  expect((await world.run('finish')).code).toBe(0)
+  expect(world.revoked).toEqual(['shop.old-app'])
+})
+
+describe('finish waits', () => {
+  test('for a terminating pod and its session', async () => {
+    const world = await afterDeploying()
+    const pod = oldPod()
+    Object.assign(pod.metadata, { name: 'old', deletionTimestamp: '2027-01-01T00:00:00Z' })
+    world.objects.push(pod)
+    world.sessions = [sessionFrom('10.244.0.6')]
+    world.meanwhile = () => Object.assign(remove(world, 'Pod', 'old'), { sessions: [] })
+    expect((await world.run('finish')).code).toBe(0)
+    expect(world.sleeps).toBe(1)
+  })
+
+  test("for a pooler's idle sessions until its timeout, but not for an active one", async () => {
+    const world = await afterDeploying()
+    world.objects.push(...deployment('db/pooler', { image: 'pgbouncer' }, { podIP: '10.244.0.9' }))
+    world.sessions = [sessionFrom('10.244.0.9')]
+    expect([(await world.run('finish')).code, world.sleeps]).toEqual([1, 0])
+    world.sessions = [sessionFrom('10.244.0.9', true)]
+    expect(await world.run('finish', '--timeout=5s')).toMatchObject({ code: 1, ids: ['sessions:app'] })
+    expect(world.sleeps).toBeGreaterThan(1)
+    world.meanwhile = () => Object.assign(world, { sessions: [] })
+    expect((await world.run('finish')).code).toBe(0)
+  })
+})
+
+describe('the command line', () => {
+  test.each([
+    [
+      'import verify shop --ready --accept a:b --accept c:d',
+      { action: 'verify', folder: 'shop', requiresReady: true, accepted: ['a:b', 'c:d'] },
+    ],
+    [
+      'import finish --kubeconfig file --context c shop',
+      { action: 'finish', folder: 'shop', cluster: { path: 'file', context: 'c' } },
+    ],
+    ['--context c import prepare shop', { action: 'prepare', folder: 'shop', cluster: { context: 'c' } }],
+    [
+      'import --engine mysql --admin-secret verify --strategy keep --strategy a=b=skip',
+      {
+        action: 'plan',
+        strategies: [
+          { username: undefined, choice: 'keep' },
+          { username: 'a=b', choice: 'skip' },
+        ],
+      },
+    ],
+  ])('%s is valid', (line, command) => {
+    expect(parseCommandLine(line.split(' '))).toMatchObject({ is: 'import', ...command })
+  })
+
+  test.each([
+    ['import verify', "missing required argument 'FOLDER'"],
+    ['import finish shop --ready', "unknown option '--ready'"],
+    ['import --engine mysql', "required option '--admin-secret <NAME>' not specified"],
+    ['import --engine mysql --admin-secret a --strategy two', 'one of new, keep, skip'],
+    ['import verfy shop', "unknown command 'verfy'"],
+    ['import verify a b', 'too many arguments'],
+  ])('%s is not', (line, message) => {
+    expect(parseCommandLine(line.split(' '))).toMatchObject({
+      is: 'mistake',
+      message: expect.stringContaining(message),
+    })
+  })
+})

@@ -1,0 +1,488 @@
+/** `mintonce rotate`, beside the real helper and the real function. `test/control-plane/leak.test.ts` adds real servers. */
+import { describe, expect, test } from 'vitest'
+import { parseCommandLine } from '../../../../src/cli/command-line.ts'
+import { type RotateOptions, rotate } from '../../../../src/cli/rotate/rotate.ts'
+import type { RotateServices } from '../../../../src/cli/rotate/services.ts'
+import { CallError } from '../../../../src/controllers/runtime/call-error.ts'
+import type { Anything } from '../../../support/kube.ts'
+import { SimulatedController } from '../../controllers/logins/simulation/controller.ts'
+import { checkReady } from '../../controllers/logins/simulation/promises.ts'
+import { type Setup, World } from '../../controllers/logins/simulation/world.ts'
+
+const ASK = { isLeaked: false, force: false, timeoutMs: undefined }
+const WAIT = { isLeaked: false, force: false, timeoutMs: 30_000 }
+const LEAKED = { isLeaked: true, force: false, timeoutMs: 30_000 }
+
+/** A running application, and a terminal. A test changes `hooks` and `services`. */
+async function start(setup?: Setup) {
+  const world = new World(setup)
+  const helper = new SimulatedController(world)
+  await helper.until('Delivered')
+  helper.letWorldMove()
+
+  const hooks = {
+    beforeCall: async (): Promise<unknown> => undefined,
+    duringPause: async (): Promise<unknown> => helper.reconcile(),
+    /** Changes what a read of a Credential shows. */
+    editCredential: (_credential: Anything): unknown => undefined,
+  }
+  const hooked =
+    (call: (...args: Anything[]) => Anything) =>
+    async (...args: Anything[]) => {
+      await hooks.beforeCall()
+      return call(...args)
+    }
+  const printed: string[] = []
+  const complaints: string[] = []
+  const services = {
+    logins: {
+      get: hooked(() => world.login),
+      setRequest: hooked((_name, request) => {
+        world.edit({ rotation: { ...world.login.spec.rotation, request } })
+        return world.login
+      }),
+      findAccountSetsUsing: async (): Promise<readonly string[]> => [],
+    },
+    mintonce: {
+      get: hooked(async (name) => {
+        const answer = structuredClone(await world.database.asHelper.get(name))
+        if (answer.ok) hooks.editCredential(answer.value)
+        return answer
+      }),
+      revoke: hooked(world.database.asAdministrator.revoke),
+    },
+    newRequest: () => `request-${world.unique()}`,
+    now: () => world.now,
+    async sleep(milliseconds) {
+      await hooks.duringPause()
+      world.wait(milliseconds)
+      world.runEngine()
+      world.roll()
+    },
+    print: (text) => void printed.push(text),
+    complain: (text) => void complaints.push(text),
+  } satisfies RotateServices
+
+  async function run(options: RotateOptions) {
+    const code = await rotate(services, { namespace: 'shop', name: 'orders' }, options)
+    return { code, stdout: printed.splice(0).join('\n'), stderr: complaints.splice(0).join('\n') }
+  }
+  return { world, helper, hooks, services, run, old: world.pair }
+}
+
+const fails = (pattern: RegExp) => ({ code: 1, stderr: expect.stringMatching(pattern) })
+const refuse = (status?: number) => () => Promise.reject(new CallError('refused', status))
+const revision = (world: World) => world.login.status?.active?.revision
+
+test('without a flag, it only asks', async () => {
+  const { world, helper, run, old } = await start()
+  expect(await run(ASK)).toEqual({ code: 0, stdout: 'asked Login shop/orders for a rotation', stderr: '' })
+  expect(world.pair).toEqual(old)
+  await helper.until('Delivered')
+  expect(revision(world)).toBe(2)
+})
+
+describe('--wait', () => {
+  test('prints each step once, and does not end on the Ready from before', async () => {
+    const { world, run, old } = await start({ spec: { rotation: { schedule: '@monthly', suspend: true } } })
+    const { code, stdout } = await run(WAIT)
+    const reasons = stdout.split('\n').map((line) => line.split(/[: ]/)[0])
+    expect(reasons).toEqual(['asked', 'WaitingForEngine', 'WaitingForPods', 'WaitingForEngine', 'Delivered'])
+    expect([code, world.database.works(old)]).toEqual([0, false])
+    checkReady(world)
+  })
+
+  test('outlasts a rotation that has delivered already', async () => {
+    const { world, helper, run } = await start()
+    world.requestRotation()
+    await helper.until('WaitingForPods')
+    expect([(await run(WAIT)).code, revision(world)]).toEqual([0, 3])
+    checkReady(world)
+  })
+
+  test('ends with the rotation of a later request', async () => {
+    const { world, helper, hooks, run } = await start()
+    hooks.duringPause = async () => {
+      world.requestRotation()
+      hooks.duringPause = () => helper.reconcile()
+    }
+    expect([(await run(WAIT)).code, revision(world)]).toEqual([0, 2])
+  })
+
+  test('with an invalid schedule, the rotation still finishes', async () => {
+    const { world, run } = await start()
+    world.edit({ rotation: { schedule: '0 0 31 2 *' } })
+    expect(await run(WAIT)).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/Invalid: .*never fires/),
+    })
+  })
+
+  test('fails if GitOps puts the old request back, and warns of that', async () => {
+    const { world, helper, hooks, run } = await start({ spec: { rotation: { request: 1 } } })
+    const fieldsV1 = { 'f:spec': { 'f:rotation': { 'f:request': {} } } }
+    Object.assign(world.login.metadata, { managedFields: [{ manager: 'kustomize-controller', fieldsV1 }] })
+    hooks.duringPause = async () => {
+      world.edit({ rotation: { request: 1 } })
+      await helper.reconcile()
+    }
+    expect(await run(WAIT)).toMatchObject(fails(/kustomize-controller has set .*commit a new value/s))
+  })
+
+  test('fails if the rotation is given up', async () => {
+    const { world, helper, hooks, run } = await start()
+    hooks.duringPause = async () => {
+      await helper.reconcile()
+      world.edit({ credentials: { namespace: 'db', names: ['a'] } })
+      await helper.reconcile()
+    }
+    expect(await run(WAIT)).toMatchObject(fails(/given up/))
+  })
+
+  test('fails at once if the Login needs a person', async () => {
+    const { world, run } = await start()
+    world.putSecret({ ...world.secret, immutable: true })
+    expect(await run(WAIT)).toMatchObject({
+      ...fails(/requires manual intervention/),
+      stdout: expect.stringContaining('SecretUnusable: Secret orders is immutable'),
+    })
+  })
+
+  test('says that no helper reports, and times out', async () => {
+    const { hooks, run } = await start()
+    hooks.duringPause = async () => undefined
+    expect(await run(WAIT)).toMatchObject({
+      ...fails(/timed out.*mintonce doctor/),
+      stdout: expect.stringMatching(/rotation\nthe Login controller has not reported[^\n]*$/),
+    })
+  })
+
+  test.each([
+    [503, 0],
+    [undefined, 0],
+    [404, 1],
+  ])('after a read that fails with %s, it exits with %i', async (status, code) => {
+    const { helper, hooks, services, run } = await start()
+    const { get } = services.logins
+    let pauses = 0
+    hooks.duringPause = () => {
+      services.logins.get = ++pauses === 1 ? refuse(status) : get
+      return helper.reconcile()
+    }
+    expect((await run(WAIT)).code).toBe(code)
+  })
+
+  test('does not follow another Login of the same name', async () => {
+    const { world, hooks, run } = await start()
+    hooks.duringPause = async () => {
+      world.login = { ...world.login, metadata: { ...world.login.metadata, uid: 'other' } }
+    }
+    expect(await run(WAIT)).toMatchObject(fails(/created again/))
+  })
+})
+
+describe('--leaked', () => {
+  test.each([
+    [['a', 'b'], 0],
+    [['a', 'b'], 7],
+    [['a'], 3],
+  ])(
+    'with the accounts %j, it ends every earlier password after each call of a rotation, while the helper makes %i calls for each call of the command',
+    async (accounts, stride) => {
+      let isRotating = true
+      for (let calls = 1; isRotating; calls += 1) {
+        const { world, helper, hooks, run } = await start({ accounts })
+        world.requestRotation()
+        for (let made = 1; made < calls && isRotating; made += 1) {
+          await helper.step()
+          if (!helper.isReconciling) helper.letWorldMove()
+          isRotating = helper.isReconciling || helper.state?.reason !== 'WaitingForPods'
+        }
+        // This call has its effect, and the helper learns of it only later.
+        await helper.step('late')
+        const earlier = [...world.minted]
+        hooks.beforeCall = async () => {
+          for (let made = 0; made < stride; made += 1) await helper.step()
+        }
+
+        const { code, stdout, stderr } = await run(LEAKED)
+        const story = [`after call ${calls}`, stdout, stderr, ...world.history].join('\n')
+        expect(code, story).toBe(0)
+        expect(earlier.filter(world.database.works), story).toEqual([])
+        expect(world.database.works(world.pair), story).toBe(true)
+      }
+    },
+  )
+
+  test('revokes an old account that has left the spec', async () => {
+    const { world, helper, run, old } = await start()
+    world.isRolloutStuck = true
+    world.edit({ credentials: { namespace: 'db', names: ['b', 'c'] } })
+    await helper.until('WaitingForPods')
+    const { stdout } = await run(LEAKED)
+    expect(stdout).toContain('db/a revoked')
+    expect(world.database.works(old)).toBe(false)
+  })
+
+  test("passes a revoke's warnings on", async () => {
+    const { run } = await start()
+    expect((await run(LEAKED)).stderr).toMatch(/^warning: db\/a: .*the old password works until/)
+  })
+
+  test('reports a lockout only if no new password was delivered', async () => {
+    const blocked = await start()
+    blocked.world.putSecret({ ...blocked.world.secret, immutable: true })
+    expect(await blocked.run(LEAKED)).toMatchObject(fails(/may be locked out.* -n shop"$/))
+
+    const delivered = await start()
+    delivered.world.startPod()
+    expect((await delivered.run(LEAKED)).stderr).not.toContain('locked out')
+  })
+
+  test('shows which pod holds the rotation up', async () => {
+    const { world, run, old } = await start()
+    world.startPod()
+    expect(await run(LEAKED)).toMatchObject({
+      ...fails(/timed out. The rotation continues/),
+      stdout: expect.stringMatching(/WaitingForPods: .*kubectl -n shop delete pod/),
+    })
+    expect(world.database.works(old)).toBe(false)
+  })
+
+  const inSet = ({ spec }: Anything) => Object.assign(spec, { accountSet: 'orders' })
+  test.each<[string, (credential: Anything) => unknown, RegExp]>([
+    ['outside an AccountSet', () => undefined, /db\/a: .*open sessions stay/],
+    ['in an AccountSet', inSet, /db\/a: the old password is revoked and its sessions are terminated/],
+    [
+      'behind a pooler',
+      (credential) => inSet(credential) && Object.assign(credential.status, { clientHost: 'pooler:6432' }),
+      /db\/a: .*sessions on the server are terminated\. If pooler:6432 is a connection pooler, restart it/,
+    ],
+    [
+      'with allowOpenSessions',
+      (credential) => inSet(credential) && Object.assign(credential.status, { keepsSessions: true }),
+      /db\/a: .*open sessions stay/,
+    ],
+  ])('says what has become of the sessions %s', async (_name, edit, line) => {
+    const { hooks, run } = await start()
+    hooks.editCredential = edit
+    expect(await run(LEAKED)).toMatchObject({ code: 0, stdout: expect.stringMatching(line) })
+  })
+
+  test('fails while a replica is unchecked, even if the account is applied', async () => {
+    const { hooks, run } = await start()
+    hooks.editCredential = (credential) =>
+      inSet(credential) && Object.assign(credential.status, { uncheckedReplicas: ['standby:5432'] })
+    const { code, stdout, stderr } = await run(LEAKED)
+    expect(code).toBe(1)
+    expect(stdout).toMatch(/db\/a: .*on the replica standby:5432/)
+    expect(stderr).not.toContain('lock a user manually')
+  })
+
+  test.each([
+    ['False', 'Pending', 1],
+    ['False', 'Failed', 1],
+    ['Unknown', 'NotReported', 3],
+  ])(
+    'a revoke that stays %s/%s is not a success, although the Login is ready',
+    async (status, reason, code) => {
+      const { world, hooks, run } = await start()
+      hooks.editCredential = (credential) => {
+        inSet(credential)
+        if (credential.metadata.name === 'a')
+          credential.status.conditions = [{ type: 'Applied', status, reason, message: 'why' }]
+      }
+      const result = await run(LEAKED)
+      expect(result).toMatchObject({ code, stderr: expect.stringMatching(/db\/a may still work: .*why/) })
+      expect(result.stdout).not.toMatch(/db\/a: the old password is revoked/)
+      checkReady(world)
+    },
+  )
+
+  test('notices that a restore has brought the old password back', async () => {
+    const { world, hooks, run } = await start()
+    const id = world.login.status?.active?.id
+    hooks.editCredential = ({ metadata, status }) =>
+      metadata.name === 'a' && Object.assign(status.password, { id })
+    expect(await run(LEAKED)).toMatchObject(fails(/db\/a may still work: something has restored/))
+  })
+
+  test("leaves another Login's account alone", async () => {
+    const { hooks, run } = await start()
+    hooks.editCredential = ({ metadata, spec }) =>
+      metadata.name === 'b' && Object.assign(spec, { deliverTo: 'x/y' })
+    const { stdout, stderr } = await run(LEAKED)
+    expect(stdout).not.toContain('db/b revoked')
+    expect(stderr).toContain('db/b was not revoked, because it does not belong to this Login')
+  })
+
+  const withoutConsent = ({ spec }: Anything) => delete spec.deliverTo
+
+  test('does not revoke an account that the Login only lists', async () => {
+    const { world, hooks, run } = await start()
+    const other: Anything = await world.database.asAdministrator.mint(
+      { namespace: 'db', name: 'c' },
+      { force: true },
+    )
+    world.edit({ credentials: { namespace: 'db', names: ['c'] } })
+    world.login = { metadata: world.login.metadata, spec: world.login.spec }
+    hooks.editCredential = withoutConsent
+    expect(await run(LEAKED)).toMatchObject({
+      ...fails(/db\/c was not revoked, because it does not belong.*\nnothing was revoked/),
+      stdout: '',
+    })
+    expect(world.database.isStored(other.value.status)).toBe(true)
+  })
+
+  test('revokes a delivered account that names no Login, and can be repeated', async () => {
+    const { world, hooks, services, run, old } = await start()
+    hooks.editCredential = withoutConsent
+    const { setRequest } = services.logins
+    services.logins.setRequest = refuse(503)
+    expect(await run(LEAKED)).toMatchObject({ code: 1, stdout: 'db/a revoked' })
+    services.logins.setRequest = setRequest
+    expect(await run(LEAKED)).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('db/a is already revoked'),
+    })
+    expect([world.database.works(old), world.database.works(world.pair)]).toEqual([false, true])
+  })
+
+  test.each<[string, (login: Anything) => Promise<unknown>, boolean]>([
+    ['reports the same password', async (login) => login, false],
+    ['cannot be read', refuse(403), false],
+    ['has not delivered it', async ({ metadata, spec }) => ({ metadata, spec }), true],
+    ['does not exist', refuse(404), true],
+  ])(
+    'revokes a recorded password only if the Login that the account names cannot own it: it %s',
+    async (_name, readOther, isRevoked) => {
+      const { world, hooks, services, run, old } = await start()
+      hooks.editCredential = ({ metadata, spec }) =>
+        metadata.name === 'a' && Object.assign(spec, { deliverTo: 'x/y' })
+      services.logins.get = async ({ name }) => (name === 'y' ? readOther(world.login) : world.login)
+      const { code, stderr } = await run(LEAKED)
+      expect(world.database.isStored(old)).toBe(!isRevoked)
+      expect([code, stderr.includes('Login x/y may be using its password')]).toEqual(
+        isRevoked ? [0, false] : [1, true],
+      )
+    },
+  )
+
+  test('goes on after a failed revoke, asks for the rotation, and fails', async () => {
+    const { services, run } = await start()
+    const { revoke } = services.mintonce
+    services.mintonce.revoke = async (account) =>
+      account.name === 'a' ? { ok: false, failure: { message: 'down' }, warnings: [] } : revoke(account)
+    expect(await run(LEAKED)).toMatchObject({
+      ...fails(/could not revoke db\/a: down\n.*the passwords of db\/a may still work/s),
+      stdout: 'db/b revoked\nasked Login shop/orders for a rotation',
+    })
+  })
+
+  test('without the right to patch, it says that the application is locked out', async () => {
+    const { services, run } = await start()
+    services.logins.setRequest = refuse(403)
+    expect(await run(LEAKED)).toMatchObject(
+      fails(/permission to patch.*runs: mintonce rotate orders -n shop$/s),
+    )
+  })
+
+  test('without a Login, it says that nothing was revoked', async () => {
+    const { services, run } = await start()
+    services.logins.get = refuse(404)
+    expect(await run(LEAKED)).toMatchObject(fails(/kubectl get logins -A.*nothing was revoked/s))
+  })
+})
+
+describe("a Login that delivers an AccountSet's admin Secret", () => {
+  const PROCEDURE = '"If a Login delivers the admin Secret" in docs/leak.md'
+  const unreported = ({ status }: Anything) => {
+    status.conditions = [{ type: 'Applied', status: 'Unknown', reason: 'NotReported', message: 'no engine' }]
+  }
+
+  async function startAdmin() {
+    const started = await start({ accounts: ['a'] })
+    started.services.logins.findAccountSetsUsing = async () => ['main']
+    return started
+  }
+
+  test.each([ASK, WAIT, LEAKED])('is rejected before any change with %j', async (options) => {
+    const { world, hooks, run, old } = await startAdmin()
+    hooks.editCredential = unreported
+    const { generation } = world.login.metadata
+    const { code, stdout, stderr } = await run(options)
+    expect([code, stdout]).toEqual([1, ''])
+    expect(stderr).toContain('Secret shop/orders is the admin Secret of AccountSet main')
+    expect(stderr).toContain(PROCEDURE)
+    expect([world.login.metadata.generation, world.database.isStored(old)]).toEqual([generation, true])
+  })
+
+  test('is rejected if that same AccountSet would have to apply the password', async () => {
+    const { hooks, run } = await startAdmin()
+    hooks.editCredential = ({ metadata, spec }) => {
+      metadata.namespace = 'shop'
+      spec.accountSet = 'main'
+    }
+    expect(await run(ASK)).toMatchObject(fails(/nothing was changed/))
+  })
+
+  test('rotates with a warning if another operator applies the password', async () => {
+    const { run } = await startAdmin()
+    expect(await run(WAIT)).toMatchObject({ code: 0, stderr: expect.stringContaining(PROCEDURE) })
+  })
+
+  test('rotates with a warning in the example whose server sets the password at each start', async () => {
+    const { hooks, run } = await startAdmin()
+    hooks.editCredential = (credential) => {
+      unreported(credential)
+      credential.metadata.name = 'orders-admin'
+      credential.spec.user = 'mintonce'
+      credential.spec.address = 'postgresql://orders.db.svc:5432/app'
+    }
+    expect(await run(ASK)).toMatchObject({ code: 0, stderr: expect.stringContaining(PROCEDURE) })
+  })
+
+  test('rotates with --force', async () => {
+    const { world, hooks, run } = await startAdmin()
+    hooks.editCredential = unreported
+    expect([(await run({ ...WAIT, force: true })).code, revision(world)]).toEqual([0, 2])
+  })
+
+  test.each([
+    [403, 0, /^warning: cannot check whether Secret shop\/orders .* list accountsets/],
+    [503, 1, /^nothing was changed: cannot check .*--force/],
+  ])('after a list of AccountSets that fails with %i, it exits with %i', async (status, code, stderr) => {
+    const { hooks, services, run } = await startAdmin()
+    services.logins.findAccountSetsUsing = refuse(status)
+    expect(await run(ASK)).toMatchObject({ code: 0, stderr: '' })
+    hooks.editCredential = unreported
+    expect(await run(ASK)).toMatchObject({ code, stderr: expect.stringMatching(stderr) })
+  })
+})
+
+describe('the command line', () => {
+  const parse = (line: string) => parseCommandLine(`rotate ${line}`.trim().split(' '))
+
+  test.each([
+    ['orders', { name: 'orders', namespace: undefined, isLeaked: false, timeoutMs: undefined }],
+    ['orders --force', { force: true }],
+    ['--wait orders -n shop', { namespace: 'shop', isLeaked: false, timeoutMs: 600_000 }],
+    [
+      'orders --leaked --timeout 1m --kubeconfig file',
+      { isLeaked: true, timeoutMs: 60_000, cluster: { path: 'file' } },
+    ],
+  ])('%s', (line, command) => {
+    expect(parse(line)).toMatchObject({ is: 'rotate', ...command })
+  })
+
+  test.each([
+    ['', "missing required argument 'LOGIN'"],
+    ['shop/orders', 'its namespace with -n'],
+    ['orders more', 'too many arguments'],
+    ['orders --timeout 1m', '--timeout needs --wait or --leaked'],
+    ['orders --wait --timeout soon', 'Give a duration'],
+    ['orders --leaked=false', '--leaked'],
+  ])('"%s" is a mistake', (line, message) => {
+    expect(parse(line)).toEqual({ is: 'mistake', message: expect.stringContaining(message) })
+  })
+})

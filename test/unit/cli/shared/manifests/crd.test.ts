@@ -1,0 +1,47 @@
+/** `check` understands all that the shipped CRDs say. test/control-plane/check-agrees.test.ts compares it with an API server. */
+import { expect, test } from 'vitest'
+import { explainPattern } from '../../../../../src/cli/shared/manifests/crd/patterns.ts'
+import { findBrokenRules } from '../../../../../src/cli/shared/manifests/crd/rules.ts'
+import { SCHEMAS } from '../../../../../src/cli/shared/manifests/crd/shipped.ts'
+import type { Anything } from '../../../../support/kube.ts'
+
+/** Every part of a schema, with its path. */
+function listParts(schema: Anything, path: string): readonly (readonly [string, Anything])[] {
+  const inner = schema.items ?? schema.additionalProperties
+  const fields = Object.entries(schema.properties ?? {})
+  return [
+    [path, schema],
+    ...(inner ? listParts(inner, path) : []),
+    ...fields.flatMap(([name, field]) => listParts(field, `${path}.${name}`)),
+  ]
+}
+const PARTS = Object.values(SCHEMAS).flatMap(({ properties }) => listParts(properties?.spec, 'spec'))
+
+test('the CRDs use no keyword that check would ignore', () => {
+  const known = [
+    ...['description', 'type', 'properties', 'required', 'additionalProperties', 'maxProperties'],
+    ...['items', 'minItems', 'maxItems', 'enum', 'pattern', 'minLength', 'maxLength', 'minimum', 'maximum'],
+    ...['int-or-string', 'list-type', 'list-map-keys', 'validations'].map((name) => `x-kubernetes-${name}`),
+  ]
+  expect(new Set(PARTS.flatMap(([, schema]) => Object.keys(schema)))).toEqual(new Set(known))
+})
+
+test('each pattern has words, and each integer has both limits', () => {
+  for (const [path, { pattern, type, minimum, maximum, minLength = 1 }] of PARTS) {
+    if (pattern) expect(explainPattern(path), path).toBeDefined()
+    if (type === 'integer') expect([minimum, maximum], path).not.toContain(undefined)
+    expect(minLength, path).toBe(1)
+  }
+})
+
+test.each([
+  [{}, true],
+  [{ a: null }, true],
+  [{ a: {} }, true],
+  [{ a: { b: 1 } }, true],
+  [{ a: { b: 0 } }, false],
+  [{ a: { b: false } }, false],
+])('an optional field falls back only where it is missing: %j', (value, holds) => {
+  const rules = [{ rule: 'self.?a.?b.orValue(1) == 1', message: 'broken' }]
+  expect(findBrokenRules(rules, value)).toEqual(holds ? [] : rules)
+})

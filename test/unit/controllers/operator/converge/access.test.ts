@@ -1,0 +1,246 @@
+/** When the operator prepares a database, and what a user has meanwhile. test/engines/account-sets has the SQL. */
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { openDatabase } from '../../../../../src/controllers/operator/connections/open-database.ts'
+import { RECHECK_INTERVAL_MS } from '../../../../../src/controllers/operator/converge/preparation.ts'
+import { type FoundAccess, type LevelReports, OWN_DATABASES } from '../../../../../src/databases/access.ts'
+import type {
+  Converged,
+  DesiredUser,
+  Endpoint,
+  ReconcileOptions,
+} from '../../../../../src/databases/database.ts'
+import { Outage, Rejection } from '../../../../../src/databases/errors.ts'
+import { readMarker, writeDatabaseMarker } from '../../../../../src/databases/ownership-marker.ts'
+import { roleNameOf } from '../../../../../src/databases/postgresql/level-roles.ts'
+import { readText } from '../../../../support/pages/page.ts'
+import { OWNER, serverInMemory } from '../server.ts'
+
+const NOT_READY = { isReady: false }
+const READ = { isReady: true, privileges: { memberOf: ['shop_read'] } }
+const STOP_WAITING = { stopWaiting: AbortSignal.abort() }
+const REVOKED = { password: { is: 'revoked', id: 'r1' } } as const
+
+/** The user jane has a session, and the role `old` from the operator. */
+function createShop(changes: Partial<Endpoint> = {}, waitMs = 600_000) {
+  const server = serverInMemory(['jane'])
+  const privileges = [{ memberOf: 'old' }]
+  server.users.set('jane', {
+    isLocked: false,
+    marker: { owner: OWNER, rights: privileges },
+    actsAs: [],
+    privileges,
+  })
+  const shop = {
+    server,
+    now: 0,
+    levels: { read: NOT_READY, write: NOT_READY, owner: NOT_READY } as FoundAccess['levels'],
+    calls: [] as string[],
+    signals: [] as AbortSignal[],
+    prepare: async (): Promise<LevelReports> => {
+      shop.levels = { ...shop.levels, read: READ }
+      return { read: { warnings: [] } }
+    },
+    hang() {
+      shop.prepare = () => new Promise(() => undefined)
+    },
+    looks: () => shop.calls.filter((call) => call === 'prepare').length,
+    privileges: () => server.users.get('jane')?.privileges,
+    async reconcile(spec: Partial<DesiredUser>, options?: ReconcileOptions) {
+      const user: DesiredUser = {
+        ...{ username: 'jane', password: { is: 'notIssued' }, secretVersion: '1', countsSessions: false },
+        reread: async () => user,
+        ...spec,
+      }
+      return ((await database.converge(OWNER, [user], [], options)) as Converged).results[0]
+    },
+    close: () => database.close(),
+  }
+
+  const { change } = server.connect()
+  server.overrides = {
+    async findAccess() {
+      shop.calls.push('findAccess')
+      return { hasSeenDatabase: false, levels: shop.levels }
+    },
+    prepare(_, signal) {
+      shop.calls.push('prepare')
+      shop.signals.push(signal)
+      return shop.prepare()
+    },
+    async change(username, step) {
+      await change(username, step)
+      const user = server.users.get(username)
+      if (user && 'privileges' in step)
+        server.users.set(username, { ...user, privileges: step.do === 'grant' ? step.privileges : [] })
+    },
+  }
+  const endpoint: Endpoint = {
+    ...{ engine: 'postgresql', host: 'db', port: 1, username: 'mintonce', database: 'shop' },
+    ...{ replicas: [], tls: { mode: 'disable' }, ...changes },
+  }
+  const database = openDatabase(endpoint, async () => server.connect(), undefined, {
+    now: () => shop.now,
+    waitMs,
+  })
+  onTestFinished(database.close)
+  return shop
+}
+
+test('an AccountSet without the new fields asks nothing about them', async () => {
+  const shop = createShop()
+  expect(await shop.reconcile({ memberOf: ['old'] })).toMatchObject({ state: 'Applied' })
+  expect(shop.calls).toEqual([])
+})
+
+describe('the operator looks into the database', () => {
+  test('when the AccountSet changes, and every ten minutes', async () => {
+    const shop = createShop()
+    shop.levels = { ...shop.levels, read: READ }
+    const looksAfter = async (milliseconds: number, generation: number) => {
+      shop.now += milliseconds
+      await shop.reconcile({ access: 'read' }, { generation })
+      return shop.looks()
+    }
+    expect(await looksAfter(0, 1)).toBe(1)
+    expect(await looksAfter(RECHECK_INTERVAL_MS - 1, 1)).toBe(1)
+    expect(await looksAfter(1, 1)).toBe(2)
+    expect(await looksAfter(0, 2)).toBe(3)
+  })
+
+  test('in each pass while something fails', async () => {
+    const shop = createShop()
+    shop.prepare = async () => ({ owner: { failure: 'Run this.', warnings: [] } })
+    await shop.reconcile({ access: 'owner' })
+    expect(await shop.reconcile({ access: 'owner' })).toMatchObject({ state: 'Failed', message: 'Run this.' })
+    expect(shop.looks()).toBe(2)
+  })
+})
+
+describe('while a preparation hangs', () => {
+  test('a revoke is applied, no second preparation starts, and close ends it', async () => {
+    const shop = createShop({ createDatabase: true })
+    shop.hang()
+    expect(await shop.reconcile({ access: 'read' }, STOP_WAITING)).toMatchObject({ state: 'Pending' })
+    expect(await shop.reconcile({ access: 'read', ...REVOKED }, STOP_WAITING)).toMatchObject({
+      state: 'Applied',
+    })
+    expect([shop.server.users.get('jane')?.isLocked, shop.server.sessions]).toEqual([true, []])
+    await shop.close()
+    expect(shop.signals.map((signal) => signal.aborted)).toEqual([true])
+  })
+
+  test('a pass stops waiting as soon as another one is due', async () => {
+    const shop = createShop()
+    const outdated = new AbortController()
+    shop.prepare = () => new Promise(() => setTimeout(() => outdated.abort()))
+    expect(await shop.reconcile({ access: 'read' }, { stopWaiting: outdated.signal })).toMatchObject({
+      state: 'Pending',
+    })
+  })
+
+  test('a pass waits only for a while, and the user keeps its rights', async () => {
+    const shop = createShop({}, 1)
+    shop.hang()
+    expect(await shop.reconcile({ access: 'read' })).toMatchObject({ state: 'Pending' })
+    expect(shop.privileges()).toEqual([{ memberOf: 'old' }])
+  })
+
+  test('a level that is ready is applied, beside the roles in memberOf', async () => {
+    const shop = createShop()
+    shop.hang()
+    shop.levels = { ...shop.levels, read: READ }
+    expect(await shop.reconcile({ access: 'read', memberOf: ['more'] }, STOP_WAITING)).toMatchObject({
+      state: 'Applied',
+    })
+    expect(shop.privileges()).toEqual([{ memberOf: 'shop_read' }, { memberOf: 'more' }])
+  })
+})
+
+test('a preparation starts only after the revokes of its pass', async () => {
+  const shop = createShop()
+  let sessions: unknown
+  shop.prepare = async () => {
+    sessions = [...shop.server.sessions]
+    return {}
+  }
+  await shop.reconcile({ access: 'read', ...REVOKED })
+  expect(sessions).toEqual([])
+})
+
+test.each([
+  ['read', []],
+  ['owner', [{ memberOf: 'old' }]],
+] as const)('after a preparation for %s has failed, the user has %j', async (access, privileges) => {
+  const shop = createShop()
+  shop.prepare = () => Promise.reject(new Outage('LoginRefused', 'Shut out.'))
+  expect(await shop.reconcile({ access })).toMatchObject({
+    state: 'Pending',
+    message: expect.stringContaining('Shut out.'),
+  })
+  expect(shop.privileges()).toEqual(privileges)
+})
+
+test('the message of an unexpected error is not shown', async () => {
+  const shop = createShop()
+  shop.prepare = () => Promise.reject(new TypeError('hunter2'))
+  const { message } = (await shop.reconcile({ access: 'read' })) ?? {}
+  expect(message).toContain('TypeError')
+  expect(message).not.toContain('hunter2')
+})
+
+test('a revoke goes on if the server refuses to show the levels', async () => {
+  const shop = createShop()
+  const findAccess = () => Promise.reject(new Rejection('Failed', 'Not for you.'))
+  shop.server.overrides = { ...shop.server.overrides, findAccess }
+  expect(await shop.reconcile({ access: 'read', ...REVOKED })).toMatchObject({
+    state: 'Applied',
+    warnings: ['Not for you.'],
+  })
+})
+
+describe("a server's own databases", () => {
+  const NAMES = [
+    'mysql',
+    'mintonce',
+    'sys',
+    'information_schema',
+    'performance_schema',
+    'template0',
+    'template1',
+  ]
+
+  test.each([...NAMES, 'MySQL', 'mysql ', 'mİntonce', 'mysql\0', undefined])(
+    '%j is refused',
+    async (database) => {
+      for (const [changes, spec] of [
+        [{ createDatabase: true }, { memberOf: ['old'] }],
+        [{}, { access: 'owner' }],
+      ] as const) {
+        const shop = createShop({ database, ...changes })
+        expect(await shop.reconcile(spec)).toMatchObject({
+          state: 'Failed',
+          message: expect.stringContaining('server.database'),
+        })
+        expect([shop.calls, shop.server.writes]).toEqual([[], []])
+      }
+    },
+  )
+
+  test.each(['postgres', 'templates', 'my_schema', 'system'])('%s is not one of them', async (database) => {
+    expect(await createShop({ database }).reconcile({ access: 'read' })).toMatchObject({ state: 'Applied' })
+  })
+
+  test('the CRD refuses the same names', async () => {
+    expect(await readText('deploy/operator/crd.yaml')).toContain(`'(?i)${OWN_DATABASES.source}'`)
+  })
+})
+
+test("a role's name is stored data, so it never changes", () => {
+  expect(roleNameOf('shop', 'read')).toBe('shop_read')
+  expect(roleNameOf('x'.repeat(58), 'read')).toBe(`${'x'.repeat(58)}_read`)
+  expect(roleNameOf('x'.repeat(58), 'write')).toBe(`${'x'.repeat(40)}_dc8d1af4bb84edde_write`)
+})
+
+test("a database's note is not a user's note", () => {
+  expect(readMarker(writeDatabaseMarker({ database: 'shop', is: 'notes', ownerRole: 'app' }))).toBeUndefined()
+})

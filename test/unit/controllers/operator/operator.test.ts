@@ -1,0 +1,228 @@
+/** When the operator makes passes, and what its metrics say. The clock is not real. */
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
+import type { Cluster } from '../../../../src/controllers/operator/kubernetes/cluster.ts'
+import { createMetricsApp } from '../../../../src/controllers/operator/metrics.ts'
+import { startOperator } from '../../../../src/controllers/operator/operator.ts'
+import { createWorld, JANE, RESYNC_MS, WEB, type World } from '../../../support/in-memory/operator-world.ts'
+import type { Anything } from '../../../support/kube.ts'
+import { createTeamPlace } from './reconcile/teams/place.ts'
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] }))
+afterEach(() => void vi.useRealTimers())
+
+const wait = (milliseconds = 10) => vi.advanceTimersByTimeAsync(milliseconds)
+
+/** Serves the world's AccountSet, and beside it those of `others`, which share its database. */
+async function start(world: World, { others = [] as readonly World[], canWatchSecrets = true } = {}) {
+  const worlds = [world, ...others]
+  const watches = new Map<boolean, ReadableStreamDefaultController>()
+  const isWatched = (object: Anything) => object.metadata.name !== 'admin'
+  function send(type: string, object: Anything): void {
+    if (isWatched(object))
+      watches.get(object.kind === 'Secret')?.enqueue(Buffer.from(`${JSON.stringify({ type, object })}\n`))
+  }
+  for (const { hooks } of worlds) hooks.onChange = send
+
+  async function fetch({ url }: Request): Promise<Response> {
+    const isSecrets = url.includes('/secrets?')
+    if (isSecrets && !canWatchSecrets) return Response.json({}, { status: 403 })
+    if (url.includes('watch='))
+      return new Response(new ReadableStream({ start: (stream) => void watches.set(isSecrets, stream) }))
+    const items = worlds.flatMap(({ secrets, set }) => (isSecrets ? [...secrets.values()] : [set()]))
+    return Response.json({ metadata: {}, items: items.filter(isWatched) })
+  }
+  /** Each world answers the calls that have its AccountSet's name. */
+  const route =
+    (method: keyof Cluster) =>
+    (...args: Anything[]) => {
+      const owner = others.find((other) => JSON.stringify(args[0]).includes(`"${other.set().metadata.name}`))
+      return Reflect.apply((owner ?? world).services.cluster[method], undefined, args)
+    }
+  const cluster: Anything = new Proxy({}, { get: (_, method: keyof Cluster) => route(method) })
+
+  const stop = new AbortController()
+  onTestFinished(() => stop.abort())
+  const reconciles: number[] = []
+  const { beforeConverge } = world.server
+  world.server.beforeConverge = (endpoint) => {
+    reconciles.push(Date.now())
+    return beforeConverge(endpoint)
+  }
+  const operator = startOperator({ ...world.services, cluster, fetch, namespaces: [], signal: stop.signal })
+  await wait()
+  async function countPasses(milliseconds: number): Promise<number> {
+    reconciles.length = 0
+    await wait(milliseconds)
+    return reconciles.length
+  }
+  return { operator, send, countPasses }
+}
+
+test('a mint and an edit need no resync, and drift ends with the next one', async () => {
+  const world = createWorld([JANE])
+  const { countPasses } = await start(world)
+  world.calls.length = 0
+  world.mint('jane')
+  await wait()
+  expect(world.calls).toEqual(['get orders.jane.account', 'write status'])
+  world.edit({ accounts: [JANE, { name: 'new' }] })
+  await wait()
+  expect(world.held()).toEqual({ jane: 'live', new: 'notIssued' })
+  world.server.passwords.clear()
+  expect(await countPasses(RESYNC_MS)).toBe(1)
+  expect(world.held().jane).toBe('live')
+})
+
+test('a mint gets one pass, although the watch reports the old Secret and the new one', async () => {
+  const world = createWorld([JANE])
+  const { countPasses } = await start(world)
+  world.mint('jane')
+  expect(await countPasses(1000)).toBe(1)
+  expect(world.held()).toEqual({ jane: 'live' })
+})
+
+test('a revoke hurries the running pass and its own, but no later one', async () => {
+  const world = createWorld([JANE])
+  const { countPasses } = await start(world)
+  const hurried: unknown[] = []
+  world.server.beforeConverge = async () => {
+    const { stopWaiting } = world.server.options ?? {}
+    hurried.push(stopWaiting?.aborted)
+    if (hurried.length === 1) await new Promise((resolve) => stopWaiting?.addEventListener('abort', resolve))
+  }
+  await countPasses(RESYNC_MS)
+  world.revoke('jane')
+  await wait()
+  expect(world.held()).toEqual({ jane: 'revoked' })
+  await countPasses(RESYNC_MS)
+  expect(hurried).toEqual([false, true, false])
+})
+
+test('the database hears of each change of the AccountSet, which is not ready without its database', async () => {
+  const world = createWorld([])
+  await start(world)
+  world.server.lacksDatabase = 'Run this.'
+  const { metadata } = world.edit({})
+  await wait()
+  expect(world.server.options?.generation).toBe(metadata.generation)
+  expect(world.ready()).toMatchObject({ status: 'False', reason: 'NotPrepared', message: 'Run this.' })
+})
+
+test('sessions are counted every two seconds at first, and later less often', async () => {
+  const world = createWorld([WEB])
+  const { countPasses } = await start(world)
+  world.mint('web-a')
+  world.mint('web-b')
+  await wait()
+  expect(await countPasses(20_000)).toBe(10)
+  await wait(40_000)
+  expect(await countPasses(20_000)).toBe(3)
+})
+
+test('a server that is down is tried soon, and then every ten seconds', async () => {
+  const world = createWorld([JANE])
+  world.server.problem = { reason: 'Unreachable', message: 'down' }
+  const { countPasses } = await start(world)
+  expect(await countPasses(2000)).toBeGreaterThan(0)
+  await wait(30_000)
+  expect(await countPasses(30_000)).toBe(3)
+})
+
+test('servers that hang hold up no other AccountSet', async () => {
+  const world = createWorld([JANE])
+  const others = Array.from({ length: 10 }, (_, index) => createWorld([JANE], `slow-${index}`))
+  for (const other of others) other.edit({ server: { ...other.set().spec.server, host: 'slow.test' } })
+  world.server.beforeConverge = async ({ host }) => host === 'slow.test' && new Promise(() => undefined)
+  await start(world, { others })
+  await wait(10_000)
+  expect(world.server.opened).toHaveLength(11)
+  world.mint('jane')
+  await wait()
+  expect(world.held()).toEqual({ jane: 'live' })
+})
+
+test('a deleted AccountSet leaves its users and Secrets, and its connection closes', async () => {
+  const world = createWorld([JANE])
+  const { send, countPasses, operator } = await start(world)
+  world.calls.length = 0
+  send('DELETED', world.set())
+  expect(await countPasses(2 * RESYNC_MS)).toBe(0)
+  expect([world.calls, world.server.closed, operator.sets()]).toEqual([[], 1, []])
+})
+
+test('without its watch on Secrets it is not ready, and a revoke arrives with the resync', async () => {
+  const world = createWorld([JANE])
+  const { operator } = await start(world, { canWatchSecrets: false })
+  world.revoke('jane')
+  await wait(RESYNC_MS)
+  expect(world.held()).toEqual({ jane: 'revoked' })
+
+  const monitor = createMetricsApp(operator)
+  expect((await monitor.request('/readyz')).status).toBe(503)
+  const metrics = await (await monitor.request('/metrics')).text()
+  expect(metrics).toContain('mintonce_accountset_operator_ready 0')
+  expect(metrics).toContain(
+    'mintonce_accountset_ready{namespace="db",accountset="orders",reason="Applied"} 1',
+  )
+  expect(metrics).toContain('mintonce_accountset_users{namespace="db",accountset="orders",state="Applied"} 1')
+})
+
+test("a team's people need no resync for a mint or a change of rights, and their drift ends with the next one", async () => {
+  const world = createTeamPlace()
+  await start(world)
+  const people = world.crowd(150)
+  const countWith = (role: string) =>
+    people.filter((person) => person.canLogIn() && JSON.stringify(person.user()?.privileges).includes(role))
+      .length
+  await wait(2000)
+  expect(countWith('readers')).toBe(150)
+  world.setTeam({ memberOf: ['writers'] })
+  await wait(2000)
+  expect([countWith('readers'), countWith('writers')]).toEqual([0, 150])
+  world.db.users.clear()
+  await wait(RESYNC_MS)
+  expect(countWith('writers')).toBe(150)
+})
+
+test('the metrics count each repair, and show when they repeat', async () => {
+  const world = createTeamPlace()
+  world.edit({ accounts: [{ name: 'bob' }] })
+  const monitor = createMetricsApp((await start(world)).operator)
+  async function readMetrics() {
+    const text = await (await monitor.request('/metrics')).text()
+    return [...text.matchAll(/^mintonce_accountset_\w*repairs\w*\{.*\} (\d+)$/gm)].map(([, value]) =>
+      Number(value),
+    )
+  }
+  for (const expected of [
+    [0, 0],
+    [1, 0],
+    [2, 0],
+    [3, 1],
+  ]) {
+    expect(await readMetrics()).toEqual(expected)
+    world.db.users.clear()
+    await wait(RESYNC_MS)
+  }
+})
+
+test("another AccountSet's user is among the other users only while that AccountSet is gone", async () => {
+  const [world, billing] = [createTeamPlace(), createWorld([{ name: 'bill' }], 'billing')]
+  const open = (owner: string) => ({ isLocked: false, marker: { owner }, actsAs: [], privileges: [] })
+  world.db.users.set('bill', open('db/billing'))
+  world.db.users.set('remote', open('elsewhere/db/billing'))
+  const { send } = await start(world, { others: [billing] })
+  await wait(RESYNC_MS)
+  expect(world.set().status?.otherUsers?.names).toEqual(['postgres', 'remote'])
+
+  send('DELETED', billing.set())
+  await wait(RESYNC_MS)
+  expect(world.set().status?.otherUsers).toEqual({
+    count: 3,
+    names: ['bill', 'postgres', 'remote'],
+    orphaned: [
+      { name: 'bill', accountSet: 'db/billing' },
+      { name: 'remote', accountSet: 'elsewhere/db/billing' },
+    ],
+  })
+})

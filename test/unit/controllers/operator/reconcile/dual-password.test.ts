@@ -1,0 +1,106 @@
+/** What the operator asks of the database for an entry with `dualPassword`, and what it reports. */
+import { expect, test } from 'vitest'
+import { CallError } from '../../../../../src/controllers/runtime/call-error.ts'
+import type { DualAccount } from '../../../../../src/databases/database.ts'
+import { readyWorld, type World } from '../../../../support/in-memory/operator-world.ts'
+import { decode } from '../../../../support/kube.ts'
+
+const BLOG = { name: 'blog', username: 'wordpress', deliverTo: 'shop/blog', dualPassword: true }
+const SINGLE = { name: 'web', username: 'wordpress', deliverTo: 'shop/blog', users: 1 } as const
+
+function accountsOf({ server }: World): readonly DualAccount[] {
+  expect(server.asked.map(({ username }) => username)).toEqual(['wordpress'])
+  const password = server.asked[0]?.password
+  return password?.is === 'dual' ? password.accounts : []
+}
+const statesOf = (world: World) =>
+  Object.fromEntries(accountsOf(world).map(({ credential, password }) => [credential, password.is]))
+
+test('two Secrets name one user, whose sessions nobody counts', async () => {
+  const world = await readyWorld([BLOG])
+  for (const account of ['blog-a', 'blog-b']) world.mint(account)
+  await world.reconcile()
+  expect(statesOf(world)).toEqual({ 'orders.blog-a': 'live', 'orders.blog-b': 'live' })
+  expect(world.server.asked[0]?.countsSessions).toBe(false)
+  for (const account of ['blog-a', 'blog-b']) {
+    const { data, metadata } = world.secret(account)
+    expect(decode(data.username)).toBe('wordpress')
+    expect(world.user(account)).toMatchObject({ state: 'Applied', secretVersion: metadata.resourceVersion })
+  }
+})
+
+test('a retirement ends no session, and does not hide the revoke before it', async () => {
+  const world = await readyWorld([BLOG])
+  world.retire('blog-a')
+  world.revoke('blog-b')
+  await world.reconcile()
+  const [retired, revoked] = accountsOf(world)
+  expect(retired?.fullRevokeId).toBeUndefined()
+  expect(revoked?.password).toEqual({ is: 'revoked', id: revoked?.fullRevokeId })
+  world.retire('blog-b')
+  await world.reconcile()
+  expect(accountsOf(world)[1]?.fullRevokeId).toBe(revoked?.fullRevokeId)
+})
+
+test('an account whose Secret cannot be made again keeps its place', async () => {
+  const world = await readyWorld([BLOG])
+  world.mint('blog-b')
+  world.secrets.delete('orders.blog-a.account')
+  world.hooks.beforeCall = (call) => {
+    if (call.startsWith('write orders.blog-a')) throw new CallError('over quota', 403)
+  }
+  await world.reconcile()
+  expect(statesOf(world)).toEqual({ 'orders.blog-a': 'notIssued', 'orders.blog-b': 'live' })
+})
+
+test('a user moves here from users: 1, and back, while its password works', async () => {
+  const world = await readyWorld([SINGLE])
+  world.mint('web')
+  world.edit({ accounts: [BLOG] })
+  await world.reconcile()
+  expect(statesOf(world)).toEqual({
+    'orders.web': 'live',
+    'orders.blog-a': 'notIssued',
+    'orders.blog-b': 'notIssued',
+  })
+  world.mint('blog-a')
+  world.retire('web')
+  await world.reconcile()
+  expect(world.secret('web')).toBeUndefined()
+
+  world.edit({ accounts: [SINGLE] })
+  await world.reconcile()
+  expect(statesOf(world)).toEqual({
+    'orders.web': 'notIssued',
+    'orders.blog-a': 'live',
+    'orders.blog-b': 'revoked',
+  })
+  expect(accountsOf(world).flatMap(({ fullRevokeId }) => fullRevokeId ?? [])).toEqual([])
+})
+
+test('removing an account that no Login uses ends the sessions', async () => {
+  const world = await readyWorld([{ name: 'blog', username: 'wordpress', dualPassword: true }])
+  world.mint('blog-a')
+  world.edit({ accounts: [] })
+  await world.reconcile()
+  expect(accountsOf(world)[0]).toMatchObject({
+    password: { is: 'revoked' },
+    fullRevokeId: expect.any(String),
+  })
+})
+
+test('two entries of the list never share a user', async () => {
+  const world = await readyWorld([{ ...BLOG, username: 'web-a' }])
+  world.edit({
+    accounts: [
+      { ...BLOG, username: 'web-a' },
+      { name: 'web', users: 2 },
+    ],
+  })
+  await world.reconcile()
+  expect(['blog-a', 'blog-b', 'web-a'].map((account) => world.user(account).state)).toEqual([
+    'Applied',
+    'Applied',
+    'Failed',
+  ])
+})

@@ -1,0 +1,90 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { createQueue } from '../../../../src/controllers/runtime/queue.ts'
+
+beforeEach(() => void vi.useFakeTimers())
+afterEach(() => void vi.useRealTimers())
+
+function queueOf(work: (key: string) => Promise<number | undefined>) {
+  const started: string[] = []
+  const stop = new AbortController()
+  const queue = createQueue((key) => {
+    started.push(key)
+    return work(key)
+  }, stop.signal)
+  return { ...queue, started, stop }
+}
+const after = (milliseconds: number) =>
+  new Promise<undefined>((resolve) => setTimeout(() => resolve(undefined), milliseconds))
+
+test('work that hangs gives up its slot, and urgent work goes first', async () => {
+  const { add, started } = queueOf(() => new Promise(() => undefined))
+  for (let number = 0; number < 20; number += 1) add(`hangs-${number}/a`)
+  add('ordinary')
+  add('urgent', true)
+  expect(started).toHaveLength(8)
+  await vi.advanceTimersByTimeAsync(4000)
+  expect([started[8], started.at(-1)]).toEqual(['urgent', 'ordinary'])
+})
+
+test('a key that is added while it runs, runs once more afterwards', async () => {
+  const { add, started } = queueOf(() => after(5000))
+  for (const _ of [1, 2, 3]) add('a')
+  await vi.advanceTimersByTimeAsync(4999)
+  expect(started).toEqual(['a'])
+  await vi.runAllTimersAsync()
+  expect(started).toEqual(['a', 'a'])
+})
+
+test('a run replaces the timer of the one before, and a stop ends it', async () => {
+  const { add, started, stop } = queueOf(async () => 1000)
+  add('a')
+  await vi.advanceTimersByTimeAsync(500)
+  add('a')
+  await vi.advanceTimersByTimeAsync(1400)
+  expect(started).toHaveLength(3)
+  stop.abort()
+  expect(vi.getTimerCount()).toBe(0)
+})
+
+const hangs = () => new Promise<undefined>(() => undefined)
+const addMany = (add: (key: string) => void, namespace: string, count: number) => {
+  for (let number = 0; number < count; number += 1) add(`${namespace}/${number}`)
+}
+
+test('two busy namespaces leave slots for others', () => {
+  const { add, started } = queueOf(hangs)
+  addMany(add, 'a', 100)
+  expect(started).toHaveLength(4)
+  addMany(add, 'b', 100)
+  for (const key of ['c/0', 'd/0']) add(key)
+  expect(started.slice(4)).toEqual(['b/0', 'b/1', 'c/0', 'd/0'])
+})
+
+test('slow work piles up only to a limit, and a new namespace still gets a slot', async () => {
+  const { add, started } = queueOf(hangs)
+  addMany(add, 'a', 100)
+  await vi.advanceTimersByTimeAsync(100_000)
+  expect(started).toHaveLength(32)
+  for (const namespace of ['b', 'c', 'd']) addMany(add, namespace, 100)
+  await vi.advanceTimersByTimeAsync(100_000)
+  expect(started).toHaveLength(64)
+  add('e/0')
+  expect(started.at(-1)).toBe('e/0')
+})
+
+test('namespaces take turns', async () => {
+  const { add, started } = queueOf(() => after(100))
+  for (let number = 0; number < 20; number += 1) addMany(add, `busy-${number}`, 10)
+  add('late/0')
+  await vi.advanceTimersByTimeAsync(1000)
+  expect(started.slice(0, 30)).toContain('late/0')
+})
+
+test('a namespace starts at most 20 runs a second, and every key gets its run', async () => {
+  const { add, started } = queueOf(async () => undefined)
+  addMany(add, 'a', 200)
+  await vi.advanceTimersByTimeAsync(3000)
+  expect(started).toHaveLength(80)
+  await vi.runAllTimersAsync()
+  expect(new Set(started).size).toBe(200)
+})

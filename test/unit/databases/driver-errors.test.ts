@@ -1,0 +1,69 @@
+/** A server may quote a statement in its error, and the drivers add the SQL. Neither may leave a connection. */
+import { inspect } from 'node:util'
+import mysql2 from 'mysql2/promise'
+import pg from 'pg'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { textAt } from '../../../src/core/json.ts'
+import type { Endpoint } from '../../../src/databases/database.ts'
+import { SERVERS } from '../../../src/databases/index.ts'
+import { serve } from '../../support/network/loopback.ts'
+
+const PASSWORD = 'q7Zp2Lw9Xk4Vb8Nm'
+const VERIFIER = 'R5tY8uI3oP6aS1dF4gH7jK0l'
+
+/** Accepts the login's checks, and quotes the statement with the verifier in an error of the server. */
+function answer(sql: string, fields: object): readonly object[] {
+  if (sql.includes(VERIFIER)) {
+    const message = `refused near ${sql.slice(0, sql.indexOf(VERIFIER) + 12)} for ${PASSWORD}`
+    throw Object.assign(new Error(message), { sql, ...fields })
+  }
+  return [{ name: 'mintonce', adminUser: 'mintonce@%', rolname: 'jane', gid: 'g', database: 'd' }]
+}
+
+function fakeDrivers(fields: object): void {
+  const spies = [
+    vi.spyOn(pg.Client.prototype, 'connect').mockResolvedValue(undefined as never),
+    vi
+      .spyOn(pg.Client.prototype, 'query')
+      .mockImplementation(async (query) => ({ rows: answer(textAt(query, 'text') ?? '', fields) })),
+    vi.spyOn(mysql2, 'createConnection').mockResolvedValue({
+      ...{ on: () => undefined, end: async () => undefined },
+      query: async (sql: string) => [answer(sql, fields)],
+    } as never),
+  ]
+  onTestFinished(() => {
+    for (const spy of spies) spy.mockRestore()
+  })
+}
+
+test.each([
+  ['postgresql', { severity: 'ERROR', code: '22023' }],
+  ['postgresql', { severity: 'ERROR', code: '42501' }],
+  ['postgresql', {}],
+  ['mysql', { sqlState: '42000', errno: 1064 }],
+  ['mysql', { sqlState: 'HY000', errno: 1205 }],
+  ['mariadb', { sqlState: '42000', errno: 1227 }],
+  ['mariadb', {}],
+] as const)('%s, %j: the error keeps the reason, and has no secret', async (engine, fields) => {
+  fakeDrivers(fields)
+  const { port } = await serve(() => undefined)
+  const credentials = { username: 'mintonce', password: PASSWORD }
+  const endpoint: Endpoint = {
+    engine,
+    host: '127.0.0.1',
+    port,
+    ...credentials,
+    replicas: [],
+    tls: { mode: 'disable' },
+  }
+  const connection = await SERVERS[engine].connect(endpoint, endpoint)
+  onTestFinished(connection.close)
+
+  const change = { do: 'setPassword', verifier: VERIFIER, validUntil: 0, marker: { owner: 'o' } } as const
+  const error = inspect(await connection.change('jane', change).catch((caught: unknown) => caught), {
+    depth: 9,
+  })
+  expect(error).toContain('refused near ALTER')
+  expect(error).not.toContain(VERIFIER.slice(0, 6))
+  expect(error).not.toContain(PASSWORD.slice(0, 6))
+})
