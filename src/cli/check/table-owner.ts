@@ -3,6 +3,7 @@
  * role (docs/postgresql-roles.md).
  */
 import { textAt } from '../../core/json.ts'
+import { parseServiceHost } from '../../core/service-host.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import { keyOf } from '../../engines/lookup.ts'
 import { distinct, quote } from '../shared/manifests/sentences.ts'
@@ -122,8 +123,8 @@ function findDroppedOptions({ data, namespace }: LoginManifest, input: Input): r
   return distinct(Object.entries(data).map(findCause))
 }
 
-/** A Pooler has a Service with its name: NAME, NAME.NAMESPACE, or NAME.NAMESPACE.svc with any domain. */
+/** A Pooler has a Service with its name. */
 function findPoolers(host: string, ownNamespace: string | undefined, input: Input): readonly Entry[] {
-  const [name, namespace = ownNamespace, zone = 'svc'] = host.toLowerCase().split('.')
-  return zone === 'svc' ? input.objects(keyOf('Pooler', name), namespace, 1) : []
+  const service = parseServiceHost(host)
+  return service ? input.objects(keyOf('Pooler', service.name), service.namespace ?? ownNamespace, 1) : []
 }

@@ -1,5 +1,6 @@
 /** Where the server is and how to log in, from the AccountSet and its admin Secret. No message quotes a value. */
 import { fieldAt, type Message, message } from '../../core/message.ts'
+import { qualifyHost } from '../../core/service-host.ts'
 import type { AccountSet, ServerSpec } from '../../k8s/crds/account-set.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import type { Endpoint, HostAndPort } from '../database.ts'
@@ -86,15 +87,11 @@ function parseHost(
 ): { readonly host: string; readonly port?: number } {
   if (BARE_IPV6.test(text)) return { host: text }
   const { name, ipv6, port: portText } = HOST_AND_PORT.exec(text)?.groups ?? {}
-  const host = name ? qualify(name, namespace) : ipv6
+  const host = name ? qualifyHost(name, namespace) : ipv6
   if (!host) throw new EndpointError(message`${what} is not valid: write it as HOST or HOST:PORT`)
   const port = parsePort(portText, what)
   return port ? { host, port } : { host }
 }
-
-/** A name without a dot is a Service beside the AccountSet. The operator and the clients run in other namespaces. */
-const qualify = (name: string, namespace: string): string =>
-  name.includes('.') || name === 'localhost' ? name : `${name}.${namespace}.svc`
 
 function parsePort(text: string | undefined, where: Message): number | undefined {
   if (text === undefined) return undefined

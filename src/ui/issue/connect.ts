@@ -2,6 +2,7 @@
 import type { Issued } from '../../client/client.ts'
 import { CA_KEY, type ClientTls, toClientTls } from '../../core/client-tls.ts'
 import { parseServerAddress, type ServerAddress, uriTemplate } from '../../core/server-address.ts'
+import { parseServiceHost } from '../../core/service-host.ts'
 import { fillTemplate } from '../../core/template.ts'
 import { shellWord } from '../../core/text.ts'
 import { toolOptions, withTlsOptions } from '../../core/tls-options.ts'
@@ -73,6 +74,6 @@ export function describeConnection({ username, password, address: text, tls: giv
     maskedUri: fillTemplate(template.replace('{password}', '••••••••'), { username }),
     command: losesOptions || losesTls ? undefined : words?.map(shellWord).join(' '),
     /** The name of a Service, which a laptop cannot resolve. */
-    isInCluster: /\.svc(\.|$)/.test(address.host),
+    isInCluster: parseServiceHost(address.host)?.isQualified === true,
   }
 }

@@ -1,6 +1,7 @@
 /** Finds the operators and charts that also set passwords on the server. They would undo a rotation or a revocation. */
 
 import type { Json } from '../../../core/json.ts'
+import { DEFAULT_CLUSTER_DOMAIN, parseServiceHost } from '../../../core/service-host.ts'
 import { read, type Shaped } from '../../../core/shape.ts'
 import { clusterSources, databaseRoleSource, type Source } from '../../../engines/cloudnative-pg-roles.ts'
 import { type ClusterReader, ReadError } from '../../shared/cluster/reader.ts'
@@ -177,7 +178,10 @@ async function findExternalMariaDbUsers(
   return (await Promise.all(searches)).flat()
 }
 
-const withoutClusterDomain = (host: string): string => host.replace(/\.svc(\.cluster\.local)?\.?$/, '')
+function withoutClusterDomain(host: string): string {
+  const { pod, name, namespace, domain = DEFAULT_CLUSTER_DOMAIN } = parseServiceHost(host) ?? {}
+  return name && domain === DEFAULT_CLUSTER_DOMAIN ? [pod, name, namespace].filter(Boolean).join('.') : host
+}
 
 /** A User can be in any namespace. A caller who may not list them all sees those next to the server. */
 async function listUsersOf(

@@ -1,6 +1,7 @@
 /** Resolves hostnames and session addresses, and identifies the workloads that run the server and its poolers. */
 import { isIP } from 'node:net'
 import type { V1Service } from '@kubernetes/client-node'
+import { parseServiceHost } from '../../../core/service-host.ts'
 import type { Container } from '../cluster/inputs.ts'
 import type { Inventory } from '../cluster/inventory.ts'
 import { type Template, titleOf, type Workload } from '../cluster/workloads.ts'
@@ -64,8 +65,8 @@ function isOfSameCluster({ metadata: one }: V1Service, { metadata: other }: V1Se
 /** NAME.NAMESPACE for each way to write a Service, also for one of its pods. */
 function normalize(host: string, namespace: string): readonly string[] {
   const name = host.toLowerCase().replace(/\.$/, '')
-  const [, service] = /([^.]+\.[^.]+)\.svc(\.|$)/.exec(name) ?? []
-  return [name, service ?? `${name}.${namespace}`]
+  const service = parseServiceHost(name)
+  return service ? [name, `${service.name}.${service.namespace ?? namespace}`] : [name]
 }
 
 const namesOf = ({ metadata, spec }: V1Service): readonly string[] => [

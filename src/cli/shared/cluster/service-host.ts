@@ -1,12 +1,7 @@
 /** Finds the Service that a hostname stands for. */
 import type { V1Service } from '@kubernetes/client-node'
+import { DEFAULT_CLUSTER_DOMAIN, parseServiceHost } from '../../../core/service-host.ts'
 import { type ClusterReader, ReadError } from './reader.ts'
-
-/** NAME.NAMESPACE, NAME.NAMESPACE.svc or NAME.NAMESPACE.svc.DOMAIN. */
-const SERVICE_HOST =
-  /^(?<name>[a-z][-a-z0-9]*)\.(?<namespace>[a-z0-9][-a-z0-9]*)(?<svc>\.svc(?:\.(?<domain>.*?))?\.?)?$/
-
-const DEFAULT_DOMAIN = 'cluster.local'
 
 interface ServiceHost {
   readonly name: string
@@ -26,15 +21,15 @@ export async function lookUpServiceHost(
   reader: ClusterReader,
   host: string,
 ): Promise<ServiceHost | undefined> {
-  const { name, namespace, svc, domain } = SERVICE_HOST.exec(host)?.groups ?? {}
-  if (!name || !namespace) return undefined
+  const { name, namespace, isQualified, pod, domain } = parseServiceHost(host) ?? {}
+  if (!name || !namespace || pod) return undefined
   const readService = () => reader.get('v1/services', name, namespace)
-  if (!svc) {
+  if (!isQualified) {
     // A pod resolves NAME.NAMESPACE to the Service if there is one, and otherwise outside the cluster.
     const service = await readService().catch(undefinedIfUnreadable)
     return service && { name, namespace, service }
   }
-  if (domain && domain !== DEFAULT_DOMAIN) {
+  if (domain && domain !== DEFAULT_CLUSTER_DOMAIN) {
     const clusterDomains = await readClusterDomains(reader)
     if (clusterDomains.length === 0) {
       const service = await readService().catch(undefinedIfUnreadable)
