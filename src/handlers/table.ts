@@ -1,3 +1,4 @@
+import { andMore } from '../core/lists.ts'
 import { cutBytes } from '../core/text.ts'
 import type { CredentialView } from '../credentials/view/view.ts'
 
@@ -46,7 +47,7 @@ export function tableWarnings(views: readonly CredentialView[]): readonly string
     password.message ? cutBytes(`${namespace}/${name}: ${password.message}`, 1024) : [],
   )
   const more = all.length - MAX_WARNINGS
-  return more > 0 ? [...all.slice(0, MAX_WARNINGS), `and ${more} more: see status.password.message`] : all
+  return more > 0 ? [...all.slice(0, MAX_WARNINGS), `${andMore(more)}: see status.password.message`] : all
 }
 
 function cellsOf({ metadata, spec, status }: CredentialView, now: number): readonly string[] {

@@ -2,6 +2,7 @@
 
 import { textAt } from '../../core/json.ts'
 import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
+import { andMore } from '../../core/lists.ts'
 import type { AccountSet } from '../../k8s/crds/account-set.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
 import { checkAccountSet } from '../check/account-set.ts'
@@ -87,7 +88,7 @@ function warnOfRepeatedRepairs({ metadata, status }: AccountSet): readonly Remar
 function listOtherUsers({ metadata, status }: AccountSet): readonly Remark[] {
   if (!status?.otherUsers) return []
   const { count, names = [], orphaned = [] } = status.otherUsers
-  const rest = count > names.length ? [`and ${count - names.length} more`] : []
+  const rest = count > names.length ? [andMore(count - names.length)] : []
   const list = names.length > 0 ? ` (${[...names.map(quote), ...rest].join(', ')})` : ''
   const byOwner = [...Map.groupBy(orphaned, ({ accountSet }) => accountSet)].map(([owner, users]) => {
     const quoted = users.map(({ name }) => quote(name)).join(', ')

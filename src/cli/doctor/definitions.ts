@@ -2,6 +2,7 @@
 import type { V1APIResourceList } from '@kubernetes/client-node'
 import { forEachLimited } from '../../core/concurrency.ts'
 import { textAt } from '../../core/json.ts'
+import { andMore } from '../../core/lists.ts'
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import { APPLICATION_GROUP, GROUP_LABEL, KIND_LABEL } from '../../credentials/secret/application.ts'
 import { identifyDeclarer } from '../../credentials/secret/ownership.ts'
@@ -72,7 +73,7 @@ async function withoutTemplate(reader: ClusterReader, secrets: readonly StoredSe
 /** Only a warning: during a conversion, the hook writes the Secrets before the definition has its block. */
 function describeLostBlock(kind: string, secrets: readonly StoredSecret[]): Remark {
   const { name, namespace } = secrets[0]?.metadata ?? {}
-  const others = secrets.length > 1 ? ` and ${secrets.length - 1} more` : ''
+  const others = secrets.length > 1 ? ` ${andMore(secrets.length - 1)}` : ''
   return warning(
     `kind ${kind}`,
     `no ApplicationDefinition declares its accounts, so minting fails with 404 for Secret ${namespace}/${name}${others}. An upgrade of the platform removes spec.credentials`,

@@ -1,4 +1,6 @@
 /** Helpers for composing messages. */
+
+import { firstFew, shortList } from '../../core/lists.ts'
 import { visible } from '../../core/text.ts'
 
 export const countOf = (count: number, noun: string): string =>
@@ -8,8 +10,8 @@ const NAMED = 4
 
 /** "a, b and c", or the first few and how many more there are. */
 export function listOf(names: readonly string[]): string {
-  const shown = names.length > NAMED + 1 ? [...names.slice(0, NAMED), `${names.length - NAMED} more`] : names
-  return shown.length < 2 ? shown.join('') : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`
+  if (names.length > NAMED + 1) return shortList(names, NAMED)
+  return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`
 }
 
 export const distinct = <T>(values: readonly T[]): readonly T[] => [...new Set(values)]
@@ -21,10 +23,4 @@ export const oneLine = (text: string): string =>
 const SUMMARIZED = 3
 
 /** The first few of some clauses, and how many more there are. */
-export function summarize(clauses: readonly string[]): string {
-  const more = clauses.length - SUMMARIZED
-  return [
-    ...clauses.slice(0, SUMMARIZED),
-    ...(more > 0 ? [`and ${more.toLocaleString('en')} more`] : []),
-  ].join('; ')
-}
+export const summarize = (clauses: readonly string[]): string => firstFew(clauses, SUMMARIZED).join('; ')

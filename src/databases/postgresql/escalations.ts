@@ -1,5 +1,6 @@
 /** Warns of the paths to a more privileged role that exist now, and explains what `unsafe-grants.ts` has withheld. */
 
+import { withOthers } from '../../core/lists.ts'
 import { identifier } from './client.ts'
 import { type DatabaseContext, type Level, levelsOf, whereIs, whereToRun } from './database-context.ts'
 import { countObjects, findObjects, ownedBy, RECOMMEND_HANDOVER } from './findings.ts'
@@ -189,7 +190,7 @@ function describePrivilegedFunctions(
   found: PrivilegedFunctions,
 ): string {
   const { schema, owner, names, count, hasUsage, isSchemaNeeded } = found
-  const which = `${names[0]}${count > 1 ? ` (and ${count - 1} more)` : ''}, which runs with an admin's privileges`
+  const which = `${withOthers(names[0] ?? '', count - 1)}, which runs with an admin's privileges`
   const danger = hasUsage
     ? `The role ${identifier(role)} can call ${which}${whereIs(context)}. Unless that is intended,`
     : `The operator withholds the schema ${schema}${whereIs(context)} from ${identifier(role)}, because that role could then call ${which}. To grant the schema,`
@@ -207,7 +208,7 @@ async function warnOfSearchPath(context: DatabaseContext, level: Level): Promise
   if (found === undefined) return []
   const [creator] = await findCreators(context, level)
   if (creator === undefined) return []
-  const which = `${found.name}${found.count > 1 ? ` (and ${found.count - 1} more)` : ''}${whereIs(context)}`
+  const which = `${withOthers(found.name, found.count - 1)}${whereIs(context)}`
   const danger = `The function ${which} can run with an owner's privileges, and a user with access: ${level} can make it use that user's own table in place of the real one.`
   return [
     `${danger} End the function's search_path with pg_temp, or ${describeClosing(context, level, creator)}`,

@@ -1,4 +1,6 @@
 /** Finds the privileges that the role of an access level has beyond its definition. */
+
+import { shortList } from '../../core/lists.ts'
 import { identifier } from './client.ts'
 import { type DatabaseContext, type Level, whereIs, whereToRun } from './database-context.ts'
 import { countObjects, findObjects } from './findings.ts'
@@ -86,10 +88,9 @@ async function warnOfOtherGrants(context: DatabaseContext, level: Level): Promis
   const { name } = context.catalog.roles[level]
   const grants = await context.query<{ what: string; revoke: string }>(otherGrants(level), [name])
   if (grants.length === 0) return []
-  const named = grants.slice(0, NAMED_GRANTS).map(({ what }) => what)
-  const more = grants.length > NAMED_GRANTS ? ` and ${grants.length - NAMED_GRANTS} more` : ''
+  const names = grants.map(({ what }) => what)
   const sql = printSql(grants.slice(0, PRINTED_STATEMENTS).map(({ revoke }) => revoke))
   return [
-    `The role ${identifier(name)} has more than access: ${level} includes${whereIs(context)}, namely ${named.join(', ')}${more}. Unless that is intended, run ${whereToRun(context)}: ${sql}`,
+    `The role ${identifier(name)} has more than access: ${level} includes${whereIs(context)}, namely ${shortList(names, NAMED_GRANTS)}. Unless that is intended, run ${whereToRun(context)}: ${sql}`,
   ]
 }

@@ -5,6 +5,8 @@
  * proves nothing, because the hook and the mint service write it regardless of the chart. A chart that has switched keeps the
  * legacy Secret until the job has run, so the messages say "unless".
  */
+
+import { shortList } from '../../core/lists.ts'
 import type { Kube, KubeCallOptions } from '../../k8s/kube.ts'
 import { hasLegacyPassword, legacyNameOf, legacyPasswordCheck, type ReleaseWithRules } from './legacy.ts'
 import type { NamedAccount } from './release-accounts.ts'
@@ -83,7 +85,6 @@ export async function findMissingWiring(
 const MAX_LISTED = 5
 
 export function listUsers(accounts: readonly NamedAccount[]): string {
-  const listed = accounts.slice(0, MAX_LISTED).map(({ username }) => JSON.stringify(username))
-  const more = accounts.length > MAX_LISTED ? ` and ${accounts.length - MAX_LISTED} more` : ''
-  return `${accounts.length === 1 ? 'user' : 'users'} ${listed.join(', ')}${more}`
+  const names = accounts.map(({ username }) => JSON.stringify(username))
+  return `${accounts.length === 1 ? 'user' : 'users'} ${shortList(names, MAX_LISTED)}`
 }

@@ -1,4 +1,5 @@
 import { isObject, own, parseJson, textAt } from '../../core/json.ts'
+import { withOthers } from '../../core/lists.ts'
 import { utf8 } from '../../core/text.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'
 import type { CauseName, Skip } from './skip-causes.ts'
@@ -94,7 +95,7 @@ export function shortSkips<S extends Skip>(skips: readonly S[]): readonly S[] {
     ...each,
     message:
       left > 0 && index === short.length - 1
-        ? `${cutJson(each.message, MAX_MESSAGE_BYTES - MAX_MORE_BYTES)} (and ${left} more)`
+        ? withOthers(cutJson(each.message, MAX_MESSAGE_BYTES - MAX_MORE_BYTES), left)
         : cutJson(each.message, MAX_MESSAGE_BYTES),
   }))
 }

@@ -2,6 +2,7 @@
 
 import type { Failure } from '../../core/failure.ts'
 import type { Json } from '../../core/json.ts'
+import { firstFew } from '../../core/lists.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'
 import { regardingRelease } from '../accounts/regarding.ts'
 import type { Converted } from './convert-release.ts'
@@ -83,9 +84,11 @@ export async function sendEvents(
     if (!sent.ok) deps.log('warn', 'event_lost', { reason, failure: sent.failure.reason })
   }
   for (const [cause, same] of Map.groupBy(skips, (each) => each.cause)) {
-    const messages = same.slice(0, SKIPS_PER_EVENT).map(({ message }) => message)
-    if (same.length > SKIPS_PER_EVENT) messages.push(`and ${same.length - SKIPS_PER_EVENT} more`)
-    await warn('ConversionSkipped', `${cause}: ${messages.join('; ')}; ${hintOf(cause)}`)
+    const messages = same.map(({ message }) => message)
+    await warn(
+      'ConversionSkipped',
+      `${cause}: ${firstFew(messages, SKIPS_PER_EVENT).join('; ')}; ${hintOf(cause)}`,
+    )
   }
   if (notRotated.length === 0) return
   const users = notRotated.map(quoteName).join(', ')

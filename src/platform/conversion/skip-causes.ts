@@ -1,3 +1,4 @@
+import { shortList } from '../../core/lists.ts'
 import { HOW_TO_WIRE } from '../accounts/unused-accounts.ts'
 
 const AGAIN = 'then run the conversion again'
@@ -157,7 +158,4 @@ export const quoteName = (name: string): string => JSON.stringify(name)
 
 const MAX_QUOTED = 20
 
-export function quoteAll(names: readonly string[]): string {
-  const more = names.length > MAX_QUOTED ? ` and ${names.length - MAX_QUOTED} more` : ''
-  return `${names.slice(0, MAX_QUOTED).map(quoteName).join(', ')}${more}`
-}
+export const quoteAll = (names: readonly string[]): string => shortList(names.map(quoteName), MAX_QUOTED)

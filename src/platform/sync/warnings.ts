@@ -1,3 +1,4 @@
+import { shortList } from '../../core/lists.ts'
 import { foreignEvent, regardingSecret } from '../../credentials/events.ts'
 import type { HelmRelease, KubeEvent, StoredSecret } from '../../k8s/objects.ts'
 import { regardingRelease } from '../accounts/regarding.ts'
@@ -21,8 +22,7 @@ export function warningEvents(release: HelmRelease, warnings: readonly Warning[]
 
 function likewise(others: readonly Warning[]): string {
   if (others.length === 0) return ''
-  const rest = others.length > NAMED ? ` and ${others.length - NAMED} more` : ''
-  return `; likewise: ${others.slice(0, NAMED).map(subjectOf).join('; ')}${rest}`
+  return `; likewise: ${shortList(others.map(subjectOf), NAMED, '; ')}`
 }
 
 function subjectOf(warning: Warning): string {

@@ -1,3 +1,4 @@
+import { shortList } from '../../core/lists.ts'
 import { toTimestamp } from '../../core/text.ts'
 import { regardingSecret } from '../../credentials/events.ts'
 import type { HelmRelease, KubeEvent, StoredSecret } from '../../k8s/objects.ts'
@@ -60,9 +61,3 @@ export function releaseEvent(
   if (reason === 'SourceNotFound' && method === 'name') return undefined
   return { ...event, type: 'Warning', reason: `CACert${reason}`, isDeduplicated: true }
 }
-
-/** Lists are shortened because an Event's note is limited to 1024 bytes. */
-const NAMED = 5
-
-export const shortList = (items: readonly string[]): string =>
-  `${items.slice(0, NAMED).join(', ')}${items.length > NAMED ? ` and ${items.length - NAMED} more` : ''}`

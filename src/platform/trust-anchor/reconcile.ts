@@ -1,4 +1,5 @@
 import type { Failure } from '../../core/failure.ts'
+import { shortList } from '../../core/lists.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import type { KubeCallOptions } from '../../k8s/kube.ts'
 import { isDnsLabel, isDnsSubdomain } from '../../k8s/names.ts'
@@ -14,7 +15,7 @@ import {
   RELEASE_LABEL,
   type Source,
 } from './declaration.ts'
-import { releaseEvent, secretEvent, shortList } from './events.ts'
+import { releaseEvent, secretEvent } from './events.ts'
 import { getRelease, kindOf, type Listed, listLabelled, listProjections } from './find.ts'
 import { sourceFor, targetName } from './names.ts'
 import { type AnchorOutcome, type AnchorVerdict, isReady, verdict } from './outcome.ts'

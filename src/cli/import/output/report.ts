@@ -1,5 +1,6 @@
 /** The report that `import` prints. It should fit on about one screen. */
 import { formatColumns } from '../../../core/columns.ts'
+import { andMore } from '../../../core/lists.ts'
 import { shellWord } from '../../../core/text.ts'
 import { readsSecret, titleOf } from '../cluster/workloads.ts'
 import type { Redirection } from '../evidence/changes.ts'
@@ -40,7 +41,7 @@ export function describeFindings(where: string, found: Findings, clients: Client
     ),
     ...section('Who can log in', [
       ...table.split('\n').map((line) => `  ${line}`),
-      ...(users.length > MAX_USERS ? [`  and ${users.length - MAX_USERS} more`] : []),
+      ...(users.length > MAX_USERS ? [`  ${andMore(users.length - MAX_USERS)}`] : []),
       ...[...managed].flatMap(([set, own]) =>
         set === undefined
           ? []

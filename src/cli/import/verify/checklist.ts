@@ -1,4 +1,6 @@
 /** What `verify` and `finish` print. */
+
+import { andMore } from '../../../core/lists.ts'
 import { nameOf } from '../../../databases/errors.ts'
 import { wrap } from '../output/layout.ts'
 import { distinct, oneLine } from '../wording.ts'
@@ -27,7 +29,7 @@ export function describeChecks(
     return [
       ...(findings.length === 0 ? line('ok', title) : []),
       ...findings.slice(0, MAX_FINDINGS_PER_CHECK).flatMap((finding) => describeFinding(finding, check)),
-      ...(hidden > 0 ? line('', `and ${hidden} more`) : []),
+      ...(hidden > 0 ? line('', andMore(hidden)) : []),
     ]
   }
   const ids = checks.flatMap(({ findings }) => findings).map(({ id }) => id)

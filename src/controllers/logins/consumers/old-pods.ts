@@ -1,5 +1,6 @@
 /** Finds the consumers that may still hold an old password, and describes them for the status. */
 import type { V1Secret } from '@kubernetes/client-node'
+import { shortList } from '../../../core/lists.ts'
 import type { Login } from '../../../k8s/crds/login.ts'
 import type { Delivery } from '../secret/secret.ts'
 import { isRolloutPod } from './argo-rollouts.ts'
@@ -63,9 +64,8 @@ const NAMED_PODS = 3
 
 /** The first sentence of every message about old pods. */
 export function listOldPods(pods: readonly Pick<Consumer, 'name'>[]): string {
-  const names = pods.slice(0, NAMED_PODS).map(({ name }) => name)
-  const more = pods.length > names.length ? ` and ${pods.length - names.length} more` : ''
-  return `these pods may hold the old password: ${names.join(', ')}${more}`
+  const names = pods.map(({ name }) => name)
+  return `these pods may hold the old password: ${shortList(names, NAMED_PODS)}`
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Derives two conditions from the consumers: Rotatable for the next rotation, and Degraded for the last one. */
 
+import { withOthers } from '../../../core/lists.ts'
 import { accountNames, findCondition, fullName, secretName } from '../../../k8s/crds/login.ts'
 import { listedAccounts } from '../accounts.ts'
 import { type Consumer, isBatch, isPod } from '../consumers/consumers.ts'
@@ -102,13 +103,12 @@ function judgeLastRotation(
   const [workload, ...others] = failing
   if (!workload) return undefined
 
-  const more = others.length > 0 ? ` (and ${others.length} more)` : ''
   const logs = `${kubectlIn(observed.login.metadata.namespace)} logs ${workload}`
   return {
     type: 'Degraded',
     status: 'True',
     reason: 'UnreadyAfterRotation',
-    message: `${workload}${more} has had no ready pod since the rotation: see "${logs}". If it cannot log in, restart it. If it has saved the old username or password, first replace them with those in Secret ${secretName(observed.login)}`,
+    message: `${withOthers(workload, others.length)} has had no ready pod since the rotation: see "${logs}". If it cannot log in, restart it. If it has saved the old username or password, first replace them with those in Secret ${secretName(observed.login)}`,
   }
 }
 

@@ -1,5 +1,6 @@
 /** The privileges that a user should have, and the steps that apply them. */
 
+import { andMore } from '../../../core/lists.ts'
 import type { Change, FoundUser, OwnershipMarker, Privilege } from '../../../databases/connection.ts'
 import type { DesiredUser, Endpoint, LevelPrivileges } from '../../../databases/database.ts'
 import {
@@ -157,7 +158,7 @@ function planGrants(server: Target, spec: Spec, found: FoundUser, marker: Owners
   const ofWildcards = found.wildcardWarning === undefined ? [] : [found.wildcardWarning]
   if (foreign.length === 0) return { steps, warnings: ofWildcards }
   const more =
-    foreign.length > NAMED_PRIVILEGES ? ` and ${foreign.length - NAMED_PRIVILEGES} more privileges` : ''
+    foreign.length > NAMED_PRIVILEGES ? ` ${andMore(foreign.length - NAMED_PRIVILEGES)} privileges` : ''
   const list = foreign.slice(0, NAMED_PRIVILEGES).map(describe).join(', ') + more
   const warning = `The user also has ${list}, which its entry does not list. Add that to the entry, or revoke it manually if no application needs it.`
   return { steps, warnings: [warning, ...ofWildcards] }

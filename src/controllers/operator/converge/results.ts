@@ -1,4 +1,6 @@
 /** The results of a sweep for each user and each team. */
+
+import { withOthers } from '../../../core/lists.ts'
 import { describeUnchecked } from '../../../core/unchecked-replicas.ts'
 import {
   type DesiredTeam,
@@ -134,7 +136,6 @@ export function describeRevokeProblems(users: readonly SweptUser[]): string | un
   const ofAccounts = users.filter(({ desired }) => !desired.identity)
   const [first, ...others] = ofAccounts.filter((user) => findRevokeProblem(user) !== undefined)
   if (first === undefined) return undefined
-  const more = others.length > 0 ? ` (and ${others.length} more in status.users)` : ''
-  const user = JSON.stringify(first.desired.username)
-  return `The admin user would be unable to revoke the user ${user}${more}. ${findRevokeProblem(first)}`
+  const user = withOthers(JSON.stringify(first.desired.username), others.length, 'status.users')
+  return `The admin user would be unable to revoke the user ${user}. ${findRevokeProblem(first)}`
 }

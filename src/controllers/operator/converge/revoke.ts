@@ -2,6 +2,8 @@
  * The rest of a revocation, once the user is locked: remove the password, terminate the sessions, and update the
  * marker.
  */
+
+import { withOthers } from '../../../core/lists.ts'
 import type { OwnershipMarker } from '../../../databases/connection.ts'
 import { Rejection, rejectionOf } from '../../../databases/errors.ts'
 import type { Sweep } from './context.ts'
@@ -32,8 +34,7 @@ export async function finishRevoke(
   if (rejection !== undefined)
     throw new Rejection(rejection.state, `${state} Its password could not be removed. ${rejection.message}`)
   if (code !== undefined && !acceptsStoredCode) {
-    const more = others.length > 0 ? ` (and ${others.length} more)` : ''
-    const danger = `${code.name}${more} could set its password again`
+    const danger = `${withOthers(code.name, others.length)} could set its password again`
     throw new Rejection('Failed', `${state} Minting will not unlock it, because ${danger}. ${code.remedy}`)
   }
   const marker = code === undefined ? finished : { ...finished, unfinishedRevokeId: finished.revokeId }

@@ -3,6 +3,7 @@
  * always mean that the password works at the address in the same Secret, because a Login delivers the two together.
  */
 
+import { andMore } from '../../../core/lists.ts'
 import type { Converged } from '../../../databases/database.ts'
 import type { UserStatus } from '../../../k8s/crds/account-set.ts'
 import { CallError } from '../../runtime/call-error.ts'
@@ -111,7 +112,7 @@ export function describeKeptAddress(
   answer: Answer,
 ): KeptAddress | undefined {
   if (first === undefined) return undefined
-  const subject = `${first.secret?.credential} ${others.length > 0 ? `and ${others.length} more keep` : 'keeps'}`
+  const subject = `${first.secret?.credential} ${others.length > 0 ? `${andMore(others.length)} keep` : 'keeps'}`
   const missing = 'results' in answer ? findMissingDatabase(first, answer) : undefined
   return {
     notice: `${subject} the address ${addressIn(first.secret)?.rest} until the new settings work.`,

@@ -1,5 +1,6 @@
 /** Tracks the repairs for an AccountSet and detects when the same user needs repeated repairs. */
 import { isDeepStrictEqual } from 'node:util'
+import { withOthers } from '../../../core/lists.ts'
 import { parseTimestamp, toTimestamp } from '../../../core/text.ts'
 import type { Baseline, Repair } from '../../../databases/database.ts'
 import type { AccountSet, RepairedUser } from '../../../k8s/crds/account-set.ts'
@@ -82,8 +83,8 @@ export function listRepairs({ status }: AccountSet, log: RepairLog, now: number)
 export function describeRepeatedRepairs(repairs: readonly RepairedUser[], now: number): string | undefined {
   const [first, ...others] = repairs.filter((each) => each.count >= REPEATED && isRecent(each, now))
   if (first === undefined) return undefined
-  const more = others.length > 0 ? ` (and ${others.length} more in status.repairs)` : ''
-  const problem = `The operator keeps repairing the user ${JSON.stringify(first.username)}${more}, so a revoked password may work between repairs.`
+  const user = withOthers(JSON.stringify(first.username), others.length, 'status.repairs')
+  const problem = `The operator keeps repairing the user ${user}, so a revoked password may work between repairs.`
   const cause =
     "The likely cause is a second writer, such as a second cluster with a copy of this AccountSet, or a chart's init job."
   const clusters =

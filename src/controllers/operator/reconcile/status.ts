@@ -1,5 +1,6 @@
 /** Builds an AccountSet's status from the results of a reconciliation. */
 
+import { withOthers } from '../../../core/lists.ts'
 import { toTimestamp, visible } from '../../../core/text.ts'
 import {
   type Converged,
@@ -229,8 +230,7 @@ function quoteRarest(warned: readonly Row[]): string {
 
 function quoteFirst([first, ...others]: readonly Row[], text = 'not applied yet'): string {
   const where = others.every((row) => 'username' in row) ? 'status.users' : 'the status'
-  const more = others.length > 0 ? ` (and ${others.length} more in ${where})` : ''
-  return `${first?.credential}${more}: ${text}`
+  return `${withOthers(first?.credential ?? '', others.length, where)}: ${text}`
 }
 
 const tidyRow = <T extends Row>({ message, warnings = [], missingRights, ...row }: T) => ({

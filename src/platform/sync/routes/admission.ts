@@ -1,4 +1,5 @@
 import type { Handler } from 'hono'
+import { andMore } from '../../../core/lists.ts'
 import { cutBytes, encodeData } from '../../../core/text.ts'
 import { sleep, timeLimit } from '../../../core/time-limit.ts'
 import { json, reject } from '../../../handlers/answer.ts'
@@ -125,7 +126,7 @@ function warningsOf(warnings: readonly string[]): readonly string[] {
   const unique = [...new Set(warnings)]
   const more = unique.length - MAX_WARNINGS
   const shown = more > 0 ? unique.slice(0, MAX_WARNINGS - 1) : unique
-  const rest = more > 0 ? [`and ${more + 1} more like these`] : []
+  const rest = more > 0 ? [`${andMore(more + 1)} like these`] : []
   return [...shown.map((each) => cutBytes(each, MAX_WARNING_BYTES)), ...rest]
 }
 

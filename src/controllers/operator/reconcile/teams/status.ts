@@ -3,6 +3,7 @@
  * problem.
  */
 
+import { withOthers } from '../../../../core/lists.ts'
 import { teamCredential } from '../../../../credentials/team/names.ts'
 import type { TeamResult } from '../../../../databases/database.ts'
 import type { AccountSet, TeamStatus } from '../../../../k8s/crds/account-set.ts'
@@ -144,6 +145,5 @@ function findLastWarningOfPeople(
 function warnOfPeople(members: readonly Member[]): readonly string[] {
   const [first, ...others] = members.filter(({ finding }) => finding?.warnings?.length).sort(byCredential)
   if (!first) return []
-  const more = others.length > 0 ? ` (and ${others.length} more)` : ''
-  return [`${first.credential}${more}: ${first.finding?.warnings?.[0]}`]
+  return [`${withOthers(first.credential, others.length)}: ${first.finding?.warnings?.[0]}`]
 }
