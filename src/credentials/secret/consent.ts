@@ -41,8 +41,9 @@ export function checkConsent(
   const isPlainRevoke = operation === 'Revoke' && deliverTo === undefined
   if (named === deliverTo) return ok([])
   if (isPlainRevoke) {
+    if (!named || !isLoginName(named)) return ok([])
     const mayBeInUse = existing.is === 'ours' && examineSecret(existing.secret).origin === 'Minted'
-    return ok(mayBeInUse && named && isLoginName(named) ? [describeLoginLockout(named)] : [])
+    return ok(mayBeInUse ? [describeLoginLockout(named)] : [])
   }
   if (operation === 'Mint' && force) {
     const warning = `Login "${named}" manages the password of this account and will replace it`

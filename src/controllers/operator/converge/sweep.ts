@@ -35,8 +35,10 @@ export async function sweepUsers(input: SweepInput, { users, teams }: DesiredSta
   input.observer?.onServer(input.primary.serverId)
   const planned = await readAndPlan(sweep, users)
   const locked = await lockRevokedUsers(sweep, planned)
-  await followRenames(sweep, locked)
-  const written = await writeUsers(sweep, locked)
+  const replanned = await planAroundMissingDatabases(sweep, locked)
+  recordUnchangedUsers(sweep, replanned)
+  await followRenames(sweep, replanned)
+  const written = await writeUsers(sweep, replanned)
   const checked = await completeRevokes(sweep, written)
   const snapshot = await findSessions(sweep, checked)
   const finished = await terminateStraySessions(sweep, checked, snapshot)
@@ -47,19 +49,13 @@ export async function sweepUsers(input: SweepInput, { users, teams }: DesiredSta
 }
 
 async function readAndPlan(sweep: Sweep, users: readonly DesiredUser[]): Promise<readonly SweptUser[]> {
-  const { server, owner, primary } = sweep
-  await primary.requireWritable()
+  await sweep.primary.requireWritable()
   const onServer = await findUsers(sweep, namesOf(withValidNames(sweep, users)))
-  const checkDatabases = createDatabaseCheck(sweep)
-  const all: SweptUser[] = []
-  for (const user of users) {
-    const found = onServer.get(user.username)
-    const desired = await checkDatabases(user, found)
-    const planned = { desired, found, plan: plan({ server, owner, desired, found, hasSessions: false }) }
-    if (planned.plan.steps.length === 0) sweep.repairs.recordState(planned)
-    all.push(planned)
-  }
-  return all
+  return users.map((desired) => planUser(sweep, desired, onServer.get(desired.username)))
+}
+
+function planUser({ server, owner }: Sweep, desired: DesiredUser, found: FoundUser | undefined): SweptUser {
+  return { desired, found, plan: plan({ server, owner, desired, found, hasSessions: false }) }
 }
 
 async function findUsers(
@@ -84,6 +80,25 @@ async function lockRevokedUsers(sweep: Sweep, users: readonly SweptUser[]): Prom
     after.push(isJustLocked ? { ...user, isJustLocked } : user)
   }
   return after
+}
+
+async function planAroundMissingDatabases(
+  sweep: Sweep,
+  users: readonly SweptUser[],
+): Promise<readonly SweptUser[]> {
+  const checkDatabases = createDatabaseCheck(sweep)
+  const after: SweptUser[] = []
+  for (const user of users) {
+    const desired = await checkDatabases(user.desired, user.found)
+    const isAffected = desired.missingDatabases ?? user.desired.missingDatabases
+    after.push(isAffected ? { ...user, ...planUser(sweep, desired, user.found) } : user)
+  }
+  return after
+}
+
+function recordUnchangedUsers({ repairs }: Sweep, users: readonly SweptUser[]): void {
+  for (const { desired, found, plan } of users)
+    if (plan?.steps.length === 0) repairs.recordState({ desired, found, plan })
 }
 
 /** This must precede creating a missing user again, which replaces its ownership marker. A first password skips it. */

@@ -32,10 +32,12 @@ function user(username: string, password: DesiredPassword, more: Partial<Desired
 function open(
   hosts: Record<string, () => Connection | Promise<Connection>>,
   addresses: Record<string, string[]> = {},
+  changes: Partial<Endpoint> = {},
 ) {
   const endpoint: Endpoint = {
     ...{ engine: 'postgresql', host: 'primary', port: 5432, username: 'mintonce', tls: { mode: 'disable' } },
     replicas: Object.keys(addresses).map((host) => ({ host, port: 5432 })),
+    ...changes,
   }
   const connect = async (_: Endpoint, { host, address = host }: HostAndPort) => (hosts[address] ?? never)()
   const { converge } = openDatabase(endpoint, connect, async (host) => addresses[host] ?? [])
@@ -76,6 +78,23 @@ describe('the lock comes first', () => {
       ],
       'setPassword web',
     ])
+  })
+
+  test('does not wait for the check of a database that another user is moving to', async () => {
+    const server = serverInMemory(['jane'])
+    const privileges = [{ privilege: 'SELECT', database: 'old' }]
+    server.users.set('web', {
+      isLocked: false,
+      actsAs: [],
+      privileges,
+      marker: { owner: OWNER, rights: privileges },
+    })
+    server.overrides.hasDatabase = vi.fn(never)
+    const { start } = open({ primary: server.connect }, {}, { engine: 'mysql', database: 'new' })
+    start(user('web', LIVE, { privileges: ['SELECT'] }), user('jane', REVOKED))
+    await vi.advanceTimersByTimeAsync(0)
+    expect(server.overrides.hasDatabase).toHaveBeenCalledWith('new')
+    expect(server.writes).toEqual(['lock jane'])
   })
 
   test.each<[string, Partial<Connection>]>([
