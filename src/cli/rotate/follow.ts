@@ -4,12 +4,9 @@ import { fullName, type Login } from '../../k8s/crds/login.ts'
 import { judgeProgress, type Progress } from './progress.ts'
 import { judgeRevoke, type Revoke, type Verdict } from './revokes.ts'
 import { EXIT, type RotateServices } from './services.ts'
+import { createStepPrinter, NO_CONTROLLER } from './steps.ts'
 
 const PAUSE_MS = 500
-/** A running Login controller has usually written the status by then. */
-const SILENCE_MS = 15_000
-const NO_CONTROLLER =
-  'the Login controller has not reported on the request yet. If this persists, run: mintonce doctor'
 
 type Verdicts = Map<Revoke, Verdict>
 
@@ -23,21 +20,19 @@ export async function follow(
   const startedAt = services.now()
   const verdicts: Verdicts = new Map()
   let progress: Progress = { is: 'unseen' }
-  let lastStep: string | undefined
+  const printStep = createStepPrinter(services.print)
 
   for (;;) {
     await updateVerdicts(services, revokes, verdicts)
     if (!hasEnded(progress)) progress = await readProgress(services, requested)
     const elapsedMs = services.now() - startedAt
-
-    const isSilent = lastStep === undefined && elapsedMs >= SILENCE_MS
-    const step = progress.is === 'unseen' ? (isSilent ? NO_CONTROLLER : undefined) : progress.step
-    if (step !== undefined && step !== lastStep) services.print(step)
-    lastStep = step ?? lastStep
+    const hasTimedOut = elapsedMs >= timeoutMs
+    // After a leak, the application is locked out until the rotation completes, so advice cannot wait.
+    printStep(progress, elapsedMs, { inFull: hasTimedOut || revokes.length > 0 })
 
     const isPending = [...verdicts.values()].some(({ is }) => is === 'pending' || is === 'unchecked')
     const isOver = hasEnded(progress) && !isPending
-    if (isOver || elapsedMs >= timeoutMs) return conclude(services, requested, progress, verdicts)
+    if (isOver || hasTimedOut) return conclude(services, requested, progress, verdicts)
     await services.sleep(PAUSE_MS)
   }
 }

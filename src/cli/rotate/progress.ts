@@ -10,13 +10,41 @@ type Stage =
 export type Progress = Stage & {
   /** Whether the Login has delivered a password since the request. Undefined if it could not be read. */
   readonly hasDelivered?: boolean
+  /** Set while the Login is in a step that every rotation goes through. */
+  readonly routine?: RoutineStep | undefined
+}
+
+interface RoutineStep {
+  /** Stands for the message of the Login, which also has advice for a step that is stuck. */
+  readonly summary: string
+  /** The step is unusually slow if it takes longer. */
+  readonly usualMs: number
 }
 
 /** `requested` is the Login as the request has left it. */
 export const judgeProgress = (requested: Login, current: Login): Progress => ({
   ...findStage(requested, current),
   hasDelivered: hasNewPassword(requested, current),
+  routine: findRoutineStep(current),
 })
+
+function findRoutineStep(login: Login): RoutineStep | undefined {
+  const reason = readyCondition(login)?.reason
+  const step = (text: string, usualMs: number) => ({ summary: `${reason}: ${text}`, usualMs })
+  switch (reason) {
+    case 'WaitingForEngine':
+      return step(isRevoking(login) ? 'revoking the old password' : 'applying the new password', 15_000)
+    case 'WaitingForPods':
+      return step('waiting for the old pods to be replaced', 90_000)
+    case 'WaitingForSessions':
+      return step('waiting for the old sessions to close', 45_000)
+    default:
+      return undefined
+  }
+}
+
+const isRevoking = ({ status }: Login): boolean =>
+  status?.retiring?.some(({ name }) => status.waitingFor === `credential/${name}`) === true
 
 function findStage(requested: Login, current: Login): Stage {
   if (current.metadata.uid !== requested.metadata.uid)

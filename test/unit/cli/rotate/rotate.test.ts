@@ -86,10 +86,31 @@ describe('--wait', () => {
   test('prints each step once, and does not end on the Ready from before', async () => {
     const { world, run, old } = await start({ spec: { rotation: { schedule: '@monthly', suspend: true } } })
     const { code, stdout } = await run(WAIT)
-    const reasons = stdout.split('\n').map((line) => line.split(/[: ]/)[0])
-    expect(reasons).toEqual(['asked', 'WaitingForEngine', 'WaitingForPods', 'WaitingForEngine', 'Delivered'])
+    expect(stdout.split('\n').slice(1)).toEqual([
+      'WaitingForEngine: applying the new password',
+      'WaitingForPods: waiting for the old pods to be replaced',
+      'WaitingForEngine: revoking the old password',
+      'Delivered: Secret orders holds the password of db/b',
+    ])
     expect([code, world.database.works(old)]).toEqual([0, false])
     checkReady(world)
+  })
+
+  test('prints advice once a step takes unusually long', async () => {
+    const { world, services, run } = await start()
+    world.startPod()
+    const startedAt = world.now
+    const advisedAfterMs: number[] = []
+    services.print = (line) =>
+      void (line.includes('delete pod') && advisedAfterMs.push(world.now - startedAt))
+    await run({ ...WAIT, timeoutMs: 120_000 })
+    expect(advisedAfterMs.map((ms) => Math.floor(ms / 10_000) * 10)).toEqual([90])
+  })
+
+  test('prints advice when it times out during a routine step', async () => {
+    const { world, run } = await start()
+    world.startPod()
+    expect((await run(WAIT)).stdout).toMatch(/to be replaced\nWaitingForPods: .*delete pod.*$/)
   })
 
   test('outlasts a rotation that has delivered already', async () => {
