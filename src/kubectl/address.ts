@@ -1,18 +1,17 @@
 /** What the plugins do with an account's address and tunnel. */
-import type { Issued, Tunnel } from '../client/client.ts'
-import { parseServerAddress, type ServerAddress } from '../core/server-address.ts'
+import { lookup } from 'node:dns/promises'
+import type { Issued } from '../client/client.ts'
+import { own } from '../core/json.ts'
+import { parseServerAddress } from '../core/server-address.ts'
+import { parseServiceHost } from '../core/service-host.ts'
+import { type Forward, type Route, routeToService } from '../k8s/node-route.ts'
 import type { Calls } from './calls.ts'
-import type { Forward, Issue } from './command-line.ts'
+import type { Issue } from './command-line.ts'
 import { KubectlError } from './exit-codes.ts'
+import { BASE_URL, type Kubectl } from './kubectl.ts'
 
 /** How to reach the server of an account. Both a Credential spec and a mint response have these fields. */
 export type Location = Pick<Issued['status'], 'address' | 'tls' | 'tunnel'>
-
-/** The target of a tunnel. */
-export interface Route {
-  readonly forward: Forward
-  readonly namespace: string
-}
 
 /** A dry run shows the location to everyone who may mint. Throws a KubectlError if minting would fail. */
 export async function askForLocation(
@@ -24,25 +23,39 @@ export async function askForLocation(
   return trial.value.status
 }
 
-/** NAME.NAMESPACE.svc, with or without the cluster's domain. */
-const SERVICE_HOST = /^([a-z0-9][-a-z0-9]*)\.([a-z0-9][-a-z0-9]*)\.svc(\.|$)/
-
-/** Undefined in a pod, which connects directly. */
-export function routeToService(namespace: string, { service, port }: Tunnel): Route | undefined {
-  if (process.env.KUBERNETES_SERVICE_HOST !== undefined) return undefined
-  const resource = `svc/${service}`
-  return { forward: { text: `${resource}:${port}`, resource, localPort: 0, port: String(port) }, namespace }
-}
-
-function routeToAddress(address: ServerAddress | undefined): Route | undefined {
-  const [, service, namespace] = SERVICE_HOST.exec(address?.host ?? '') ?? []
-  if (!service || !namespace || !address?.port) return undefined
-  return routeToService(namespace, { service, port: address.port })
-}
-
 /** The route through the account's tunnel, or else to the Service in its address. `namespace` is the Credential's. */
-export const findRoute = ({ address, tunnel }: Location, namespace: string): Route | undefined =>
-  tunnel ? routeToService(namespace, tunnel) : routeToAddress(parseServerAddress(address))
+export async function findRoute(
+  { address, tunnel }: Location,
+  namespace: string,
+  kubectl: Pick<Kubectl, 'fetch'>,
+  resolve: (host: string) => Promise<unknown> = lookup,
+): Promise<Route | undefined> {
+  if (tunnel) return routeToService(namespace, tunnel)
+  const { host = '', port } = parseServerAddress(address) ?? {}
+  const service = parseServiceHost(host)
+  if (!service || service.pod || !port) return undefined
+  const route = routeToService(service.namespace ?? namespace, { service: service.name, port })
+  if (!route || service.isQualified) return route
+
+  if (!(await leadsToPods(kubectl, route.namespace, service.name).catch(() => false))) return undefined
+  // A hostname that this machine resolves needs no tunnel.
+  return resolve(host).then(
+    () => undefined,
+    () => ({ ...route, isInferred: true }),
+  )
+}
+
+const READ_SERVICE_MS = 10_000
+
+async function leadsToPods(
+  { fetch }: Pick<Kubectl, 'fetch'>,
+  namespace: string,
+  service: string,
+): Promise<boolean> {
+  const url = `${BASE_URL}/api/v1/namespaces/${namespace}/services/${service}`
+  const response = await fetch(new Request(url, { signal: AbortSignal.timeout(READ_SERVICE_MS) }))
+  return response.ok && own(own(await response.json(), 'spec'), 'type') !== 'ExternalName'
+}
 
 /** The name of a Service or a workload, or of one pod of a StatefulSet with that name. */
 function isNamedAfter({ resource }: Forward, service: string): boolean {

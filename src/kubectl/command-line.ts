@@ -2,6 +2,7 @@ import { isName } from '../client/address.ts'
 import type { Issued, Preconditions } from '../client/client.ts'
 import { findReasonProblem } from '../core/reason.ts'
 import { parseDuration } from '../core/text.ts'
+import type { Forward } from '../k8s/node-route.ts'
 import { type Args, oneOf, readArgs, type Values } from './args.ts'
 import { flagsOf, KUBECTL_FLAGS, type PluginVerb } from './flags.ts'
 import { FORMATS } from './output.ts'
@@ -63,18 +64,6 @@ export interface Run {
   readonly prefix: string
   readonly forward: Forward | undefined
   readonly keep: boolean
-}
-
-/** `--forward TYPE/NAME:[LOCAL:]PORT`. */
-export interface Forward {
-  /** As the user wrote it, for messages. */
-  readonly text: string
-  /** `TYPE/NAME`, or the name of a pod. */
-  readonly resource: string
-  /** Zero for any free port. */
-  readonly localPort: number
-  /** A number or a name. */
-  readonly port: string
 }
 
 export interface KubectlScope {

@@ -9,7 +9,8 @@ import { parseServerAddress } from '../core/server-address.ts'
 import { visible } from '../core/text.ts'
 import type { TlsWithFile } from '../core/tls-options.ts'
 import { describeUnchecked } from '../core/unchecked-replicas.ts'
-import { askForLocation, atEndOfRoute, findRoute, type Route } from './address.ts'
+import type { Route } from '../k8s/node-route.ts'
+import { askForLocation, atEndOfRoute, findRoute } from './address.ts'
 import { throughTunnel, withAddressOptions } from './address-options.ts'
 import type { Called, Calls } from './calls.ts'
 import type { Issue, Run } from './command-line.ts'
@@ -21,6 +22,7 @@ import { revokeAfterCommand } from './revoke-after-command.ts'
 import { ALONE, joinTerminals, type Leaving, terminalsFolder } from './terminals.ts'
 import { withCaFile } from './tls.ts'
 import { adviseOnDeniedTunnel } from './tunnel/permissions.ts'
+import { TunnelError } from './tunnel/port-forward.ts'
 import { openTunnel, type Tunnel } from './tunnel/tunnel.ts'
 
 export interface Session {
@@ -187,13 +189,13 @@ const putOffNotice = (name: string): string =>
 async function chooseRoute(
   { forward }: Run,
   read: Called<Credential> | undefined,
-  { command, calls }: Context,
+  { command, calls, kubectl }: Context,
 ): Promise<Route | undefined> {
   const { namespace } = command
   if (forward) return { forward, namespace }
-  if (read?.ok) return findRoute(read.value.spec, namespace)
+  if (read?.ok) return findRoute(read.value.spec, namespace, kubectl)
   return read?.code === EXIT.forbidden
-    ? findRoute(await askForLocation(command, calls), namespace)
+    ? findRoute(await askForLocation(command, calls), namespace, kubectl)
     : undefined
 }
 
@@ -201,13 +203,17 @@ async function openRoute(
   route: Route,
   { localPort }: Run,
   { command, kubectl, say }: Context,
-): Promise<Tunnel> {
+): Promise<Tunnel | undefined> {
   const cluster = { kubectl, namespace: route.namespace, flags: command.target.flags }
   try {
     return await openTunnel(localPort ? { ...route.forward, localPort } : route.forward, cluster, (error) =>
       say(error.message),
     )
   } catch (error) {
+    if (route.isInferred && error instanceof TunnelError)
+      return void say(
+        visible(`warning: continuing without a tunnel to ${route.forward.text}: ${error.reason}`),
+      )
     if (!(error instanceof KubectlError) || error.exitCode !== EXIT.forbidden) throw error
     const advice = adviseOnDeniedTunnel(error.message, route.namespace)
     throw new KubectlError(error.exitCode, [error.message, ...advice].join('\n'))

@@ -1,6 +1,6 @@
 /** Finds the pod and the port behind `--forward`, as `kubectl port-forward` does in the usual cases. It also finds those of a Service without a selector. */
 import { type EndpointSlice, listReadyPods, slicesOf } from '../../k8s/endpoint-slices.ts'
-import type { Forward } from '../command-line.ts'
+import type { Forward } from '../../k8s/node-route.ts'
 import { BASE_URL, type Kubectl } from '../kubectl.ts'
 
 type Labels = Readonly<Record<string, string>>

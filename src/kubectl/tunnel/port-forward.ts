@@ -5,8 +5,8 @@
 import { connect, type Socket } from 'node:net'
 import { createInterface } from 'node:readline'
 import { visible } from '../../core/text.ts'
+import type { Forward } from '../../k8s/node-route.ts'
 import { startBackgroundKubectl } from '../background-kubectl.ts'
-import type { Forward } from '../command-line.ts'
 import { EXIT, type ExitCode, KubectlError } from '../exit-codes.ts'
 
 export const HOST = '127.0.0.1'

@@ -4,7 +4,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import type { Duplex } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { codeOf } from '../../core/error-code.ts'
-import type { Forward } from '../command-line.ts'
+import type { Forward } from '../../k8s/node-route.ts'
 import { EXIT, KubectlError } from '../exit-codes.ts'
 import type { Kubectl } from '../kubectl.ts'
 import { findPod } from './find-pod.ts'

@@ -1,0 +1,31 @@
+/** When the plugins and the commands reach a server through a tunnel, and where that tunnel leads. */
+
+/** `--forward TYPE/NAME:[LOCAL:]PORT`. */
+export interface Forward {
+  /** As the user wrote it, for messages. */
+  readonly text: string
+  /** `TYPE/NAME`, or the name of a pod. */
+  readonly resource: string
+  /** Zero for any free port. */
+  readonly localPort: number
+  /** A number or a name. */
+  readonly port: string
+}
+
+/** The target of a tunnel. */
+export interface Route {
+  readonly forward: Forward
+  readonly namespace: string
+  /** The host only probably names this Service, so a failed tunnel must not stop the command. */
+  readonly isInferred?: boolean
+}
+
+/** Undefined in a pod, which connects directly. */
+export function routeToService(
+  namespace: string,
+  { service, port }: { service: string; port: number },
+): Route | undefined {
+  if (process.env.KUBERNETES_SERVICE_HOST !== undefined) return undefined
+  const resource = `svc/${service}`
+  return { forward: { text: `${resource}:${port}`, resource, localPort: 0, port: String(port) }, namespace }
+}
