@@ -1,7 +1,8 @@
 /** Parses a Login manifest and reports the problems that do not depend on other objects. */
+
+import { findScheduleProblem } from '../../controllers/logins/schedule.ts'
 import { type Json, textAt } from '../../core/json.ts'
 import { read } from '../../core/shape.ts'
-import { findScheduleProblem } from '../../k8s/crds/login.ts'
 import { findLabelProblems } from '../shared/manifests/crd/metadata.ts'
 import { findRejections } from '../shared/manifests/crd/validate.ts'
 import { hasPlaceholder, mayEqual } from '../shared/manifests/placeholder.ts'

@@ -1,10 +1,10 @@
 /** Checks that passwords are revoked at their expiry time (docs/expiry.md) and that the sweep runs. */
 
 import type { V1CronJob } from '@kubernetes/client-node'
+import { findScheduleProblem, nextScheduled } from '../../controllers/logins/schedule.ts'
 import { shellWord } from '../../core/text.ts'
 import { credentialNamedBy } from '../../credentials/naming.ts'
 import { readExpiryTime, readMaxTtl } from '../../credentials/secret/expiry-time.ts'
-import { findScheduleProblem, nextScheduled } from '../../k8s/crds/login.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
 import { age, type ClusterReader } from '../shared/cluster/reader.ts'
 import { error, fine, type Remark, warning } from './finding.ts'

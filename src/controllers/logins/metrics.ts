@@ -1,16 +1,11 @@
 /** The Login controller's probes and metrics. docs/reference/metrics.md lists the metrics. */
 import type { Hono } from 'hono'
 import { secondsBetween } from '../../core/deps.ts'
-import {
-  findCondition,
-  findScheduleProblem,
-  type Login,
-  nextScheduled,
-  readyCondition,
-} from '../../k8s/crds/login.ts'
+import { findCondition, type Login, readyCondition } from '../../k8s/crds/login.ts'
 import { createProbes } from '../runtime/probes.ts'
 import { overlapEnd } from './plan/retirement.ts'
 import type { MintCause } from './plan/step.ts'
+import { findScheduleProblem, nextScheduled } from './schedule.ts'
 
 /** Longer than a rollout may take by default, which is ten minutes. */
 const STUCK_SECONDS = 900

@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest'
 import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
+import { findScheduleProblem, nextScheduled } from '../../../src/controllers/logins/schedule.ts'
 import {
   readClaim,
   readDelivery,
@@ -8,7 +9,7 @@ import {
 } from '../../../src/controllers/logins/secret/secret.ts'
 import { noMetrics } from '../../../src/core/deps.ts'
 import { createExpiry } from '../../../src/credentials/expiry/expiry.ts'
-import { accountNames, findScheduleProblem, nextScheduled, secretName } from '../../../src/k8s/crds/login.ts'
+import { accountNames, secretName } from '../../../src/k8s/crds/login.ts'
 import { createPlatformAccounts } from '../../../src/platform/accounts/platform-accounts.ts'
 import { sweep } from '../../../src/platform/sync/sweep.ts'
 import { historyIn } from '../../contract/template-controller.ts'

@@ -9,14 +9,9 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { V1Secret } from '@kubernetes/client-node'
-import {
-  findScheduleProblem,
-  fullName,
-  hasNewRequest,
-  rotationRequest,
-  secretName,
-} from '../../../k8s/crds/login.ts'
+import { fullName, rotationRequest, secretName } from '../../../k8s/crds/login.ts'
 import { holds, isRejectedByEngine } from '../accounts.ts'
+import { findScheduleProblem, hasNewRequest } from '../schedule.ts'
 import { lastDelivery } from '../secret/record.ts'
 import { type Delivery, readClaim, readDelivery, readUserCredentials, render } from '../secret/secret.ts'
 import { nextRotationTime } from '../status.ts'

@@ -3,8 +3,9 @@
  * changes.
  */
 
-import { fullName, hasNewRequest, type Login } from '../../../k8s/crds/login.ts'
+import { fullName, type Login } from '../../../k8s/crds/login.ts'
 import { hasLivePassword, holds, type LoginAccount } from '../accounts.ts'
+import { hasNewRequest } from '../schedule.ts'
 import { findUnrecorded } from '../secret/record.ts'
 import { type Delivery, readClaim } from '../secret/secret.ts'
 import { type LoginStep, type ObservedState, rest } from './step.ts'

@@ -1,0 +1,69 @@
+/** When `spec.rotation` asks for a rotation: on request, or on a schedule in CronJob format. */
+import { Cron } from 'croner'
+import { type Login, type LoginSpec, rotationRequest } from '../../k8s/crds/login.ts'
+
+/** A request that has disappeared, as when Helm creates the Login again, asks for nothing. */
+export const hasNewRequest = (login: Login, served: string): boolean =>
+  rotationRequest(login) !== '' && rotationRequest(login) !== served
+
+/** The first scheduled time after `since`. Undefined if there is none. Throws for an invalid schedule or time zone. */
+export function nextScheduled(
+  { schedule, timeZone, suspend }: LoginSpec['rotation'] = {},
+  since: number,
+): number | undefined {
+  if (!schedule || suspend) return undefined
+  // As in a CronJob, "5/10" is a step from 5. The library's time zones are slower than an offset.
+  const zone = timeZone ? { timezone: timeZone } : { utcOffset: 0 }
+  const cron = new Cron(splitFields(schedule).map(simplifyStar).join(' '), {
+    mode: '5-part',
+    sloppyRanges: true,
+    ...zone,
+  })
+  return cron.nextRun(new Date(since))?.getTime()
+}
+
+const splitFields = (schedule: string): readonly string[] => schedule.trim().replaceAll('?', '*').split(/ +/)
+
+/** If both the day and the weekday are restricted, either one fires. In a CronJob, a star with the step 1 restricts nothing. */
+const simplifyStar = (field: string): string =>
+  field.split(',').some((part) => /^\*(\/0*1)?$/.test(part)) ? '*' : field
+
+const FIELDS = [
+  { name: 'minute', size: 60, restarts: 'hour' },
+  { name: 'hour', size: 24, restarts: 'day' },
+  { name: 'day', size: 31, restarts: 'month' },
+  { name: 'month', size: 12, restarts: 'year' },
+  { name: 'weekday', size: 7, restarts: 'week' },
+]
+
+/** A step of 90 days looks like a quarter. A CronJob would fire every month. */
+function findStepProblem(schedule: string): string | undefined {
+  const fields = splitFields(schedule)
+  for (const [index, { name, size, restarts }] of FIELDS.entries()) {
+    const steps = [...(fields[index] ?? '').matchAll(/\/(\d+)/g)].map(([, digits]) => Number(digits))
+    const wrong = steps.find((step) => step < 1 || step > size)
+    if (wrong !== undefined)
+      return `the step /${wrong} in the ${name} field must be from 1 to ${size}, because counting starts again each ${restarts}. For example, "0 0 1 */3 *" fires every three months`
+  }
+  return undefined
+}
+
+/** The schema checks only the syntax of a schedule, so the Login controller also runs this check. */
+export function findScheduleProblem(rotation: LoginSpec['rotation']): string | undefined {
+  const { schedule, timeZone } = rotation ?? {}
+  if (!schedule) return undefined
+  if (timeZone && !fires({ schedule: '@daily', timeZone }))
+    return `spec.rotation.timeZone: ${JSON.stringify(timeZone)} is not a time zone, such as Europe/Berlin`
+  if (fires({ schedule })) return undefined
+  const stepProblem = findStepProblem(schedule)
+  if (stepProblem) return `spec.rotation.schedule: ${stepProblem}`
+  return `spec.rotation.schedule: ${JSON.stringify(schedule)} never fires: its fields are minute, hour, day, month and weekday`
+}
+
+function fires(rotation: LoginSpec['rotation']): boolean {
+  try {
+    return nextScheduled(rotation, 0) !== undefined
+  } catch {
+    return false
+  }
+}
