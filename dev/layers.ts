@@ -9,8 +9,8 @@ const ACCOUNTS = `${BASE} definitions credentials`
 const HANDLERS = `${ACCOUNTS} engines auth hono hono/*`
 const PLATFORM = 'platform/accounts platform/sync platform/trust-anchor'
 const CONTROLLER = 'core k8s node:* hono prom-client'
-const DATABASE = 'core k8s/crds/account-set.ts databases/database.ts'
-const RESOURCES = 'core k8s k8s/crds/login.ts k8s/crds/account-set.ts'
+const DATABASE = 'core k8s/crds databases/database.ts'
+const RESOURCES = 'core k8s k8s/crds'
 const INSPECTION = `${RESOURCES} ${ACCOUNTS} engines handlers controllers/logins platform/accounts`
 const LOCAL = `${ACCOUNTS} client config k8s/node-* node sandbox version.ts node:* yaml`
 export const ANYTHING = '*'
@@ -19,13 +19,14 @@ export const LAYERS: Readonly<Record<string, string>> = {
   'version.ts': '',
   core: '',
   k8s: 'core',
+  'k8s/crds': '',
   'k8s/node-*': 'core k8s node:* @kubernetes/* yaml',
   formats: 'core #digests @noble/* bcryptjs',
   'formats/node-*': 'core formats node:*',
 
   // The mint service. It also runs in a worker, so it needs nothing that only Node has.
   auth: 'core k8s jose jose/*',
-  engines: BASE,
+  engines: `${BASE} k8s/crds`,
   definitions: `${BASE} @bufbuild/*`,
   credentials: `${BASE} definitions engines`,
   handlers: `${HANDLERS} #web-ui-files`,
@@ -41,15 +42,13 @@ export const LAYERS: Readonly<Record<string, string>> = {
 
   // Callers of the mint service's API. They import none of its code.
   client: 'core',
-  ui: 'core client hono hono/*',
+  ui: 'core client k8s/crds hono hono/*',
   kubectl: 'core client k8s k8s/node-* version.ts node:* ws',
   'controllers/runtime': `${CONTROLLER} version.ts @kubernetes/*`,
-  'k8s/crds/login.ts': 'croner',
-  'controllers/logins': `${CONTROLLER} k8s/crds/login.ts controllers/runtime client engines version.ts @kubernetes/* croner`,
+  'controllers/logins': `${CONTROLLER} k8s/crds controllers/runtime client engines version.ts @kubernetes/* croner`,
 
   // The operator. Only its servers log in to a database, and nothing below `operator/kubernetes` calls Kubernetes.
-  'k8s/crds/account-set.ts': 'core',
-  'databases/database.ts': 'core k8s/crds/account-set.ts',
+  'databases/database.ts': 'core k8s/crds',
   databases: `${DATABASE} formats credentials node:* pg mysql2 mysql2/*`,
   'databases/admin-secret': `${DATABASE} databases k8s node:*`,
   'controllers/operator/converge': `${DATABASE} databases credentials node:util`,
@@ -64,7 +63,7 @@ export const LAYERS: Readonly<Record<string, string>> = {
   node: `${HANDLERS} handlers ${PLATFORM} platform platform/sync/routes config services.ts k8s/node-* kubectl node:* @hono/* prom-client ws`,
 
   // What the commands share: objects from files, and objects from a cluster.
-  'cli/shared/manifests': 'core k8s k8s/node-* engines k8s/crds/account-set.ts node:* @bufbuild/* yaml',
+  'cli/shared/manifests': 'core k8s k8s/node-* engines k8s/crds node:* @bufbuild/* yaml',
   'cli/shared/cluster': `${RESOURCES} k8s/node-* config controllers/runtime @kubernetes/*`,
 
   // The table of public Helm charts.
@@ -81,7 +80,7 @@ export const LAYERS: Readonly<Record<string, string>> = {
   'cli/demo': `${LOCAL} cli/local-server kubectl`,
 
   // The command line only parses. It takes the types of each command's options from the command.
-  cli: 'core k8s cli/shared/cluster cli/import cli/rotate kubectl k8s/crds/account-set.ts version.ts node:util commander',
+  cli: 'core k8s cli/shared/cluster cli/import cli/rotate kubectl k8s/crds version.ts node:util commander',
 
   // The entries, and the files that connect each command to this process.
   'cli/run': ANYTHING,
