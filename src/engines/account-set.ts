@@ -1,7 +1,14 @@
-/** The AccountSet operator. It reports on each user in the AccountSet status: see `src/k8s/crds/account-set.ts`. */
+/** The AccountSet operator. It reports on each user in the AccountSet status. */
 import { adviseOnPooler } from '../core/pooler.ts'
 import { NAMED, oncePerObject, read, type Shaped } from '../core/shape.ts'
 import { describeUnchecked } from '../core/unchecked-replicas.ts'
+import { ACCOUNT_SET_API_VERSION, ACCOUNT_SETS } from '../k8s/crds/account-set.ts'
+import {
+  ACCOUNT_SET_CONDITION,
+  SERVER_SPEC,
+  TEAM_STATUS,
+  USER_STATUS,
+} from '../k8s/crds/generated/account-set-shapes.ts'
 import {
   applied,
   cannotWork,
@@ -13,45 +20,16 @@ import {
   unknown,
 } from './engine.ts'
 
-const ACCOUNT_SETS = {
-  apiVersion: 'delivery.credentials.cozystack.io/v1alpha1',
-  kind: 'AccountSet',
-  plural: 'accountsets',
-}
+const KIND = { apiVersion: ACCOUNT_SET_API_VERSION, kind: 'AccountSet', plural: ACCOUNT_SETS.plural }
 
-const USER = {
-  credential: String,
-  secretVersion: String,
-  state: String,
-  message: String,
-  hasOtherPassword: Boolean,
-  missingRights: String,
-  keepsSessions: Boolean,
-  uncheckedReplicas: [String],
-  afterRevoke: String,
-  sessions: { count: Number, addresses: [String], checkedAt: String },
-}
-const TEAM = {
-  credential: String,
-  secretVersion: String,
-  state: String,
-  message: String,
-  missingRights: String,
-  keepsSessions: Boolean,
-  appliedVersions: String,
-  uncheckedReplicas: [String],
-  uncheckedVersions: String,
-  unapplied: [{ credential: String, secretVersion: String, state: String, message: String }],
-}
+/** Requests wait while an AccountSet is read, so this omits the lists that no verdict depends on. */
 const ACCOUNT_SET = {
   metadata: NAMED,
-  spec: { server: { clientHost: String } },
-  status: {
-    users: [USER],
-    teams: [TEAM],
-    conditions: [{ type: String, status: String, reason: String, message: String }],
-  },
+  spec: { server: { clientHost: SERVER_SPEC.clientHost } },
+  status: { users: [USER_STATUS], teams: [TEAM_STATUS], conditions: [ACCOUNT_SET_CONDITION] },
 }
+
+type User = Shaped<typeof USER_STATUS>
 
 /** Any other reason for not being Ready concerns the server, or the whole AccountSet. */
 const ABOUT_ONE_USER = ['UserFailed', 'UserPending', 'AddressPending']
@@ -70,7 +48,7 @@ const readAccountSet = oncePerObject((object) => {
   }
 })
 
-const indexTeam = (team: Shaped<typeof TEAM>) => ({
+const indexTeam = (team: Shaped<typeof TEAM_STATUS>) => ({
   ...team,
   applied: new Set(team.appliedVersions.split(' ').filter(Boolean)),
   unchecked: new Set(team.uncheckedVersions.split(' ').filter(Boolean)),
@@ -80,19 +58,25 @@ const indexTeam = (team: Shaped<typeof TEAM>) => ({
 function findInTeam(
   team: ReturnType<typeof indexTeam> | undefined,
   { secretName, resourceVersion }: Stored,
-): Shaped<typeof USER> | undefined {
+): User | undefined {
   if (!team) return undefined
-  if (secretName === `${team.credential}.account`) return read(USER, { ...team, uncheckedReplicas: [] })
+  if (secretName === `${team.credential}.account`)
+    return read(USER_STATUS, { ...team, uncheckedReplicas: [] })
   // No two Secrets have the same resourceVersion.
   const { missingRights, keepsSessions } = team
   const uncheckedReplicas = team.unchecked.has(resourceVersion) ? team.uncheckedReplicas : []
   const current = { secretVersion: resourceVersion, uncheckedReplicas }
   if (team.applied.has(resourceVersion))
-    return read(USER, { ...current, state: 'Applied', missingRights, keepsSessions })
+    return read(USER_STATUS, { ...current, state: 'Applied', missingRights, keepsSessions })
   const row = team.unapplied.find(({ credential }) => secretName === `${credential}.account`)
-  if (uncheckedReplicas.length === 0) return read(USER, row ?? { message: team.message })
+  if (uncheckedReplicas.length === 0) return read(USER_STATUS, row ?? { message: team.message })
   // `unapplied` has room for only a few people.
-  return read(USER, { state: 'Pending', message: describeUnchecked(uncheckedReplicas), ...row, ...current })
+  return read(USER_STATUS, {
+    state: 'Pending',
+    message: describeUnchecked(uncheckedReplicas),
+    ...row,
+    ...current,
+  })
 }
 
 export const accountSet: Engine = {
@@ -105,7 +89,7 @@ export const accountSet: Engine = {
   async judge(stored, objects) {
     if (stored.accountSet === undefined) return []
     const who = `AccountSet ${stored.accountSet}`
-    const found = (await objects.list(ACCOUNT_SETS))
+    const found = (await objects.list(KIND))
       .map(readAccountSet)
       .find(({ name }) => name === stored.accountSet)
     const verdict = found
@@ -122,7 +106,7 @@ export const accountSet: Engine = {
 
 type Status = ReturnType<typeof readAccountSet>
 
-const findUser = ({ users, teams }: Status, stored: Stored): Shaped<typeof USER> | undefined =>
+const findUser = ({ users, teams }: Status, stored: Stored): User | undefined =>
   stored.team === undefined ? users.get(stored.secretName) : findInTeam(teams.get(stored.team), stored)
 
 function judgeStatus(who: string, found: Status, stored: Stored): EngineVerdict {
@@ -135,7 +119,7 @@ function judgeStatus(who: string, found: Status, stored: Stored): EngineVerdict 
   )
 }
 
-const withUnchecked = (verdict: EngineVerdict, { uncheckedReplicas }: Shaped<typeof USER>): EngineVerdict =>
+const withUnchecked = (verdict: EngineVerdict, { uncheckedReplicas }: User): EngineVerdict =>
   uncheckedReplicas.length > 0 ? { ...verdict, report: { ...verdict.report, uncheckedReplicas } } : verdict
 
 /**
@@ -165,7 +149,7 @@ function findObstacle(found: Status | undefined, stored: Stored): Sentence {
   return failed && `reports a failure for ${name}: ${failed.message}`
 }
 
-function judgeUser(who: string, user: Shaped<typeof USER>, { value, isRevoked }: Stored): EngineVerdict {
+function judgeUser(who: string, user: User, { value, isRevoked }: Stored): EngineVerdict {
   const { state, message, hasOtherPassword, missingRights, keepsSessions, sessions } = user
   // This report is about the current value, and the operator reports a user as Failed only if a person must act.
   if (state === 'Failed') return cannotWork(`${who} reports: ${message}`)
@@ -188,7 +172,7 @@ function judgeUser(who: string, user: Shaped<typeof USER>, { value, isRevoked }:
     : unknown('NoPassword', 'no password has been minted yet')
 }
 
-function describeRevoke({ afterRevoke, keepsSessions }: Shaped<typeof USER>): string {
+function describeRevoke({ afterRevoke, keepsSessions }: User): string {
   const otherWorks = "The user's other password still works"
   if (afterRevoke === 'SessionsEnded')
     return `has removed the password and terminated every session. ${otherWorks}`

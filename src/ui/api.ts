@@ -5,7 +5,8 @@ import { type Page, readPages } from '../client/pages.ts'
 import type { Fetch } from '../core/deps.ts'
 import { parseHttpDate } from '../core/text.ts'
 import { DELIVERY_API } from '../core/web-ui.ts'
-import type { AccountSet, Login } from './delivery/resources.ts'
+import type { AccountSet } from '../k8s/crds/account-set.ts'
+import type { Login } from '../k8s/crds/login.ts'
 
 export type Api = ReturnType<typeof createApi>
 

@@ -6,46 +6,14 @@ import { teamCredential } from '../../credentials/team/names.ts'
 import { findPrivilegeProblem, SERVERS, type ServerKind } from '../../databases/index.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import { listCredentials } from '../../k8s/crds/account-set.ts'
+import { ACCOUNT_SET_SPEC, type ACCOUNT_SPEC } from '../../k8s/crds/generated/account-set-shapes.ts'
 import { findRejections } from '../shared/manifests/crd/validate.ts'
 import { hasPlaceholder } from '../shared/manifests/placeholder.ts'
 import { distinct, quote } from '../shared/manifests/sentences.ts'
 import { asFinished } from './draft/draft.ts'
 import { readNamespace } from './namespaces.ts'
 
-/** Only the fields that the checks read. The CRD has all of them. */
-const SERVER = {
-  engine: String,
-  host: String,
-  replicas: [String],
-  clientHost: String,
-  poolerAuth: { user: String },
-  adminSecret: String,
-  adminSecretKeys: { password: String },
-  adminAuth: String,
-  tunnel: { service: String, port: Number },
-  database: String,
-  createDatabase: Boolean,
-  additionalDatabases: [String],
-  owners: [String],
-  clientTLS: { mode: String },
-}
-const ACCOUNT = {
-  name: String,
-  username: String,
-  users: Number,
-  access: String,
-  role: String,
-  memberOf: [String],
-  privileges: [String],
-  deliverTo: String,
-  maxTTL: String,
-  adopt: Boolean,
-  dualPassword: Boolean,
-}
-const TEAM = { name: String, access: String, role: String, memberOf: [String], privileges: [String] }
-const SPEC = { server: SERVER, accounts: [ACCOUNT], teams: [TEAM] }
-
-type Account = Shaped<typeof ACCOUNT>
+type Account = Shaped<typeof ACCOUNT_SPEC>
 
 /** A user in the database, for which the operator creates an account Secret. */
 export interface DeclaredUser {
@@ -71,7 +39,7 @@ export const isAccountSet = (object: Json): boolean =>
 export function readAccountSet(object: Json, { known, isPatch } = asFinished(object)) {
   const name = textAt(object, 'metadata', 'name') ?? ''
   const namespace = readNamespace(object)
-  const spec = read(SPEC, object.spec)
+  const spec = read(ACCOUNT_SET_SPEC, object.spec)
   const server = new Map(Object.entries(SERVERS)).get(spec.server.engine)
   const tlsMode = spec.server.clientTLS.mode
   const allUsers = spec.accounts.flatMap((account) =>

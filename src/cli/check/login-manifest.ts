@@ -2,26 +2,14 @@
 
 import { findScheduleProblem } from '../../controllers/logins/schedule.ts'
 import { type Json, textAt } from '../../core/json.ts'
-import { read } from '../../core/shape.ts'
+import { NAMED, read } from '../../core/shape.ts'
+import { LOGIN_SPEC, LOGIN_STATUS } from '../../k8s/crds/generated/login-shapes.ts'
 import { findLabelProblems } from '../shared/manifests/crd/metadata.ts'
 import { findRejections } from '../shared/manifests/crd/validate.ts'
 import { hasPlaceholder, mayEqual } from '../shared/manifests/placeholder.ts'
 import { distinct } from '../shared/manifests/sentences.ts'
 import { asFinished } from './draft/draft.ts'
 import { mayBeSame, readNamespace } from './namespaces.ts'
-
-const METADATA = { name: String, labels: Object, annotations: Object }
-const SPEC = {
-  credentials: { namespace: String, names: [String] },
-  secret: { ...METADATA, type: String, data: Object },
-  rotation: { schedule: String, timeZone: String, suspend: Boolean, skipChecks: Boolean },
-  restart: Boolean,
-}
-
-const STATUS = {
-  active: { revision: Number },
-  conditions: [{ type: String, status: String, reason: String, observedGeneration: Number }],
-}
 
 /** Other projects have a kind Login, too. The APIService's group, or no group, is a mistake that the check names. */
 export const isLogin = (object: Json): boolean =>
@@ -30,7 +18,7 @@ export const isLogin = (object: Json): boolean =>
 
 /** A manifest with its defaults filled in. An undefined namespace could be any. */
 export function readLogin(object: Json, { known, placeholders, isPatch } = asFinished(object)) {
-  const { metadata, spec } = read({ metadata: METADATA, spec: SPEC }, object)
+  const { metadata, spec } = read({ metadata: NAMED, spec: LOGIN_SPEC }, object)
   const namespace = readNamespace(object)
   const rejections = findRejections('Login', known, isPatch)
   // The API server drops a key whose value is null.
@@ -52,7 +40,7 @@ export type LoginManifest = ReturnType<typeof readLogin>
 
 /** What the API server accepts, but the Login controller cannot use. */
 function findUnworkable(login: Json): readonly string[] {
-  const { secret, rotation } = read(SPEC, login.spec)
+  const { secret, rotation } = read(LOGIN_SPEC, login.spec)
   const { schedule, timeZone } = rotation
   return distinct([...findLabelProblems('spec.secret', secret), findScheduleProblem({ schedule, timeZone })])
 }
@@ -69,7 +57,7 @@ export const fullName = ({ namespace, name }: LoginManifest, fallback?: string):
 
 /** For a Login that was read from a cluster: it has rotated, and the Login controller only warns about the next rotation. */
 export function isClearedByController({ object }: LoginManifest): boolean {
-  const { metadata, status } = read({ metadata: { generation: Number }, status: STATUS }, object)
+  const { metadata, status } = read({ metadata: { generation: Number }, status: LOGIN_STATUS }, object)
   const rotatable = status.conditions.find(({ type }) => type === 'Rotatable')
   const hasRotated = (status.active.revision ?? 0) > 1
   const isWarning = rotatable?.status === 'Unknown' && rotatable.reason !== 'NotChecked'

@@ -1,4 +1,8 @@
 /** The Login resource, as defined in `deploy/logins/crd.yaml`. */
+import type { LoginCondition, LoginSpec, LoginStatus } from './generated/login.ts'
+import type { CustomResource } from './resource.ts'
+
+export type * from './generated/login.ts'
 
 export const GROUP = 'delivery.credentials.cozystack.io'
 export const LOGINS = { group: GROUP, version: 'v1alpha1', plural: 'logins' } as const
@@ -10,64 +14,7 @@ export interface Name {
   readonly name: string
 }
 
-type Texts = Readonly<Record<string, string>>
-
-export interface Login {
-  readonly metadata: Name & {
-    readonly uid: string
-    readonly generation: number
-    readonly resourceVersion: string
-  }
-  readonly spec: LoginSpec
-  readonly status?: LoginStatus
-}
-
-export interface LoginSpec {
-  readonly credentials: { readonly namespace?: string; readonly names: readonly string[] }
-  readonly secret?: {
-    readonly name?: string
-    readonly type?: string
-    readonly labels?: Texts
-    readonly annotations?: Texts
-    readonly data?: Texts
-    /** Where the application's pods have the key ca.crt. */
-    readonly caFile?: string
-  }
-  readonly rotation?: {
-    readonly schedule?: string
-    readonly timeZone?: string
-    readonly suspend?: boolean
-    readonly request?: string | number
-    readonly skipChecks?: boolean
-  }
-  readonly restart?: boolean
-  readonly overlapSeconds?: number
-  readonly settleSeconds?: number
-  readonly readyDuringOverlap?: boolean
-  readonly standbyLagSeconds?: number
-}
-
-export interface LoginStatus {
-  readonly observedGeneration: number
-  readonly active?: (Name & { readonly id: string; readonly revision: number }) | undefined
-  readonly retiring?: readonly (Name & { readonly id: string })[] | undefined
-  readonly claim?: (Name & { readonly helper: string }) | undefined
-  readonly delivering?: readonly (Name & { readonly id: string })[] | undefined
-  readonly observedRequest?: string | undefined
-  readonly lastRotationTime?: string | undefined
-  readonly nextRotationTime?: string | undefined
-  readonly waitingFor?: string | undefined
-  readonly conditions?: readonly LoginCondition[]
-}
-
-export interface LoginCondition {
-  readonly type: 'Ready' | 'Stalled' | 'Rotatable' | 'Degraded'
-  readonly status: 'True' | 'False' | 'Unknown'
-  readonly reason: string
-  readonly message: string
-  readonly observedGeneration: number
-  readonly lastTransitionTime: string
-}
+export type Login = CustomResource<LoginSpec, LoginStatus>
 
 export const fullName = ({ namespace, name }: Name): string => `${namespace}/${name}`
 

@@ -1,5 +1,6 @@
 import type { Address } from '../../client/client.ts'
 import { visible } from '../../core/text.ts'
+import type { AccountSet, StrayUser, TeamStatus, UserStatus } from '../../k8s/crds/account-set.ts'
 import { useWebUi } from '../context.ts'
 import { useLive } from '../live.ts'
 import { Link } from '../parts/link.tsx'
@@ -11,13 +12,7 @@ import { plural } from '../time.ts'
 import type { Tone } from '../tone.ts'
 import { ResourceList } from './list.tsx'
 import { describeUnnamed, listOtherUsers, toOtherUsersCsv } from './other-users.ts'
-import {
-  type AccountSet,
-  describeReadiness,
-  findCondition,
-  type Reported,
-  type StrayUser,
-} from './resources.ts'
+import { describeReadiness, findCondition } from './resources.ts'
 
 const PAUSE_MS = 2000
 const TONES: Readonly<Record<string, Tone>> = { Applied: 'good', Failed: 'bad' }
@@ -107,7 +102,7 @@ function Reports({
   reports,
 }: {
   readonly namespace: string
-  readonly reports: readonly Reported[]
+  readonly reports: readonly (UserStatus | TeamStatus)[]
 }) {
   return (
     <ul class="users">

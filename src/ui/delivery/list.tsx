@@ -1,13 +1,15 @@
 /** The table that Logins and AccountSets share. */
 import type { Child } from 'hono/jsx/dom'
 import type { Answer } from '../../client/client.ts'
+import type { AccountSet } from '../../k8s/crds/account-set.ts'
+import type { Login } from '../../k8s/crds/login.ts'
 import { useLive } from '../live.ts'
 import { Link } from '../parts/link.tsx'
 import { Mark } from '../parts/marks.tsx'
 import { Empty, ReadState } from '../parts/states.tsx'
 import { describeScope, ListTitle } from '../parts/titles.tsx'
 import type { Section } from '../route.ts'
-import { type AccountSet, describeReadiness, type Login } from './resources.ts'
+import { describeReadiness } from './resources.ts'
 
 const PAUSE_MS = 5000
 

@@ -1,4 +1,5 @@
 import type { Address } from '../../client/client.ts'
+import type { Login } from '../../k8s/crds/login.ts'
 import { useWebUi } from '../context.ts'
 import { useLive } from '../live.ts'
 import { Link } from '../parts/link.tsx'
@@ -6,7 +7,7 @@ import { Badge, Card, Fact, Mark, None, When } from '../parts/marks.tsx'
 import { ReadState, Warnings } from '../parts/states.tsx'
 import { ObjectTitle } from '../parts/titles.tsx'
 import { ResourceList } from './list.tsx'
-import { describeReadiness, findCondition, type Login } from './resources.ts'
+import { describeReadiness, findCondition } from './resources.ts'
 import { listSteps } from './steps.ts'
 
 const PAUSE_MS = 2000

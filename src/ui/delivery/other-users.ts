@@ -1,7 +1,8 @@
 /** The users that an access review would miss, because they have no Credential. */
+
+import type { AccountSet } from '../../k8s/crds/account-set.ts'
 import { formatCsv } from '../csv.ts'
 import { plural } from '../time.ts'
-import type { AccountSet } from './resources.ts'
 
 /** A user with an ownership marker is named even if it is not among the first 20. */
 export function listOtherUsers({

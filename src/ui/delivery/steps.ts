@@ -2,7 +2,9 @@
  * The current step of a rotation. The Login controller reports only what it is waiting for, so the step is derived from
  * that.
  */
-import { findCondition, type Login } from './resources.ts'
+
+import type { Login } from '../../k8s/crds/login.ts'
+import { findCondition } from './resources.ts'
 
 const TITLES = {
   mint: 'Mint a new password',

@@ -2,6 +2,7 @@
 import { isObject, type Json } from '../../../core/json.ts'
 import { addressTemplates } from '../../../core/server-address.ts'
 import { read } from '../../../core/shape.ts'
+import { LOGIN_SPEC } from '../../../k8s/crds/generated/login-shapes.ts'
 import { LOGIN_API_VERSION } from '../../../k8s/crds/login.ts'
 import { decodeSecretData } from '../cluster/object-data.ts'
 import { createClusterWriter } from '../cluster/writer.ts'
@@ -27,12 +28,6 @@ export interface PostponedLogin {
   readonly address: string | undefined
 }
 
-const LOGIN = {
-  spec: {
-    credentials: { namespace: String, names: [String] },
-    secret: { name: String, type: String, data: Object },
-  },
-}
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
 
 /** Throws if an edit has separated the Login from the kept user, or from the Secret that the patches name. */
@@ -51,7 +46,10 @@ export async function readPostponedLogin(
     )
   }
 
-  const { credentials, secret } = read(LOGIN, await readLoginManifest(folder, application)).spec
+  const { credentials, secret } = read(
+    { spec: LOGIN_SPEC },
+    await readLoginManifest(folder, application),
+  ).spec
   if (secret.name && secret.name !== login)
     throw new ImportError(
       `the Login ${namespace}/${login} names another Secret than the patches do: remove its spec.secret.name`,

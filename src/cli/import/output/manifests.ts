@@ -1,6 +1,7 @@
 /** The AccountSet and Login manifests in the import folder. */
 
-import { ACCOUNT_SET_API_VERSION } from '../../../k8s/crds/account-set.ts'
+import { ACCOUNT_SET_API_VERSION, type TeamSpec } from '../../../k8s/crds/account-set.ts'
+import type { LoginSpec } from '../../../k8s/crds/login.ts'
 import { UNTIL_FINISH } from '../../shared/manifests/files.ts'
 import { titleOf } from '../cluster/workloads.ts'
 import { secretDataOf } from '../deployment/secret-keys.ts'
@@ -43,7 +44,7 @@ export function writeAccountSet(proposal: Proposal): string {
       ...leftOut.map(comment),
       comment('A team gives each of its people their own user. See docs/teams.md.'),
       '# teams:',
-      `#   - ${flow({ name: team, access: 'read', maxTTL: '8h' })}`,
+      `#   - ${flow({ name: team, access: 'read', maxTTL: '8h' } satisfies TeamSpec)}`,
     ]),
   ])
 }
@@ -78,9 +79,9 @@ function writeLogin({ name, namespace }: Proposal, application: Application, isF
             `${UNTIL_FINISH} do not list ${credential}-a. It holds the current password, which a rotation would replace.`,
           ]
         : []),
-      ...fields({ credentials: { namespace, names } }),
+      ...fields({ credentials: { namespace, names } } satisfies LoginSpec),
       ...under('secret', under('data', fields(secretDataOf(application)))),
-      ...(isDual && isFinal ? fields({ rotation: { request: 1 } }) : []),
+      ...(isDual && isFinal ? fields({ rotation: { request: 1 } } satisfies Partial<LoginSpec>) : []),
     ]),
   ])
 }

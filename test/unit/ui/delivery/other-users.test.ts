@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
+import type { AccountSetStatus } from '../../../../src/k8s/crds/account-set.ts'
 import { toOtherUsersCsv } from '../../../../src/ui/delivery/other-users.ts'
-import type { AccountSet } from '../../../../src/ui/delivery/resources.ts'
 
-const linesOf = (status: NonNullable<AccountSet['status']>) =>
+const linesOf = (status: Partial<AccountSetStatus>) =>
   toOtherUsersCsv({
-    metadata: { namespace: 'db', name: 'orders' },
-    spec: { server: { engine: 'postgresql' } },
-    status,
+    metadata: { namespace: 'db', name: 'orders', uid: 'uid', generation: 1, resourceVersion: '1' },
+    spec: { server: { engine: 'postgresql', adminSecret: 'orders-admin' } },
+    status: { observedGeneration: 1, ...status },
   }).split('\r\n')
 
 test('the file has the stray users and the other users, as text', () => {

@@ -1,18 +1,25 @@
 import { expect, test } from 'vitest'
 import type { REASONS } from '../../../../src/controllers/logins/status.ts'
-import { describeReadiness, type Login } from '../../../../src/ui/delivery/resources.ts'
+import type { Login, LoginCondition, LoginStatus } from '../../../../src/k8s/crds/login.ts'
+import { describeReadiness } from '../../../../src/ui/delivery/resources.ts'
 import { listSteps } from '../../../../src/ui/delivery/steps.ts'
 
 type Reason = keyof typeof REASONS
 
-const OLD = [{ namespace: 'db', name: 'a' }]
-const NEW = [{ namespace: 'db', name: 'b' }]
+const OLD = [{ namespace: 'db', name: 'a', id: 'old' }]
+const NEW = [{ namespace: 'db', name: 'b', id: 'new' }]
 
-const condition = (type: string, isTrue: boolean, reason: string) =>
-  ({ type, status: isTrue ? 'True' : 'False', reason, message: '' }) as const
+const condition = (type: LoginCondition['type'], isTrue: boolean, reason: string): LoginCondition => ({
+  type,
+  status: isTrue ? 'True' : 'False',
+  reason,
+  message: '',
+  observedGeneration: 2,
+  lastTransitionTime: '2026-01-01T00:00:00Z',
+})
 
-const login = (reason: Reason, status: Login['status'] = {}, names = ['a', 'b']): Login => ({
-  metadata: { namespace: 'shop', name: 'cart', generation: 2 },
+const login = (reason: Reason, status: Partial<LoginStatus> = {}, names = ['a', 'b']): Login => ({
+  metadata: { namespace: 'shop', name: 'cart', uid: 'uid', generation: 2, resourceVersion: '1' },
   spec: { credentials: { names } },
   status: {
     observedGeneration: 2,
@@ -26,7 +33,7 @@ const statesOf = (each: Login) =>
     .map(({ state }) => state)
     .join(' ')
 
-test.each<[Reason, Login['status'], string]>([
+test.each<[Reason, Partial<LoginStatus>, string]>([
   ['WaitingForAccount', {}, 'Mint a new password'],
   ['WaitingForEngine', { delivering: NEW }, 'Wait for the database to accept it'],
   ['EngineRefuses', { delivering: NEW, retiring: OLD }, 'Wait for the database to accept it'],

@@ -57,7 +57,7 @@ function listUnchecked(
   return { uncheckedReplicas: [...replicas].sort(), uncheckedVersions: listVersions(unchecked) }
 }
 
-/** Sorted, so that two operators write the same text. */
+/** One string, because a row per member would slow down minting. Sorted, so that two operators write the same text. */
 const listVersions = (members: readonly Member[]): string =>
   members
     .map(({ version }) => version)
