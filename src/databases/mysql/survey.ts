@@ -97,6 +97,7 @@ async function countOtherNodes({ query, isGalera }: Server): Promise<number> {
   return Math.max(Number(size?.Value ?? 1) - 1, 0)
 }
 
+/** Unlike `hasDatabase`, this distinguishes a missing database from one on which the admin user has no privilege. */
 async function findDatabaseState({ query }: Server, database: string): Promise<Survey['databaseState']> {
   try {
     await query(`SHOW CREATE DATABASE ${identifier(database)}`)
@@ -107,7 +108,10 @@ async function findDatabaseState({ query }: Server, database: string): Promise<S
   }
 }
 
-/** The server's own comparison ignores some invisible characters. */
+/**
+ * Whether the server lists the database, for which the SHOW DATABASES privilege is sufficient. The names are compared
+ * here, because the server ignores some invisible characters.
+ */
 export async function hasDatabase({ query, lowersDatabaseNames }: Server, name: string): Promise<boolean> {
   const rows = await query<{ name: string }>('SELECT SCHEMA_NAME AS name FROM information_schema.SCHEMATA')
   return rows.some((row) => row.name === (lowersDatabaseNames ? name.toLowerCase() : name))
