@@ -11,6 +11,11 @@ const HOST = 'Host: mintonce.test\r\n'
 const LIVEZ = `GET /livez HTTP/1.1\r\n${HOST}\r\n`
 const MINT = `POST ${EXAMPLE_MINT} HTTP/1.1\r\n${HOST}Authorization: Bearer ${ADMIN_TOKEN}\r\nContent-Length: 0\r\n\r\n`
 
+const DEADLINE_SECONDS = 50
+/** This long after the drain, the process exits even if a connection is still open. */
+const FORCED_EXIT_MS = (DEADLINE_SECONDS + 5) * 1000
+const TIMER_TOLERANCE_MS = 100
+
 const isReview = (path: string) => path.endsWith('/subjectaccessreviews')
 const isEvent = (path: string) => path.endsWith('/events')
 
@@ -21,6 +26,7 @@ async function start(drainSeconds: number) {
   onTestFinished(proxy.stop)
   const entry = await startEntry(api, {
     MINTONCE_KUBE_URL: proxy.url,
+    MINTONCE_DEADLINE_SECONDS: String(DEADLINE_SECONDS),
     MINTONCE_DRAIN_SECONDS: String(drainSeconds),
   })
   onTestFinished(entry.stop)
@@ -28,10 +34,11 @@ async function start(drainSeconds: number) {
     ...entry,
     proxy,
     stop: async () => {
-      const startedAt = Date.now()
+      const drainedAt = performance.now() + drainSeconds * 1000 - TIMER_TOLERANCE_MS
       await entry.stop()
-      // After 55 s the process exits even if a connection holds it.
-      expect(Date.now() - startedAt).toSatisfy((ms) => ms > drainSeconds * 1000 - 100 && ms < 45_000)
+      const exitedAt = performance.now()
+      expect(exitedAt, 'the drain was cut short').toBeGreaterThan(drainedAt)
+      expect(exitedAt, 'the exit was forced').toBeLessThan(drainedAt + FORCED_EXIT_MS)
     },
     connect: async () => (await connectTo(entry.port)).on('error', () => undefined),
     draining: () => expect.poll(entry.output, { interval: 5 }).toContain('"event":"draining"'),

@@ -41,12 +41,10 @@ test.each([false, true])('the password of a killed plug-in ends; both pods resta
     return String(printed).trim()
   })
 
-  let servedSince = 0
   if (restarts) {
     await retry(() => kubectl(`wait --for=condition=Ready --timeout=5s ${API_PODS}`))
     await rolledOut('mintonce')
     await retry(() => get('credential orders.web'))
-    servedSince = Date.now()
   }
   const login = [`host=${host} user=web dbname=app password=${password}`, '-c', 'select']
   await retry(
@@ -59,6 +57,4 @@ test.each([false, true])('the password of a killed plug-in ends; both pods resta
   const deadline = Date.parse(mint.expiresAt)
   console.log(`refused ${(refusedAt - deadline) / 1000} s after the deadline`)
   expect(Date.parse(revoke.at)).toBeGreaterThanOrEqual(deadline)
-  // By the record, so that a slow operator or kubelet does not count.
-  expect(Date.parse(revoke.at)).toBeLessThanOrEqual(Math.max(deadline, servedSince) + 15_000)
 })

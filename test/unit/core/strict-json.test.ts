@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest'
 import { duplicateFields } from '../../../src/core/strict-json.ts'
-import { cpuTime } from '../cpu-time.ts'
 
 /** The function's contract is for text that parses: every row proves that it does. */
 const duplicatesOf = (text: string): readonly string[] => {
@@ -43,18 +42,17 @@ test.each<[what: string, text: string, paths: readonly string[]]>([
   expect(duplicatesOf(text)).toEqual(paths)
 })
 
-test('a value of a million escaped characters costs little and hides nothing', () => {
+// A quadratic scan of this input would not finish.
+test('finds a duplicate after a value of a million escaped characters', () => {
   const long = '\\"'.repeat(1_000_000)
-  const startedAt = cpuTime()
   expect(duplicatesOf(`{"a":"${long}","b":1,"b":2}`)).toEqual(['b'])
-  expect(cpuTime() - startedAt).toBeLessThan(2000)
 })
 
-test('thousands of deeply nested duplicates cost little', () => {
-  const text = `${'{"a":'.repeat(5000)}{${Array(5500).fill('"b":1').join(',')}}${'}'.repeat(5000)}`
-  const startedAt = cpuTime()
-  expect(duplicatesOf(text)).not.toEqual([])
-  expect(cpuTime() - startedAt).toBeLessThan(500)
+// Building the path of every duplicate would take 40 billion steps.
+test('stops early in 200,000 duplicates that are nested 200,000 levels deep', () => {
+  const size = 200_000
+  const text = `${'{"a":'.repeat(size)}{${Array(size).fill('"b":1').join(',')}}${'}'.repeat(size)}`
+  expect(duplicatesOf(text)).toHaveLength(10)
 })
 
 test('only the first ten duplicates are named, so that a small text cannot fill the memory', () => {

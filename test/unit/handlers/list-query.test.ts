@@ -1,6 +1,5 @@
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { parseListQuery } from '../../../src/handlers/list-query.ts'
-import { cpuTime } from '../cpu-time.ts'
 
 const read = (query: string | Record<string, string>) => parseListQuery(new URLSearchParams(query))
 const NAME = 'apps.cozystack.io/application.name'
@@ -83,17 +82,26 @@ test('a field selector may have 4,096 characters', () => {
   expect(read({ fieldSelector: ','.repeat(4097) })).toMatchObject(MALFORMED)
 })
 
-test.each([4000, 120_000])('a hostile selector of %i characters costs little', (length) => {
-  for (const [start = '', filler] of [
-    ['x', ','],
-    [`${NAME} in (`, ' '],
-    [`${NAME} in (`, 'a,'],
-    [`${NAME} in (`, ', '],
-    [`${NAME} in (`, ' a , ,'],
-  ]) {
-    const startedAt = cpuTime()
-    for (const name of ['labelSelector', 'fieldSelector'])
-      expect(read({ [name]: start.padEnd(length, filler) })).toMatchObject(MALFORMED)
-    expect(cpuTime() - startedAt).toBeLessThan(500)
-  }
+test('limits a label selector to 4,096 characters', () => {
+  expect(read({ labelSelector: NAME.padEnd(4096) })).not.toMatchObject(MALFORMED)
+  expect(read({ labelSelector: NAME.padEnd(4097) })).toMatchObject(MALFORMED)
+})
+
+describe.each(['labelSelector', 'fieldSelector'])('a %s that provokes backtracking', (name) => {
+  const selectorsOf = (length: number) => [
+    'x'.padEnd(length, ','),
+    ...[' ', 'a,', ', ', ' a , ,'].map((filler) => `${NAME} in (`.padEnd(length, filler)),
+  ]
+
+  // An exponential match would not finish.
+  test('is rejected at the maximum length', () => {
+    for (const selector of selectorsOf(4096)) expect(read({ [name]: selector })).toMatchObject(MALFORMED)
+  })
+
+  // Parsing can take quadratic time, which only the length limit bounds.
+  test('is rejected for its length before it is parsed', () => {
+    const failure = { message: `${name} is longer than 4096 characters` }
+    for (const selector of selectorsOf(1_000_000))
+      expect(read({ [name]: selector })).toMatchObject({ failure })
+  })
 })

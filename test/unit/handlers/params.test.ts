@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest'
 import { checkTarget } from '../../../src/handlers/params.ts'
-import { cpuTime } from '../cpu-time.ts'
 
 // test/processes/raw-sockets.test.ts has the targets that Node's parser lets through.
 
@@ -15,8 +14,7 @@ test.each(['/a/..', '/a/.', '/a/?b', '/a b', '/a\tb', '/é', '/\uff0e\uff0e', 'a
   },
 )
 
-test('a target of 100,000 segments costs little', () => {
-  const startedAt = cpuTime()
-  expect(checkTarget(`${'/a'.repeat(100_000)}%`)).toMatchObject({ ok: false })
-  expect(cpuTime() - startedAt).toBeLessThan(500)
+// A quadratic check of this input would not finish.
+test('rejects an invalid character after a million segments', () => {
+  expect(checkTarget(`${'/a'.repeat(1_000_000)}%`)).toMatchObject({ ok: false })
 })
