@@ -31,7 +31,7 @@ function listRights({ roleRef, subjects, metadata: { namespace } }: Anything): r
 }
 
 test('docs/security.md lists every right that the overlay leaves, and only mintonce itself has any', async () => {
-  const rows = rowsOf(await readPage('docs/security.md'), 'Verbs', 'Resource', 'Object', 'Purpose')
+  const rows = rowsOf(await readPage('docs/security.md'), /`tokenreviews`/)
   const listed = rows.map(
     ([verbs, resource, object]) => `mintonce ${codesIn(verbs)} ${codesIn(resource)} ${codesIn(object)}`,
   )

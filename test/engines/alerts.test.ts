@@ -69,7 +69,7 @@ test('every alert is valid, says what to do, and is documented', async () => {
     expect(annotations.summary).toBeTruthy()
     expect(annotations.description).toMatch(/`mintonce doctor`.*operations.md#when-something-is-wrong/)
   }
-  const documented = keysOf(await readPage('docs/metrics.md'), 'alert', 'fires when')
+  const documented = keysOf(await readPage('docs/metrics.md'), /^`Mintonce/)
   expect(alerts.map(({ alert }) => alert)).toEqual(documented)
 })
 

@@ -89,7 +89,8 @@ describe('a scrape of the server', async () => {
   })
 
   test('has exactly the metrics and labels of docs/reference/metrics.md', async () => {
-    const [page = ''] = (await readText('docs/reference/metrics.md')).split('## Login controller')
+    const sections = (await readText('docs/reference/metrics.md')).split(/^## /m)
+    const page = sections.find((section) => section.includes('| `verb` |')) ?? ''
     for (const [verb] of text.matchAll(/(?<=verb=")\w+/g))
       expect(codesIn(page.match(/^\| `verb` .*/m)?.[0])).toContain(verb)
     const rows = [...page.matchAll(/^\| `(mintonce_\w+)` \| (\w+) \| (.+?) \|/gm)]

@@ -94,7 +94,7 @@ test('the steps of docs/adding-an-engine.md add a format that mints', async () =
   await symlink(join(ROOT, 'node_modules'), join(folder, 'node_modules'))
   const named = (pattern: RegExp) => pattern.exec(text)?.[1] ?? ''
   const account = join(folder, named(/^kubectl apply -f (.*)$/m))
-  await writeFile(join(folder, named(/^Write `(.*?)`/m)), codeOf('#new-format-format'))
+  await writeFile(join(folder, named(/`(src\/\S*double-sha1\.ts)`/)), codeOf('#new-format-format'))
   await applyDiff(codeOf('#new-format-register'))
   await writeFile(account, codeOf('#new-format-account'))
 

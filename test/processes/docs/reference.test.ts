@@ -52,7 +52,7 @@ const REQUIRES = new Map<string, object>([
 describe('the table of settings', async () => {
   const pages = [await readPage('docs/settings.md'), await readPage('docs/platform/settings.md')]
   const rows = pages
-    .flatMap((page) => rowsOf(page, 'variable', 'meaning', 'default', 'example'))
+    .flatMap((page) => rowsOf(page, /^`MINTONCE_/))
     .map(([name, meaning, value, example]) => ({
       name: codesIn(name)[0] ?? '',
       meaning,
@@ -104,7 +104,7 @@ describe('the table of settings', async () => {
 
   test('says the limits that are in force', async () => {
     const limited = rows.flatMap(({ name, meaning = '' }) => {
-      const [, min, max] = /(\d+) to (\d+)/.exec(meaning) ?? []
+      const [, min, max] = /\b(\d+)\b[^\d.`]+\b(\d+)\b/.exec(meaning) ?? []
       return min === undefined || max === undefined ? [] : [{ name, min: Number(min), max: Number(max) }]
     })
     expect(limited).toHaveLength(8)
@@ -124,13 +124,13 @@ describe('the table of settings', async () => {
 })
 
 test('the table of errors has the code of every failure', async () => {
-  const listed = keysOf(await readPage('docs/errors.md'), 'code', 'meaning', 'what to do')
+  const listed = keysOf(await readPage('docs/errors.md'), /^`400` \|/)
   expect([...kubeTable, ...table].filter(({ code }) => !listed.includes(String(code)))).toEqual([])
 })
 
 test('the table of formats has every format that there is', async () => {
   const { formats } = await import('../../../src/formats/index.ts')
-  const listed = keysOf(await readPage('docs/accounts.md'), 'format', 'engine', 'stores')
+  const listed = keysOf(await readPage('docs/accounts.md'), /^`scram-sha-256`/)
   expect(listed.toSorted()).toEqual([...formats.keys()].toSorted())
 })
 

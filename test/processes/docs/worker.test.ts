@@ -109,8 +109,10 @@ describe('the ways to start it', () => {
   })
 
   test('workerd is given the settings that the page lists, which are all but those about files and sockets', async () => {
-    const [, section = ''] = page.text.split(/^## Configuration\n\n/m)
-    const listed = [...(section.split('\n\n')[1] ?? '').matchAll(/`(MINTONCE_\w+)`/g)].map(([, name]) => name)
+    const paragraphs = page.text
+      .split('\n\n')
+      .map((text): string[] => text.match(/(?<=`)MINTONCE_\w+(?=`)/g) ?? [])
+    const listed = paragraphs.find((names) => names.includes('MINTONCE_API_GROUP')) ?? []
     const bound = [
       ...(await readText('deploy/workerd/function.capnp')).matchAll(
         /\(name = "(\w+)", fromEnvironment = "(\w+)"\)/g,

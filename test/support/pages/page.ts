@@ -34,15 +34,24 @@ export async function readPage(path: string): Promise<Page> {
 export const scriptsIn = ({ text }: Page): readonly string[] =>
   [...text.matchAll(/npm run ([\w:-]+)/g)].map(([, name = '']) => name)
 
-/** The rows of all tables with these columns, whatever their case, as cells. Throws when there is none. */
-export function rowsOf({ text }: Page, ...columns: readonly string[]): readonly (readonly string[])[] {
-  const header = `| ${columns.join(' | ')} |`.toLowerCase()
+/**
+ * The rows, as cells, of every table in which a row matches the pattern. Throws if there is no such table. Match an
+ * identifier or a value, so that the table can be reworded.
+ */
+export function rowsOf({ text }: Page, pattern: RegExp): readonly (readonly string[])[] {
   const tables = text
     .split('\n\n')
-    .map((paragraph) => paragraph.trim().split('\n'))
-    .filter(([first]) => first?.toLowerCase() === header)
-  if (tables.length === 0) throw new Error(`the page has no table with the columns ${columns.join(', ')}`)
-  return tables.flatMap((lines) => lines.slice(2)).map((line) => line.slice(2, -2).split(' | '))
+    .map((paragraph) => paragraph.trim())
+    .filter((paragraph) => paragraph.startsWith('|'))
+    .map((table) =>
+      table
+        .split('\n')
+        .slice(2)
+        .map((line) => line.slice(2, -2)),
+    )
+    .filter((rows) => rows.some((row) => pattern.test(row)))
+  if (tables.length === 0) throw new Error(`the page has no table with a row that matches ${pattern}`)
+  return tables.flat().map((row) => row.split(' | '))
 }
 
 /** The code spans of a text. */
@@ -50,5 +59,5 @@ export const codesIn = (text = ''): readonly string[] =>
   [...text.matchAll(/`([^`]+)`/g)].map(([, code = '']) => code)
 
 /** The code spans in the first column of such tables. */
-export const keysOf = (page: Page, ...columns: readonly string[]): readonly string[] =>
-  rowsOf(page, ...columns).flatMap(([first]) => codesIn(first))
+export const keysOf = (page: Page, pattern: RegExp): readonly string[] =>
+  rowsOf(page, pattern).flatMap(([first]) => codesIn(first))

@@ -19,9 +19,11 @@ test('the blocks that are shipped are those that the engines are tested with', a
 })
 
 test('the table of rights says what the roles say', async () => {
-  const rows = rowsOf(page, 'resource', 'hook', 'job')
-  const cellOf = (resource: string, column: number) =>
-    rows.find(([what = '']) => what.includes(resource))?.[column]?.split(';')[0]
+  const rows = rowsOf(page, /^`pods\/exec`/)
+  const verbsOf = (resource: string, column: number) => {
+    const cell = rows.find(([what = '']) => what.includes(resource))?.[column]
+    return cell && (cell.match(/\b(get|list|watch|create|update|patch|delete)\b/g) ?? [])
+  }
   for (const [column, part] of [
     [1, 'hook'],
     [2, 'job'],
@@ -29,20 +31,18 @@ test('the table of rights says what the roles say', async () => {
     const documents = await readObjects(`deploy/convert/${part}/rbac.yaml`)
     const { rules } = documents.find(({ kind }) => kind === 'ClusterRole')
     for (const [resource, row] of [
-      ['secrets', 'Secrets, every namespace'],
+      ['secrets', 'Secrets'],
       ['helmreleases', 'HelmReleases'],
       ['applicationdefinitions', 'ApplicationDefinitions'],
-      ['pods', 'Roles, Pods'],
-      ['roles', 'Roles, Pods'],
+      ['pods', 'Pods'],
+      ['roles', 'Roles'],
       ['pods/exec', '`pods/exec`'],
       ['events', 'Events'],
     ] as const) {
       const rule = rules.find(({ resources }: { resources: readonly string[] }) =>
         resources.includes(resource),
       )
-      expect(cellOf(row, column), `${part} ${resource}`).toBe(
-        rule === undefined ? 'None' : rule.verbs.join(', '),
-      )
+      expect(verbsOf(row, column), `${part} ${resource}`).toEqual(rule?.verbs ?? [])
     }
   }
 })
@@ -70,7 +70,7 @@ test('both roles name every ConfigMap that a record may have, and the page says 
     expect(resourceNames, part).toEqual(RECORD_NAMES)
   }
   const most = (MAX_ENTRIES * RECORD_NAMES.length).toLocaleString('en-US')
-  expect(page.text.split(/\s/)).toEqual(expect.arrayContaining([String(MAX_ENTRIES), most]))
+  expect(page.text.match(/\d+(,\d{3})*/g)).toEqual(expect.arrayContaining([String(MAX_ENTRIES), most]))
 })
 
 test('Helm runs the hook before an upgrade, and after the objects that it needs', async () => {

@@ -8,12 +8,12 @@ const details = await readPage('docs/plug-ins.md')
 
 describe('docs/kubectl.md', () => {
   test('lists every exit code', () => {
-    expect(rowsOf(page, 'code', 'meaning').map(([code]) => Number(code))).toEqual(Object.values(EXIT))
+    expect(rowsOf(page, /^0 \|/).map(([code]) => Number(code))).toEqual(Object.values(EXIT))
   })
 
   test('has every form of output', () => {
     const [output] = flagsOf('mint').filter(({ name }) => name === 'output')
-    const forms = keysOf(page, '`-o`', 'standard output')
+    const forms = keysOf(page, /^`json`/)
     expect(forms.toSorted()).toEqual((output?.values ?? []).toSorted())
   })
 

@@ -10,9 +10,9 @@ import { ALL_METHODS, CA, createTenant, PROJECTION, PROJECTIONS } from '../../su
 const page = await readPage('docs/platform/trust-anchor.md')
 
 test('the table lists the built-in names', () => {
-  const rows = rowsOf(page, 'kind', 'Secret').map((cells) => codesIn(cells.join()))
-  const [, key] = /looks for the key `(.*?)`/.exec(page.text) ?? []
-  expect(new Map(rows.map(([kind = '', source]) => [kind, { source, key }]))).toEqual(DEFAULT_NAMES)
+  const rows = rowsOf(page, /^`Postgres`/).map((cells) => codesIn(cells.join()))
+  expect(rows).toEqual([...DEFAULT_NAMES].map(([kind, { source }]) => [kind, source]))
+  for (const { key } of DEFAULT_NAMES.values()) expect(page.text).toContain(`\`${key}\``)
 })
 
 test('the table of names to copy is accepted', async () => {

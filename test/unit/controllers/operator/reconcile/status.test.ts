@@ -32,7 +32,7 @@ test('the manual explains every reason of the condition Ready', async () => {
   })
   const keptAddress = { notice: '', cause: '' }
   const ofAddress = nextStatus(example, { keptAddress }, undefined, 0).conditions?.[0]?.reason
-  const explained = keysOf(await readPage('docs/reference/accountset.md'), 'reason', 'meaning')
+  const explained = keysOf(await readPage('docs/reference/accountset.md'), /^`Applied`/)
   expect(explained).toEqual([...ofUsers, ofAddress, ...Object.keys(problems)])
 })
 
