@@ -1,12 +1,16 @@
 import { syncBuiltinESMExports } from 'node:module'
+import timers from 'node:timers/promises'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { startExpiryTimer } from '../../../src/node/expiry-timer.ts'
 
 test('scans at startup and then every three seconds, until it is stopped', async () => {
   vi.useFakeTimers()
-  // Named imports of node:timers/promises see the fake timers only after this call.
+  // Fake timers do not cover node:timers/promises.
+  const sleep = vi.spyOn(timers, 'setTimeout')
+  sleep.mockImplementation((ms) => new Promise((resolve) => setTimeout(resolve, ms)))
   syncBuiltinESMExports()
   onTestFinished(() => {
+    sleep.mockRestore()
     vi.useRealTimers()
     syncBuiltinESMExports()
   })
