@@ -7,6 +7,7 @@ import { exampleDefinitions } from '../../support/backends/manifests.ts'
 import { blocksOf, codeOf, fencesOf, PAGES } from '../../support/pages/code.ts'
 import { readObjects, readPage, readText, scriptsIn } from '../../support/pages/page.ts'
 import { ROOT } from '../../support/root.ts'
+import { MOVED } from './moved-pages.ts'
 
 test.each(PAGES)('%s: what is linked is there', async (page) => {
   const links = [...(await readText(page)).matchAll(/\]\((?!https?:)([^)#]*)(?:#([^)]*))?\)/g)]
@@ -24,19 +25,6 @@ test.each(PAGES)('%s: the command is spelled mintonce', async (page) => {
   const lines = (await readText(page)).split('\n').filter((line) => !/^kubectl .*exec /.test(line))
   expect(lines.filter((line) => otherSpelling.test(line))).toEqual([])
 })
-
-/** Released builds name these pages, so each stays as a link to its new place. */
-const MOVED = [
-  'admission.md',
-  'applied.md',
-  'converting.md',
-  'install-apiservice.md',
-  'install-release.md',
-  'keeping-in-step.md',
-  'moving-to-a-login.md',
-  'restore.md',
-  'trust-anchor.md',
-]
 
 test('the table of contents links to every page', async () => {
   const contents = await readText('docs/README.md')

@@ -3,6 +3,7 @@ import { convertPage, linkOnSite, REPOSITORY, SOURCES } from '../../../site/page
 import { buildSidebar } from '../../../site/sidebar.ts'
 import { PAGES } from '../../support/pages/code.ts'
 import { readText } from '../../support/pages/page.ts'
+import { MOVED } from './moved-pages.ts'
 
 test.each([
   ['README.md', 'docs/leak.md#open-sessions', '/docs/leak.md#open-sessions'],
@@ -22,12 +23,12 @@ test('code that looks like a link stays as it is', () => {
   expect(convertPage('docs/teams.md', `${code}[\`leak\`](leak.md)`)).toBe(`${code}[\`leak\`](/docs/leak.md)`)
 })
 
-test('the site has every page, and its sidebar lists each guide once', async () => {
+test('the site has every page, and its sidebar lists each guide once', () => {
   expect(SOURCES).toEqual(expect.arrayContaining([...PAGES]))
   const links = buildSidebar().flatMap(({ items }) => items.map(({ link }) => link))
   expect(links).toEqual([...new Set(links)])
   for (const page of PAGES.filter((each) => /^docs\/(?!.*README)/.test(each))) {
-    const hasMoved = (await readText(page)).includes('This page has moved')
+    const hasMoved = MOVED.some((name) => page === `docs/${name}`)
     expect(links.includes(`/${page}`), page).toBe(!hasMoved)
   }
 })
