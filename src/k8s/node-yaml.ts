@@ -1,16 +1,19 @@
 import {
+  Composer,
+  type CST,
   type ErrorCode,
   isCollection,
   isScalar,
+  Lexer,
   LineCounter,
   type Pair,
-  parseAllDocuments,
+  Parser,
   visit,
 } from 'yaml'
 
 // These files can hold credentials, so errors give a position and never quote the parser's message.
 
-type Options = NonNullable<Parameters<typeof parseAllDocuments>[1]>
+type Options = NonNullable<ConstructorParameters<typeof Composer>[0]>
 type Warn = (warning: string) => void
 
 /** Manifests as kubectl reads them, in YAML 1.1: `yes` is true and `010` is eight. Warns where that changes a name. */
@@ -58,6 +61,27 @@ function findDamage(text: string): string | undefined {
   return space >= 0 ? `line ${space + 1} ${NO_BREAK_SPACE}` : undefined
 }
 
+/** The memory that a document needs depends on its tokens, not on its bytes. This many fit into a container with 1 GiB. */
+const MAX_TOKENS = 1_500_000
+const TOO_MANY_TOKENS = `has a document with more than ${MAX_TOKENS / 1e6} million YAML tokens: if it is a List, split it into several documents or files`
+
+/** Yields one document at a time, so that only its syntax tree is in memory. */
+function* readSyntax(text: string, lineCounter: LineCounter): Generator<CST.Token> {
+  const parser = new Parser(lineCounter.addNewLine)
+  lineCounter.addNewLine(0)
+  let count = 0
+  for (const lexeme of new Lexer().lex(text)) {
+    if (++count > MAX_TOKENS) throw new Error(TOO_MANY_TOKENS)
+    for (const token of parser.next(lexeme)) {
+      yield token
+      // In text that is not YAML, such as an SQL dump, every further token would be another error.
+      if (token.type === 'error') return
+      if (token.type === 'document') count = 0
+    }
+  }
+  yield* parser.end()
+}
+
 /** Returns the documents that are not empty. */
 function parse(text: string, options: Options, warn?: Warn): readonly unknown[] {
   const lineCounter = new LineCounter()
@@ -78,18 +102,18 @@ function parse(text: string, options: Options, warn?: Warn): readonly unknown[] 
     const { line } = lineCounter.linePos(name.range?.[0] ?? 0)
     warn?.(`line ${line}: kubectl reads ${name.source} as ${name.value}: quote it to keep the name`)
   }
-  const documents = parseAllDocuments(text, { ...options, merge: true, lineCounter })
-    .map((document): unknown => {
-      const [error] = document.errors
-      if (error !== undefined) throw invalid(error.pos[0], ADVICE[error.code] ?? INDENTATION)
-      visit(document, { Pair: (_, pair) => check(pair) })
-      try {
-        return document.toJS()
-      } catch {
-        throw new Error('is not valid YAML: an alias (*) or a merge key (<<) cannot be resolved')
-      }
-    })
-    .filter((value) => value !== null)
+  const composer = new Composer({ ...options, merge: true })
+  const parsed = composer.compose(readSyntax(text, lineCounter), true, text.length)
+  const documents = Array.from(parsed, (document): unknown => {
+    const [error] = document.errors
+    if (error !== undefined) throw invalid(error.pos[0], ADVICE[error.code] ?? INDENTATION)
+    visit(document, { Pair: (_, pair) => check(pair) })
+    try {
+      return document.toJS()
+    } catch {
+      throw new Error('is not valid YAML: an alias (*) or a merge key (<<) cannot be resolved')
+    }
+  }).filter((value) => value !== null)
   // Damaged text can be valid YAML: one long comment, or one long string.
   const damage = documents.every((each) => typeof each === 'string') && findDamage(text)
   if (damage) throw new Error(`is not valid YAML: ${damage}`)

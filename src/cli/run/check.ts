@@ -4,7 +4,7 @@ import { readWebhookHosts } from '../../config/config.ts'
 import { createVariableReader } from '../../config/reader.ts'
 import { runDefinitionCheck } from '../check/check.ts'
 import type { CheckCommand } from '../flags/check.ts'
-import { readDocuments } from '../shared/manifests/documents.ts'
+import { createDocumentReader } from '../shared/manifests/documents.ts'
 import { complain, print } from './process.ts'
 
 /** Of the settings, only the allowed webhook hosts affect the result. */
@@ -12,5 +12,5 @@ export async function runCheck({ files, release }: CheckCommand): Promise<number
   const read = createVariableReader(process.env)
   const hosts = readWebhookHosts(read)
   read.throwIfRejected()
-  return runDefinitionCheck({ files, release, readDocuments, hosts, print, complain })
+  return runDefinitionCheck({ files, release, readDocuments: createDocumentReader(), hosts, print, complain })
 }

@@ -10,7 +10,7 @@ import { convertHook, convertJob } from '../../platform/jobs/convert.ts'
 import { createConvertOutput } from '../../platform/jobs/convert-output.ts'
 import type { ConvertCommand } from '../flags/platform.ts'
 import { connect, connectForExec } from '../shared/cluster/connect.ts'
-import { readDocuments } from '../shared/manifests/documents.ts'
+import { createDocumentReader } from '../shared/manifests/documents.ts'
 import { definitionOf, readAll } from '../shared/manifests/files.ts'
 import { listenForStop, print, readSettings } from './process.ts'
 
@@ -40,7 +40,7 @@ export async function runConvert(command: ConvertCommand): Promise<number> {
     platformNamespace: command.platformNamespace,
   }
   const found = await readAll(
-    { readDocuments, complain: output.complain },
+    { readDocuments: createDocumentReader(), complain: output.complain },
     command.definitions,
     'ApplicationDefinition',
   )

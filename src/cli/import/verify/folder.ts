@@ -1,9 +1,10 @@
 /** Reads an import folder. */
-import { readdir, readFile } from 'node:fs/promises'
+import { createReadStream } from 'node:fs'
+import { readdir } from 'node:fs/promises'
 import { codeOf } from '../../../core/error-code.ts'
 import { isObject, type Json, textAt } from '../../../core/json.ts'
-import { decodeFile } from '../../../k8s/node-files.ts'
 import { parseManifests } from '../../../k8s/node-yaml.ts'
+import { createTextReader, InputTooLargeError } from '../../shared/manifests/read-text.ts'
 import { ImportError } from '../findings.ts'
 import { deriveRecord, isLegacyReadme } from '../legacy-record.ts'
 import { pathIn } from '../output/commands.ts'
@@ -12,9 +13,11 @@ import { type ImportRecord, parseRecord, RECORD_FILE, type RecordedApplication }
 
 /** Undefined if the file does not exist. */
 export async function readIfPresent(path: string): Promise<string | undefined> {
+  const readText = createTextReader()
   try {
-    return decodeFile(await readFile(path))
+    return await readText(createReadStream(path))
   } catch (error) {
+    if (error instanceof InputTooLargeError) throw new ImportError(`${path} ${error.message}`)
     if (['ENOENT', 'ENOTDIR'].includes(codeOf(error) ?? '')) return undefined
     throw new ImportError(`${path} cannot be read (${codeOf(error)})`)
   }

@@ -1,0 +1,58 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Readable } from 'node:stream'
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
+import { readRecord } from '../../../../../src/cli/import/verify/folder.ts'
+import { createDocumentReader } from '../../../../../src/cli/shared/manifests/documents.ts'
+
+const MIB = 2 ** 20
+const folder = await mkdtemp(join(tmpdir(), 'mintonce-limits-'))
+afterAll(() => rm(folder, { recursive: true }))
+
+async function write(name: string, text: string): Promise<string> {
+  await writeFile(join(folder, name), text)
+  return join(folder, name)
+}
+
+const manifestOf = (bytes: number) => 'kind: Secret\n#'.padEnd(bytes, 'x')
+
+test('accepts files with a total of 16 MiB, and rejects one more byte', async () => {
+  const read = createDocumentReader()
+  const half = await write('half.yaml', manifestOf(8 * MIB))
+  expect([...(await read(half)), ...(await read(half))]).toEqual([{ kind: 'Secret' }, { kind: 'Secret' }])
+  await expect(read(await write('byte.yaml', '\n'))).rejects.toThrow('16 MiB')
+})
+
+test('does not count a rejected file against the other files', async () => {
+  const read = createDocumentReader()
+  await expect(read(await write('large.yaml', manifestOf(17 * MIB)))).rejects.toThrow('16 MiB')
+  expect(await read(await write('small.yaml', manifestOf(100)))).toEqual([{ kind: 'Secret' }])
+})
+
+test('stops reading endless standard input', async () => {
+  const endless = new Readable({ read: () => void endless.push(Buffer.alloc(MIB)) })
+  const stdin = vi.spyOn(process, 'stdin', 'get').mockReturnValue(endless as typeof process.stdin)
+  onTestFinished(() => stdin.mockRestore())
+  await expect(createDocumentReader()('-')).rejects.toThrow('16 MiB')
+  expect(endless.destroyed).toBe(true)
+})
+
+test('rejects an oversized file in an import folder', async () => {
+  await write('import.json', manifestOf(17 * MIB))
+  await expect(readRecord(folder)).rejects.toThrow(/import\.json .*16 MiB/)
+})
+
+test('limits the tokens of each document separately', { timeout: 120_000 }, async () => {
+  const read = createDocumentReader()
+  const item = `- [${'\n'.repeat(800_000)} ]\n`
+  await expect(read(await write('one.yaml', item + item))).rejects.toThrow('1.5 million')
+  expect(await read(await write('two.yaml', `${item}---\n${item}`))).toHaveLength(2)
+})
+
+test('reports the first syntax error of a long SQL dump', async () => {
+  const dump = `INSERT INTO t VALUES (1, 'a: b', '{"x": [1,2]}');\n`.repeat(200_000)
+  await expect(createDocumentReader()(await write('dump.sql', dump))).rejects.toThrow(
+    'not valid YAML: line 1,',
+  )
+})
