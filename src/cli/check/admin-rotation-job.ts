@@ -1,6 +1,7 @@
 /** Recognizes a CronJob that runs `mintonce rotate-admin`. */
-import { at, type Json } from '../../core/json.ts'
+import type { Json } from '../../core/json.ts'
 import { read } from '../../core/shape.ts'
+import { commandOf, podSpecOf } from '../../k8s/pods/spec.ts'
 import { readNamespace } from './namespaces.ts'
 
 export interface AdminRotation {
@@ -12,7 +13,6 @@ export interface AdminRotation {
   readonly hasFailed: boolean
 }
 
-const POD = { containers: [{ command: [String], args: [String] }] }
 const CRON_JOB = {
   metadata: { name: String },
   status: { lastScheduleTime: String, lastSuccessfulTime: String, active: [{ name: String }] },
@@ -21,10 +21,8 @@ const NAMESPACE_FLAGS = ['-n', '--namespace']
 
 export function readAdminRotation(object: Json): AdminRotation | undefined {
   if (object.kind !== 'CronJob') return undefined
-  const { containers } = read(POD, at(object, 'spec', 'jobTemplate', 'spec', 'template', 'spec'))
-  const line = containers
-    .map(({ command, args }) => [...command, ...args])
-    .find((each) => each.includes('rotate-admin'))
+  const containers = podSpecOf(object.kind, object).containers.filter(({ isInit }) => !isInit)
+  const line = containers.map(commandOf).find((each) => each.includes('rotate-admin'))
   if (!line) return undefined
 
   const words = line.slice(line.indexOf('rotate-admin') + 1).flatMap((word) => word.split('='))

@@ -18,7 +18,7 @@ import { checkAccountSet } from './account-set.ts'
 import { isAccountSet } from './account-set-manifest.ts'
 import { asFinished, type Draft, readDraft, warnOfDraft } from './draft/draft.ts'
 import { readSecretDraft } from './draft/secret.ts'
-import { type Entry, toEntry } from './entry.ts'
+import { configMapsOf, type Entry, toEntry } from './entry.ts'
 import { type Input, indexInput } from './input.ts'
 import { NEIGHBORS } from './kinds.ts'
 import { checkLogin } from './login.ts'
@@ -134,7 +134,10 @@ async function readInput(
 ): Promise<readonly Read[] | undefined> {
   const { all, areAllUsed } = await readFiles(options, files)
   const read = all.map(toRead)
-  const used = read.some(isSubject) ? read.filter((each) => isSubject(each) || isRelated(each)) : []
+  const configMaps = new Set(read.flatMap(({ entry }) => configMapsOf(entry)))
+  const isUsed = (each: Read) =>
+    isSubject(each) || isRelated(each) || (each.entry.kind === 'ConfigMap' && configMaps.has(each.entry.name))
+  const used = read.some(isSubject) ? read.filter(isUsed) : []
   return areAllUsed(used, 'AccountSet, Login, Secret or ApplicationDefinition') ? used : undefined
 }
 

@@ -1,24 +1,8 @@
 /** Detects common mistakes in chart values that are visible only in a container spec. */
 import { posix } from 'node:path'
-import { findTemplate } from '../../controllers/logins/consumers/consumers.ts'
-import { at, type Json } from '../../core/json.ts'
-import { read, SECRET_KEY, type Shaped } from '../../core/shape.ts'
+import type { Json } from '../../core/json.ts'
+import { type ContainerSpec, hasSubPath, podSpecOf, type Volume } from '../../k8s/pods/spec.ts'
 import { readSavingContainers, type SavingContainer } from './saved-passwords.ts'
-
-const ITEMS = [{ key: String }]
-const CONTAINER = {
-  env: [{ name: String, value: String, valueFrom: { secretKeyRef: SECRET_KEY } }],
-  volumeMounts: [{ name: String, mountPath: String, subPath: String, subPathExpr: String }],
-}
-const VOLUME = {
-  name: String,
-  secret: { secretName: String, items: ITEMS },
-  projected: { sources: [{ secret: { name: String, items: ITEMS } }] },
-}
-const POD = { initContainers: [CONTAINER], containers: [CONTAINER], volumes: [VOLUME] }
-
-type Container = Shaped<typeof CONTAINER>
-type Volume = Shaped<typeof VOLUME>
 
 /** A variable with the path of a file, which must be a key of one of these Secrets. */
 interface WantedFile {
@@ -40,28 +24,26 @@ export interface ContainerInputs {
 }
 
 export function readContainerInputs(kind: string, object: Json): ContainerInputs {
-  const pod = read(POD, at(findTemplate(kind, object), 'spec'))
-  const containers = [...pod.initContainers, ...pod.containers]
-  const secretsByVolume = new Map(pod.volumes.map((volume) => [volume.name, findWholeSecrets(volume)]))
+  const { containers, volumes } = podSpecOf(kind, object)
+  const secretsByVolume = new Map(volumes.map((volume) => [volume.name, findWholeSecrets(volume)]))
   return {
     wantedFiles: containers.flatMap((container) => findWantedFiles(container, secretsByVolume)),
     repeatedVariables: containers.flatMap(findRepeatedVariables),
-    savingContainers: readSavingContainers(kind, object),
+    savingContainers: readSavingContainers(object, containers),
   }
 }
 
 /** Empty unless every file of the volume has the name of a Secret's key. */
-function findWholeSecrets({ secret, projected }: Volume): readonly string[] {
-  const sources = secret.secretName
-    ? [{ name: secret.secretName, items: secret.items }]
-    : projected.sources.map((source) => source.secret)
-  const hasOnlyWholeSecrets = sources.every(({ name, items }) => name !== '' && items.length === 0)
-  return hasOnlyWholeSecrets ? sources.map(({ name }) => name) : []
+function findWholeSecrets({ sources }: Volume): readonly string[] {
+  const hasOnlyWholeSecrets = sources.every(
+    ({ object, items }) => object?.kind === 'Secret' && items.length === 0,
+  )
+  return hasOnlyWholeSecrets ? sources.flatMap(({ object }) => object?.name ?? []) : []
 }
 
 /** Bitnami's charts mount the whole Secret, and name the password's file in a variable that ends with _FILE. */
 function findWantedFiles(
-  { env, volumeMounts }: Container,
+  { env, volumeMounts }: ContainerSpec,
   secretsByVolume: ReadonlyMap<string, readonly string[]>,
 ): readonly WantedFile[] {
   const mounts = new Map(volumeMounts.map((mount) => [posix.resolve('/', mount.mountPath), mount]))
@@ -69,16 +51,15 @@ function findWantedFiles(
     const isPlainPath = name.endsWith('_FILE') && /^\/[-./\w]+$/.test(value)
     const mount = mounts.get(posix.dirname(value))
     // Another volume may be mounted as that very file.
-    if (!isPlainPath || !mount || mount.subPath || mount.subPathExpr || mounts.has(value)) return []
+    if (!isPlainPath || !mount || hasSubPath(mount) || mounts.has(value)) return []
     const secrets = secretsByVolume.get(mount.name) ?? []
     return secrets.length > 0 ? { variable: name, key: posix.basename(value), secrets } : []
   })
 }
 
-function findRepeatedVariables({ env }: Container): readonly RepeatedVariable[] {
+function findRepeatedVariables({ env }: ContainerSpec): readonly RepeatedVariable[] {
   const repeated = [...Map.groupBy(env, ({ name }) => name).values()].filter((same) => same.length > 1)
   return repeated
     .flat()
-    .map(({ name, valueFrom }) => ({ variable: name, secret: valueFrom.secretKeyRef.name }))
-    .filter(({ secret }) => secret !== '')
+    .flatMap(({ name, source }) => (source?.kind === 'Secret' ? { variable: name, secret: source.name } : []))
 }

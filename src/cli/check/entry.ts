@@ -1,10 +1,11 @@
 /** Reads one object, once, and keeps what the checks need. Nothing here looks at another object. */
 
 import { type Consumer, toConsumers } from '../../controllers/logins/consumers/consumers.ts'
-import { at, type Json, textAt } from '../../core/json.ts'
+import { type Json, textAt } from '../../core/json.ts'
 import { credentialNamedBy } from '../../credentials/naming.ts'
 import type { EngineOperator, Reference } from '../../engines/engine.ts'
 import { workloads } from '../../engines/workloads.ts'
+import { findOwner } from '../../k8s/pods/owners.ts'
 import { type AccountSetManifest, isAccountSet, readAccountSet } from './account-set-manifest.ts'
 import { type AdminRotation, readAdminRotation } from './admin-rotation-job.ts'
 import { type ContainerInputs, readContainerInputs } from './container-inputs.ts'
@@ -85,14 +86,13 @@ export function toEntry(object: Json, draft = asFinished(object)): Entry {
   return entry
 }
 
-export function isControlled(object: Json): boolean {
-  const owners = at(object, 'metadata', 'ownerReferences')
-  return Array.isArray(owners) && owners.some((owner) => at(owner, 'controller') === true)
-}
+/** The names of the ConfigMaps whose data the checks of this workload need. */
+export const configMapsOf = ({ containerInputs }: Entry): readonly string[] =>
+  containerInputs?.savingContainers.flatMap(({ configMaps }) => configMaps) ?? []
 
 /** A Deployment represents its ReplicaSets, and a terminated pod no longer uses any Secret. */
 const isSpokenFor = (object: Json): boolean =>
-  (object.kind === 'ReplicaSet' && isControlled(object)) ||
+  (object.kind === 'ReplicaSet' && findOwner(object) !== undefined) ||
   (object.kind === 'Pod' && ['Succeeded', 'Failed'].includes(textAt(object, 'status', 'phase') ?? ''))
 
 /** Every string value, at any depth. YAML's aliases can make cycles. */

@@ -38,6 +38,7 @@ export function indexInput(entries: readonly Entry[], origin: Origin) {
     ...origin,
     /** By name. */
     secrets,
+    configMaps: indexBy(entries, ({ kind, name }) => (kind === 'ConfigMap' ? [name] : [])),
     /** The objects of the operators, by `keyOf(kind, name)`. */
     objects: indexBy(entries, ({ operator, kind, name }) => (operator ? [keyOf(kind, name)] : [])),
     list: (operator: EngineOperator, kind: string): readonly Json[] => lists.get(operator)?.get(kind) ?? [],

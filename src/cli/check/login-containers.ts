@@ -1,11 +1,11 @@
 /** Warns about containers that consume the Secret of a Login in a way that cannot work. */
 
+import { dataOf, type Lookup } from '../../k8s/pods/variables.ts'
 import { quote } from '../shared/manifests/sentences.ts'
 import type { Entry } from './entry.ts'
 import type { Input } from './input.ts'
 import type { LoginManifest } from './login-manifest.ts'
 import { describeSavedPassword } from './saved-passwords.ts'
-import { entriesAt } from './secret-manifest.ts'
 
 /** `mayWrite` returns whether the Login may put a key into its Secret. */
 export function warnOfContainers(
@@ -16,9 +16,7 @@ export function warnOfContainers(
   function mayHave(secret: string, key: string): boolean {
     if (secret === secretName) return mayWrite(key)
     const [manifest] = input.secrets(secret, namespace, 1)
-    if (!manifest) return true
-    const entries = ['data', 'stringData'].flatMap((field) => entriesAt(manifest.object, field))
-    return entries.some(([name]) => name === key)
+    return !manifest || Object.hasOwn(dataOf('Secret', manifest.object), key)
   }
 
   function warnOfMissingFiles({ kind, name, containerInputs }: Entry): readonly string[] {
@@ -44,14 +42,23 @@ export function warnOfContainers(
 
 /** Warns of workloads that read the Login's Secret but keep using a password that they saved earlier. */
 export function warnOfSavedPasswords(
-  { secretName, namespace, data }: LoginManifest,
+  login: LoginManifest,
+  keys: readonly string[],
   input: Input,
 ): readonly string[] {
-  const secret = { name: secretName, mayHave: (key: string) => Object.hasOwn(data, key) }
-  return input.workloads(secretName, namespace).flatMap(({ kind, name, containerInputs }) =>
-    (containerInputs?.savingContainers ?? []).flatMap((container) => {
-      const problem = describeSavedPassword(container, secret)
-      return problem ? `${kind} ${quote(name)} ${problem}` : []
-    }),
-  )
+  // The values in the Secret of the Login are unknown, except for its templates.
+  const written = { ...Object.fromEntries(keys.map((key) => [key, ''])), ...login.data }
+  return input.workloads(login.secretName, login.namespace).flatMap((workload) => {
+    const { namespace = login.namespace, containerInputs } = workload
+    const lookup: Lookup = ({ kind, name }) => {
+      if (kind === 'ConfigMap') return dataOf(kind, input.configMaps(name, namespace, 1)[0]?.object)
+      return name === login.secretName ? written : dataOf(kind, input.secrets(name, namespace, 1)[0]?.object)
+    }
+    return (containerInputs?.savingContainers ?? []).flatMap((saving) => {
+      const problem = describeSavedPassword(saving, login.secretName, lookup)
+      const unread = saving.configMaps.find((name) => input.configMaps(name, namespace, 1).length === 0)
+      const caveat = unread ? `. Its variables from ConfigMap ${quote(unread)} were not checked` : ''
+      return problem ? `${workload.kind} ${quote(workload.name)} ${problem}${caveat}` : []
+    })
+  })
 }

@@ -60,7 +60,7 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
       ...warnOfEngines(login, input),
       ...tableOwner.warnings,
       ...obstacles.map(({ message }) => message),
-      ...warnOfSavedPasswords(login, input),
+      ...warnOfSavedPasswords(login, keys, input),
       // Of a cluster's other Secrets, `doctor` does not know the keys.
       ...(input.isLive ? [] : warnOfContainers(login, (key) => mayWrite(key, keys, accounts), input)),
       // In a cluster, the Login exists already.

@@ -1,8 +1,9 @@
 /** Finds containers of applications that save their password, and that a rotation would therefore lock out. */
 
-import { findTemplate } from '../../controllers/logins/consumers/consumers.ts'
 import { at, type Json } from '../../core/json.ts'
-import { read, SECRET_KEY, type Shaped } from '../../core/shape.ts'
+import { read } from '../../core/shape.ts'
+import { type ContainerSpec, isSecret, type KeyRef } from '../../k8s/pods/spec.ts'
+import { type Lookup, readVariables, type Variable } from '../../k8s/pods/variables.ts'
 import type { Override } from '../shared/charts/chart.ts'
 import {
   describeOverride,
@@ -10,56 +11,63 @@ import {
   isSwitchedOn,
   type SavingApplication,
 } from '../shared/charts/saved-password.ts'
-
-const NAMED = { name: String }
-const CONTAINER = {
-  image: String,
-  env: [{ name: String, value: String, valueFrom: { secretKeyRef: SECRET_KEY } }],
-  envFrom: [{ secretRef: NAMED }],
-}
-
-type Container = Shaped<typeof CONTAINER>
+import { hasPlaceholder } from '../shared/manifests/placeholder.ts'
 
 export interface SavingContainer {
   readonly application: SavingApplication
-  readonly container: Container
+  readonly container: ContainerSpec
+  /** The names of the ConfigMaps that may set the switch which overrides the saved password. */
+  readonly configMaps: readonly string[]
 }
 
-export function readSavingContainers(kind: string, object: Json): readonly SavingContainer[] {
-  const labels = read(Object, at(object, 'metadata', 'labels'))
-  return read([CONTAINER], at(findTemplate(kind, object), 'spec', 'containers')).flatMap((container) => {
+export function readSavingContainers(
+  workload: Json,
+  containers: readonly ContainerSpec[],
+): readonly SavingContainer[] {
+  const labels = read(Object, at(workload, 'metadata', 'labels'))
+  return containers.flatMap((container) => {
     const variables = container.env.map(({ name }) => name)
     const application = findSavingApplication({ image: container.image, variables, labels })
-    return application ? { application, container } : []
+    if (!application || container.isInit) return []
+    const hasSwitch = application.overrides.some((override) => 'value' in override)
+    const sources = [
+      ...container.envFrom.map(({ object }) => object),
+      ...container.env.map(({ source }) => source),
+    ]
+    const configMaps = sources.flatMap((object) => (object?.kind === 'ConfigMap' ? object.name : []))
+    return { application, container, configMaps: hasSwitch ? configMaps : [] }
   })
 }
 
-interface LoginSecret {
-  readonly name: string
-  readonly mayHave: (key: string) => boolean
-}
+const mayComeFrom = (secret: string, source: KeyRef | undefined, literal: string): boolean =>
+  source ? isSecret(source, secret) : literal.includes('$(')
 
 /** False if the database password is known to come from elsewhere, so that this Login serves another purpose. */
-function maySupplyPassword({ application, container }: SavingContainer, secret: LoginSecret): boolean {
+function maySupplyPassword({ application, container }: SavingContainer, secret: string): boolean {
   const direct = container.env.filter(({ name }) => application.variables.includes(name))
-  const isFromSecret = ({ value, valueFrom }: Container['env'][number]) =>
-    valueFrom.secretKeyRef.name === secret.name || value.includes('$(')
-  return direct.length === 0 || direct.some(isFromSecret)
+  return direct.length === 0 || direct.some(({ source, value }) => mayComeFrom(secret, source, value))
 }
 
-function hasOverride({ env, envFrom }: Container, override: Override, secret: LoginSecret): boolean {
-  const variable = env.findLast(({ name }) => name === override.name)
-  if (!variable)
-    return envFrom.some(({ secretRef }) => secretRef.name === secret.name) && secret.mayHave(override.name)
-  if ('value' in override) return isSwitchedOn(variable.value)
-  return variable.valueFrom.secretKeyRef.name === secret.name || variable.value.includes('$(')
+function mayBeInEffect(override: Override, variable: Variable | undefined, secret: string): boolean {
+  if (!variable) return false
+  const { source, value, literal } = variable
+  if (!('value' in override)) return mayComeFrom(secret, source, literal)
+  // The value of a key that is not in the input is a placeholder too.
+  return isSwitchedOn(value) || (source !== undefined && hasPlaceholder(value))
 }
 
 /** Describes the problem and its remedy, for a workload that reads the Login's Secret. */
-export function describeSavedPassword(saving: SavingContainer, secret: LoginSecret): string | undefined {
+export function describeSavedPassword(
+  saving: SavingContainer,
+  secret: string,
+  lookup: Lookup,
+): string | undefined {
   if (!maySupplyPassword(saving, secret)) return undefined
   const { title, place, overrides } = saving.application
-  const missing = overrides.filter((override) => !hasOverride(saving.container, override, secret))
+  const variables = readVariables(saving.container, lookup)
+  const missing = overrides.filter(
+    (override) => !mayBeInEffect(override, variables.get(override.name), secret),
+  )
   if (overrides.length > 0 && missing.length === 0) return undefined
   const remedy =
     missing.length > 0

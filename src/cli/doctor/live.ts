@@ -13,7 +13,9 @@ import { workloads } from '../../engines/workloads.ts'
 import { ACCOUNT_SET_API_VERSION, ACCOUNT_SETS, type AccountSet } from '../../k8s/crds/account-set.ts'
 import { LOGIN_API_VERSION, type Login, secretName } from '../../k8s/crds/login.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
-import { type Entry, isControlled, toEntry } from '../check/entry.ts'
+import { WORKLOAD_KINDS } from '../../k8s/pods/kinds.ts'
+import { findOwner } from '../../k8s/pods/owners.ts'
+import { configMapsOf, type Entry, toEntry } from '../check/entry.ts'
 import { type Input, indexInput } from '../check/input.ts'
 import { NEIGHBORS } from '../check/kinds.ts'
 import { readNamespace } from '../check/namespaces.ts'
@@ -136,7 +138,8 @@ export async function readLive(reader: ClusterReader, subjects: Subjects, attemp
   const ofLogins = new Map(logins.map((login) => [login, toEntry({ ...login })]))
   const neighbors = [...results.flat(), ...ofSets.values()]
   const own = [...[...accounts, ...names].map((object) => toEntry({ ...object })), ...ofLogins.values()]
-  const input = indexInput([...own, ...neighbors], { isLive: true, hasWorkloads })
+  const configMaps = await readConfigMaps(reader, neighbors)
+  const input = indexInput([...own, ...neighbors, ...configMaps], { isLive: true, hasWorkloads })
   return {
     accounts,
     logins,
@@ -145,6 +148,18 @@ export async function readLive(reader: ClusterReader, subjects: Subjects, attemp
     input,
     entries: new Map<Login | AccountSet, Entry>([...ofSets, ...ofLogins]),
   }
+}
+
+/** Skips an unreadable ConfigMap. The warning that depends on it reports that it was not checked. */
+async function readConfigMaps(reader: ClusterReader, entries: readonly Entry[]): Promise<readonly Entry[]> {
+  const found: Entry[] = []
+  for (const [namespace, own] of Map.groupBy(entries, (entry) => entry.namespace)) {
+    for (const name of new Set(own.flatMap(configMapsOf))) {
+      const object = await reader.get('v1/configmaps', name, namespace).catch(() => undefined)
+      if (object) found.push(toEntry({ kind: 'ConfigMap', metadata: { name, namespace }, data: object.data }))
+    }
+  }
+  return found
 }
 
 /** The kinds that the cluster serves, and that can name a Secret. */
@@ -167,7 +182,7 @@ async function findKinds(reader: ClusterReader, attempt: Attempt) {
 }
 
 /** The kinds in which the Login controller finds the consumers of a Secret. The other kinds show through their pods and Deployments. */
-const CONSUMER_KINDS = ['Pod', 'Deployment', 'StatefulSet', 'DaemonSet', 'CronJob', 'Rollout']
+const CONSUMER_KINDS = WORKLOAD_KINDS.filter(({ logins }) => logins).map(({ kind }) => kind)
 
 /** Reduces an object as soon as it arrives, and drops a workload that reads no account Secret or login Secret. */
 function createFilter({ accounts, logins }: Subjects, namespaces: ReadonlySet<string>) {
@@ -184,7 +199,7 @@ function createFilter({ accounts, logins }: Subjects, namespaces: ReadonlySet<st
 
     const isOurs = (name: string) => secrets.has(`${namespace}/${name}`)
     // Nobody writes the manifest of a pod that a controller made.
-    const references = isControlled(object) ? [] : entry.references.filter(({ name }) => isOurs(name))
+    const references = findOwner(object) ? [] : entry.references.filter(({ name }) => isOurs(name))
     const consumers = CONSUMER_KINDS.includes(entry.kind)
       ? [...entry.consumers].filter(([name]) => isOurs(name) || name === ALL_ROLLOUTS)
       : []

@@ -2,8 +2,9 @@
  * Version 0.5.0 did not write import.json. This derives the record from the rest of its folder. It plans only the
  * revocations listed in the README of the folder, and never guesses which user an application had.
  */
-import { at, type Json } from '../../core/json.ts'
+import type { Json } from '../../core/json.ts'
 import { read, type Shaped } from '../../core/shape.ts'
+import { isSecret, podSpecOf } from '../../k8s/pods/spec.ts'
 import { parseConnectionString } from './evidence/connection-strings.ts'
 import { ImportError } from './findings.ts'
 import type { Connection, Retirement, Strategy } from './plan.ts'
@@ -34,8 +35,6 @@ const ACCOUNT_SET = {
   spec: { server: { engine: String, database: String, owners: [String] }, accounts: [ENTRY] },
 }
 const LOGIN = { kind: String, metadata: METADATA, spec: { secret: { data: Object } } }
-const CONTAINERS = [{ env: [{ valueFrom: { secretKeyRef: { name: String } } }] }]
-const TEMPLATE = { template: { spec: { initContainers: CONTAINERS, containers: CONTAINERS } } }
 
 type Entry = Shaped<typeof ENTRY>
 type LegacySet = Shaped<typeof ACCOUNT_SET>
@@ -176,9 +175,8 @@ function toApplication(folder: LegacyFolder, move: Move, database: string): Reco
 function listPatched({ patches }: LegacyFolder, namespace: string, secret: string): readonly string[] {
   return patches.flatMap((patch) => {
     const { kind, metadata } = read({ kind: String, metadata: METADATA }, patch)
-    const { spec } = read(TEMPLATE, at(patch, 'spec', 'jobTemplate', 'spec') ?? patch.spec).template
-    const variables = [...spec.initContainers, ...spec.containers].flatMap(({ env }) => env)
-    const namesSecret = variables.some(({ valueFrom }) => valueFrom.secretKeyRef.name === secret)
+    const variables = podSpecOf(kind, patch).containers.flatMap(({ env }) => env)
+    const namesSecret = variables.some(({ source }) => isSecret(source, secret))
     return metadata.namespace === namespace && namesSecret ? `${kind.toLowerCase()}/${metadata.name}` : []
   })
 }

@@ -5,7 +5,7 @@
 import { isObject, own, parseJson } from '../../core/json.ts'
 import { read } from '../../core/shape.ts'
 import { isDnsLabel, isDnsSubdomain } from '../../k8s/names.ts'
-import type { KeyRef } from './cluster/inputs.ts'
+import type { KeyRef } from '../../k8s/pods/spec.ts'
 import { ImportError } from './findings.ts'
 import type { ReleaseRef } from './helm/releases.ts'
 import { type Connection, changesUsername, type Retirement, STRATEGIES, type Strategy } from './plan.ts'

@@ -4,12 +4,13 @@ import type { Fetch } from '../../core/deps.ts'
 import { toTimestamp } from '../../core/text.ts'
 import { LOGINS, type Login, type LoginStatus, type Name } from '../../k8s/crds/login.ts'
 import { joinPath, toScopeSegments } from '../../k8s/names.ts'
+import { toWorkloadPatch } from '../../k8s/pods/kinds.ts'
 import { unless } from '../runtime/call-error.ts'
 import { call, createApis, mergePatch } from '../runtime/client.ts'
 import { readList } from '../runtime/responses.ts'
 import { createTurns } from '../runtime/throttle.ts'
 import { type Consumer, kubectlName } from './consumers/consumers.ts'
-import { rolloutsIn } from './consumers/kinds.ts'
+import { collectionPath, kindOf } from './consumers/kinds.ts'
 import { type ConsumerListOptions, createConsumerLists } from './consumers/lists.ts'
 import { PASSWORD_MANAGER } from './consumers/old-pods.ts'
 import { readPodsVersion } from './consumers/watches.ts'
@@ -37,13 +38,8 @@ export function createCluster(fetch: Fetch, listOptions: ConsumerListOptions = {
     endTurn(bytes * PATCH_COST)
   }
 
-  async function restart(
-    namespace: string,
-    workload: Consumer,
-    path: string,
-    body: object,
-    isDryRun: boolean,
-  ) {
+  async function restart(namespace: string, workload: Consumer, body: object, isDryRun: boolean) {
+    const path = `${collectionPath(kindOf(workload), namespace)}${joinPath(workload.name)}`
     const query = new URLSearchParams({ fieldManager: MANAGER, ...(isDryRun && { dryRun: 'All' }) })
     const patch = mergePatch(fetch, `${path}?${query}`, body)
     const bytes = (await call(`restart ${kubectlName(workload)}`, patch).catch(unless(404))) ?? 0
@@ -103,9 +99,8 @@ export function createCluster(fetch: Fetch, listOptions: ConsumerListOptions = {
       annotations: Record<string, string>,
       { isDryRun = false } = {},
     ) {
-      const body = { spec: { template: { metadata: { annotations } } } }
-      const path = joinPath('apis', 'apps', 'v1', 'namespaces', namespace, `${workload.kind}s`, workload.name)
-      await restart(namespace, workload, path, body, isDryRun)
+      const body = toWorkloadPatch(kindOf(workload).kind, { metadata: { annotations } })
+      await restart(namespace, workload, body, isDryRun)
     },
 
     /**
@@ -115,13 +110,7 @@ export function createCluster(fetch: Fetch, listOptions: ConsumerListOptions = {
     async setRestartAt(namespace: string, rollout: Consumer, time: number, { isDryRun = false } = {}) {
       const precondition = !isDryRun && { metadata: { resourceVersion: rollout.argo?.resourceVersion } }
       const body = { ...precondition, spec: { restartAt: toTimestamp(time) } }
-      await restart(
-        namespace,
-        rollout,
-        `${rolloutsIn(namespace).path}${joinPath(rollout.name)}`,
-        body,
-        isDryRun,
-      )
+      await restart(namespace, rollout, body, isDryRun)
     },
 
     createEvent,

@@ -1,5 +1,6 @@
 /** Reads everything in the cluster that could hold a password: workloads, their pods, and the hooks of Helm releases. */
 import type { V1Service } from '@kubernetes/client-node'
+import { WORKLOAD_KINDS } from '../../../k8s/pods/kinds.ts'
 import type { ClusterReader } from '../../shared/cluster/reader.ts'
 import { listReleases, type Release } from '../helm/releases.ts'
 import { listReferences } from './inputs.ts'
@@ -14,7 +15,6 @@ import {
   toPod,
   toTemplate,
   toWorkload,
-  WORKLOAD_KINDS,
   type Workload,
 } from './workloads.ts'
 
@@ -73,8 +73,10 @@ async function listTemplates(
   { listEverywhere }: Permissions,
 ): Promise<readonly Template[]> {
   const lists: (readonly Template[])[] = []
-  for (const [kind, resource] of Object.entries(WORKLOAD_KINDS)) {
-    if (kind === 'Rollout' && !(await isServed(reader, resource))) continue
+  const kinds = WORKLOAD_KINDS.filter((each) => each.import && each.kind !== 'Pod')
+  for (const { apiVersion, kind, plural, isCustom } of kinds) {
+    const resource = `${apiVersion}/${plural}`
+    if (isCustom && !(await isServed(reader, resource))) continue
     const keep = (object: Manifest) =>
       kind === 'Job' && !isStandaloneJob(object) ? undefined : toTemplate(kind, object)
     lists.push(

@@ -1,21 +1,16 @@
 /** Reads each Secret and ConfigMap once, and keeps its data in memory. */
 
 import { forEachLimited } from '../../../core/concurrency.ts'
-import { decodeData } from '../../../core/text.ts'
+import type { ObjectRef } from '../../../k8s/pods/spec.ts'
+import { type Data, dataOf, type Lookup } from '../../../k8s/pods/variables.ts'
 import type { ClusterReader } from '../../shared/cluster/reader.ts'
-import type { Lookup, ObjectRef } from './inputs.ts'
 import type { Permissions } from './permissions.ts'
 
 export interface NamespacedRef extends ObjectRef {
   readonly namespace: string
 }
 
-export type Data = Readonly<Record<string, string>>
-
 const CONCURRENT_READS = 8
-
-export const decodeSecretData = (data: Data = {}): Data =>
-  Object.fromEntries(Object.entries(data).map(([key, value]) => [key, decodeData(value) ?? '']))
 
 export type ObjectData = ReturnType<typeof createObjectData>
 
@@ -24,8 +19,7 @@ export function createObjectData(reader: ClusterReader, permissions: Permissions
   const idOf = ({ kind, namespace, name }: NamespacedRef) => `${kind}/${namespace}/${name}`
 
   async function read({ kind, namespace, name }: NamespacedRef): Promise<Data> {
-    if (kind === 'ConfigMap') return (await reader.get('v1/configmaps', name, namespace))?.data ?? {}
-    return decodeSecretData((await reader.get('v1/secrets', name, namespace))?.data)
+    return dataOf(kind, await reader.get(kind === 'Secret' ? 'v1/secrets' : 'v1/configmaps', name, namespace))
   }
 
   return {

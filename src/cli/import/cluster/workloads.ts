@@ -1,22 +1,11 @@
 /** A workload is anything that has a pod template, or a pod that has no such controller. */
 import type * as k8s from '@kubernetes/client-node'
-import { findController, findTemplate } from '../../../controllers/logins/consumers/consumers.ts'
-import type { Json } from '../../../core/json.ts'
-import { type Container, type Lookup, readContainers } from './inputs.ts'
+import { findKind, findKubectlKind, findTemplate } from '../../../k8s/pods/kinds.ts'
+import { findController, findOwner } from '../../../k8s/pods/owners.ts'
+import { isSecret } from '../../../k8s/pods/spec.ts'
+import type { Lookup } from '../../../k8s/pods/variables.ts'
+import { type Container, readContainers } from './inputs.ts'
 import { findManager, type Manager } from './managers.ts'
-
-/** The kinds that have a pod template, with their API resources. */
-export const WORKLOAD_KINDS = {
-  Deployment: 'apps/v1/deployments',
-  StatefulSet: 'apps/v1/statefulsets',
-  DaemonSet: 'apps/v1/daemonsets',
-  CronJob: 'batch/v1/cronjobs',
-  Job: 'batch/v1/jobs',
-  Rollout: 'argoproj.io/v1alpha1/rollouts',
-} as const
-
-/** A strategic merge patch can change the pod template of these. */
-const PATCHABLE_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet', 'CronJob']
 
 export interface Manifest extends k8s.KubernetesObject {
   readonly spec?: {
@@ -47,7 +36,7 @@ export interface Pod {
 
 /** It is terminating, or belongs to a Job, which ends by itself. */
 export const isLeaving = ({ isTerminating, controller }: Pod): boolean =>
-  isTerminating || controller?.startsWith('job/') === true
+  isTerminating || findKubectlKind(controller)?.isBatch === true
 
 /** A workload before its Secrets and ConfigMaps are read. */
 export interface Template {
@@ -90,7 +79,7 @@ export const titleOf = (workload: WorkloadName): string => `${workload.namespace
 
 export function toTemplate(kind: string, object: Manifest): Template {
   const { metadata = {} } = object
-  const template = findTemplate(kind, object as Json) as k8s.V1PodTemplateSpec | undefined
+  const template = findTemplate(kind, object) as k8s.V1PodTemplateSpec | undefined
   const rolloutObstacle = findRolloutObstacle(kind, object)
   return {
     kind,
@@ -100,7 +89,7 @@ export function toTemplate(kind: string, object: Manifest): Template {
     spec: template?.spec ?? { containers: [] },
     podLabels: template?.metadata?.labels ?? {},
     manager: findManager(metadata),
-    patchObstacle: findPatchObstacle(kind, metadata),
+    patchObstacle: findPatchObstacle(kind, object),
     rolloutObstacle,
     restartObstacle: rolloutObstacle,
     isRollingOut: isRollingOut(kind, object),
@@ -118,10 +107,10 @@ function describeArgoRollout({ metadata = {}, spec = {} }: Manifest): Partial<Te
   }
 }
 
-function findPatchObstacle(kind: string, { ownerReferences }: k8s.V1ObjectMeta): string | undefined {
-  const owner = ownerReferences?.find(({ controller }) => controller)
+function findPatchObstacle(kind: string, object: Manifest): string | undefined {
+  const owner = findOwner(object)
   if (owner) return `the ${owner.kind} ${owner.name} controls it`
-  return PATCHABLE_KINDS.includes(kind) ? undefined : `import cannot patch a ${kind}`
+  return findKind(kind)?.import === 'patch' ? undefined : `import cannot patch a ${kind}`
 }
 
 function findRolloutObstacle(kind: string, { spec }: Manifest): string | undefined {
@@ -133,7 +122,7 @@ function findRolloutObstacle(kind: string, { spec }: Manifest): string | undefin
 
 /** A rollout is complete when every pod has the current template, and is available. */
 function isRollingOut(kind: string, { metadata, spec, status }: Manifest): boolean {
-  if (status?.observedGeneration === undefined || kind === 'Job') return false
+  if (status?.observedGeneration === undefined || findKind(kind)?.isBatch) return false
   // An Argo Rollout reports its generation as text.
   if ((metadata?.generation ?? 0) > Number(status.observedGeneration)) return true
   const counts =
@@ -157,7 +146,7 @@ export function toPod(pod: k8s.V1Pod): Pod {
     namespace: metadata.namespace ?? '',
     name: metadata.name ?? '',
     labels: metadata.labels ?? {},
-    controller: findController(pod as Json),
+    controller: findController(pod),
     spec: isFinished ? { containers: [] } : spec,
     isFinished,
     addresses: spec.hostNetwork ? [] : addressesOf(status.podIPs, status.podIP),
@@ -233,6 +222,4 @@ export const toWorkload = (template: Template, lookup: Lookup, pods: readonly Po
 })
 
 export const readsSecret = (containers: readonly Container[], secret: string): boolean =>
-  containers.some(({ inputs }) =>
-    inputs.some(({ source }) => source?.kind === 'Secret' && source.name === secret),
-  )
+  containers.some(({ inputs }) => inputs.some(({ source }) => isSecret(source, secret)))

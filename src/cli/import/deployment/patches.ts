@@ -1,5 +1,6 @@
 /** The strategic merge patches that point workloads at their Logins' Secrets. They hold only names, never a value. */
 import type * as k8s from '@kubernetes/client-node'
+import { findKind, toWorkloadPatch } from '../../../k8s/pods/kinds.ts'
 import type { Workload } from '../cluster/workloads.ts'
 import type { Redirection } from '../evidence/changes.ts'
 import type { Client } from '../evidence/clients.ts'
@@ -58,8 +59,6 @@ export function toPatches(applications: readonly Application[]): readonly Patch[
   }))
 }
 
-const API_VERSIONS: Readonly<Record<string, string>> = { CronJob: 'batch/v1', Job: 'batch/v1', Pod: 'v1' }
-
 function toBody({ kind, name, namespace, spec }: Workload, changes: readonly Change[]): object {
   const lists = {
     initContainers: patchContainers(
@@ -73,10 +72,8 @@ function toBody({ kind, name, namespace, spec }: Workload, changes: readonly Cha
     volumes: (spec.volumes ?? []).flatMap((volume) => patchVolume(volume, changes) ?? []),
   }
   const pod = { spec: Object.fromEntries(Object.entries(lists).filter(([, list]) => list.length > 0)) }
-  const head = { apiVersion: API_VERSIONS[kind] ?? 'apps/v1', kind, metadata: { name, namespace } }
-  if (kind === 'Pod') return { ...head, ...pod }
-  const controller = { spec: { template: pod } }
-  return kind === 'CronJob' ? { ...head, spec: { jobTemplate: controller } } : { ...head, ...controller }
+  const apiVersion = findKind(kind)?.apiVersion ?? 'apps/v1'
+  return { apiVersion, kind, metadata: { name, namespace }, ...toWorkloadPatch(kind, pod) }
 }
 
 function patchContainers(

@@ -1,4 +1,6 @@
 /** Some applications save their password at the first start, and ignore a changed variable afterwards. */
+
+import type { Variable } from '../../../k8s/pods/variables.ts'
 import type { Override } from '../../shared/charts/chart.ts'
 import {
   describeOverride,
@@ -6,7 +8,7 @@ import {
   isSwitchedOn,
   type SavingApplication,
 } from '../../shared/charts/saved-password.ts'
-import type { Container, Variable } from '../cluster/inputs.ts'
+import type { Container } from '../cluster/inputs.ts'
 import { readsSecret, titleOf, type Workload } from '../cluster/workloads.ts'
 import type { Client } from '../evidence/clients.ts'
 import type { User } from '../findings.ts'

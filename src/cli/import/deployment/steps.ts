@@ -1,4 +1,6 @@
 /** The steps that move the clients to their Logins' Secrets, and those that move them back. */
+
+import { findKind } from '../../../k8s/pods/kinds.ts'
 import { describeOverride } from '../../shared/charts/saved-password.ts'
 import { describeManager, type Manager } from '../cluster/managers.ts'
 import { resourceOf, titleOf, type Workload } from '../cluster/workloads.ts'
@@ -31,7 +33,7 @@ const describeManualRollout = (workload: Workload): string =>
     : `Replace the pods of ${titleOf(workload)} manually, because ${workload.rolloutObstacle}.`
 
 const rollsOut = ({ kind, isHook, rolloutObstacle }: Workload): boolean =>
-  !isHook && kind !== 'CronJob' && !rolloutObstacle
+  !isHook && !findKind(kind)?.isBatch && !rolloutObstacle
 
 const waitFor = (proposal: Proposal, workload: Workload): string =>
   commandsFor(proposal).kubectl(

@@ -1,6 +1,7 @@
 /** What must change in a client, so that it takes its credentials from a Login's Secret. It never rewrites a command line. */
 import { percentEncode } from '../../../core/template.ts'
-import { type Container, describeInput, findRecipients, type Input, referencesIn } from '../cluster/inputs.ts'
+import { referencesIn } from '../../../k8s/pods/variables.ts'
+import { type Container, describeInput, findRecipients, type Input } from '../cluster/inputs.ts'
 import { distinct } from '../wording.ts'
 import { parseConnectionString } from './connection-strings.ts'
 import { type Copy, isIncluded } from './copies.ts'

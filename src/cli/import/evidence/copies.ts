@@ -2,7 +2,9 @@
  * Follows a password through a workload. People reuse passwords, so each copy is also attributed: it is for this user on
  * this server, it is certainly for something else, or that is in doubt.
  */
-import { type Input, referencesIn } from '../cluster/inputs.ts'
+
+import { referencesIn } from '../../../k8s/pods/variables.ts'
+import type { Input } from '../cluster/inputs.ts'
 import type { UserCredentials } from '../credentials.ts'
 import { type ConnectionString, findConnectionStrings, parseConnectionString } from './connection-strings.ts'
 import { containsPassword } from './escapes.ts'

@@ -1,5 +1,7 @@
 /** Finds what else depends on a variable or a file. Changing that input would silently change this other use too. */
-import { describeInput, type Input, referencesIn } from '../cluster/inputs.ts'
+
+import { referencesIn } from '../../../k8s/pods/variables.ts'
+import { describeInput, type Input } from '../cluster/inputs.ts'
 import type { Copy } from './copies.ts'
 import { OTHER_SERVICE_NAME, type Parameter } from './parameters.ts'
 import type { SubjectContainer } from './search.ts'

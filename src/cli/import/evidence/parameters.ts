@@ -3,7 +3,9 @@
  * so do the files `username` and `password` of one folder. A name never shows that a value is the password: it only
  * shows which other parameters go with it.
  */
-import type { Container, MountedFile, Variable } from '../cluster/inputs.ts'
+
+import type { Variable } from '../../../k8s/pods/variables.ts'
+import type { Container, MountedFile } from '../cluster/inputs.ts'
 
 type Field = 'password' | 'username' | 'host' | 'database' | 'options'
 

@@ -1,4 +1,6 @@
 /** A Helm post-renderer that applies patches with kustomize. Helm 4 loads its folder as a plugin, and Helm 3 runs its script. */
+
+import { WORKLOAD_KINDS } from '../../../k8s/pods/kinds.ts'
 import { listPatches, type TargetedPatch, withTarget } from '../deployment/kustomize.ts'
 import type { Patch } from '../deployment/patches.ts'
 import { block, fields, textOf } from '../output/yaml.ts'
@@ -33,6 +35,8 @@ const REQUIRE_HELM_4 = `if [ -z "\${HELM_PLUGIN_DIR:-}" ]; then
 fi
 `
 
+const PATCHED_KINDS = WORKLOAD_KINDS.filter((each) => each.import === 'patch' || each.import === 'patchHook')
+
 const writeScript = (guard: string): string => String.raw`#!/bin/sh
 # Applies the patches in kustomization.yaml to the manifests that Helm has rendered.
 set -eu
@@ -57,7 +61,7 @@ WORKLOADS="$folder/workloads.yaml" awk '
   BEGIN { document = "\n" }
   /^---( |$)/ { flush(); next }
   /^[a-z]/ { inMetadata = /^metadata:/ }
-  /^kind:/ { isOther = !/[ "\047](Deployment|StatefulSet|DaemonSet|CronJob|Job|Pod)([^A-Za-z]|$)/ }
+  /^kind:/ { isOther = !/[ "\047](${PATCHED_KINDS.map(({ kind }) => kind).join('|')})([^A-Za-z]|$)/ }
   inMetadata && /^  name:/ { hasName = 1 }
   inMetadata && /^  generateName:/ { prefix = $2; gsub(/["\047]/, "", prefix) }
   { document = document $0 "\n" }

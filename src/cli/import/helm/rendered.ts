@@ -2,9 +2,9 @@
 import { parse } from 'yaml'
 import { isObject } from '../../../core/json.ts'
 import { read } from '../../../core/shape.ts'
-import type { Lookup } from '../cluster/inputs.ts'
-import { type Data, decodeSecretData } from '../cluster/object-data.ts'
-import { type Manifest, type Template, toTemplate, WORKLOAD_KINDS } from '../cluster/workloads.ts'
+import { WORKLOAD_KINDS } from '../../../k8s/pods/kinds.ts'
+import { type Data, dataOf, type Lookup } from '../../../k8s/pods/variables.ts'
+import { type Manifest, type Template, toTemplate } from '../cluster/workloads.ts'
 
 export interface Rendered {
   readonly templates: readonly Template[]
@@ -14,7 +14,7 @@ export interface Rendered {
   readonly overlay: (namespace: string, live: Lookup) => Lookup
 }
 
-const TEMPLATE_KINDS = [...Object.keys(WORKLOAD_KINDS), 'Pod']
+const TEMPLATE_KINDS = WORKLOAD_KINDS.filter((each) => each.import).map(({ kind }) => kind)
 
 /** Large charts are mostly CRDs, which take seconds to parse. */
 const IS_RELEVANT = new RegExp(
@@ -24,8 +24,6 @@ const IS_RELEVANT = new RegExp(
 const OBJECT = {
   kind: String,
   metadata: { name: String, namespace: String, annotations: Object },
-  data: Object,
-  stringData: Object,
 }
 
 /** Helm accepts repeated keys, and so do many charts. A document that is not YAML was never applied. */
@@ -36,9 +34,6 @@ function parseDocument(text: string): unknown {
     return undefined
   }
 }
-
-const asText = (data: object): Data =>
-  Object.fromEntries(Object.entries(data).map(([key, value]) => [key, String(value ?? '')]))
 
 export const splitDocuments = (manifest: string): readonly string[] => manifest.split(/^---.*$/m)
 
@@ -53,11 +48,10 @@ export function parseRendered(
   const annotations: [string, unknown][] = []
   const dataById = new Map<string, Data>()
   for (const object of documents.map(parseDocument).filter(isObject)) {
-    const { kind, metadata, data, stringData } = read(OBJECT, object)
+    const { kind, metadata } = read(OBJECT, object)
     const ownNamespace = metadata.namespace || namespace
     const id = `${kind}/${ownNamespace}/${metadata.name}`
-    if (kind === 'ConfigMap') dataById.set(id, asText(data))
-    if (kind === 'Secret') dataById.set(id, { ...decodeSecretData(asText(data)), ...asText(stringData) })
+    if (kind === 'Secret' || kind === 'ConfigMap') dataById.set(id, dataOf(kind, object))
     if (!TEMPLATE_KINDS.includes(kind)) continue
     annotations.push(...Object.entries(metadata.annotations))
     const template = { ...toTemplate(kind, object as Manifest), ...origin, namespace: ownNamespace }

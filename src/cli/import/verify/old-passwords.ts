@@ -1,6 +1,7 @@
 /** Looks for the old passwords where the import found them. A deployment may have removed every reference to those places. */
+
+import type { Lookup } from '../../../k8s/pods/variables.ts'
 import type { ClusterReader } from '../../shared/cluster/reader.ts'
-import type { Lookup } from '../cluster/inputs.ts'
 import type { Inventory } from '../cluster/inventory.ts'
 import { toWorkload } from '../cluster/workloads.ts'
 import { findConnectionStrings } from '../evidence/connection-strings.ts'

@@ -1,9 +1,12 @@
 /** Checks that the next deployment keeps the change. Helm, Flux and Argo CD undo a patch of the live object. */
 import type { V1ObjectMeta } from '@kubernetes/client-node'
 import { at } from '../../../core/json.ts'
+import { findKind, templatePathOf } from '../../../k8s/pods/kinds.ts'
+import { listSecretReferences, type SecretReference } from '../../../k8s/pods/secret-references.ts'
+import { isSecret, readPodSpec } from '../../../k8s/pods/spec.ts'
 import { describeInput, listReferences } from '../cluster/inputs.ts'
 import { describeManager, FIELD_MANAGERS } from '../cluster/managers.ts'
-import { readsSecret, titleOf, toWorkload, WORKLOAD_KINDS, type Workload } from '../cluster/workloads.ts'
+import { readsSecret, titleOf, toWorkload, type Workload } from '../cluster/workloads.ts'
 import { findSavedPasswordUsers } from '../deployment/saved-passwords.ts'
 import { describeCopy } from '../evidence/clients.ts'
 import { toSubject } from '../evidence/search.ts'
@@ -119,7 +122,7 @@ function toLivePatchFinding(workload: Workload): Finding {
 const listUses = ({ containers }: Workload, secret: string): readonly string[] =>
   containers.flatMap(({ name, inputs }) =>
     inputs
-      .filter(({ source }) => source?.kind === 'Secret' && source.name === secret)
+      .filter(({ source }) => isSecret(source, secret))
       .map((input) => `${name}: ${describeInput(input)}`),
   )
 
@@ -164,7 +167,8 @@ async function checkRelease(
 /** True also if nothing shows what the source has. */
 async function isChangeInSource({ reader }: State, workload: Workload, secret: string): Promise<boolean> {
   const { kind, name, namespace, manager } = workload
-  const resource = Object.entries(WORKLOAD_KINDS).find(([each]) => each === kind)?.[1]
+  const known = findKind(kind)
+  const resource = known && `${known.apiVersion}/${known.plural}`
   const { metadata } = (resource && (await reader.get<string>(resource, name, namespace))) || {}
   const lastApplied = metadata?.annotations?.[LAST_APPLIED]
   if (lastApplied?.includes(JSON.stringify(secret))) return true
@@ -179,37 +183,22 @@ function ownsReferences(
   { kind, spec }: Workload,
   secret: string,
 ): boolean {
-  const podSpec = [
-    'f:spec',
-    ...(kind === 'CronJob' ? ['f:jobTemplate', 'f:spec'] : []),
-    'f:template',
-    'f:spec',
-  ]
-  const itemOf = (name: string) => `k:${JSON.stringify({ name })}`
-  const ofContainers = (['initContainers', 'containers'] as const).flatMap((list) =>
-    (spec[list] ?? []).flatMap(({ name, env = [], envFrom = [] }) => [
-      ...env
-        .filter(({ valueFrom }) => valueFrom?.secretKeyRef?.name === secret)
-        .map((variable) => [
-          `f:${list}`,
-          itemOf(name),
-          'f:env',
-          itemOf(variable.name),
-          'f:valueFrom',
-          'f:secretKeyRef',
-        ]),
-      ...(envFrom.some(({ secretRef }) => secretRef?.name === secret)
-        ? [[`f:${list}`, itemOf(name), 'f:envFrom']]
-        : []),
-    ]),
-  )
-  const ofVolumes = (spec.volumes ?? []).flatMap(({ name, secret: whole, projected }) => {
-    if (whole?.secretName === secret) return [['f:volumes', itemOf(name), 'f:secret', 'f:secretName']]
-    const isProjected = projected?.sources?.some((source) => source.secret?.name === secret)
-    return isProjected ? [['f:volumes', itemOf(name), 'f:projected', 'f:sources']] : []
-  })
+  const podSpec = [...templatePathOf(kind), 'spec'].map((field) => `f:${field}`)
   const owned = managedFields.filter((entry) => entry.manager === manager).map(({ fieldsV1 }) => fieldsV1)
-  return [...ofContainers, ...ofVolumes].every((path) =>
-    owned.some((fields) => at(fields, ...podSpec, ...path) !== undefined),
-  )
+  return listSecretReferences(readPodSpec(spec))
+    .filter((reference) => reference.secret.name === secret)
+    .map(toManagedPath)
+    .every((path) => owned.some((fields) => at(fields, ...podSpec, ...path) !== undefined))
+}
+
+function toManagedPath(reference: SecretReference): readonly string[] {
+  const itemOf = (name: string) => `k:${JSON.stringify({ name })}`
+  if (reference.via === 'volume') {
+    const field = reference.volume.isProjected ? ['f:projected', 'f:sources'] : ['f:secret', 'f:secretName']
+    return ['f:volumes', itemOf(reference.volume.name), ...field]
+  }
+  const { isInit, name } = reference.container
+  const container = [isInit ? 'f:initContainers' : 'f:containers', itemOf(name)]
+  if (reference.via === 'envFrom') return [...container, 'f:envFrom']
+  return [...container, 'f:env', itemOf(reference.variable), 'f:valueFrom', 'f:secretKeyRef']
 }

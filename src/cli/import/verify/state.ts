@@ -2,9 +2,9 @@
 
 import { ACCOUNT_SET_API_VERSION, type AccountSet, listCredentials } from '../../../k8s/crds/account-set.ts'
 import { LOGIN_API_VERSION, type Login, secretName } from '../../../k8s/crds/login.ts'
+import { dataOf } from '../../../k8s/pods/variables.ts'
 import { type ClusterReader, createClusterReader } from '../../shared/cluster/reader.ts'
 import { type Inventory, readInventory } from '../cluster/inventory.ts'
-import { decodeSecretData } from '../cluster/object-data.ts'
 import { findTarget, type Target } from '../connect.ts'
 import type { UserCredentials } from '../credentials.ts'
 import { type Evidence, findClients } from '../evidence/clients.ts'
@@ -129,7 +129,7 @@ async function readApplication(
   const { namespace, login, entry } = application
   const loginObject = await reader.get(`${LOGIN_API_VERSION}/logins`, login, namespace)
   const name = loginObject ? secretName(loginObject) : login
-  const { username, password } = decodeSecretData((await reader.get('v1/secrets', name, namespace))?.data)
+  const { username, password } = dataOf('Secret', await reader.get('v1/secrets', name, namespace))
   const account = set.spec.accounts?.find((each) => each.name === entry)
   return {
     ...application,

@@ -2,10 +2,10 @@
 import { at, type Json, textAt } from '../../../core/json.ts'
 import { read } from '../../../core/shape.ts'
 import type { Login } from '../../../k8s/crds/login.ts'
+import { findKubectlKind, findTemplate, toKubectlKind } from '../../../k8s/pods/kinds.ts'
+import { findController, findOwner, formatReference } from '../../../k8s/pods/owners.ts'
+import { type PodSpec, podSpecOf } from '../../../k8s/pods/spec.ts'
 import { findLiterals, findUses, type SecretUsage } from './uses.ts'
-
-/** The kinds that the Login controller restarts with an annotation in the pod template. */
-const WORKLOADS = ['deployment', 'statefulset', 'daemonset'] as const
 
 /**
  * Why a restart does not replace the pods of a workload. `undone`: another controller has removed the restart
@@ -88,26 +88,23 @@ export const isReadyPod = ({ hasStarted, unreadySince }: Consumer): boolean =>
 
 /** Each run of a Job starts with the current password and terminates on its own. */
 export const isBatch = ({ kind, controller }: Consumer): boolean =>
-  kind === 'job' || kind === 'cronjob' || controller?.startsWith('job/') === true
-
-const isWorkloadKind = (kind: string): boolean => WORKLOADS.some((workload) => workload === kind)
+  [kind, controller].some((name) => findKubectlKind(name)?.isBatch)
 
 /** Whether workloads of this kind are always listed in addition to their pods. */
-export const isListedController = (controller: string | undefined): boolean =>
-  isWorkloadKind(controller?.split('/')[0] ?? '')
+export function isListedController(controller: string | undefined): boolean {
+  const { restart, isOptional } = findKubectlKind(controller)?.logins ?? {}
+  return restart !== undefined && !isOptional
+}
 
 /** A restart would be undone at once, cause downtime, or start a canary. With other blockers, it is only ineffective. */
 const NEVER_RESTARTED: readonly (RestartBlocker | undefined)[] = ['Knative', 'oneReplica', 'workloadRef']
 
-export const isRestartable = (consumer: Consumer): boolean =>
-  (isWorkloadKind(consumer.kind) || isArgoRollout(consumer)) &&
-  !NEVER_RESTARTED.includes(consumer.restartBlocker)
+export const isRestartable = ({ kind, restartBlocker }: Consumer): boolean =>
+  findKubectlKind(kind)?.logins?.restart !== undefined && !NEVER_RESTARTED.includes(restartBlocker)
 
 const RESTART_PREFIX = 'login.credentials.cozystack.io/'
 /** A password's id is much shorter. */
 const MAX_ID_LENGTH = 64
-/** Kubernetes does not limit the length of the kind and the name in a reference. */
-const MAX_NAME_LENGTH = 320
 
 /** The annotation that holds the password's id. Each Login has its own, because a workload may use several. */
 export const restartAnnotation = ({ metadata }: Login): string => `${RESTART_PREFIX}${metadata.name}`
@@ -118,14 +115,12 @@ const METADATA = {
   resourceVersion: String,
   creationTimestamp: String,
   deletionTimestamp: String,
-  ownerReferences: [{ kind: String, name: String, controller: Boolean }],
 }
 const WORKLOAD_SPEC = {
   replicas: Number,
   paused: Boolean,
   podManagementPolicy: String,
   updateStrategy: { type: String, rollingUpdate: { partition: Number } },
-  template: { spec: { containers: [{ readinessProbe: Object }] } },
 }
 const WORKLOAD_STATUS = {
   replicas: Number,
@@ -157,31 +152,25 @@ export const ALL_ROLLOUTS = ''
  */
 export function toConsumers(kind: string, object: Json): ReadonlyMap<string, Consumer> {
   const template = findTemplate(kind, object)
-  const uses = new Map(findUses(at(template, 'spec')))
+  const pod = podSpecOf(kind, object)
+  const uses = findUses(pod)
   if (kind === 'Rollout') uses.set(ALL_ROLLOUTS, { variables: [], files: [], fixedFiles: [] })
   if (uses.size === 0) return new Map()
 
   const { name, creationTimestamp } = read(METADATA, object.metadata)
-  // Only Knative's Service has a pod template.
-  const kubectlKind = kind === 'Service' ? 'ksvc' : kind.toLowerCase()
+  const kubectlKind = toKubectlKind(kind)
   const hasListedWorkload = kind === 'Pod' && isListedController(findController(object))
   const common = {
     kind: kubectlKind,
     name,
     createdAt: Date.parse(creationTimestamp) || 0,
     annotations: Object.fromEntries(annotationsOf(template).filter(isRestartAnnotation)),
-    literals: hasListedWorkload ? undefined : findLiterals(at(template, 'spec')),
+    literals: hasListedWorkload ? undefined : findLiterals(pod),
     hasReloader: [object, template].flatMap(annotationsOf).some(isReloaderAnnotation),
-    ...(kind === 'Pod' ? describePod(object) : describeWorkload(kubectlKind, object)),
+    ...(kind === 'Pod' ? describePod(object) : describeWorkload(kubectlKind, object, pod)),
     ...(kind === 'Rollout' && { argo: describeRollout(object) }),
   }
   return new Map([...uses].map(([secret, taken]) => [secret, { ...common, uses: taken }]))
-}
-
-export function findTemplate(kind: string, object: Json): unknown {
-  if (kind === 'Pod') return object
-  if (kind === 'CronJob') return at(object, 'spec', 'jobTemplate', 'spec', 'template')
-  return at(object, 'spec', 'template')
 }
 
 type Annotation = readonly [string, string]
@@ -198,12 +187,9 @@ const isRestartAnnotation = ([key, value]: Annotation): boolean =>
 const isReloaderAnnotation = ([key, value]: Annotation): boolean =>
   /^(secret\.)?reloader\.stakater\.com\/(auto|reload|search)$/.test(key) && value !== 'false'
 
-const findOwner = (object: Json) =>
-  read(METADATA, object.metadata).ownerReferences.find(({ controller }) => controller)
-
-function describeWorkload(kind: string, object: Json) {
-  const { replicas, podManagementPolicy, template } = read(WORKLOAD_SPEC, object.spec)
-  const hasProbe = template.spec.containers.some(({ readinessProbe }) => hasFields(readinessProbe))
+function describeWorkload(kind: string, object: Json, { containers }: PodSpec) {
+  const { replicas, podManagementPolicy } = read(WORKLOAD_SPEC, object.spec)
+  const hasProbe = containers.some(({ isInit, manifest }) => !isInit && hasFields(manifest.readinessProbe))
   const status = read(WORKLOAD_STATUS, object.status)
   return {
     isRollingOut: isRollingOut(kind, object),
@@ -226,7 +212,7 @@ function describeRollout(object: Json): ArgoRollout {
     resourceVersion: read(METADATA, object.metadata).resourceVersion,
     restartAt,
     isRestarting: restartAt !== undefined && restartAt !== Date.parse(status.restartedAt),
-    workloadRef: name ? `${kind.toLowerCase()}/${name}`.slice(0, MAX_NAME_LENGTH) : undefined,
+    workloadRef: name ? formatReference(kind, name) : undefined,
     scalesDownWorkload: scaleDown === 'onsuccess' || scaleDown === 'progressively',
   }
 }
@@ -247,10 +233,10 @@ function isRollingOut(kind: string, object: Json): boolean {
 }
 
 function findRestartBlocker(kind: string, object: Json): RestartBlocker | undefined {
-  if (kind === 'job' || kind === 'cronjob') return undefined
+  if (findKubectlKind(kind)?.isBatch) return undefined
   if (kind === 'ksvc' || findOwner(object)?.kind === 'Revision') return 'Knative'
   if (kind === 'rollout') return hasOneReplica(object) ? 'oneReplica' : undefined
-  if (!isWorkloadKind(kind)) return 'foreign'
+  if (!findKubectlKind(kind)?.logins?.restart) return 'foreign'
   const { paused, updateStrategy } = read(WORKLOAD_SPEC, object.spec)
   if (paused) return 'paused'
   if (updateStrategy.type === 'OnDelete') return 'OnDelete'
@@ -280,22 +266,4 @@ function describePod(pod: Json) {
   }
 }
 
-/** The kinds that own ReplicaSets. Each names a ReplicaSet after itself and the hash that the pods have in this label. */
-const HASH_LABELS = { deployment: 'pod-template-hash', rollout: 'rollouts-pod-template-hash' }
-
-export function findController(pod: Json): string | undefined {
-  const owner = findOwner(pod)
-  if (!owner) return undefined
-  const workload = owner.kind === 'ReplicaSet' ? findReplicaSetOwner(pod, owner.name) : undefined
-  return (workload ?? `${owner.kind.toLowerCase()}/${owner.name}`).slice(0, MAX_NAME_LENGTH)
-}
-
-function findReplicaSetOwner(pod: Json, replicaSet: string): string | undefined {
-  for (const [kind, label] of Object.entries(HASH_LABELS)) {
-    const suffix = `-${textAt(pod, 'metadata', 'labels', label)}`
-    if (replicaSet.endsWith(suffix)) return `${kind}/${replicaSet.slice(0, -suffix.length)}`
-  }
-  return undefined
-}
-
-const hasFields = (object: Json): boolean => Object.keys(object).length > 0
+const hasFields = (value: unknown): boolean => Object.keys(read(Object, value)).length > 0

@@ -1,33 +1,31 @@
 /** The kinds that can consume a Login's Secret, and their API paths. */
+import { joinPath } from '../../../k8s/names.ts'
+import { findKubectlKind, WORKLOAD_KINDS, type WorkloadKind } from '../../../k8s/pods/kinds.ts'
+import type { Consumer } from './consumers.ts'
 
-export interface ConsumerKind {
-  readonly kind: string
-  readonly plural: string
-  readonly path: string
-  readonly query: Readonly<Record<string, string>>
-  /** The cluster may lack this kind, and the roles of earlier versions lack permission to list it. */
-  readonly isOptional?: boolean
-}
+/** Rollouts precede pods: if a Rollout reports a finished restart, the pods must already show its evictions. */
+const FIRST_KINDS = ['Rollout', 'Pod']
 
-function inNamespace(namespace: string, root: string, kind: string, query = {}): ConsumerKind {
-  const plural = `${kind.toLowerCase()}s`
-  return { kind, plural, path: `${root}/namespaces/${namespace}/${plural}`, query }
-}
+export const CONSUMER_KINDS = [
+  ...FIRST_KINDS.flatMap((first) => WORKLOAD_KINDS.filter(({ kind }) => kind === first)),
+  ...WORKLOAD_KINDS.filter(({ kind, logins }) => logins && !FIRST_KINDS.includes(kind)),
+]
 
 const UNFINISHED = { fieldSelector: 'status.phase!=Succeeded,status.phase!=Failed' }
 
-export const podsIn = (namespace: string): ConsumerKind =>
-  inNamespace(namespace, '/api/v1', 'Pod', UNFINISHED)
+export const collectionPath = ({ apiVersion, plural }: WorkloadKind, namespace: string): string =>
+  joinPath(apiVersion === 'v1' ? 'api' : 'apis', ...apiVersion.split('/'), 'namespaces', namespace, plural)
 
-export const rolloutsIn = (namespace: string): ConsumerKind =>
-  inNamespace(namespace, '/apis/argoproj.io/v1alpha1', 'Rollout')
+export const consumerKindsIn = (namespace: string) =>
+  CONSUMER_KINDS.map((each) => ({
+    ...each,
+    path: collectionPath(each, namespace),
+    query: each.kind === 'Pod' ? UNFINISHED : {},
+    isOptional: each.logins?.isOptional,
+  }))
 
-export const consumerKindsIn = (namespace: string): readonly ConsumerKind[] => [
-  // Before the pods: if a Rollout reports a finished restart, the pods must already show its evictions.
-  { ...rolloutsIn(namespace), isOptional: true },
-  podsIn(namespace),
-  inNamespace(namespace, '/apis/apps/v1', 'Deployment'),
-  inNamespace(namespace, '/apis/apps/v1', 'StatefulSet'),
-  inNamespace(namespace, '/apis/apps/v1', 'DaemonSet'),
-  { ...inNamespace(namespace, '/apis/batch/v1', 'CronJob'), isOptional: true },
-]
+export function kindOf({ kind }: Consumer): WorkloadKind {
+  const found = findKubectlKind(kind)
+  if (!found) throw new Error(`${kind} is not a workload kind`)
+  return found
+}

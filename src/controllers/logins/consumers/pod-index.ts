@@ -3,7 +3,8 @@
  * Secret, only their owner connects the earlier pods to that Secret.
  */
 import { type Json, textAt } from '../../../core/json.ts'
-import { findController, type WorkloadPod } from './consumers.ts'
+import { findController } from '../../../k8s/pods/owners.ts'
+import type { WorkloadPod } from './consumers.ts'
 
 /** For the fields of an entry other than its two names. */
 const ENTRY_BYTES = 50

@@ -1,6 +1,6 @@
 /** Finds the Secret keys that a pod consumes. */
-import { read, type Shaped } from '../../../core/shape.ts'
-import { POD } from '../../../engines/workloads.ts'
+import { listSecretReferences, type SecretReference } from '../../../k8s/pods/secret-references.ts'
+import { hasSubPath, type PodSpec } from '../../../k8s/pods/spec.ts'
 
 /** Stands for every key, as with `envFrom`. No key can have this name. */
 export const ALL_KEYS = '*'
@@ -15,60 +15,30 @@ export interface SecretUsage {
   readonly fixedFiles: string[]
 }
 
-type Pod = Shaped<typeof POD>
-type Container = Pod['containers'][number]
-type Volume = Pod['volumes'][number]
-
 /** By the Secret's name. */
-export function findUses(podSpec: unknown): ReadonlyMap<string, SecretUsage> {
-  const pod = read(POD, podSpec)
-  const found = new Map<string, SecretUsage>()
-  function usesOf(secret: string): SecretUsage {
-    const uses = found.get(secret) ?? { variables: [], files: [], fixedFiles: [] }
-    found.set(secret, uses)
-    return uses
-  }
-
-  const containers = [...pod.initContainers, ...pod.containers, ...pod.ephemeralContainers]
-  for (const container of containers) {
-    for (const [secret, references] of Map.groupBy(findVariables(container), ({ name }) => name))
-      usesOf(secret).variables.push([...new Set(references.map(({ key }) => key))])
-  }
-
-  const mountsOf = Map.groupBy(
-    containers.flatMap(({ volumeMounts }) => volumeMounts),
-    ({ name }) => name,
-  )
-  for (const volume of pod.volumes) {
-    const mounts = mountsOf.get(volume.name) ?? []
-    const isFixed = mounts.length > 0 && mounts.every(({ subPath, subPathExpr }) => subPath || subPathExpr)
-    for (const { name, keys } of findSources(volume, isFixed ? mounts : [])) {
-      const uses = usesOf(name)
-      const list = isFixed ? uses.fixedFiles : uses.files
-      for (const key of keysOrAll(keys)) list.push(key)
-    }
-  }
-  return found
+export function findUses(pod: PodSpec): Map<string, SecretUsage> {
+  const bySecret = Map.groupBy(listSecretReferences(pod), ({ secret }) => secret.name)
+  return new Map([...bySecret].map(([secret, references]) => [secret, toUsage(references)]))
 }
 
-const keysOrAll = (keys: readonly string[]): readonly string[] => (keys.length > 0 ? keys : [ALL_KEYS])
+const keyOf = ({ secret }: SecretReference): string => secret.key ?? ALL_KEYS
 
-const findVariables = ({ env, envFrom }: Container) =>
-  [
-    ...env.map(({ valueFrom }) => valueFrom.secretKeyRef),
-    ...envFrom.map(({ secretRef }) => ({ name: secretRef.name, key: ALL_KEYS })),
-  ].filter(({ name }) => name)
+function toUsage(references: readonly SecretReference[]): SecretUsage {
+  const usage: SecretUsage = { variables: [], files: [], fixedFiles: [] }
+  const variables = references.filter((reference) => reference.via !== 'volume')
+  for (const own of Map.groupBy(variables, ({ container }) => container).values())
+    usage.variables.push([...new Set(own.map(keyOf))])
 
-/** The Secrets in a volume. No keys means all of them. */
-function findSources({ secret, projected }: Volume, subPathMounts: Container['volumeMounts']) {
-  const keysOf = ({ items }: Pick<Volume['secret'], 'items'>) => items.map(({ key }) => key)
-  if (!secret.secretName) {
-    const secrets = projected.sources.map((source) => source.secret).filter(({ name }) => name)
-    return secrets.map((each) => ({ name: each.name, keys: keysOf(each) }))
+  const files = references.filter((reference) => reference.via === 'volume')
+  for (const [{ mounts, isProjected }, own] of Map.groupBy(files, ({ volume }) => volume)) {
+    const isFixed = mounts.length > 0 && mounts.every(hasSubPath)
+    // Without `items`, a file has the name of its key, so a subPath names the key.
+    const isKeyInSubPath = isFixed && !isProjected && own.every(({ secret }) => secret.key === undefined)
+    const keys = isKeyInSubPath ? mounts.map(({ subPath }) => subPath || ALL_KEYS) : own.map(keyOf)
+    const list = isFixed ? usage.fixedFiles : usage.files
+    for (const key of keys) list.push(key)
   }
-  // Without `items`, a file has the name of its key, so a subPath names the key.
-  const subPaths = subPathMounts.map(({ subPath }) => subPath || ALL_KEYS)
-  return [{ name: secret.secretName, keys: secret.items.length > 0 ? keysOf(secret) : subPaths }]
+  return usage
 }
 
 /** The keys that a container reads once, when it starts. */
@@ -83,8 +53,7 @@ export const allKeys = (uses: SecretUsage): readonly string[] => [...keysAtStart
 const MAY_BE_USERNAME = /^(?!(\d+|true|false|yes|no)$)[-.@\w]{1,80}$/
 
 /** The variables whose literal value may be a username, as pairs of name and value. Never show a value: it may be a password. */
-export function findLiterals(podSpec: unknown): readonly (readonly [string, string])[] {
-  const { initContainers, containers } = read(POD, podSpec)
-  const variables = [...initContainers, ...containers].flatMap(({ env }) => env)
+export function findLiterals({ containers }: PodSpec): readonly (readonly [string, string])[] {
+  const variables = containers.flatMap(({ env }) => env)
   return variables.filter(({ value }) => MAY_BE_USERNAME.test(value)).map(({ name, value }) => [name, value])
 }

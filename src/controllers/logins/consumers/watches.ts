@@ -6,10 +6,10 @@ import { CallError } from '../../runtime/call-error.ts'
 import { METADATA_LIST, readPath } from '../../runtime/responses.ts'
 import { BYTES_PER_SECOND } from '../../runtime/throttle.ts'
 import { WATCH_SECONDS, type WatchEvent, watchOnce } from '../../runtime/watch.ts'
-import { consumerKindsIn, podsIn } from './kinds.ts'
+import { CONSUMER_KINDS, consumerKindsIn } from './kinds.ts'
 
-/** A watch cannot pause as lists do. So the six of them may only read as much as lists would in the same time. */
-const MAX_BYTES_OF_WATCH = (BYTES_PER_SECOND * WATCH_SECONDS) / 6
+/** A watch cannot pause as lists do. Together, the watches may only read as much as lists would in the same time. */
+const MAX_BYTES_OF_WATCH = (BYTES_PER_SECOND * WATCH_SECONDS) / CONSUMER_KINDS.length
 
 interface Options {
   readonly namespace: string
@@ -46,7 +46,7 @@ export async function watchConsumers(fetch: Fetch, options: Options): Promise<vo
 
 /** The version that a list of the namespace's pods would have now. It reads the metadata of one pod. */
 export async function readPodsVersion(fetch: Fetch, namespace: string): Promise<string> {
-  const list = await readPath(fetch, `${podsIn(namespace).path}?limit=1`, METADATA_LIST)
+  const list = await readPath(fetch, `/api/v1/namespaces/${namespace}/pods?limit=1`, METADATA_LIST)
   return textAt(parseJson(list), 'metadata', 'resourceVersion') ?? ''
 }
 

@@ -1,6 +1,7 @@
 /** The planner's waits for rollouts that the Login controller did not start. */
 
 import { secretName } from '../../../k8s/crds/login.ts'
+import { findKubectlKind } from '../../../k8s/pods/kinds.ts'
 import { isRejectedByEngine, type LoginAccount } from '../accounts.ts'
 import { type Consumer, isReadyPod, kubectlName } from '../consumers/consumers.ts'
 import { findOldUntil, KEEP_OLD_PODS, listOldPods } from '../consumers/old-pods.ts'
@@ -20,7 +21,7 @@ export function awaitReadyRollouts(
     ({ controller }) => controller,
   )
   const workload = consumers
-    .filter(({ kind }) => kind === 'deployment' || kind === 'statefulset')
+    .filter(({ kind }) => findKubectlKind(kind)?.logins?.waitsForRollout)
     .filter(({ hasReloader }) => login.spec.restart !== false || hasReloader)
     .find((each) => dependsOnOldPods(each, podsOf.get(kubectlName(each)) ?? []))
   if (!workload) return undefined

@@ -1,5 +1,5 @@
-import { expect, test } from 'vitest'
-import { checkObjects } from '../../../support/processes/check.ts'
+import { describe, expect, test } from 'vitest'
+import { check, checkObjects } from '../../../support/processes/check.ts'
 
 const LOGIN = {
   apiVersion: 'delivery.credentials.cozystack.io/v1alpha1',
@@ -95,4 +95,65 @@ test.each([
   ],
 ])('does not warn of %s', async (_, image, env, chart) => {
   expect(await warningsAbout(image, env, chart)).toEqual([])
+})
+
+describe('WordPress with settings in another object', () => {
+  const { name } = override('')
+  const settings = (data: object, namespace = 'blog') => ({
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'settings', namespace },
+    data,
+  })
+  const [enabled, disabled] = [settings({ [name]: 'yes' }), settings({ [name]: 'no' })]
+  const whole = { envFrom: [{ configMapRef: { name: 'settings' } }] }
+  const oneKey = {
+    env: [WORDPRESS, { name, valueFrom: { configMapKeyRef: { name: 'settings', key: name } } }],
+  }
+
+  /** Each object is a file of its own. */
+  async function checkWith(container: object, others: readonly object[]): Promise<string> {
+    const pod = {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name: 'web', namespace: 'blog' },
+      spec: { containers: [{ image: 'bitnami/wordpress', env: [WORDPRESS], ...container }] },
+    }
+    const { code, stdout, stderr } = await check([LOGIN, pod, ...others].map((each) => JSON.stringify(each)))
+    expect({ code, stderr }).toEqual({ code: 0, stderr: '' })
+    return stdout
+  }
+
+  test.each([
+    ['envFrom', whole, [enabled]],
+    ['configMapKeyRef', oneKey, [enabled]],
+    ['a key of a ConfigMap that is not in the input', oneKey, []],
+    [
+      'envFrom with a prefix',
+      { envFrom: [{ prefix: 'WORDPRESS_', configMapRef: { name: 'settings' } }] },
+      [settings({ OVERRIDE_DATABASE_SETTINGS: 'yes' })],
+    ],
+    [
+      'a Secret',
+      { envFrom: [{ secretRef: { name: 'settings' } }] },
+      [{ ...settings({ [name]: btoa('yes') }), kind: 'Secret' }],
+    ],
+    ['an earlier variable', { env: [WORDPRESS, { name: 'ON', value: 'yes' }, override('$(ON)')] }, []],
+  ])('accepts the override from %s', async (_, container, others) => {
+    expect(await checkWith(container, others)).not.toContain(name)
+  })
+
+  test.each([
+    ['envFrom disables the override', whole, [disabled]],
+    ['configMapKeyRef disables the override', oneKey, [disabled]],
+    ['the ConfigMap is in another namespace', whole, [settings({ [name]: 'yes' }, 'other')]],
+    ['env takes precedence over envFrom', { ...whole, env: [WORDPRESS, override('no')] }, [enabled]],
+  ])('warns if %s', async (_, container, others) => {
+    expect(await checkWith(container, others)).toContain(name)
+  })
+
+  test('names the ConfigMap of envFrom only if it is not in the input', async () => {
+    expect(await checkWith(whole, [])).toContain('ConfigMap "settings"')
+    expect(await checkWith(whole, [disabled])).not.toContain('ConfigMap "settings"')
+  })
 })
