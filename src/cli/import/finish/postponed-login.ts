@@ -4,7 +4,7 @@ import { addressTemplates } from '../../../core/server-address.ts'
 import { read } from '../../../core/shape.ts'
 import { LOGIN_SPEC } from '../../../k8s/crds/generated/login-shapes.ts'
 import { LOGIN_API_VERSION } from '../../../k8s/crds/login.ts'
-import { decodeSecretData } from '../cluster/object-data.ts'
+import { dataOf } from '../../../k8s/pods/variables.ts'
 import { createClusterWriter } from '../cluster/writer.ts'
 import { containsPassword } from '../evidence/escapes.ts'
 import { ImportError } from '../findings.ts'
@@ -78,7 +78,7 @@ export async function requireSafeToCreate(
   const { templates } = await readPostponedLogin(context, application)
   const secret = await context.state.reader.get('v1/secrets', login, namespace)
   const password = credentials?.password
-  const unmanaged = Object.entries(decodeSecretData(secret?.data)).flatMap(([key, value]) =>
+  const unmanaged = Object.entries(dataOf('Secret', secret)).flatMap(([key, value]) =>
     password !== undefined && !(key in templates) && containsPassword(value, password) ? key : [],
   )
   if (unmanaged.length > 0)

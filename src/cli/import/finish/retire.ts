@@ -2,7 +2,7 @@
 import { capitalize } from '../../../core/text.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../../k8s/crds/account-set.ts'
 import { findCondition, LOGIN_API_VERSION, readyCondition } from '../../../k8s/crds/login.ts'
-import { decodeSecretData } from '../cluster/object-data.ts'
+import { dataOf } from '../../../k8s/pods/variables.ts'
 import { createClusterWriter } from '../cluster/writer.ts'
 import { ImportError } from '../findings.ts'
 import { pathIn } from '../output/commands.ts'
@@ -134,7 +134,7 @@ async function rotate(
 
   // If the rotation was already under way, the search may have taken the new password for an old one.
   const secret = await state.reader.get('v1/secrets', application.secretName, namespace)
-  const oldPasswords = user.oldPasswords.filter((each) => each !== decodeSecretData(secret?.data).password)
+  const oldPasswords = user.oldPasswords.filter((each) => each !== dataOf('Secret', secret).password)
   // The open connection has the verifiers from before the rotation.
   const verdicts = await services.withServer(state.target, ({ checkPassword }) =>
     Promise.all(oldPasswords.map((password) => checkPassword({ username: user.username, password }, true))),
