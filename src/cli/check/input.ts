@@ -5,7 +5,7 @@
 import type { Json } from '../../core/json.ts'
 import type { EngineOperator } from '../../engines/engine.ts'
 import { indexBy, keyOf } from '../../engines/lookup.ts'
-import { findTargets } from '../../engines/secret-writers.ts'
+import { findTargets } from '../../k8s/secret-writers.ts'
 import type { Entry } from './entry.ts'
 import { ANY, SELF } from './role-statements.ts'
 

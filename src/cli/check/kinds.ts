@@ -2,7 +2,7 @@
 import { type Json, textAt } from '../../core/json.ts'
 import type { EngineOperator } from '../../engines/engine.ts'
 import { OPERATORS } from '../../engines/index.ts'
-import { WRITER_KINDS } from '../../engines/secret-writers.ts'
+import { WRITER_KINDS } from '../../k8s/secret-writers.ts'
 
 type Kinds = Pick<EngineOperator, 'groups' | 'kinds'>
 

@@ -1,7 +1,8 @@
 /** The command's calls to the Kubernetes API. Every failure is a `CallError`. */
-import { unless } from '../../controllers/runtime/call-error.ts'
-import { call, createApis } from '../../controllers/runtime/client.ts'
+
 import type { Fetch } from '../../core/deps.ts'
+import { unless } from '../../k8s/client/call-error.ts'
+import { call, createApis } from '../../k8s/client/client.ts'
 import { ACCOUNT_SETS, type AccountSet } from '../../k8s/crds/account-set.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
 

@@ -1,11 +1,11 @@
 /** The operator also logs in to replicas, and stops trying the old password once the new one is promoted. */
 
 import { resolveHost } from '../../controllers/operator/connections/replicas.ts'
-import { describeError } from '../../controllers/runtime/call-error.ts'
 import { ExplainedError } from '../../core/message.ts'
 import type { Endpoint, HostAndPort } from '../../databases/database.ts'
 import { nameOf } from '../../databases/errors.ts'
 import { isRejectedLogin } from '../../databases/passwords.ts'
+import { describeError } from '../../k8s/client/call-error.ts'
 import type { ServerSpec } from '../../k8s/crds/account-set.ts'
 import { RotationError } from './error.ts'
 import type { RotateAdminServices } from './services.ts'

@@ -9,7 +9,7 @@
  * The operator tries both keys, so it can log in after a crash at any step. A compare-and-swap of the Secret could not
  * replace the lock: a stalled run would set its password after a later rotation had finished.
  */
-import { CallError, isConflict } from '../../controllers/runtime/call-error.ts'
+
 import { ExplainedError } from '../../core/message.ts'
 import { visible } from '../../core/text.ts'
 import { generatePassword } from '../../credentials/password.ts'
@@ -20,6 +20,7 @@ import { nameOf } from '../../databases/errors.ts'
 import { SERVERS } from '../../databases/index.ts'
 import type { Format } from '../../formats/format.ts'
 import { formats } from '../../formats/index.ts'
+import { CallError, isConflict } from '../../k8s/client/call-error.ts'
 import { RotationError } from './error.ts'
 import { requireNoOtherWriter, warnOfPossibleWriters } from './other-writers.ts'
 import { checkReaders } from './readers.ts'

@@ -5,7 +5,7 @@
  */
 import type { Credential } from '../../client/client.ts'
 import { within } from '../../controllers/logins/reconcile/services.ts'
-import { CallError } from '../../controllers/runtime/call-error.ts'
+import { CallError } from '../../k8s/client/call-error.ts'
 import { accountNames, fullName, type Login, secretOf } from '../../k8s/crds/login.ts'
 import { isApplied, isUnapplied } from '../../kubectl/wait.ts'
 import type { RotateServices } from './services.ts'

@@ -1,5 +1,5 @@
 /** `--wait` and `--leaked`: prints each step until the rotation is complete and every revocation has a result. */
-import { CallError } from '../../controllers/runtime/call-error.ts'
+import { CallError } from '../../k8s/client/call-error.ts'
 import { fullName, type Login } from '../../k8s/crds/login.ts'
 import { judgeProgress, type Progress } from './progress.ts'
 import { judgeRevoke, type Revoke, type Verdict } from './revokes.ts'

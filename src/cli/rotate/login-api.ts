@@ -1,9 +1,10 @@
 /** The Kubernetes calls that `mintonce rotate` makes for a Login. Every failure becomes a `CallError`. */
-import { CallError, describeError, unless } from '../../controllers/runtime/call-error.ts'
-import { TIMEOUT_MS } from '../../controllers/runtime/responses.ts'
+
 import type { Fetch } from '../../core/deps.ts'
 import { own, parseJson, textAt } from '../../core/json.ts'
 import { timeLimit } from '../../core/time-limit.ts'
+import { CallError, describeError, unless } from '../../k8s/client/call-error.ts'
+import { TIMEOUT_MS } from '../../k8s/client/responses.ts'
 import { fullName, LOGINS, type Login, type Name } from '../../k8s/crds/login.ts'
 import { joinPath } from '../../k8s/names.ts'
 import { KUBE_ORIGIN } from '../../k8s/send.ts'

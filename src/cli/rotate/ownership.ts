@@ -3,7 +3,7 @@
  * name.
  */
 import type { Credential } from '../../client/client.ts'
-import { CallError } from '../../controllers/runtime/call-error.ts'
+import { CallError } from '../../k8s/client/call-error.ts'
 import { fullName, type Login, type Name } from '../../k8s/crds/login.ts'
 import type { RotateServices } from './services.ts'
 

@@ -1,6 +1,7 @@
 /** The steps of `mintonce rotate`: read the Login, revoke its accounts after a leak, request a rotation, and follow it. */
-import { CallError } from '../../controllers/runtime/call-error.ts'
+
 import { own } from '../../core/json.ts'
+import { CallError } from '../../k8s/client/call-error.ts'
 import { fullName, type Login, type Name } from '../../k8s/crds/login.ts'
 import { checkAdminSecret } from './admin-secret.ts'
 import { follow } from './follow.ts'

@@ -1,7 +1,7 @@
 /** Connects `mintonce rotate-admin` to a cluster, to the database drivers and to the tunnel that `import` uses. */
 import { randomBytes } from 'node:crypto'
-import { withUserAgent } from '../../controllers/runtime/client.ts'
 import { sleep } from '../../core/time-limit.ts'
+import { withUserAgent } from '../../k8s/client/client.ts'
 import type { RotateAdminCommand } from '../flags/rotate-admin.ts'
 import { findServerPath, withHost } from '../import/connect.ts'
 import { createCluster } from '../rotate-admin/cluster.ts'

@@ -3,9 +3,9 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Fetch, Log } from '../../core/deps.ts'
 import { textAt } from '../../core/json.ts'
 import { sleep } from '../../core/time-limit.ts'
+import { CallError, describeError } from '../../k8s/client/call-error.ts'
+import { readList } from '../../k8s/client/responses.ts'
 import { backOff } from './back-off.ts'
-import { CallError, describeError } from './call-error.ts'
-import { readList } from './responses.ts'
 import { SilentWatch, type WatchEvent, watchOnce } from './watch.ts'
 
 interface Options<T, Summary> {

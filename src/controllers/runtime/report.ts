@@ -1,8 +1,8 @@
 /** Status and Event reporting shared by the Login controller and the operator. */
 import type { Log } from '../../core/deps.ts'
 import { cutBytes, visible } from '../../core/text.ts'
+import { describeError } from '../../k8s/client/call-error.ts'
 import type { KubeEvent } from '../../k8s/objects.ts'
-import { describeError } from './call-error.ts'
 
 export interface EventContent {
   readonly reason: string

@@ -3,9 +3,9 @@ import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
 import type { Fetch } from '../../core/deps.ts'
 import { sleep, timeLimit } from '../../core/time-limit.ts'
+import { CallError } from '../../k8s/client/call-error.ts'
+import { discard } from '../../k8s/client/responses.ts'
 import { KUBE_ORIGIN } from '../../k8s/send.ts'
-import { CallError } from './call-error.ts'
-import { discard } from './responses.ts'
 
 export interface WatchEvent<T> {
   /** A bookmark's object has nothing but a version. */

@@ -1,8 +1,8 @@
 /** Detects tools that manage a Secret and could revert a new password or a revocation, from the traces in its metadata. */
 import { at, own, parseJson, textAt } from '../../core/json.ts'
 import { cutBytes } from '../../core/text.ts'
-import { isPatchable } from '../../engines/secret-writers.ts'
 import type { ManagedFields, Secret } from '../../k8s/objects.ts'
+import { isPatchable } from '../../k8s/secret-writers.ts'
 import { listOwners } from './ownership.ts'
 import { HISTORY, ORIGIN } from './record.ts'
 

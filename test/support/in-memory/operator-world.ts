@@ -6,7 +6,6 @@ import { createDatabaseCache } from '../../../src/controllers/operator/reconcile
 import type { Watched } from '../../../src/controllers/operator/reconcile/observe.ts'
 import { reconcileAccountSet } from '../../../src/controllers/operator/reconcile/reconcile.ts'
 import type { OperatorServices } from '../../../src/controllers/operator/reconcile/services.ts'
-import { CallError } from '../../../src/controllers/runtime/call-error.ts'
 import { encodeData } from '../../../src/core/text.ts'
 import { FORMAT } from '../../../src/credentials/secret/ownership.ts'
 import { addEntry, readRecord, writeRecord } from '../../../src/credentials/secret/record.ts'
@@ -21,6 +20,7 @@ import type {
   ServerProblem,
   UserResult,
 } from '../../../src/databases/database.ts'
+import { CallError } from '../../../src/k8s/client/call-error.ts'
 import type { AccountSet, AccountSpec } from '../../../src/k8s/crds/account-set.ts'
 import type { KubeEvent } from '../../../src/k8s/objects.ts'
 import { type Anything, decode } from '../kube.ts'

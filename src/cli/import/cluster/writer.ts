@@ -1,9 +1,10 @@
 /** The Kubernetes writes made by `prepare` and `finish`. */
-import { describeError } from '../../../controllers/runtime/call-error.ts'
-import { TIMEOUT_MS } from '../../../controllers/runtime/responses.ts'
+
 import type { Fetch } from '../../../core/deps.ts'
 import { parseJson, textAt } from '../../../core/json.ts'
 import { timeLimit } from '../../../core/time-limit.ts'
+import { describeError } from '../../../k8s/client/call-error.ts'
+import { TIMEOUT_MS } from '../../../k8s/client/responses.ts'
 import { LOGINS, type Name } from '../../../k8s/crds/login.ts'
 import { joinPath } from '../../../k8s/names.ts'
 import { KUBE_ORIGIN } from '../../../k8s/send.ts'

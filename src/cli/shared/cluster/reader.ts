@@ -1,11 +1,11 @@
 /** Read-only access to a cluster for `doctor` and `import`: GETs and access reviews. */
 
 import type * as k8s from '@kubernetes/client-node'
-import { CallError, describeError } from '../../../controllers/runtime/call-error.ts'
-import { METADATA_LIST, readPages, readPath } from '../../../controllers/runtime/responses.ts'
 import type { Fetch } from '../../../core/deps.ts'
 import { parseJson } from '../../../core/json.ts'
 import { ExplainedError } from '../../../core/message.ts'
+import { CallError, describeError } from '../../../k8s/client/call-error.ts'
+import { METADATA_LIST, readPages, readPath } from '../../../k8s/client/responses.ts'
 import type { AccountSet } from '../../../k8s/crds/account-set.ts'
 import type { Login } from '../../../k8s/crds/login.ts'
 import { joinPath, toScopeSegments } from '../../../k8s/names.ts'

@@ -2,8 +2,8 @@
 
 import type { Fetch } from '../../../core/deps.ts'
 import { type Json, parseJson, textAt } from '../../../core/json.ts'
-import { CallError } from '../../runtime/call-error.ts'
-import { METADATA_LIST, readPath } from '../../runtime/responses.ts'
+import { CallError } from '../../../k8s/client/call-error.ts'
+import { METADATA_LIST, readPath } from '../../../k8s/client/responses.ts'
 import { BYTES_PER_SECOND } from '../../runtime/throttle.ts'
 import { WATCH_SECONDS, type WatchEvent, watchOnce } from '../../runtime/watch.ts'
 import { CONSUMER_KINDS, consumerKindsIn } from './kinds.ts'

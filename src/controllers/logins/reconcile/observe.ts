@@ -1,7 +1,7 @@
 /** The reads that precede each step of a reconciliation. */
 import type { V1Secret } from '@kubernetes/client-node'
+import { unless } from '../../../k8s/client/call-error.ts'
 import { accountNames, fullName, type Login, type Name, secretName } from '../../../k8s/crds/login.ts'
-import { unless } from '../../runtime/call-error.ts'
 import { type Accounts, holds, isListed, type LoginAccount, outOfReach, toAccount } from '../accounts.ts'
 import { CHECKS_NEEDED } from '../plan/sessions.ts'
 import type { ObservedState } from '../plan/step.ts'

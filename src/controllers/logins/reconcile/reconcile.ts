@@ -3,8 +3,8 @@
  * writes the status.
  */
 
+import { CallError } from '../../../k8s/client/call-error.ts'
 import type { Login } from '../../../k8s/crds/login.ts'
-import { CallError } from '../../runtime/call-error.ts'
 import { plan } from '../plan/plan.ts'
 import type { LoginStep, ObservedState } from '../plan/step.ts'
 import { readDelivery } from '../secret/secret.ts'

@@ -1,5 +1,6 @@
 /** Reports the result of a reconciliation in the status, in Events and in the log. */
 import { isDeepStrictEqual } from 'node:util'
+import { describeError, isConflict } from '../../../k8s/client/call-error.ts'
 import {
   findCondition,
   fullName,
@@ -9,7 +10,6 @@ import {
   readyCondition,
   rotationRequest,
 } from '../../../k8s/crds/login.ts'
-import { describeError, isConflict } from '../../runtime/call-error.ts'
 import { type EventContent, sendEvent } from '../../runtime/report.ts'
 import { findEndOfOldPassword, review } from '../obstacles/review.ts'
 import { requestBeforeRevoke } from '../plan/revoked.ts'

@@ -2,7 +2,7 @@
 import type { Answer, Client } from '../../../client/client.ts'
 import type { Deps } from '../../../core/deps.ts'
 import { timeLimit } from '../../../core/time-limit.ts'
-import { CallError } from '../../runtime/call-error.ts'
+import { CallError } from '../../../k8s/client/call-error.ts'
 import type { Accounts, ConsentProof } from '../accounts.ts'
 import type { Cluster } from '../cluster.ts'
 import type { MintCause, ObservedState } from '../plan/step.ts'

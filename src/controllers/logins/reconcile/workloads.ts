@@ -4,8 +4,8 @@
  */
 
 import { forEachLimited } from '../../../core/concurrency.ts'
+import { CallError, isConflict, unless } from '../../../k8s/client/call-error.ts'
 import { type Login, secretOf } from '../../../k8s/crds/login.ts'
-import { CallError, isConflict, unless } from '../../runtime/call-error.ts'
 import type { Cluster } from '../cluster.ts'
 import {
   type Consumer,

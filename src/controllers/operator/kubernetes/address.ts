@@ -4,7 +4,7 @@ import { parseServerAddress } from '../../../core/server-address.ts'
 import { SECRET_SUFFIX } from '../../../credentials/naming.ts'
 import { ADDRESS } from '../../../credentials/secret/address.ts'
 import { TUNNEL_ADDRESS } from '../../../credentials/secret/tunnel.ts'
-import { CallError } from '../../runtime/call-error.ts'
+import { CallError } from '../../../k8s/client/call-error.ts'
 import {
   type AccountSecret,
   type Declaration,

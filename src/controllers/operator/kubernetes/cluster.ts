@@ -4,6 +4,9 @@ import type { Fetch } from '../../../core/deps.ts'
 import { ACCOUNT_SET_LABEL, TEAM_LABEL } from '../../../core/labels.ts'
 import { encodeData } from '../../../core/text.ts'
 import { SECRET_SUFFIX } from '../../../credentials/naming.ts'
+import { unless } from '../../../k8s/client/call-error.ts'
+import { call, createApis } from '../../../k8s/client/client.ts'
+import { readList } from '../../../k8s/client/responses.ts'
 import {
   ACCOUNT_SET_API_VERSION,
   ACCOUNT_SETS,
@@ -12,9 +15,6 @@ import {
 } from '../../../k8s/crds/account-set.ts'
 import { joinPath, toScopeSegments } from '../../../k8s/names.ts'
 import type { KubeEvent, Secret, StoredSecret } from '../../../k8s/objects.ts'
-import { unless } from '../../runtime/call-error.ts'
-import { call, createApis } from '../../runtime/client.ts'
-import { readList } from '../../runtime/responses.ts'
 import { type AccountSecret, summarizeSecret } from './account-secret.ts'
 
 interface Name {

@@ -5,8 +5,8 @@
 
 import { andMore } from '../../../core/lists.ts'
 import type { Converged } from '../../../databases/database.ts'
+import { CallError } from '../../../k8s/client/call-error.ts'
 import type { UserStatus } from '../../../k8s/crds/account-set.ts'
-import { CallError } from '../../runtime/call-error.ts'
 import { addressIn, type Declared, isMoving, publishAddress } from '../kubernetes/address.ts'
 import type { Cluster } from '../kubernetes/cluster.ts'
 import { findOverlapping, type Served, type StatusByCredential } from './desired-state.ts'

@@ -1,8 +1,8 @@
 /** Reconciles one AccountSet: read, write the Secrets, converge the database, delete what was removed, and report. */
 
 import type { Repair } from '../../../databases/database.ts'
+import { describeError, isConflict } from '../../../k8s/client/call-error.ts'
 import type { AccountSet, UserStatus } from '../../../k8s/crds/account-set.ts'
-import { describeError, isConflict } from '../../runtime/call-error.ts'
 import { prepareConvergeRequest, type ServerMemory, type Work } from './converge-options.ts'
 import type { DatabaseCache } from './database-cache.ts'
 import { findOverlapping, isServed, type Served, type StatusByCredential } from './desired-state.ts'

@@ -2,8 +2,8 @@
 
 import { SECRET_SUFFIX } from '../../../credentials/naming.ts'
 import type { UserResult } from '../../../databases/database.ts'
+import { CallError } from '../../../k8s/client/call-error.ts'
 import type { AccountSet, UserStatus } from '../../../k8s/crds/account-set.ts'
-import { CallError } from '../../runtime/call-error.ts'
 import { tidy } from '../../runtime/report.ts'
 import { loginOf } from '../kubernetes/account-secret.ts'
 import type { Cluster } from '../kubernetes/cluster.ts'

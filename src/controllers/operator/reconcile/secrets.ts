@@ -1,8 +1,8 @@
 /** Writes the account Secrets. A write that fails does not block the other accounts. */
 
 import { ACCOUNT_SET_LABEL } from '../../../core/labels.ts'
+import { CallError } from '../../../k8s/client/call-error.ts'
 import type { AccountSet } from '../../../k8s/crds/account-set.ts'
-import { CallError } from '../../runtime/call-error.ts'
 import {
   emptySecret,
   fitsDeclaration,

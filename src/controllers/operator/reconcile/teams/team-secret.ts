@@ -8,9 +8,9 @@ import { REQUIRE_REASON } from '../../../../credentials/secret/reason.ts'
 import { teamCredential } from '../../../../credentials/team/names.ts'
 import { TEAM_FORMAT, TEAM_OWNER } from '../../../../credentials/team/secrets.ts'
 import { SERVERS } from '../../../../databases/index.ts'
+import { CallError } from '../../../../k8s/client/call-error.ts'
 import type { AccountSet, TeamSpec, TeamStatus } from '../../../../k8s/crds/account-set.ts'
 import type { Secret } from '../../../../k8s/objects.ts'
-import { CallError } from '../../../runtime/call-error.ts'
 import {
   type AccountSecret,
   type Declaration,

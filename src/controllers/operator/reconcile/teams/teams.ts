@@ -14,8 +14,8 @@ import {
   type TeamResult,
   type UserResult,
 } from '../../../../databases/database.ts'
+import { CallError } from '../../../../k8s/client/call-error.ts'
 import type { AccountSet, TeamStatus } from '../../../../k8s/crds/account-set.ts'
-import { CallError } from '../../../runtime/call-error.ts'
 import { tidy } from '../../../runtime/report.ts'
 import type { AccountSecret } from '../../kubernetes/account-secret.ts'
 import { isMoving } from '../../kubernetes/address.ts'

@@ -7,7 +7,7 @@ import {
   reconcileLogin,
 } from '../../../../../src/controllers/logins/reconcile/reconcile.ts'
 import type { State } from '../../../../../src/controllers/logins/status.ts'
-import { CallError } from '../../../../../src/controllers/runtime/call-error.ts'
+import { CallError } from '../../../../../src/k8s/client/call-error.ts'
 import type { Anything } from '../../../../support/kube.ts'
 import { promise, watchWrite } from './promises.ts'
 import type { World } from './world.ts'

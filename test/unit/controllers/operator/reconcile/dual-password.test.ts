@@ -1,7 +1,7 @@
 /** What the operator asks of the database for an entry with `dualPassword`, and what it reports. */
 import { expect, test } from 'vitest'
-import { CallError } from '../../../../../src/controllers/runtime/call-error.ts'
 import type { DualAccount } from '../../../../../src/databases/database.ts'
+import { CallError } from '../../../../../src/k8s/client/call-error.ts'
 import { readyWorld, type World } from '../../../../support/in-memory/operator-world.ts'
 import { decode } from '../../../../support/kube.ts'
 

@@ -1,11 +1,11 @@
 /** Reads API server responses with bounded memory, regardless of the size of the objects and lists. */
 import { StringDecoder } from 'node:string_decoder'
+import { createSemaphore } from '../../controllers/runtime/throttle.ts'
 import type { Fetch } from '../../core/deps.ts'
 import { parseJson, textAt } from '../../core/json.ts'
 import { timeLimit } from '../../core/time-limit.ts'
-import { KUBE_ORIGIN } from '../../k8s/send.ts'
+import { KUBE_ORIGIN } from '../send.ts'
 import { CallError, describeError } from './call-error.ts'
-import { createSemaphore } from './throttle.ts'
 
 export const TIMEOUT_MS = 30_000
 /** As `Accept`, this asks for a list that has only the metadata of its objects. */
