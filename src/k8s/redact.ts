@@ -6,7 +6,7 @@ import { at, textAt } from '../core/json.ts'
 import { decodeData } from '../core/text.ts'
 import type { Secret } from './objects.ts'
 
-type Values = Pick<Secret, 'data'>
+export type SecretValues = Pick<Secret, 'data'>
 
 const MAX_LENGTH = 1000
 const HIDDEN = '…'
@@ -23,7 +23,10 @@ const POLICY = /admission webhook "[a-z0-9.-]+"|ValidatingAdmissionPolicy '[a-z0
  * Hides every fragment of the Secrets' values, in plain text or base64. To catch other encodings, it also hides dumps
  * and anything that does not look like a word. If the values are unknown, only the policy's name is kept.
  */
-export function redactedReason(status: unknown, secrets: readonly Values[] | undefined): string | undefined {
+export function redactedReason(
+  status: unknown,
+  secrets: readonly SecretValues[] | undefined,
+): string | undefined {
   const text = reasonIn(status).slice(0, MAX_LENGTH)
   if (secrets === undefined) return POLICY.exec(text)?.[0]
   const characters = text.split('')
@@ -38,7 +41,7 @@ export function redactedReason(status: unknown, secrets: readonly Values[] | und
   return kept.join('').replace(WORD, (word) => (PLAIN_WORD.test(word) ? word : HIDDEN))
 }
 
-const valuesOf = ({ data }: Values): readonly string[] =>
+const valuesOf = ({ data }: SecretValues): readonly string[] =>
   Object.entries(data ?? {}).flatMap(([key, value]) =>
     key === 'username' || !value ? [] : [value, decodeData(value) ?? value],
   )

@@ -20,7 +20,7 @@ import { nameOf } from '../../databases/errors.ts'
 import { SERVERS } from '../../databases/index.ts'
 import type { Format } from '../../formats/format.ts'
 import { formats } from '../../formats/index.ts'
-import { CallError, isConflict } from '../../k8s/client/call-error.ts'
+import { isConflict } from '../../k8s/client/call-error.ts'
 import { RotationError } from './error.ts'
 import { requireNoOtherWriter, warnOfPossibleWriters } from './other-writers.ts'
 import { checkReaders } from './readers.ts'
@@ -52,14 +52,11 @@ export async function rotateAdmin(
     )
     return 0
   } catch (error) {
-    if (!isExplained(error)) throw error
+    if (!(error instanceof ExplainedError)) throw error
     services.complain(visible(error.message))
     return 1
   }
 }
-
-const isExplained = (error: unknown): error is Error =>
-  error instanceof ExplainedError || error instanceof CallError
 
 async function lockAndRotate(
   services: RotateAdminServices,
@@ -125,7 +122,7 @@ async function rotate(services: RotateAdminServices, target: Target, locked: Loc
     print(
       `The server has the earlier password from the key ${accepted.previousKey}, as it would after a restore or a failover.`,
     )
-  const stored = reused === undefined ? await cluster.updateSecret(staged) : before
+  const stored = reused === undefined ? await cluster.updateSecret(staged, before) : before
   print(
     reused === undefined
       ? `Stored a new password in the key ${nextKeyOf(key)} of ${secretName}.`
@@ -138,9 +135,9 @@ async function rotate(services: RotateAdminServices, target: Target, locked: Loc
       password,
       replicas: followers.flatMap(({ replicas }) => replicas),
     })
-    await cluster.updateSecret(withNextPromoted(server, stored, accepted, now()))
+    await cluster.updateSecret(withNextPromoted(server, stored, accepted, now()), stored)
   } catch (error) {
-    if (!isExplained(error)) throw error
+    if (!(error instanceof ExplainedError)) throw error
     const cause = isConflict(error) ? `${secretName} was changed during the rotation` : error.message
     throw new RotationError(
       `${cause.replace(/\.$/, '')}. The operator tries both ${key} and ${nextKeyOf(key)}, so keep both keys, and run the command again to finish the rotation`,

@@ -3,12 +3,13 @@
 import type { Fetch } from '../../core/deps.ts'
 import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
 import { isFresh } from '../../core/time-limit.ts'
+import { accountSetsPath, secretsPath } from '../../k8s/client/paths.ts'
 import type { AccountSet } from '../../k8s/crds/account-set.ts'
 import { backOff } from '../runtime/back-off.ts'
 import { startInformer } from '../runtime/informer.ts'
 import { createQueue } from '../runtime/queue.ts'
 import { type AccountSecret, summarizeSecret } from './kubernetes/account-secret.ts'
-import { secretsPath, setsPath, summarizeSet } from './kubernetes/cluster.ts'
+import { summarizeSet } from './kubernetes/cluster.ts'
 import { createDatabaseCache } from './reconcile/database-cache.ts'
 import { ownerOf } from './reconcile/desired-state.ts'
 import type { FindNeighbor } from './reconcile/neighbors.ts'
@@ -147,7 +148,7 @@ export function startOperator(options: OperatorOptions) {
 
   const informers = (namespaces.length > 0 ? namespaces : [undefined]).flatMap((namespace) => [
     startInformer(options, {
-      path: setsPath(namespace),
+      path: accountSetsPath(namespace),
       keep: summarizeSet,
       maxPerNamespace: MAX_SETS,
       onChange: onSet,

@@ -4,7 +4,7 @@ import type { Fetch, Log } from '../../core/deps.ts'
 import { textAt } from '../../core/json.ts'
 import { sleep } from '../../core/time-limit.ts'
 import { CallError, describeError } from '../../k8s/client/call-error.ts'
-import { readList } from '../../k8s/client/responses.ts'
+import { readList } from '../../k8s/client/lists.ts'
 import { backOff } from './back-off.ts'
 import { SilentWatch, type WatchEvent, watchOnce } from './watch.ts'
 

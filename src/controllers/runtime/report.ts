@@ -1,8 +1,14 @@
 /** Status and Event reporting shared by the Login controller and the operator. */
-import type { Log } from '../../core/deps.ts'
+import type { Fetch, Log } from '../../core/deps.ts'
 import { cutBytes, visible } from '../../core/text.ts'
 import { describeError } from '../../k8s/client/call-error.ts'
+import { METADATA_ONLY, send } from '../../k8s/client/client.ts'
+import { eventsPath } from '../../k8s/client/paths.ts'
+import { discard } from '../../k8s/client/responses.ts'
+import { toEventObject } from '../../k8s/event.ts'
 import type { KubeEvent } from '../../k8s/objects.ts'
+
+const REPORTING_CONTROLLER = 'delivery.credentials.cozystack.io/mintonce'
 
 export interface EventContent {
   readonly reason: string
@@ -20,6 +26,13 @@ interface EventServices {
 
 /** Sanitizes and truncates a status message, which may quote user input. */
 export const tidy = (message: string): string => cutBytes(visible(message), 1024)
+
+export const createEventWriter =
+  (fetch: Fetch) => async (event: KubeEvent, now: number, instance: string) => {
+    const path = eventsPath(event.regarding.namespace)
+    const body = { ...toEventObject(event, now, instance), reportingController: REPORTING_CONTROLLER }
+    await send(fetch, { what: 'create an Event', method: 'POST', path, body, accept: METADATA_ONLY }, discard)
+  }
 
 /** A failure to create the Event is logged and otherwise ignored. */
 export async function sendEvent(

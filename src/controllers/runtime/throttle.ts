@@ -1,22 +1,5 @@
-/** Limits how many large objects are in memory at once, and how fast each namespace may read them. */
+/** Limits how fast each namespace may read large objects. */
 import { sleep } from '../../core/time-limit.ts'
-
-/** Admits up to `limit` callers at a time, in order of arrival. Each must call `release` once. */
-export function createSemaphore(limit: number) {
-  const waiting: (() => void)[] = []
-  let holders = 0
-  return {
-    async acquire(): Promise<void> {
-      if (holders < limit) holders += 1
-      else await new Promise<void>((resolve) => waiting.push(resolve))
-    },
-    release(): void {
-      const next = waiting.shift()
-      if (next) next()
-      else holders -= 1
-    },
-  }
-}
 
 /** Parsing this much takes about a tenth of a core. */
 export const BYTES_PER_SECOND = 5_000_000

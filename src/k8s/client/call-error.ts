@@ -1,7 +1,8 @@
 /** The error for every failed call to the Kubernetes API or the mint service. Its message is safe to show. */
 import { codeOf } from '../../core/error-code.ts'
+import { ExplainedError } from '../../core/message.ts'
 
-export class CallError extends Error {
+export class CallError extends ExplainedError {
   /** The HTTP status, if there was a response. */
   readonly status: number | undefined
 
@@ -11,7 +12,19 @@ export class CallError extends Error {
   }
 }
 
-/** The library's exceptions quote the response, and a parser's may too. Of any other error, only the name is shown. */
+/** A failed request to the Kubernetes API. It does not keep `cause`, which may quote the response. */
+export class RequestError extends CallError {
+  /** The failure alone, for callers that describe the request themselves. */
+  readonly reason: string
+
+  constructor(what: string, cause: unknown) {
+    const status = cause instanceof CallError ? cause.status : undefined
+    super(`could not ${what}${status ? ` (${status})` : ''}: ${describeError(cause)}`, status)
+    this.reason = cause instanceof CallError ? cause.message : `no answer (${describeError(cause)})`
+  }
+}
+
+/** Other errors, such as a parser's, may quote the response. Only their code or name is shown. */
 export const describeError = (error: unknown): string =>
   error instanceof CallError
     ? error.message

@@ -1,107 +1,76 @@
-/** Calls to the Kubernetes API. Every failure becomes a `CallError`, whose message is safe to show. */
-import {
-  ApiException,
-  CoreV1Api,
-  CustomObjectsApi,
-  createConfiguration,
-  ResponseContext,
-  ServerConfiguration,
-  type V1Secret,
-  wrapHttpLibrary,
-} from '@kubernetes/client-node'
+/**
+ * The Kubernetes client of the controllers and the commands. Every failure becomes a `RequestError`, which has the
+ * server's reason and never a value of a Secret.
+ */
 import type { Fetch } from '../../core/deps.ts'
 import { parseJson, textAt } from '../../core/json.ts'
 import { timeLimit } from '../../core/time-limit.ts'
 import { VERSION } from '../../version.ts'
-import { toEventObject } from '../event.ts'
-import type { KubeEvent } from '../objects.ts'
-import { redactedReason } from '../redact.ts'
+import { redactedReason, type SecretValues } from '../redact.ts'
 import { KUBE_ORIGIN } from '../send.ts'
-import { CallError, describeError } from './call-error.ts'
-import { discard, readObject, TIMEOUT_MS } from './responses.ts'
+import { CallError, RequestError } from './call-error.ts'
+import { readObject } from './responses.ts'
 
-const REPORTING_CONTROLLER = 'delivery.credentials.cozystack.io/mintonce'
-const EVENTS = { group: 'events.k8s.io', version: 'v1', plural: 'events' }
-const METADATA_ONLY = 'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json'
+export const TIMEOUT_MS = 30_000
+/** As `accept`, these ask for only the metadata of an object, or of the objects in a list. */
+export const METADATA_ONLY = 'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json'
+export const METADATA_LIST = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1'
 
-/** `secrets` are the objects that the API server could quote in an error message. */
-export async function call<T>(
-  what: string,
-  work: Promise<T>,
-  secrets?: readonly Pick<V1Secret, 'data'>[],
+const SECRETS_PATH = /^\/api\/v1\/namespaces\/[^/]+\/secrets\b/
+
+export interface ApiRequest {
+  /** Completes "could not …" in an error message. */
+  readonly what: string
+  /** Defaults to GET. The body of a PATCH is a JSON merge patch. */
+  readonly method?: 'POST' | 'PUT' | 'PATCH' | 'DELETE'
+  readonly path: string
+  readonly query?: Readonly<Record<string, string>>
+  readonly body?: object
+  readonly accept?: string
+  readonly signal?: AbortSignal
+  /** The Secret that the request changes or deletes. Without it, an error only names the policy that rejected it. */
+  readonly stored?: SecretValues | undefined
+}
+
+/** Sends a request once, and passes a successful response to `read`. The time limit includes reading. */
+export async function send<T>(
+  fetch: Fetch,
+  request: ApiRequest,
+  read: (response: Response) => Promise<T>,
 ): Promise<T> {
+  const { signal, release } = timeLimit(TIMEOUT_MS, request.signal)
   try {
-    return await work
+    const response = await fetch(toRequest(request, signal))
+    if (response.ok) return await read(response)
+    const status = parseJson(await readObject(response))
+    throw new CallError(describeRejection(request, status) || 'rejected', response.status)
   } catch (error) {
-    if (!(error instanceof ApiException)) throw new CallError(`could not ${what}: ${describeError(error)}`)
-    const status = typeof error.body === 'string' ? parseJson(error.body) : error.body
-    const why = secrets ? redactedReason(status, secrets) : textAt(status, 'message')
-    throw new CallError(`could not ${what} (${error.code})${why ? `: ${why}` : ''}`, error.code)
-  }
-}
-
-/** By default, the library opens a TLS connection for each call. `fetch` reuses connections. */
-const configure = (fetch: Fetch, returnsWrites: boolean) =>
-  createConfiguration({
-    baseServer: new ServerConfiguration(KUBE_ORIGIN, {}),
-    httpApi: wrapHttpLibrary({
-      async send(request) {
-        const { signal, release } = timeLimit(TIMEOUT_MS)
-        const needsObject =
-          returnsWrites || request.getHttpMethod() === 'GET' || request.getUrl().endsWith('/status')
-        const Accept = needsObject ? 'application/json' : METADATA_ONLY
-        const headers = { ...request.getHeaders(), Accept }
-        const body = (request.getBody() as string | undefined) ?? null
-        try {
-          const response = await fetch(
-            new Request(request.getUrl(), { method: request.getHttpMethod(), headers, body, signal }),
-          )
-          const text =
-            response.ok && !needsObject
-              ? await discard(response).then(() => '{}')
-              : await readObject(response)
-          const content = {
-            text: async () => text,
-            binary: async () => Buffer.from(text),
-            stream: () => null,
-          }
-          return new ResponseContext(response.status, Object.fromEntries(response.headers), content)
-        } finally {
-          release()
-        }
-      },
-    }),
-  })
-
-/**
- * The library's typed calls. Pass each one through `call`. The response to a write repeats the whole object, which may be
- * large, so without `returnsWrites` only a write of the status returns it.
- */
-export function createApis(fetch: Fetch, { returnsWrites = false } = {}) {
-  const configuration = configure(fetch, returnsWrites)
-  const objects = new CustomObjectsApi(configuration)
-
-  async function createEvent(event: KubeEvent, now: number, instance: string): Promise<void> {
-    const body = { ...toEventObject(event, now, instance), reportingController: REPORTING_CONTROLLER }
-    const { namespace } = event.regarding
-    await call('create an Event', objects.createNamespacedCustomObject({ ...EVENTS, namespace, body }))
-  }
-
-  return { core: new CoreV1Api(configuration), objects, createEvent }
-}
-
-/** Returns the size of the patched object. Pass it through `call`. */
-export async function mergePatch(fetch: Fetch, path: string, patch: object): Promise<number> {
-  const { signal, release } = timeLimit(TIMEOUT_MS)
-  const headers = { 'Content-Type': 'application/merge-patch+json' }
-  try {
-    const request = { method: 'PATCH', headers, body: JSON.stringify(patch), signal }
-    const response = await fetch(new Request(`${KUBE_ORIGIN}${path}`, request))
-    if (response.ok) return await discard(response)
-    throw new ApiException(response.status, 'refused', await readObject(response), {})
+    throw new RequestError(request.what, error)
   } finally {
     release()
   }
+}
+
+/** Returns the object in the response. Its times are strings, even where the Kubernetes types declare a Date. */
+export const requestObject = <T>(fetch: Fetch, request: ApiRequest): Promise<T> =>
+  send(fetch, request, async (response) => {
+    const object = parseJson(await readObject(response))
+    if (!object) throw new CallError('the response is not JSON')
+    return object as T
+  })
+
+function toRequest(request: ApiRequest, signal: AbortSignal): Request {
+  const { method = 'GET', path, query, body, accept = 'application/json' } = request
+  const url = `${KUBE_ORIGIN}${path}${query ? `?${new URLSearchParams(query)}` : ''}`
+  const contentType = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json'
+  const headers = { Accept: accept, ...(body && { 'Content-Type': contentType }) }
+  return new Request(url, { method, headers, signal, body: body ? JSON.stringify(body) : null })
+}
+
+/** An admission webhook or policy sees both the new and the stored Secret, and may quote either. */
+function describeRejection({ method, path, body = {}, stored }: ApiRequest, status: unknown) {
+  if (method === undefined || !SECRETS_PATH.test(path)) return textAt(status, 'message')
+  return redactedReason(status, method === 'POST' ? [body] : stored && [body, stored])
 }
 
 /** Identifies the program in the audit log of the API server. */

@@ -62,17 +62,13 @@ async function prepare(task: Task, services: ImportServices): Promise<string> {
   const values = renderData(state, { username: user.username, password }, { templates, address })
   const writer = createClusterWriter(services.fetch)
   const secret = { namespace, name: login }
-  if (existing)
-    await writer.patch('Secret', secret, {
-      metadata: { resourceVersion: existing.metadata.resourceVersion },
-      data: values,
-    })
-  else
-    await writer.create('Secret', secret, {
-      metadata: { ...secret, labels: { [LOGIN_LABEL]: login } },
-      type: type || 'Opaque',
-      data: values,
-    })
+  if (existing) {
+    const metadata = { resourceVersion: existing.metadata.resourceVersion }
+    await writer.patch('Secret', secret, { metadata, data: values }, existing)
+  } else {
+    const metadata = { ...secret, labels: { [LOGIN_LABEL]: login } }
+    await writer.create('Secret', secret, { metadata, type: type || 'Opaque', data: values })
+  }
   return `The Secret ${namespace}/${login} has the current password of ${user.username}.`
 }
 

@@ -2,13 +2,14 @@
 
 import type * as k8s from '@kubernetes/client-node'
 import type { Fetch } from '../../../core/deps.ts'
-import { parseJson } from '../../../core/json.ts'
 import { ExplainedError } from '../../../core/message.ts'
-import { CallError, describeError } from '../../../k8s/client/call-error.ts'
-import { METADATA_LIST, readPages, readPath } from '../../../k8s/client/responses.ts'
+import { RequestError } from '../../../k8s/client/call-error.ts'
+import { type ApiRequest, METADATA_LIST, requestObject, send } from '../../../k8s/client/client.ts'
+import { collectList } from '../../../k8s/client/lists.ts'
+import { pathsOf } from '../../../k8s/client/paths.ts'
+import { readObject } from '../../../k8s/client/responses.ts'
 import type { AccountSet } from '../../../k8s/crds/account-set.ts'
 import type { Login } from '../../../k8s/crds/login.ts'
-import { joinPath, toScopeSegments } from '../../../k8s/names.ts'
 import type { ApplicationDefinition, HelmRelease, StoredSecret } from '../../../k8s/objects.ts'
 
 export interface KnativeService {
@@ -59,11 +60,10 @@ async function orReadError<T>(permission: string, work: Promise<T>): Promise<T |
   try {
     return await work
   } catch (error) {
-    if (!(error instanceof CallError))
-      throw new ReadError(`cannot ${permission}: no answer (${describeError(error)})`)
-    const { status, message } = error
+    if (!(error instanceof RequestError)) throw error
+    const { status, reason } = error
     if (status === 404) return undefined
-    throw new ReadError(`cannot ${permission}: ${status ? `${status}, ` : ''}${message}`, status, permission)
+    throw new ReadError(`cannot ${permission}: ${status ? `${status}, ` : ''}${reason}`, status, permission)
   }
 }
 
@@ -71,28 +71,14 @@ export type ClusterReader = ReturnType<typeof createClusterReader>
 
 /** A `resource` is GROUP/VERSION/PLURAL. What does not exist is undefined, or an empty list. Other failures throw. */
 export function createClusterReader(fetch: Fetch) {
-  const call = (path: string, permission: string, accept = 'application/json', body?: object) =>
-    orReadError(permission, readPath(fetch, path, accept, body))
+  const json = <T>(request: ApiRequest) => orReadError(request.what, requestObject<T>(fetch, request))
 
-  async function json<T>(...request: Parameters<typeof call>): Promise<T | undefined> {
-    const text = await call(...request)
-    // The message of JSON.parse would quote the text.
-    const parsed = text === undefined ? undefined : parseJson(text)
-    if (text !== undefined && !parsed) throw new ReadError(`cannot ${request[1]}: the answer is not JSON`)
-    return parsed as T | undefined
-  }
-
+  /** A request whose `what` is the permission that it needs. */
   function locate(verb: string, resource: string, namespace: string | undefined, ...name: readonly string[]) {
-    const [plural = '', version = '', group] = resource.split('/').reverse()
-    const root = group ? ['apis', group] : ['api']
+    const [plural, _version, group] = resource.split('/').reverse()
     const scope = namespace ? `in namespace ${namespace}` : 'in the cluster'
-    return {
-      path: [
-        joinPath(...root, version, ...toScopeSegments(namespace), plural),
-        ...name.map(encodeURIComponent),
-      ].join('/'),
-      permission: `${verb} ${[group ? `${plural}.${group}` : plural, ...name].join('/')} ${scope}`,
-    }
+    const what = `${verb} ${[group ? `${plural}.${group}` : plural, ...name].join('/')} ${scope}`
+    return { what, path: pathsOf(resource)(namespace, ...name) }
   }
 
   /** Lists a kind, and holds on only to what `keep` returns for each object. */
@@ -102,24 +88,16 @@ export function createClusterReader(fetch: Fetch) {
     { isMetadataOnly = false, ...selectors }: ListOptions,
     keep: (item: Kind<K>) => Kept | undefined,
   ): Promise<readonly Kept[]> {
-    const { path, permission } = locate('list', resource, namespace)
-    const kept: Kept[] = []
-    const onItem = (item: Kind<K>) => {
-      const value = keep(item)
-      if (value !== undefined) kept.push(value)
-    }
-    const request = { path, query: selectors, onItem, ...(isMetadataOnly && { accept: METADATA_LIST }) }
-    await orReadError(permission, readPages(fetch, request))
-    return kept
+    const { path, what } = locate('list', resource, namespace)
+    const list = { what: resource, path, query: selectors, ...(isMetadataOnly && { accept: METADATA_LIST }) }
+    return (await orReadError(what, collectList(fetch, list, keep))) ?? []
   }
 
   return {
-    path: <T>(path: string) => json<T>(path, `get ${path.split('?')[0]}`),
+    path: <T>(path: string) => json<T>({ what: `get ${path.split('?')[0]}`, path }),
 
-    get<K extends string>(resource: K, name: string, namespace?: string) {
-      const { path, permission } = locate('get', resource, namespace, name)
-      return json<Kind<K>>(path, permission)
-    },
+    get: <K extends string>(resource: K, name: string, namespace?: string) =>
+      json<Kind<K>>(locate('get', resource, namespace, name)),
 
     collect,
 
@@ -127,20 +105,20 @@ export function createClusterReader(fetch: Fetch) {
       collect(resource, namespace, options, (item) => item),
 
     async log(namespace: string, pod: string, container: string, isPrevious: boolean): Promise<string> {
-      const { path } = locate('get', 'v1/pods', namespace, pod, 'log')
-      const query = new URLSearchParams({ container, previous: String(isPrevious), tailLines: '40' })
-      return (await call(`${path}?${query}`, `get pods/log in namespace ${namespace}`, '*/*')) ?? ''
+      const what = `get pods/log in namespace ${namespace}`
+      const path = pathsOf('v1/pods')(namespace, pod, 'log')
+      const query = { container, previous: String(isPrevious), tailLines: '40' }
+      return (await orReadError(what, send(fetch, { what, path, query, accept: '*/*' }, readObject))) ?? ''
     },
 
     /** Whether a ServiceAccount has a permission. */
     async allows(namespace: string, name: string, resourceAttributes: k8s.V1ResourceAttributes) {
       const groups = ['system:authenticated', 'system:serviceaccounts', `system:serviceaccounts:${namespace}`]
       const spec = { user: `system:serviceaccount:${namespace}:${name}`, groups, resourceAttributes }
-      const { path, permission } = locate('create', 'authorization.k8s.io/v1/subjectaccessreviews', undefined)
+      const request = locate('create', 'authorization.k8s.io/v1/subjectaccessreviews', undefined)
       const body = { apiVersion: 'authorization.k8s.io/v1', kind: 'SubjectAccessReview', spec }
-      return (
-        (await json<k8s.V1SubjectAccessReview>(path, permission, undefined, body))?.status?.allowed === true
-      )
+      const review = await json<k8s.V1SubjectAccessReview>({ ...request, method: 'POST', body })
+      return review?.status?.allowed === true
     },
   }
 }

@@ -27,7 +27,8 @@ interface Rollout {
 /** A pod created up to this time, by the API server's clock, may have read an earlier password. */
 export function findOldUntil(secret: V1Secret, last: Delivery): number {
   const written = secret.metadata?.managedFields?.find(({ manager }) => manager === PASSWORD_MANAGER)?.time
-  const deliveredAt = written?.getTime() ?? Date.parse(last.at) + CLOCK_SKEW_MS
+  // The time is typed as a Date, but arrives as a string.
+  const deliveredAt = written ? new Date(written).getTime() : Date.parse(last.at) + CLOCK_SKEW_MS
   return deliveredAt + KUBELET_LAG_MS
 }
 

@@ -3,8 +3,9 @@
  * a few reconciliations hold large objects at a time, and only one per namespace. The others never wait here.
  */
 
+import { createSemaphore } from '../../../core/semaphore.ts'
 import type { Name } from '../../../k8s/crds/login.ts'
-import { createSemaphore, createTurns } from '../../runtime/throttle.ts'
+import { createTurns } from '../../runtime/throttle.ts'
 import type { Cluster } from '../cluster.ts'
 
 const MAX_LARGE_RECONCILIATIONS = 2

@@ -1,7 +1,8 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { createCluster } from '../../../../src/controllers/logins/cluster.ts'
 import { nextTurn } from '../../../../src/core/time-limit.ts'
-import { readList, readObject } from '../../../../src/k8s/client/responses.ts'
+import { readList } from '../../../../src/k8s/client/lists.ts'
+import { readObject } from '../../../../src/k8s/client/responses.ts'
 import { createPagedApi, streamed, times } from './paged-api.ts'
 
 const MB = 1_000_000

@@ -4,7 +4,7 @@ import type { Cluster } from '../../../../src/controllers/operator/kubernetes/cl
 import { startOperator } from '../../../../src/controllers/operator/operator.ts'
 import { IDLE_CONNECTION_MS, WATCH_SECONDS } from '../../../../src/controllers/runtime/watch.ts'
 import { sleep, timeLimit, whenAborted } from '../../../../src/core/time-limit.ts'
-import { TIMEOUT_MS } from '../../../../src/k8s/client/responses.ts'
+import { TIMEOUT_MS } from '../../../../src/k8s/client/client.ts'
 import { JANE, readyWorld, type World } from '../../../support/in-memory/operator-world.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { removeTeam, withJaneAndJoe } from './reconcile/teams/place.ts'

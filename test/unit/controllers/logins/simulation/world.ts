@@ -176,7 +176,7 @@ export class World {
         throw new CallError('conflict', 409)
       if (isDryRun) return
       const managedFields = hasNewPassword
-        ? [{ manager: PASSWORD_MANAGER, time: new Date(this.#timestamp()) }]
+        ? [{ manager: PASSWORD_MANAGER, time: new Date(this.#timestamp()).toISOString() as unknown as Date }]
         : (this.secret?.metadata?.managedFields ?? [])
       this.backups.push(this.putSecret({ ...secret, metadata: { ...secret.metadata, managedFields } }))
       if (hasNewPassword && this.pair) this.delivered.push(this.pair)
