@@ -8,7 +8,7 @@ const BASE = 'core k8s formats #digests'
 const ACCOUNTS = `${BASE} definitions credentials`
 const HANDLERS = `${ACCOUNTS} engines auth hono hono/*`
 const PLATFORM = 'platform/accounts platform/sync platform/trust-anchor'
-const CONTROLLER = 'core k8s node:* hono prom-client'
+const CONTROLLER = 'core k8s k8s/client node:* hono prom-client'
 const DATABASE = 'core k8s/crds databases/database.ts'
 const RESOURCES = 'core k8s k8s/crds'
 const INSPECTION = `${RESOURCES} ${ACCOUNTS} engines handlers controllers/logins platform/accounts`
@@ -21,6 +21,7 @@ export const LAYERS: Readonly<Record<string, string>> = {
   k8s: 'core',
   'k8s/crds': '',
   'k8s/node-*': 'core k8s node:* @kubernetes/* yaml',
+  'k8s/client': `${RESOURCES} version.ts node:string_decoder @kubernetes/*`,
   formats: 'core #digests @noble/* bcryptjs',
   'formats/node-*': 'core formats node:*',
 
@@ -44,7 +45,7 @@ export const LAYERS: Readonly<Record<string, string>> = {
   client: 'core',
   ui: 'core client k8s/crds hono hono/*',
   kubectl: 'core client k8s k8s/node-* version.ts node:* ws',
-  'controllers/runtime': `${CONTROLLER} version.ts @kubernetes/*`,
+  'controllers/runtime': `${CONTROLLER} @kubernetes/*`,
   'controllers/logins': `${CONTROLLER} k8s/crds controllers/runtime client engines version.ts @kubernetes/* croner`,
 
   // The operator. Only its servers log in to a database, and nothing below `operator/kubernetes` calls Kubernetes.
@@ -53,9 +54,9 @@ export const LAYERS: Readonly<Record<string, string>> = {
   'databases/admin-secret': `${DATABASE} databases k8s node:*`,
   'controllers/operator/converge': `${DATABASE} databases credentials node:util`,
   'controllers/operator/connections': `${DATABASE} databases databases/admin-secret controllers/operator/converge node:*`,
-  'controllers/operator/kubernetes': `${DATABASE} databases databases/admin-secret credentials k8s controllers/runtime node:*`,
-  'controllers/operator/reconcile': `${DATABASE} databases databases/admin-secret controllers/operator/kubernetes credentials k8s controllers/runtime node:*`,
-  'controllers/operator': `${DATABASE} databases/admin-secret controllers/operator/kubernetes controllers/operator/reconcile controllers/runtime hono`,
+  'controllers/operator/kubernetes': `${DATABASE} databases databases/admin-secret credentials k8s k8s/client controllers/runtime node:*`,
+  'controllers/operator/reconcile': `${DATABASE} databases databases/admin-secret controllers/operator/kubernetes credentials k8s k8s/client controllers/runtime node:*`,
+  'controllers/operator': `${DATABASE} databases/admin-secret controllers/operator/kubernetes controllers/operator/reconcile k8s/client controllers/runtime hono`,
 
   sandbox: 'core k8s immutable-json-patch',
 
@@ -64,7 +65,7 @@ export const LAYERS: Readonly<Record<string, string>> = {
 
   // What the commands share: objects from files, and objects from a cluster.
   'cli/shared/manifests': 'core k8s k8s/node-* engines k8s/crds node:* @bufbuild/* yaml',
-  'cli/shared/cluster': `${RESOURCES} k8s/node-* config controllers/runtime @kubernetes/*`,
+  'cli/shared/cluster': `${RESOURCES} k8s/node-* config k8s/client @kubernetes/*`,
 
   // The table of public Helm charts.
   'cli/shared/charts': 'core',
@@ -72,9 +73,9 @@ export const LAYERS: Readonly<Record<string, string>> = {
   // The commands. Of these, only `import` and `rotate-admin` log in to a database.
   'cli/check': `${INSPECTION} cli/shared/charts cli/shared/manifests databases databases/admin-secret node:path`,
   'cli/doctor': `${INSPECTION} cli/check cli/shared/manifests databases/admin-secret cli/shared/cluster config kubectl node platform/sync node:net @kubernetes/*`,
-  'cli/import': `${RESOURCES} ${DATABASE} cli/shared/charts client controllers/runtime formats controllers/operator/converge pg yaml databases databases/admin-secret k8s/node-* cli/shared/cluster engines formats cli/shared/manifests kubectl controllers/logins node:* @kubernetes/*`,
-  'cli/rotate': `${RESOURCES} client controllers/runtime kubectl controllers/logins`,
-  'cli/rotate-admin': `${DATABASE} k8s controllers/runtime credentials formats controllers/logins databases databases/admin-secret controllers/operator/connections node:util`,
+  'cli/import': `${RESOURCES} ${DATABASE} cli/shared/charts client k8s/client formats controllers/operator/converge pg yaml databases databases/admin-secret k8s/node-* cli/shared/cluster engines formats cli/shared/manifests kubectl controllers/logins node:* @kubernetes/*`,
+  'cli/rotate': `${RESOURCES} client k8s/client kubectl controllers/logins`,
+  'cli/rotate-admin': `${DATABASE} k8s k8s/client credentials formats controllers/logins databases databases/admin-secret controllers/operator/connections node:util`,
   'platform/jobs': `${ACCOUNTS} ${PLATFORM} platform platform/conversion`,
   'cli/local-server': `${LOCAL} handlers app.ts services.ts`,
   'cli/demo': `${LOCAL} cli/local-server kubectl`,

@@ -3,14 +3,17 @@ import type { V1Secret } from '@kubernetes/client-node'
 import type { Fetch } from '../../core/deps.ts'
 import { toTimestamp } from '../../core/text.ts'
 import { unless } from '../../k8s/client/call-error.ts'
-import { call, createApis, mergePatch } from '../../k8s/client/client.ts'
-import { readList } from '../../k8s/client/responses.ts'
-import { LOGINS, type Login, type LoginStatus, type Name } from '../../k8s/crds/login.ts'
-import { joinPath, toScopeSegments } from '../../k8s/names.ts'
+import { METADATA_ONLY, requestObject, send } from '../../k8s/client/client.ts'
+import { collectList } from '../../k8s/client/lists.ts'
+import { loginsPath } from '../../k8s/client/paths.ts'
+import { discard } from '../../k8s/client/responses.ts'
+import { getSecret, toSecretWrite } from '../../k8s/client/secrets.ts'
+import type { Login, LoginStatus, Name } from '../../k8s/crds/login.ts'
 import { toWorkloadPatch } from '../../k8s/pods/kinds.ts'
+import { createEventWriter } from '../runtime/report.ts'
 import { createTurns } from '../runtime/throttle.ts'
 import { type Consumer, kubectlName } from './consumers/consumers.ts'
-import { collectionPath, kindOf } from './consumers/kinds.ts'
+import { workloadPath, kindOf } from './consumers/kinds.ts'
 import { type ConsumerListOptions, createConsumerLists } from './consumers/lists.ts'
 import { PASSWORD_MANAGER } from './consumers/old-pods.ts'
 import { readPodsVersion } from './consumers/watches.ts'
@@ -22,14 +25,9 @@ const LARGE_WORKLOAD_BYTES = 64 * 1024
 /** For a patch, the API server decodes, compares and encodes the whole object several times. */
 const PATCH_COST = 5
 
-/** Undefined stands for all namespaces. */
-export const loginsPath = (namespace: string | undefined): string =>
-  joinPath('apis', LOGINS.group, LOGINS.version, ...toScopeSegments(namespace), LOGINS.plural)
-
 export type Cluster = ReturnType<typeof createCluster>
 
 export function createCluster(fetch: Fetch, listOptions: ConsumerListOptions = {}) {
-  const { core, objects, createEvent } = createApis(fetch)
   const takeTurn = createTurns()
 
   /** Patches of large workloads would otherwise keep the API server busy, and so slow down every other namespace. */
@@ -38,36 +36,37 @@ export function createCluster(fetch: Fetch, listOptions: ConsumerListOptions = {
     endTurn(bytes * PATCH_COST)
   }
 
-  async function restart(namespace: string, workload: Consumer, body: object, isDryRun: boolean) {
-    const path = `${collectionPath(kindOf(workload), namespace)}${joinPath(workload.name)}`
-    const query = new URLSearchParams({ fieldManager: MANAGER, ...(isDryRun && { dryRun: 'All' }) })
-    const patch = mergePatch(fetch, `${path}?${query}`, body)
-    const bytes = (await call(`restart ${kubectlName(workload)}`, patch).catch(unless(404))) ?? 0
+  async function restart(
+    namespace: string,
+    workload: Consumer,
+    body: object,
+    isDryRun: boolean,
+  ) {
+    const path = workloadPath(kindOf(workload), namespace, workload.name)
+    const what = `restart ${kubectlName(workload)}`
+    const query = { fieldManager: MANAGER, ...(isDryRun && { dryRun: 'All' }) }
+    const patch = send(fetch, { what, method: 'PATCH', path, query, body }, discard)
+    const bytes = (await patch.catch(unless(404))) ?? 0
     if (bytes > LARGE_WORKLOAD_BYTES) await pauseRestarts(namespace, bytes)
   }
 
   return {
     /** Returns their summaries. */
-    async listLogins(namespace: string | undefined): Promise<readonly Login[]> {
-      const logins: Login[] = []
-      const onItem = (login: Login) => void logins.push(summarize(login))
-      await readList(fetch, { what: 'Logins', path: loginsPath(namespace), onItem })
-      return logins
-    },
+    listLogins: (namespace: string | undefined): Promise<readonly Login[]> =>
+      collectList(fetch, { what: 'Logins', path: loginsPath(namespace) }, summarize),
 
-    getLogin: ({ namespace, name }: Name) =>
-      call<Login>('read the Login', objects.getNamespacedCustomObject({ ...LOGINS, namespace, name })).catch(
-        unless(404),
-      ),
+    async getLogin({ namespace, name }: Name) {
+      const path = loginsPath(namespace, name)
+      return requestObject<Login>(fetch, { what: 'read the Login', path }).catch(unless(404))
+    },
 
     async setStatus(login: Login, status: LoginStatus): Promise<Login> {
-      const { namespace, name } = login.metadata
-      const request = { ...LOGINS, namespace, name, body: { ...login, status } }
-      return call<Login>('write the status', objects.replaceNamespacedCustomObjectStatus(request))
+      const path = loginsPath(login.metadata.namespace, login.metadata.name, 'status')
+      const body = { ...login, status }
+      return requestObject(fetch, { what: 'write the status', method: 'PUT', path, body })
     },
 
-    getSecret: (name: Name) =>
-      call(`read Secret ${name.name}`, core.readNamespacedSecret(name)).catch(unless(404)),
+    getSecret: (name: Name) => getSecret<V1Secret>(fetch, name),
 
     /** Creates the Secret, or replaces exactly the version `before`. */
     async writeSecret(
@@ -75,23 +74,15 @@ export function createCluster(fetch: Fetch, listOptions: ConsumerListOptions = {
       before: V1Secret | undefined,
       { isDryRun = false, hasNewPassword = false } = {},
     ): Promise<void> {
-      const { managedFields: _managedFields, ...metadata } = secret.metadata ?? {}
-      const { namespace = '', name = '' } = metadata
-      const request = {
-        namespace,
-        body: { ...secret, metadata },
-        fieldManager: hasNewPassword ? PASSWORD_MANAGER : MANAGER,
-        ...(isDryRun && { dryRun: 'All' }),
-      }
-      const write = before
-        ? core.replaceNamespacedSecret({ ...request, name })
-        : core.createNamespacedSecret(request)
-      await call(`write Secret ${name}`, write, [secret, before ?? {}])
+      const fieldManager = hasNewPassword ? PASSWORD_MANAGER : MANAGER
+      const write = toSecretWrite(secret, before, { fieldManager, ...(isDryRun && { dryRun: 'All' }) })
+      // By default, the response repeats the whole Secret, which may be large.
+      await send(fetch, { ...write, accept: METADATA_ONLY }, discard)
     },
 
     ...createConsumerLists(fetch, listOptions),
 
-    readPodsVersion: (namespace: string) => call('list pods', readPodsVersion(fetch, namespace)),
+    readPodsVersion: (namespace: string) => readPodsVersion(fetch, namespace),
 
     async annotatePods(
       namespace: string,
@@ -113,6 +104,6 @@ export function createCluster(fetch: Fetch, listOptions: ConsumerListOptions = {
       await restart(namespace, rollout, body, isDryRun)
     },
 
-    createEvent,
+    createEvent: createEventWriter(fetch),
   }
 }

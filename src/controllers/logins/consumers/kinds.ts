@@ -1,5 +1,5 @@
 /** The kinds that can consume a Login's Secret, and their API paths. */
-import { joinPath } from '../../../k8s/names.ts'
+import { pathsOf } from '../../../k8s/client/paths.ts'
 import { findKubectlKind, WORKLOAD_KINDS, type WorkloadKind } from '../../../k8s/pods/kinds.ts'
 import type { Consumer } from './consumers.ts'
 
@@ -13,13 +13,13 @@ export const CONSUMER_KINDS = [
 
 const UNFINISHED = { fieldSelector: 'status.phase!=Succeeded,status.phase!=Failed' }
 
-export const collectionPath = ({ apiVersion, plural }: WorkloadKind, namespace: string): string =>
-  joinPath(apiVersion === 'v1' ? 'api' : 'apis', ...apiVersion.split('/'), 'namespaces', namespace, plural)
+export const workloadPath = ({ apiVersion, plural }: WorkloadKind, namespace: string, ...name: string[]): string =>
+  pathsOf(`${apiVersion}/${plural}`)(namespace, ...name)
 
 export const consumerKindsIn = (namespace: string) =>
   CONSUMER_KINDS.map((each) => ({
     ...each,
-    path: collectionPath(each, namespace),
+    path: workloadPath(each, namespace),
     query: each.kind === 'Pod' ? UNFINISHED : {},
     isOptional: each.logins?.isOptional,
   }))

@@ -1,12 +1,13 @@
 /** Follows the changes to a namespace's pods and workloads after they were listed, and tells how far it has come. */
 
 import type { Fetch } from '../../../core/deps.ts'
-import { type Json, parseJson, textAt } from '../../../core/json.ts'
+import { type Json, textAt } from '../../../core/json.ts'
 import { CallError } from '../../../k8s/client/call-error.ts'
-import { METADATA_LIST, readPath } from '../../../k8s/client/responses.ts'
+import { METADATA_LIST, requestObject } from '../../../k8s/client/client.ts'
 import { BYTES_PER_SECOND } from '../../runtime/throttle.ts'
 import { WATCH_SECONDS, type WatchEvent, watchOnce } from '../../runtime/watch.ts'
 import { CONSUMER_KINDS, consumerKindsIn } from './kinds.ts'
+import { pathsOf } from '../../../k8s/client/paths.ts'
 
 /** A watch cannot pause as lists do. Together, the watches may only read as much as lists would in the same time. */
 const MAX_BYTES_OF_WATCH = (BYTES_PER_SECOND * WATCH_SECONDS) / CONSUMER_KINDS.length
@@ -46,8 +47,9 @@ export async function watchConsumers(fetch: Fetch, options: Options): Promise<vo
 
 /** The version that a list of the namespace's pods would have now. It reads the metadata of one pod. */
 export async function readPodsVersion(fetch: Fetch, namespace: string): Promise<string> {
-  const list = await readPath(fetch, `/api/v1/namespaces/${namespace}/pods?limit=1`, METADATA_LIST)
-  return textAt(parseJson(list), 'metadata', 'resourceVersion') ?? ''
+  const request = { what: 'list pods', path: pathsOf('v1/pods')(namespace), query: { limit: '1' } }
+  const list = await requestObject(fetch, { ...request, accept: METADATA_LIST })
+  return textAt(list, 'metadata', 'resourceVersion') ?? ''
 }
 
 /** The resourceVersions of one kind are numbers that only grow. Any other text proves nothing. */
