@@ -1,5 +1,7 @@
 /** The fields of Kubernetes objects that mintonce uses. Writes preserve all other fields. */
 
+export const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
+
 export interface OwnerReference {
   readonly apiVersion: string
   readonly kind: string

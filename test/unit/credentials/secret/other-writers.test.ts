@@ -7,6 +7,8 @@ const KEY = 'credentials.cozystack.io/'
 const HASH = '$apr1$saltsalt$0123456789abcdefghijk.'
 const VALUE = { 'f:data': { 'f:users': {} } }
 const RECORD = { 'f:metadata': { 'f:annotations': { [`f:${KEY}history`]: {} } } }
+const HELM = { 'meta.helm.sh/release-name': 'db' }
+const EXTERNAL_SECRETS = { 'reconcile.external-secrets.io/data-hash': 'abc' }
 const by = (manager: string, fieldsV1: object = {}, operation = 'Update') => ({
   manager,
   operation,
@@ -21,6 +23,16 @@ test.each<[object, string?]>([
   [{ managedFields: [by('HashiCorp')] }, 'ignore_changes lists the key users'],
   [{ managedFields: [by('terraform-provider-kubernetes_v2.38.0_x5')] }, 'Terraform manages'],
   [ownedBy('ExternalSecret'), 'ExternalSecret "db" owns'],
+  [{ annotations: EXTERNAL_SECRETS }, 'External Secrets writes'],
+  [{ ...ownedBy('ExternalSecret'), annotations: EXTERNAL_SECRETS }, 'ExternalSecret "db" owns'],
+  [{ annotations: { ...HELM, 'reflector.v1.k8s.emberstack.com/reflects': 'a/b' } }, 'Reflector writes'],
+  [{ annotations: { 'replicator.v1.mittwald.de/replicated-at': 'now' } }, 'kubernetes-replicator writes'],
+  [{ ownerReferences: [{ apiVersion: 'secrets.hashicorp.com/v1beta1' }] }, 'Vault Secrets Operator writes'],
+  [{ managedFields: [by('vault-secrets-operator')] }, 'Vault Secrets Operator writes'],
+  [{ labels: { 'secrets-store.csi.k8s.io/managed': 'true' } }, 'CSI driver writes'],
+  [{ labels: { 'secrets-store.csi.k8s.io/used': 'true' } }],
+  [{ annotations: { 'reflector.v1.k8s.emberstack.com/reflection-allowed': 'true' } }],
+  [{ annotations: HELM }],
   [ownedBy('SealedSecret'), 'SealedSecret "db" owns'],
   [{ ...ownedBy('SealedSecret'), annotations: { 'sealedsecrets.bitnami.com/patch': 'true' } }],
   [{ managedFields: [by('helm'), by('Terraform', {}, 'Apply'), by('kubectl-edit', VALUE), null] }],
