@@ -20,8 +20,8 @@ const PLAIN_WORD = /^(?=.{1,30}$)(?:[A-Z]?[a-z]+(?:[A-Z][a-z]{2,})*|\d{1,6}|k8s|
 const POLICY = /admission webhook "[a-z0-9.-]+"|ValidatingAdmissionPolicy '[a-z0-9.-]+'/
 
 /**
- * Hides every fragment of the Secrets' values, in plain text or base64. To catch other encodings, it also hides dumps
- * and anything that does not look like a word. If the values are unknown, only the policy's name is kept.
+ * Hides every fragment of the Secrets' values, in plain text, JSON or base64. To catch other encodings, it also hides
+ * dumps and anything that does not look like a word. If the values are unknown, only the policy's name is kept.
  */
 export function redactedReason(
   status: unknown,
@@ -30,7 +30,8 @@ export function redactedReason(
   const text = reasonIn(status).slice(0, MAX_LENGTH)
   if (secrets === undefined) return POLICY.exec(text)?.[0]
   const characters = text.split('')
-  for (const value of secrets.flatMap(valuesOf)) {
+  const values = secrets.flatMap(valuesOf)
+  for (const value of values) {
     const length = Math.min(FRAGMENT, value.length)
     for (let start = 0; start + length <= text.length; start += 1) {
       if (value.includes(text.slice(start, start + length))) characters.fill(HIDDEN, start, start + length)
@@ -38,13 +39,19 @@ export function redactedReason(
   }
   const dump = text.search(DUMP)
   const kept = dump < 0 ? characters : [...characters.slice(0, dump), HIDDEN]
-  return kept.join('').replace(WORD, (word) => (PLAIN_WORD.test(word) ? word : HIDDEN))
+  // Escaped punctuation can split a value into words that are shorter than a fragment.
+  const secretWords = new Set(values.flatMap((value) => value.match(WORD) ?? []))
+  return kept
+    .join('')
+    .replace(WORD, (word) => (PLAIN_WORD.test(word) && !secretWords.has(word) ? word : HIDDEN))
 }
 
 const valuesOf = ({ data }: SecretValues): readonly string[] =>
-  Object.entries(data ?? {}).flatMap(([key, value]) =>
-    key === 'username' || !value ? [] : [value, decodeData(value) ?? value],
-  )
+  Object.entries(data ?? {}).flatMap(([key, value]) => {
+    if (key === 'username' || !value) return []
+    const text = decodeData(value) ?? value
+    return [...new Set([value, text, JSON.stringify(text).slice(1, -1)])]
+  })
 
 /** The message of a Status, and the causes that it does not already include. */
 function reasonIn(status: unknown): string {

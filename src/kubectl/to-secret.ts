@@ -4,6 +4,7 @@ import { codeOf } from '../core/error-code.ts'
 import { parseJson, textAt } from '../core/json.ts'
 import { encodeData } from '../core/text.ts'
 import type { ObjectMeta } from '../k8s/objects.ts'
+import { redactedReason } from '../k8s/redact.ts'
 import { BY_STATUS, EXIT, KubectlError } from './exit-codes.ts'
 import { claimKeys, FIELD_MANAGER, type ManagedFields } from './field-manager.ts'
 import { BASE_URL, type Kubectl } from './kubectl.ts'
@@ -33,7 +34,7 @@ function describeOwner({ labels = {}, ownerReferences = [] }: ObjectMeta): strin
 const ATTEMPTS = 5
 const PAUSE_MS = 200
 
-/** The server's message may quote the password, so after minting, only `code` is shown. */
+/** After minting, only `code` is shown. */
 class WriteRejected extends KubectlError {
   readonly code: string
 
@@ -56,17 +57,15 @@ export async function prepareSecret(
   { namespace, name }: { readonly namespace: string; readonly name: string },
   timeoutMs: number | undefined,
 ): Promise<(pair: Pair) => Promise<void>> {
-  async function send(method: string, path: string, secret?: Secret) {
+  async function send(method: string, path: string, secret?: Secret, stored?: Secret) {
     const body = secret && { body: JSON.stringify(secret), headers: { 'Content-Type': 'application/json' } }
     const url = `${BASE_URL}/api/v1/namespaces/${namespace}/secrets${path}`
     const response = await kubectl.fetch(new Request(url, { method, ...body }), timeoutMs)
     const object = parseJson(await response.text())
     if (response.ok && textAt(object, 'kind') === 'Secret') return object as Secret
     if (response.status === 404 && method === 'GET') return undefined
-    throw new WriteRejected(
-      response.status,
-      textAt(object, 'message') ?? `the response (${response.status}) is not a Secret`,
-    )
+    const reason = secret ? redactedReason(object, [secret, stored ?? {}]) : textAt(object, 'message')
+    throw new WriteRejected(response.status, reason || `the response (${response.status}) is not a Secret`)
   }
 
   async function write({ username, password = '' }: Pair, isDryRun: boolean): Promise<void> {
@@ -80,7 +79,7 @@ export async function prepareSecret(
       : { name }
     const secret = { apiVersion: 'v1', kind: 'Secret', ...old, metadata, data }
     const query = `?fieldManager=${FIELD_MANAGER}${isDryRun ? '&dryRun=All' : ''}`
-    await (old ? send('PUT', `/${name}${query}`, secret) : send('POST', query, secret))
+    await (old ? send('PUT', `/${name}${query}`, secret, old) : send('POST', query, secret))
   }
 
   /** The write can be repeated safely, and giving up would lose the password. */

@@ -12,6 +12,8 @@ import type { World } from './operator-world.ts'
 
 export interface RunOptions {
   readonly allowSuperuser?: boolean
+  /** Replaces calls to the Kubernetes API. */
+  readonly cluster?: Partial<RotateAdminServices['cluster']>
   /** More AccountSets in the namespace. */
   readonly neighbors?: readonly AccountSet[]
   /** Runs before and after each call, with a name such as `before setVerifier`. The command waits for it. */
@@ -52,6 +54,7 @@ export function startRotation(world: World, openSession: OpenSession, options: R
           throw new CallError('conflict', 409)
         return world.store(secret)
       }),
+      ...options.cluster,
     },
     withRoute: ({ host, port }, _server, work) => work({ host, port }),
     openSession: asStep('openSession', async (endpoint, host) => {

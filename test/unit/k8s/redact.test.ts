@@ -21,6 +21,11 @@ test.each([
   expect(redactedReason({ message: `${DENIED}: ${quote}` }, secrets)).toBe(`${DENIED}: …`)
 })
 
+test.each(['ab\ncd\tef', '!"#"$"%'])('the value %j is hidden in a JSON string', (value) => {
+  const message = `${DENIED}: ${JSON.stringify(value).slice(1, -1)}`
+  expect(redactedReason({ message }, [{ data: { password: encode(value) } }])).toBe(`${DENIED}: …`)
+})
+
 test('causes are included', () => {
   const details = { causes: [{ field: 'metadata.labels', message: 'Required value' }] }
   expect(redactedReason({ message: 'invalid', details }, secrets)).toBe(
