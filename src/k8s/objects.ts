@@ -1,5 +1,6 @@
 /** The fields of Kubernetes objects that mintonce uses. Writes preserve all other fields. */
 
+/** `kubectl apply` copies the whole object into this annotation, passwords included. */
 export const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
 
 export interface OwnerReference {

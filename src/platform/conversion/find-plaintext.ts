@@ -4,7 +4,7 @@ import type { CredentialRules } from '../../definitions/rules.ts'
 import { pointerTo } from '../../k8s/conversion-kube.ts'
 import type { KubeCallOptions } from '../../k8s/kube.ts'
 import { isDnsSubdomain } from '../../k8s/names.ts'
-import type { HelmRelease, StoredSecret } from '../../k8s/objects.ts'
+import { type HelmRelease, LAST_APPLIED, type StoredSecret } from '../../k8s/objects.ts'
 import { legacyNameOf } from '../accounts/legacy.ts'
 import { listAccountEntries } from '../accounts/release-problems.ts'
 import type { ReleaseToConvert } from './accounts.ts'
@@ -61,9 +61,6 @@ export function passwordsInValues(rules: CredentialRules, release: HelmRelease):
 
 const childOf = (parent: unknown, key: string): unknown =>
   Array.isArray(parent) ? parent[Number(key)] : own(parent, key)
-
-/** `kubectl apply` copies the whole object into this annotation, passwords included. */
-export const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
 
 export function lastAppliedNotes(
   { rules, release }: ReleaseToConvert,

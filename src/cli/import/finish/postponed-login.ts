@@ -4,6 +4,7 @@ import { addressTemplates } from '../../../core/server-address.ts'
 import { read } from '../../../core/shape.ts'
 import { LOGIN_SPEC } from '../../../k8s/crds/generated/login-shapes.ts'
 import { LOGIN_API_VERSION } from '../../../k8s/crds/login.ts'
+import { LAST_APPLIED } from '../../../k8s/objects.ts'
 import { dataOf } from '../../../k8s/pods/variables.ts'
 import { createClusterWriter } from '../cluster/writer.ts'
 import { containsPassword } from '../evidence/escapes.ts'
@@ -28,7 +29,6 @@ export interface PostponedLogin {
   readonly address: string | undefined
 }
 
-const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
 
 /** Throws if an edit has separated the Login from the kept user, or from the Secret that the patches name. */
 export async function readPostponedLogin(

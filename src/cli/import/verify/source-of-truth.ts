@@ -1,6 +1,7 @@
 /** Checks that the next deployment keeps the change. Helm, Flux and Argo CD undo a patch of the live object. */
 import type { V1ObjectMeta } from '@kubernetes/client-node'
 import { at } from '../../../core/json.ts'
+import { LAST_APPLIED } from '../../../k8s/objects.ts'
 import { findKind, templatePathOf } from '../../../k8s/pods/kinds.ts'
 import { listSecretReferences, type SecretReference } from '../../../k8s/pods/secret-references.ts'
 import { isSecret, readPodSpec } from '../../../k8s/pods/spec.ts'
@@ -17,8 +18,6 @@ import type { Check, Finding } from './check.ts'
 import { workloadsOf } from './consumers.ts'
 import { findOldCopies, isAffected } from './old-password-copies.ts'
 import type { ApplicationState, State, UserState } from './state.ts'
-
-const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
 
 export async function checkSourceOfTruth(
   state: State,
