@@ -1,6 +1,6 @@
 /** API paths. Without a name, a path refers to the collection. Without a namespace, it covers the cluster. */
-import { ACCOUNT_SET_API_VERSION } from '../crds/account-set.ts'
-import { LOGIN_API_VERSION } from '../crds/login.ts'
+import { ACCOUNT_SET_API_VERSION, ACCOUNT_SETS } from '../crds/account-set.ts'
+import { LOGIN_API_VERSION, LOGINS } from '../crds/login.ts'
 import { joinPath, toScopeSegments } from '../names.ts'
 
 /** `resource` is [GROUP/]VERSION/PLURAL. A name may be followed by a subresource. */
@@ -15,5 +15,5 @@ export function pathsOf(resource: string) {
 
 export const secretsPath = pathsOf('v1/secrets')
 export const eventsPath = pathsOf('events.k8s.io/v1/events')
-export const loginsPath = pathsOf(`${LOGIN_API_VERSION}/logins`)
-export const accountSetsPath = pathsOf(`${ACCOUNT_SET_API_VERSION}/accountsets`)
+export const loginsPath = pathsOf(`${LOGIN_API_VERSION}/${LOGINS.plural}`)
+export const accountSetsPath = pathsOf(`${ACCOUNT_SET_API_VERSION}/${ACCOUNT_SETS.plural}`)
