@@ -170,8 +170,8 @@ export async function checkNetwork(reader: ClusterReader, installation: Installa
     const patch = JSON.stringify([{ op: 'add', ...add }])
     const { release } = toWorkload('networkpolicy', policy?.metadata)
     const remedy =
-      release && release === installation?.release
-        ? `${upgrade(release, 'networkPolicy=false')} # and bring your own`
+      release && release.name === installation?.release?.name
+        ? `${upgrade(installation.release, 'networkPolicy=false')} # and bring your own`
         : `${KUBECTL} patch networkpolicy ${shellWord(name)} --type=json -p ${shellWord(patch)} # and in its manifest`
     return warning(
       `networkpolicy/${name}`,

@@ -149,8 +149,8 @@ async function examineMintService(
   namespace?: string,
 ) {
   const { name, release, deployment, loginController, operator } = installation
-  await run('installation', () => [fine(release ? `${name}, Helm release ${release}` : name)])
-  if (release) await run('installation', () => checkHelm(reader, release))
+  await run('installation', () => [fine(release ? `${name}, Helm release ${release.name}` : name)])
+  if (release) await run('installation', () => checkHelm(reader, release.name))
   await run('rights', () => checkPermissions(reader, installation))
   const hasUselessPolicy = findings.some(({ check, level }) => check === 'policies' && level === 'error')
   await run('policies', async () => {

@@ -9,13 +9,19 @@ import type { ClusterReader, KnativeService } from '../shared/cluster/reader.ts'
 export const NAMESPACE = 'mintonce'
 export const API_SERVICES = 'apiregistration.k8s.io/v1/apiservices'
 
+/** A Helm release of mintonce's own chart, and the image that it runs. */
+interface ChartRelease {
+  readonly name: string
+  readonly image: string | undefined
+}
+
 /** An object that makes pods. */
 export interface Workload {
   /** As kubectl takes it, such as deployment/mintonce-apiserver. */
   readonly name: string
   readonly template: V1PodTemplateSpec
   /** The Helm release that manages it. */
-  readonly release: string | undefined
+  readonly release: ChartRelease | undefined
   /** Somebody changed it with kubectl, which Helm would not undo. */
   readonly isEdited: boolean
 }
@@ -30,6 +36,13 @@ export interface Installation extends Workload {
   readonly group: string
 }
 
+function releaseOf({ annotations }: V1ObjectMeta, template: V1PodTemplateSpec): ChartRelease | undefined {
+  const name = annotations?.['meta.helm.sh/release-name']
+  // Upgrading a parent's release with our chart would remove the parent's other objects.
+  if (!name || annotations?.['credentials.cozystack.io/subchart']) return undefined
+  return { name, image: mainContainer({ template })?.image }
+}
+
 export const toWorkload = (
   kind: string,
   metadata: V1ObjectMeta = {},
@@ -37,10 +50,7 @@ export const toWorkload = (
 ): Workload => ({
   name: `${kind}/${metadata.name}`,
   template,
-  // Upgrading a parent's release with our chart would remove the parent's other objects.
-  release: metadata.annotations?.['credentials.cozystack.io/subchart']
-    ? undefined
-    : metadata.annotations?.['meta.helm.sh/release-name'],
+  release: releaseOf(metadata, template),
   isEdited: (metadata.managedFields ?? []).some(({ manager = '' }) =>
     // `rollout undo` and `scale` write as kubectl.
     /^kubectl(-set|-edit|-patch)?$/.test(manager),
@@ -71,7 +81,7 @@ export function servedNamespaces({ spec }: V1Deployment): readonly string[] {
 }
 
 /** A service mesh may put its own container first. */
-export const mainContainer = ({ template }: Workload) =>
+export const mainContainer = ({ template }: Pick<Workload, 'template'>) =>
   template.spec?.containers.find(({ name }) => name === 'mintonce') ?? template.spec?.containers[0]
 
 export const setting = (workload: Workload, name: string): string | undefined =>
@@ -79,12 +89,15 @@ export const setting = (workload: Workload, name: string): string | undefined =>
 
 export const KUBECTL = `kubectl -n ${NAMESPACE}`
 
-/** Unlike --reuse-values, this flag lets null remove a value. */
-export const upgrade = (release: string, ...values: readonly string[]): string =>
-  [
-    `helm upgrade ${shellWord(release)} release/mintonce-chart.tgz -n ${NAMESPACE} --reset-then-reuse-values`,
-    ...values.map((value) => `--set ${shellWord(value)}`),
+/** Unlike --reuse-values, --reset-then-reuse-values lets null remove a value. */
+export function upgrade({ name, image }: ChartRelease, ...values: readonly string[]): string {
+  // A release that was installed from an archive has its image as a default of that chart, which Helm does not reuse.
+  const keepsImage = image && !values.some((value) => value.startsWith('image='))
+  return [
+    `helm upgrade ${shellWord(name)} ./deploy/charts/mintonce -n ${NAMESPACE} --reset-then-reuse-values`,
+    ...(keepsImage ? [`image=${image}`, ...values] : values).map((value) => `--set ${shellWord(value)}`),
   ].join(' ')
+}
 
 /** Brings back what was deleted. Without Helm, the default is not a command: plain manifests would undo an overlay. */
 export const restore = ({ release }: Workload, command?: string): string =>

@@ -162,7 +162,7 @@ describe('behind an APIService', () =>
     [
       'a wrong setting from Helm',
       (c) => [useHelm(c), setEnv(c, 'MINTONCE_TYPO', 'hunter2'), crash(c, `password=hunter2\n${TYPO}`)],
-      /^error pods .* no such setting => helm upgrade mint .* --set env.MINTONCE_TYPO=null$/,
+      /^error pods .* no such setting => helm upgrade mint \.\/deploy\/charts\/mintonce .* --set image=ghcr\S+ --set env.MINTONCE_TYPO=null$/,
       follows('api', 'pods'),
     ],
     [
