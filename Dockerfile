@@ -13,8 +13,7 @@ COPY deploy/logins/crd.yaml deploy/logins/
 COPY deploy/operator/crd.yaml deploy/operator/
 COPY dev dev
 COPY src src
-RUN npm run build
-RUN node dev/release/third-party.ts third-party
+RUN npm run build && mv dist/third-party third-party
 
 # Node and the libraries that it loads, with their licences and the package records that vulnerability scanners read.
 # Some releases of buildah before 1.40 would keep the platform of the stage above.

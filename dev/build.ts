@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { BUNDLES, type BundleName, bundle, SOURCE_MAPS } from './bundles.ts'
+import { writeThirdParty } from './release/third-party.ts'
 import { pageFilesModule } from './web-ui-files.ts'
 
 const DIST = 'dist'
@@ -15,15 +16,18 @@ const asked = process.argv.slice(2)
 const names = TARGETS.filter((name) => asked.length === 0 || asked.includes(name))
 const unknown = asked.filter((name) => !TARGETS.some((each) => each === name))
 
-async function build(name: BundleName | 'page'): Promise<void> {
+/** Returns the source files of the bundle. The only library in the web UI is Hono, which the server also contains. */
+async function build(name: BundleName | 'page'): Promise<readonly string[]> {
   if (name === 'page') {
     await mkdir(`${DIST}/page`, { recursive: true })
-    return writeFile(`${DIST}/page/files.js`, await pageFilesModule())
+    await writeFile(`${DIST}/page/files.js`, await pageFilesModule())
+    return []
   }
-  const maps = name === 'worker' ? {} : SOURCE_MAPS
-  if (name !== 'client') return void (await bundle(name, DIST, { ...maps, logLevel: 'info' }))
-  await promisify(execFile)(process.execPath, [TSC, '-p', 'tsconfig.client.json'])
-  await bundle(name, `${DIST}/client`, { logLevel: 'info' })
+  if (name === 'client') await promisify(execFile)(process.execPath, [TSC, '-p', 'tsconfig.client.json'])
+  const outdir = name === 'client' ? `${DIST}/client` : DIST
+  const maps = name === 'worker' || name === 'client' ? {} : SOURCE_MAPS
+  const { inputs } = await bundle(name, outdir, { ...maps, logLevel: 'info' })
+  return Object.keys(inputs)
 }
 
 if (unknown.length > 0) {
@@ -31,5 +35,6 @@ if (unknown.length > 0) {
   process.exitCode = 2
 } else {
   if (asked.length === 0) await rm(DIST, { recursive: true, force: true })
-  await Promise.all(names.map(build))
+  const inputs = await Promise.all(names.map(build))
+  await writeThirdParty(`${DIST}/third-party`, inputs.flat())
 }

@@ -33,6 +33,17 @@ defaults:
     shell: bash -leo pipefail {0}
 
 jobs:
+  audit:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    container: docker.io/library/node:24-bookworm
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      # The bundled libraries are devDependencies.
+      - run: npm audit --package-lock-only --include=dev --audit-level=high
+
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 360

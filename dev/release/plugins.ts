@@ -5,6 +5,7 @@ import { stringify } from 'yaml'
 import { VERSION } from '../../src/version.ts'
 import { bundle } from '../bundles.ts'
 import { ROOT, run, scratchFolder } from './common.ts'
+import { writeThirdParty } from './third-party.ts'
 
 const PLUGINS = {
   mint: 'Mint a password that is shown only once',
@@ -16,10 +17,10 @@ export async function writePlugins(out: string, homepage: string): Promise<void>
   await using scratch = await scratchFolder()
   const folder = scratch.path
   const entryPoints = Object.keys(PLUGINS).map((name) => `src/kubectl/kubectl-${name}.ts`)
-  await bundle('plugins', folder, { entryPoints, legalComments: 'eof' })
+  const { inputs } = await bundle('plugins', folder, { entryPoints, legalComments: 'eof' })
   await writeFile(join(folder, 'package.json'), '{"type":"module"}\n')
   await cp(join(ROOT, 'LICENSE'), join(folder, 'LICENSE'))
-  await run(process.execPath, ['dev/release/third-party.ts', join(folder, 'third-party'), ...entryPoints])
+  await writeThirdParty(join(folder, 'third-party'), Object.keys(inputs))
 
   async function pack(name: string, systems: readonly string[]) {
     const file = `kubectl-plugins-${name}.tar.gz`
@@ -36,6 +37,8 @@ export async function writePlugins(out: string, homepage: string): Promise<void>
   const build = ['GOOS=windows', 'GOARCH=amd64', 'go', 'build', '-trimpath', '-ldflags=-s -w', '-o']
   for (const name of Object.keys(PLUGINS))
     await run('env', [...build, join(folder, `kubectl-${name}.exe`), 'dev/release/launcher.go'])
+  // The launchers contain the Go runtime. Not every installation of Go includes its license file.
+  await cp(join(import.meta.dirname, 'go-license.txt'), join(folder, 'third-party/go/LICENSE'))
   const windows = await pack('windows', ['windows'])
 
   for (const [name, shortDescription] of Object.entries(PLUGINS)) {

@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process'
+import { globSync, readFileSync } from 'node:fs'
 import { cp, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
@@ -181,6 +182,38 @@ describe('what is installed', () => {
       expect(stdout).toBe('ERR_PACKAGE_PATH_NOT_EXPORTED\n')
     },
   )
+})
+
+describe('the bundled libraries', () => {
+  const readAll = (pattern: string) =>
+    globSync(file(`caller/node_modules/mintonce/dist/${pattern}`)).map((path) => readFileSync(path, 'utf8'))
+  const readNotices = (library: string) => readAll(`third-party/**/${library}/!(package.json)`).join('\n')
+
+  test('each library in the source maps has a license notice', () => {
+    const sources: string[] = readAll('**/*.map').flatMap((map) => JSON.parse(map).sources)
+    const libraries = new Set(
+      sources.flatMap((path) => /.*node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? []),
+    )
+    expect([...libraries]).toEqual(expect.arrayContaining(['hono', 'pg', '@kubernetes/client-node']))
+    expect([...libraries].filter((name) => !/copyright/i.test(readNotices(name)))).toEqual([])
+  })
+
+  test.each([
+    ['@noble/hashes', 'is bundled only into the worker', 'Paul Miller'],
+    ['pg-types', 'has its license in the README', 'Permission is hereby granted'],
+    ['@bufbuild/protobuf', 'has a second license in one source file', 'Copyright 2008 Google Inc.'],
+  ])('the notices cover %s, which %s', (library, _, text) => {
+    expect(readNotices(library)).toContain(text)
+  })
+
+  test('the documented SBOM lists each library with its version', async () => {
+    const idOf = ({ name, version }: Anything) => `${name}@${version}`
+    const bundled = readAll('third-party/**/package.json').map((text) => idOf(JSON.parse(text)))
+    // In production mode, npm omits devDependencies by default.
+    const { stdout } = await succeed(codeOf('#releasing-sbom'), ROOT, { NODE_ENV: 'production' })
+    expect(bundled).not.toEqual([])
+    expect(JSON.parse(stdout).components.map(idOf)).toEqual(expect.arrayContaining(bundled))
+  })
 })
 
 test('the package asks for no other, not even for Node', async () => {
