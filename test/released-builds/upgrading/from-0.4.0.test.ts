@@ -111,6 +111,7 @@ describe('the upgrade', () => {
 describe('the rollback', () => {
   test('keeps every password', () =>
     expectPasswordsKept(sites(), async () => {
+      await cluster.newClone.run('#rollback-list-pending')
       await cluster.newClone.run('#rollback-remove-pooler-auth', '#rollback-remove-new-fields')
       await cluster.newClone.run('#rollback-delete-cronjobs', '#rollback-remove-fields')
       await cluster.oldClone.run('#rollback-apply')

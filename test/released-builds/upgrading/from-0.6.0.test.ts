@@ -1,11 +1,26 @@
 /** Follows docs/upgrading.md from 0.6.0 and back, with PostgreSQL and MariaDB. The tests build on each other. */
-import { afterAll, beforeAll, describe, test, vi } from 'vitest'
+import {
+  afterAll,
+  afterEach,
+  beforeAll,
+  beforeEach,
+  describe,
+  expect,
+  onTestFinished,
+  test,
+  vi,
+} from 'vitest'
+import { setsIn } from '../../support/control-plane/account-set-place.ts'
 import { startMariadb } from '../../support/databases/mysql.ts'
+import { startPartition } from '../../support/databases/partition.ts'
 import { startPostgresql } from '../../support/databases/postgresql.ts'
+import type { Replica } from '../../support/databases/server.ts'
+import { decode } from '../../support/kube.ts'
 import { buildReleases } from '../builds.ts'
-import { observe } from '../stored-server.ts'
+import { credentialsIn } from '../operator.ts'
+import { isAlive, observe, SOON } from '../stored-server.ts'
 import { type Cluster, startCluster } from './cluster.ts'
-import { deploy, expectPasswordsKept, revokeAndMint, rotate, type Site } from './site.ts'
+import { changeSpec, deploy, expectPasswordsKept, mint, revokeAndMint, rotate, type Site } from './site.ts'
 
 const OLD = 'c45c12a7'
 await buildReleases([OLD])
@@ -45,4 +60,101 @@ describe.each([
 
   test('revoking and minting work', () => Promise.all(sites.map(revokeAndMint)))
   test('a rotation works', () => Promise.all(sites.map(rotate)))
+})
+
+describe('the precautions before a rollback', () => {
+  let site: Site
+
+  beforeEach(async () => {
+    site = sites[0] as Site
+    await cluster.newClone.run('#upgrading-apply')
+    await cluster.switchTo('today')
+  }, 600_000)
+
+  const listPending = () => cluster.newClone.run('#rollback-list-pending')
+
+  async function rollBack(): Promise<void> {
+    await cluster.oldClone.run('#rollback-apply')
+    await cluster.switchTo(OLD)
+  }
+
+  /** Revokes a password that has a session on a replica, while the operator cannot reach that replica. */
+  async function revokeDuringOutage(replica: Replica) {
+    const link = await startPartition(replica.port)
+    const address = `${link.host}:${link.port}`
+    await changeSpec(site, ({ server }) => Object.assign(server, { replicas: [address] }))
+    const { username, password } = await mint(site, 'guest')
+    const connect = () => site.server.connect(username, password, { port: replica.port })
+    const session = await vi.waitFor(connect, SOON)
+    onTestFinished(session.close)
+
+    link.set('resets')
+    await cluster.run('kubectl revoke -n db orders.guest')
+    await expect.poll(listPending, SOON).toContain(`[${address}]`)
+    expect(await isAlive(session)).toBe(true)
+    return { session, address, endOutage: () => link.set('forwards') }
+  }
+
+  describe('an unchecked replica', () => {
+    let replica: Replica
+
+    beforeAll(async () => {
+      replica = await (sites[0] as Site).server.startReplica()
+      return replica.stop
+    }, 600_000)
+    afterEach(() => changeSpec(site, ({ server }) => delete server.replicas), 600_000)
+
+    async function untilRevocationApplied(): Promise<void> {
+      const readCredential = () => cluster.admin.get(`${credentialsIn('db')}/orders.guest`)
+      await expect
+        .poll(readCredential, SOON)
+        .toMatchObject({ status: { conditions: [{ type: 'Applied', status: 'True' }] } })
+    }
+
+    test('has no revoked session left if the rollback waits for it', async () => {
+      const { session, address, endOutage } = await revokeDuringOutage(replica)
+      endOutage()
+      await expect.poll(listPending, SOON).not.toContain(`[${address}]`)
+      await rollBack()
+      await untilRevocationApplied()
+      expect(await isAlive(session)).toBe(false)
+    })
+
+    test('otherwise keeps the session, although 0.6.0 reports the revocation as applied', async () => {
+      const { session, endOutage } = await revokeDuringOutage(replica)
+      await rollBack()
+      endOutage()
+      await untilRevocationApplied()
+      expect(await isAlive(session)).toBe(true)
+    })
+  })
+
+  describe('a pending address change', () => {
+    async function readDeliveredDatabase(): Promise<string> {
+      const { data } = await cluster.admin.get('/api/v1/namespaces/shop/secrets/orders')
+      return new URL(decode(data.uri)).pathname.slice(1)
+    }
+
+    async function mistypeDatabase(): Promise<void> {
+      await cluster.admin.change(`${setsIn('db')}/orders`, ({ spec }) => {
+        spec.server.database = 'typo'
+      })
+      await expect.poll(listPending, SOON).toContain(`:${site.server.endpoint.port}/my_app`)
+      expect(await readDeliveredDatabase()).toBe('my_app')
+    }
+
+    test('does not reach the application if it is reverted first', async () => {
+      await mistypeDatabase()
+      await changeSpec(site, ({ server }) => Object.assign(server, { database: 'my_app' }))
+      await expectPasswordsKept(sites, rollBack)
+      await rotate(site)
+      expect(await readDeliveredDatabase()).toBe('my_app')
+    })
+
+    test('is otherwise delivered by 0.6.0, although the address does not work', async () => {
+      await mistypeDatabase()
+      await rollBack()
+      await expect.poll(readDeliveredDatabase, SOON).toBe('typo')
+    })
+  })
 })
