@@ -15,6 +15,7 @@ const LOCAL_FILES = {
   'control-plane': [
     'admission-policy',
     'aggregator',
+    'chart',
     'check-agrees',
     'chosen-namespaces',
     'contract-bundle',

@@ -65,6 +65,15 @@ test('npm version commits and tags the new version, and the changelog gives the 
     expect(checked).toContain(`${name}.yaml: OK`)
 })
 
+test('npm version keeps the committed chart up to date', async () => {
+  expect(parse(await sh('helm show chart deploy/charts/mintonce'))).toMatchObject({
+    version,
+    appVersion: version,
+  })
+  const rendered = await sh('helm template deploy/charts/mintonce -n mintonce --set operator.enabled=true')
+  expect(byName(rendered)).toEqual(await chart('--set operator.enabled=true'))
+})
+
 test('an empty changelog or a wrong tag is refused, and changes nothing', async () => {
   await expect(sh('npm version patch')).rejects.toThrow('CHANGELOG.md has no entries')
   await expect(sh('npm run release -- --tag v0.0.1')).rejects.toThrow(`the version is ${version}`)
@@ -240,6 +249,7 @@ test.each(['mint', 'revoke'])('kubectl %s runs from both archives, linked as kre
     await sh(`tar -xf ${archive} -C ${store} && ln -s ../${bin} ${store}/bin/kubectl-${name}`)
     if (bin.endsWith('.exe')) {
       expect(await sh(`go version -m ${store}/${bin}`)).toContain('GOOS=windows')
+      expect(await sh(`cat ${store}/third-party/go/LICENSE`)).toContain('The Go Authors')
       await sh(`go build -o ${store}/${bin} dev/release/launcher.go`)
     }
     const plugin = `PATH=${store}/bin:$PATH kubectl ${name}`
@@ -248,7 +258,8 @@ test.each(['mint', 'revoke'])('kubectl %s runs from both archives, linked as kre
     // Without kubectl, the archive's own kubeconfig reader runs.
     const alone = `PATH=/nowhere ${process.execPath} ${store}/kubectl-${name}.js web --kubeconfig /dev/null`
     expect(await sh(`KUBERNETES_SERVICE_HOST= ${alone} 2>&1 || true`)).toContain('no current context')
-    expect(await sh(`ls ${store}/third-party/@kubernetes/client-node`)).toContain('LICENSE')
+    for (const library of ['@kubernetes/client-node', 'stream-buffers'])
+      expect(await sh(`ls ${store}/third-party/${library}`)).toContain('LICENSE')
   }
 })
 
@@ -264,7 +275,7 @@ test('the image builds, and its SBOM names Node, libc and the bundled libraries'
   const names = JSON.parse(await read('../image/sbom-amd64.spdx.json')).packages.map(
     ({ name }: Anything) => name,
   )
-  expect(names).toEqual(expect.arrayContaining(['node', 'libc6', 'hono', 'jose']))
+  expect(names).toEqual(expect.arrayContaining(['node', 'libc6', 'hono', 'jose', 'pg', '@noble/hashes']))
   expect(names).not.toContain('vitest')
 
   const image = `registry.example.org/mintonce@${await read('../image/digest')}`

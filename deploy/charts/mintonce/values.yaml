@@ -1,7 +1,8 @@
 # standalone, cozystack, knative, platform, platform-cert-manager or platform-knative. See docs/platform/install-variants.md.
 variant: standalone
 
-# A full image reference with a tag or a digest. Defaults to the image of this release.
+# A full image reference with a tag or a digest. In a clone, defaults to ghcr.io/mintonce/mintonce with the chart's
+# appVersion as its tag. In mintonce-chart.tgz, defaults to the image that the archive was built for.
 image: ""
 imagePullSecrets: []
 

@@ -11,6 +11,9 @@ import type { Followed } from '../../support/pages/follow.ts'
 import { accepts } from '../../support/passwords/verify.ts'
 import { command, succeed } from '../../support/processes/command.ts'
 import { withoutMintonce } from '../states.ts'
+import { installReleasedChart } from './released-chart.ts'
+
+const MINT = '/apis/credentials.cozystack.io/v1alpha1/namespaces/trial/credentials/web/mint'
 
 let page: Followed
 
@@ -20,18 +23,10 @@ beforeAll(async () => {
 })
 afterAll(() => page?.remove())
 
-async function upgradeAndRollBack(): Promise<void> {
-  const images = async () =>
-    (await get('-n mintonce deployments')).items.map(
-      ({ spec }: Anything) => spec.template.spec.containers[0].image,
-    )
-  const before = await images()
-  await page.run('#release-upgrading-with-helm')
-  expect(await images()).toEqual(Array(3).fill(expect.stringMatching(/^ghcr\.io\//)))
-  await page.run('#release-rolling-back')
-  expect(await images()).toEqual(before)
-  // After `kubectl rollout undo`, Helm would refuse this.
-  await page.run('#release-upgrading-with-helm')
+async function expectMintWorks(): Promise<void> {
+  const output = await retry(() => succeed('kubectl', ['create', '--raw', MINT, '-f', '-'], { stdin: '{}' }))
+  const { data } = await get('-n trial secret web.account')
+  expect(accepts(atob(data.password), passwordsIn(output)[0] ?? '')).toBe(true)
 }
 
 test.each([
@@ -54,7 +49,6 @@ test.each([
     const available = await page.run(controllers)
     for (const name of ['logins', 'operator'])
       expect(available).toContain(`deployment.apps/mintonce-${name} condition met`)
-    if (install === '#release-with-helm') await upgradeAndRollBack()
 
     for (const id of uninstall) await page.run(id)
     expect((await everything()).match(/.*(mintonce|cozystack).*/g)).toBeNull()
@@ -66,9 +60,40 @@ test.each([
   },
 )
 
+test("Helm upgrades from the last release's chart to the one in the clone, and rolls back", async () => {
+  onTestFinished(async () => {
+    await page.run('#release-chart', '#release-logins-too')
+    await kubectl('delete namespace trial --ignore-not-found')
+  })
+  const { KUBECONFIG = '', TEST_IMAGE = '' } = process.env
+  const readCa = async () => (await get('-n mintonce secret mintonce-ca')).data['ca.crt']
+  async function expectRunning(image: unknown): Promise<void> {
+    await rolledOut('mintonce')
+    const images = await kubectl('-n mintonce get deployments -o jsonpath={..containers[0].image}')
+    expect(images.split(' ')).toEqual([image, image, image])
+  }
+
+  await installReleasedChart(KUBECONFIG, TEST_IMAGE)
+  await expectRunning(TEST_IMAGE)
+  await kubectl('wait --for=condition=Available --timeout=3m apiservice/v1alpha1.credentials.cozystack.io')
+  await page.run('#install-try-it')
+  const ca = await readCa()
+
+  await page.run('#release-upgrading-with-helm')
+  await expectRunning(expect.stringMatching(/^ghcr\.io\//))
+  await expectMintWorks()
+
+  await page.run('#release-rolling-back')
+  await expectRunning(TEST_IMAGE)
+  await expectMintWorks()
+  expect(await readCa()).toBe(ca)
+
+  // After `kubectl rollout undo`, Helm would reject a second upgrade.
+  await page.run('#release-upgrading-with-helm')
+})
+
 // test/release-tools/release.test.ts shows that the chart's values equal these components.
 describe('the distributions of docs/install.md, under a user that the cluster assigns', () => {
-  const MINT = '/apis/credentials.cozystack.io/v1alpha1/namespaces/trial/credentials/web/mint'
   const applied: object[] = [...REFUSES_FIXED_USERS]
 
   async function render(resources: readonly string[], components: readonly string[]): Promise<Anything[]> {
@@ -90,11 +115,7 @@ describe('the distributions of docs/install.md, under a user that the cluster as
     await apply(objects)
     await rolledOut('mintonce')
     await retry(async () => expect((await get(API_PODS)).items).toHaveLength(1))
-    const output = await retry(() =>
-      succeed('kubectl', ['create', '--raw', MINT, '-f', '-'], { stdin: '{}' }),
-    )
-    const { data } = await get('-n trial secret web.account')
-    expect(accepts(atob(data.password), passwordsIn(output)[0] ?? '')).toBe(true)
+    await expectMintWorks()
     await expectAssignedUser('mintonce-apiserver')
     return (await get(API_PODS)).items[0]
   }

@@ -144,7 +144,10 @@ const readApiDocuments = (release: Release, version: Version) =>
   })
 
 function checkManifests(release: Release): void {
-  const files = globSync('{deploy,knative}/**/*.*', { cwd: folderOf(release) }).sort()
+  const files = globSync('{deploy,knative}/**/*.*', {
+    cwd: folderOf(release),
+    exclude: ['deploy/charts'],
+  }).sort()
   const read = (version: Version, file: string) => readFileSync(join(folderOf(version), file), 'utf8')
   const folders = files.filter((file) => file.endsWith('/kustomization.yaml')).map((file) => dirname(file))
 
@@ -322,9 +325,11 @@ function checkReleaseFiles(release: Release): void {
           : [path]
       const read = (file: string) => pathsIn(parse(readFileSync(file, 'utf8')))
       const used = new Set(['.variant', ...valueFiles.flatMap(read)])
-      expect(
-        read(join(folderOf(release), 'dev/release/chart/values.yaml')).filter((path) => !used.has(path)),
-      ).toEqual([])
+      // Up to 0.6.0, the chart was in dev/release.
+      const [defaults = ''] = globSync('{deploy/charts/mintonce,dev/release/chart}/values.yaml', {
+        cwd: folderOf(release),
+      })
+      expect(read(join(folderOf(release), defaults)).filter((path) => !used.has(path))).toEqual([])
     })
 
   function helm(version: Version, flags: string) {

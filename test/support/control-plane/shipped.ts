@@ -30,7 +30,7 @@ interface Kustomization {
   readonly patches?: readonly { readonly path?: string }[]
 }
 
-/** The paths of all YAML files that are shipped as manifests, from the root of the repository. */
+/** The paths of all YAML files that are shipped as manifests outside the Helm chart, from the root of the repository. */
 export async function shippedFiles(): Promise<readonly string[]> {
   const found = await Promise.all(
     FOLDERS.map(async (folder) => {
@@ -38,6 +38,7 @@ export async function shippedFiles(): Promise<readonly string[]> {
       return entries
         .filter((entry) => entry.isFile() && /\.ya?ml$/.test(entry.name))
         .map((entry) => relative(ROOT, join(entry.parentPath, entry.name)))
+        .filter((path) => !path.startsWith('deploy/charts/'))
     }),
   )
   return found.flat().sort()

@@ -5,7 +5,7 @@
 {{- if and (hasPrefix "platform" .Values.variant) (not .Values.rbac.allNamespaces) }}
   {{- fail "the platform variants serve every namespace: remove rbac.allNamespaces=false" }}
 {{- end }}
-{{- $manifests := .Files.Get (printf "manifests/%s.yaml" .Values.variant) | required "this is the chart's source: build the chart with npm run release" }}
+{{- $manifests := .Files.Get (printf "manifests/%s.yaml" .Values.variant) | required "unknown variant: see values.yaml for the valid names" }}
 
 {{- range splitList "\n---\n" $manifests }}
 {{- with fromYaml . }}

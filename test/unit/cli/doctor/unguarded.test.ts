@@ -5,7 +5,7 @@ import { readObjects } from '../../../support/pages/page.ts'
 import { answerTo, complaints } from './cases.ts'
 import { createCluster, object } from './cluster.ts'
 
-const files = globSync('deploy/**/*.yaml')
+const files = globSync('deploy/**/*.yaml', { exclude: ['deploy/charts'] })
 const SHIPPED = (await Promise.all(files.map(readObjects))).flat()
 const POLICIES = SHIPPED.filter((each) => each?.kind === 'ValidatingAdmissionPolicy')
 const SERVICE_ACCOUNTS = SHIPPED.filter((each) => each?.kind === 'ServiceAccount')

@@ -1,0 +1,50 @@
+/** The Helm chart as it is committed. Other tests cover its values, using the archive of a release. */
+import { readdir, readFile } from 'node:fs/promises'
+import { delimiter, dirname, join } from 'node:path'
+import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { parse } from 'yaml'
+import { scratchFolder } from '../../dev/release/common.ts'
+import { CHART, IMAGE, writeChartManifests } from '../../dev/release/manifests.ts'
+import { VERSION } from '../../src/version.ts'
+import { objectsIn } from '../support/control-plane/shipped.ts'
+import { succeed } from '../support/processes/command.ts'
+import { program } from '../support/tools/programs.ts'
+
+beforeAll(async () => {
+  const tools = [await program('kubectl'), await program('helm')].map(dirname)
+  vi.stubEnv('PATH', [...tools, process.env.PATH].join(delimiter))
+})
+afterAll(() => void vi.unstubAllEnvs())
+
+const helm = (verb: string, ...flags: readonly string[]) =>
+  succeed('helm', [verb, CHART, '--namespace=mintonce', '--kubeconfig=/dev/null', ...flags])
+
+/** Parses the files, because their formatting depends on the version of kubectl. */
+async function readManifests(chart: string) {
+  const folder = join(chart, 'manifests')
+  const read = async (name: string) => [name, objectsIn(await readFile(join(folder, name), 'utf8'))]
+  return Object.fromEntries(await Promise.all((await readdir(folder)).map(read)))
+}
+
+test('is up to date with the kustomize directories', async () => {
+  await using fresh = await scratchFolder()
+  await writeChartManifests(fresh.path, IMAGE)
+  expect(await readManifests(CHART), 'run "npm run chart"').toEqual(await readManifests(fresh.path))
+})
+
+test('has the version of the package', async () => {
+  const metadata = parse(await readFile(join(CHART, 'Chart.yaml'), 'utf8'))
+  expect(metadata).toMatchObject({ version: VERSION, appVersion: VERSION })
+})
+
+test('passes helm lint', async () => {
+  expect(await helm('lint', '--strict')).toContain('0 chart(s) failed')
+})
+
+test.each([
+  ['', IMAGE],
+  ['registry.example.org/other:1', 'registry.example.org/other:1'],
+])('with image=%j, all three components use %s', async (value, image) => {
+  const yaml = await helm('template', `--set=logins.enabled=true,operator.enabled=true,image=${value}`)
+  expect(yaml.match(/(?<= image: ).*/g)).toEqual([image, image, image])
+})
