@@ -13,7 +13,7 @@ import { toWorkloadPatch } from '../../k8s/pods/kinds.ts'
 import { createEventWriter } from '../runtime/report.ts'
 import { createTurns } from '../runtime/throttle.ts'
 import { type Consumer, kubectlName } from './consumers/consumers.ts'
-import { workloadPath, kindOf } from './consumers/kinds.ts'
+import { kindOf, workloadPath } from './consumers/kinds.ts'
 import { type ConsumerListOptions, createConsumerLists } from './consumers/lists.ts'
 import { PASSWORD_MANAGER } from './consumers/old-pods.ts'
 import { readPodsVersion } from './consumers/watches.ts'
@@ -36,12 +36,7 @@ export function createCluster(fetch: Fetch, listOptions: ConsumerListOptions = {
     endTurn(bytes * PATCH_COST)
   }
 
-  async function restart(
-    namespace: string,
-    workload: Consumer,
-    body: object,
-    isDryRun: boolean,
-  ) {
+  async function restart(namespace: string, workload: Consumer, body: object, isDryRun: boolean) {
     const path = workloadPath(kindOf(workload), namespace, workload.name)
     const what = `restart ${kubectlName(workload)}`
     const query = { fieldManager: MANAGER, ...(isDryRun && { dryRun: 'All' }) }

@@ -29,7 +29,6 @@ export interface PostponedLogin {
   readonly address: string | undefined
 }
 
-
 /** Throws if an edit has separated the Login from the kept user, or from the Secret that the patches name. */
 export async function readPostponedLogin(
   { folder, state: { set }, services }: FolderContext,

@@ -13,8 +13,11 @@ export const CONSUMER_KINDS = [
 
 const UNFINISHED = { fieldSelector: 'status.phase!=Succeeded,status.phase!=Failed' }
 
-export const workloadPath = ({ apiVersion, plural }: WorkloadKind, namespace: string, ...name: string[]): string =>
-  pathsOf(`${apiVersion}/${plural}`)(namespace, ...name)
+export const workloadPath = (
+  { apiVersion, plural }: WorkloadKind,
+  namespace: string,
+  ...name: string[]
+): string => pathsOf(`${apiVersion}/${plural}`)(namespace, ...name)
 
 export const consumerKindsIn = (namespace: string) =>
   CONSUMER_KINDS.map((each) => ({

@@ -4,10 +4,10 @@ import type { Fetch } from '../../../core/deps.ts'
 import { type Json, textAt } from '../../../core/json.ts'
 import { CallError } from '../../../k8s/client/call-error.ts'
 import { METADATA_LIST, requestObject } from '../../../k8s/client/client.ts'
+import { pathsOf } from '../../../k8s/client/paths.ts'
 import { BYTES_PER_SECOND } from '../../runtime/throttle.ts'
 import { WATCH_SECONDS, type WatchEvent, watchOnce } from '../../runtime/watch.ts'
 import { CONSUMER_KINDS, consumerKindsIn } from './kinds.ts'
-import { pathsOf } from '../../../k8s/client/paths.ts'
 
 /** A watch cannot pause as lists do. Together, the watches may only read as much as lists would in the same time. */
 const MAX_BYTES_OF_WATCH = (BYTES_PER_SECOND * WATCH_SECONDS) / CONSUMER_KINDS.length
