@@ -1,17 +1,17 @@
-import { own, parseJson, textAt } from '../core/json.ts'
+import { parseJson, textAt } from '../core/json.ts'
 import { decodeData, encodeData, utf8 } from '../core/text.ts'
 import { isLabelKey, isLabelValue } from '../k8s/names.ts'
-import { type KubeObject, type RequestPath, withMetadata } from './objects.ts'
+import { type KubeObject, type RequestPath, type ResourceType, withMetadata } from './objects.ts'
 import { badRequest, StatusError } from './status.ts'
 import { keyOf, type Store } from './store.ts'
 
 type Selector = (object: KubeObject) => boolean
 
-function parseSelectors(query: URLSearchParams): Selector {
+function parseSelectors(type: ResourceType, query: URLSearchParams): Selector {
   const terms = (name: string) => (query.get(name) || undefined)?.split(/,(?![^(]*\))/) ?? []
   const selectors = [
     ...terms('labelSelector').map(labelSelector),
-    ...terms('fieldSelector').map(fieldSelector),
+    ...terms('fieldSelector').map((term) => fieldSelector(type, term)),
   ]
   return (object) => selectors.every((selects) => selects(object))
 }
@@ -33,10 +33,11 @@ function labelSelector(term: string): Selector {
   }
 }
 
-function fieldSelector(term: string): Selector {
-  const [, field, operator, value] = /^metadata\.(name|namespace)(==?|!=)([^=\\]*)$/.exec(term) ?? []
-  if (field === undefined) throw badRequest(`the sandbox does not support the field selector ${term}`)
-  return ({ metadata }) => (own(metadata, field) === value) !== (operator === '!=')
+function fieldSelector({ kind }: ResourceType, term: string): Selector {
+  const [, field = '', operator, value] = /^([\w.]+)(==?|!=)([^=\\]*)$/.exec(term) ?? []
+  const supported = ['metadata.name', 'metadata.namespace', ...(kind === 'Pod' ? ['status.phase'] : [])]
+  if (!supported.includes(field)) throw badRequest(`the sandbox does not support the field selector ${term}`)
+  return (object) => (textAt(object, ...field.split('.')) === value) !== (operator === '!=')
 }
 
 /** The sorted objects of lists that have more pages, so that all pages show one version. */
@@ -65,7 +66,7 @@ export function listObjects(
   { type, namespace }: RequestPath,
   query: URLSearchParams,
 ) {
-  const selects = parseSelectors(query)
+  const selects = parseSelectors(type, query)
   const limit = Number(query.get('limit'))
   if (!Number.isInteger(limit)) throw badRequest('limit must be a whole number')
   const from = parseContinue(query.get('continue'))
@@ -96,15 +97,13 @@ export function listObjects(
   }
 }
 
-/** The changes after a version. Unlike a real watch, it has no initial events, bookmarks or timeout. */
-export function watchObjects(
-  store: Store,
-  { type, namespace }: RequestPath,
-  query: URLSearchParams,
-): Response {
+/** The changes after a version. Unlike a real watch, it has no initial events or bookmarks. */
+export function watchObjects(store: Store, { type, namespace }: RequestPath, request: Request): Response {
+  const query = new URL(request.url).searchParams
+  const timeoutMs = Number(query.get('timeoutSeconds')) * 1000
   const from = Number(query.get('resourceVersion'))
   if (!(from > 0)) throw badRequest('the sandbox watches only from a resourceVersion')
-  const selects = parseSelectors(query)
+  const selects = parseSelectors(type, query)
   const selected = (object: KubeObject | undefined) =>
     object && (namespace === '' || object.metadata.namespace === namespace) && selects(object) && object
   let stop: (() => void) | undefined
@@ -112,15 +111,28 @@ export function watchObjects(
     start(controller) {
       const send = (event: string, object: object) =>
         controller.enqueue(utf8(`${JSON.stringify({ type: event, object })}\n`))
-      stop = store.follow(from, (change) => {
+      const unfollow = store.follow(from, (change) => {
         if (change.type !== type) return
         const [before, after] = [selected(change.before), selected(change.after)]
         if (after) send(before ? 'MODIFIED' : 'ADDED', after)
         else if (before) send('DELETED', withMetadata(before, { resourceVersion: String(change.version) }))
       })
-      if (stop) return
-      send('ERROR', new StatusError(410, 'Expired', 'the resourceVersion is too old').status)
-      controller.close()
+      if (unfollow === undefined) {
+        send('ERROR', new StatusError(410, 'Expired', 'the resourceVersion is too old').status)
+        controller.close()
+        return
+      }
+      const close = () => {
+        stop?.()
+        controller.close()
+      }
+      const timer = timeoutMs > 0 ? setTimeout(close, timeoutMs) : undefined
+      request.signal.addEventListener('abort', close)
+      stop = () => {
+        unfollow()
+        if (timer) clearTimeout(timer)
+        request.signal.removeEventListener('abort', close)
+      }
     },
     cancel: () => stop?.(),
   })

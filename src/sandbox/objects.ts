@@ -64,6 +64,13 @@ export const DEFINITIONS = type('cozystack.io/v1alpha1', 'ApplicationDefinition'
   isClusterScoped: true,
 })
 
+export const WORKLOADS = [
+  type('apps/v1', 'Deployment'),
+  type('apps/v1', 'StatefulSet'),
+  type('apps/v1', 'DaemonSet'),
+  type('batch/v1', 'CronJob'),
+]
+
 export const RESOURCE_TYPES: readonly ResourceType[] = [
   NAMESPACES,
   QUOTAS,
@@ -75,8 +82,9 @@ export const RESOURCE_TYPES: readonly ResourceType[] = [
   type('v1', 'Secret'),
   type('v1', 'ServiceAccount'),
   type('v1', 'ConfigMap'),
-  // Pods are only stored: they get no defaults, and never run.
+  // Pods and workloads are only stored: they get no defaults, and never run.
   type('v1', 'Pod', { initialStatus: { phase: 'Pending' } }),
+  ...WORKLOADS,
   type('events.k8s.io/v1', 'Event'),
   type('helm.toolkit.fluxcd.io/v2', 'HelmRelease', {
     isCustom: true,

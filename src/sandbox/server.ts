@@ -21,6 +21,7 @@ interface ApiRequest {
   readonly mediaType: string
   readonly body: unknown
   readonly isStatus: boolean
+  readonly raw: Request
 }
 
 const VERSION = { major: '1', minor: '36', gitVersion: 'v1.36.0+sandbox', platform: 'sandbox' }
@@ -41,12 +42,8 @@ export async function respond(server: Server, user: User | undefined, request: R
 }
 
 /** Synchronous, so nothing happens between a request's reads and its write. Undefined for an unknown path. */
-function route(
-  server: Server,
-  user: User,
-  { method, url, headers }: Request,
-  text: string,
-): Response | undefined {
+function route(server: Server, user: User, raw: Request, text: string): Response | undefined {
+  const { method, url, headers } = raw
   const { pathname, searchParams: query } = new URL(url)
   if (pathname === '/version') return Response.json(VERSION)
   if (/^\/(livez|readyz|healthz)$/.test(pathname)) return new Response('ok')
@@ -73,7 +70,7 @@ function route(
   const type = RESOURCE_TYPES.find((each) => each.plural === resource && each.apiVersion === apiVersion)
   const isStatus = subresource === 'status'
   if (type === undefined || (subresource && !isStatus)) return undefined
-  return serve(server, { type, namespace, name }, { verb, query, mediaType, body, isStatus })
+  return serve(server, { type, namespace, name }, { verb, query, mediaType, body, isStatus, raw })
 }
 
 function verbOf(method: string, name: string, query: URLSearchParams): string {
@@ -111,7 +108,7 @@ function serve(server: Server, target: RequestPath, request: ApiRequest): Respon
       return Response.json({ ...page, items: page.items.map(pruned) })
     }
     case 'watch':
-      return watchObjects(store, target, query)
+      return watchObjects(store, target, request.raw)
     case 'create':
       return Response.json(create(store, write, body), { status: 201 })
     case 'update':

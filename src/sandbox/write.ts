@@ -8,6 +8,7 @@ import {
   RESOURCE_TYPES,
   type RequestPath,
   type ResourceType,
+  WORKLOADS,
   withMetadata,
 } from './objects.ts'
 import { alreadyExists, badRequest, conflict, forbidden, invalid, notFound, StatusError } from './status.ts'
@@ -146,8 +147,9 @@ function emptyNamespace(store: Store, namespace: KubeObject): void {
   if (left.length === 0 && finalizers === undefined) store.remove(NAMESPACES, namespace)
 }
 
-/** An owner of a kind that is not served counts as present. */
+/** An owner of a kind that is not served counts as present. So does a workload, which manages no pods here. */
 function exists(store: Store, { apiVersion, kind, name, uid }: OwnerReference, namespace: string): boolean {
   const type = RESOURCE_TYPES.find((each) => each.kind === kind && each.group === groupOf(apiVersion))
-  return type === undefined || store.find(type, namespace, name)?.metadata.uid === uid
+  if (type === undefined || WORKLOADS.includes(type)) return true
+  return store.find(type, namespace, name)?.metadata.uid === uid
 }

@@ -105,3 +105,29 @@ test('an aborted request is not served', async () => {
 test('a watch needs a version', async () => {
   expect(await start().outcome('GET', `${SECRETS}?watch=true`)).toBe('400 BadRequest')
 })
+
+test.each(['its timeout has passed', 'it is aborted'])('closes a watch when %s', async (cause) => {
+  const { sandbox, get, post } = start()
+  const isAborted = cause === 'it is aborted'
+  const { resourceVersion } = (await get(SECRETS)).metadata
+  await post(SECRETS, secret('a'))
+  const stop = new AbortController()
+  const query = `watch=true&resourceVersion=${resourceVersion}&timeoutSeconds=${isAborted ? 600 : 1}`
+  const response = await sandbox.admin(
+    new Request(`https://sandbox${SECRETS}?${query}`, { signal: stop.signal }),
+  )
+  if (isAborted) stop.abort()
+  expect(await response.json()).toMatchObject({ type: 'ADDED' })
+  await post(SECRETS, secret('b'))
+})
+
+test('selects pods by phase', async () => {
+  const pod = (name: string, phase: string) => ({
+    kind: 'Pod',
+    metadata: { name, ...DEFAULT },
+    status: { phase },
+  })
+  const { names } = start(pod('a', 'Running'), pod('b', 'Failed'))
+  expect(await names('/api/v1/pods?fieldSelector=status.phase!=Failed')).toEqual(['a'])
+  expect(await names('/api/v1/pods?fieldSelector=status.phase=Failed')).toEqual(['b'])
+})

@@ -62,11 +62,22 @@ export function reads(open: Open): void {
     test.each([
       ...['a,', 'a===b', 'a=b c', '!a=b', 'a in b', 'a in (b', 'a=-b'].map((text) => `labelSelector=${text}`),
       'fieldSelector=data.username=a',
+      'fieldSelector=status.phase=Pending',
       'limit=abc',
       'continue=abc',
       'continue=*',
     ])('?%s is a bad request', async (query) => {
       expect(await api.outcome('GET', `${api.secrets}?${query}`)).toBe('400 BadRequest')
+    })
+
+    test.each([
+      ['/apis/apps/v1', 'deployments'],
+      ['/apis/apps/v1', 'statefulsets'],
+      ['/apis/apps/v1', 'daemonsets'],
+      ['/apis/batch/v1', 'cronjobs'],
+      ['/api/v1', 'pods?fieldSelector=status.phase!=Succeeded,status.phase!=Failed'],
+    ])('%s lists %s', async (root, resource) => {
+      expect(await api.names(api.path(root, resource))).toEqual([])
     })
 
     test('a list with a selector may end in an empty page', async () => {
