@@ -70,7 +70,7 @@ export const LAYERS: Readonly<Record<string, string>> = {
   // The table of public Helm charts.
   'cli/shared/charts': 'core',
 
-  // The commands. Of these, only `import` and `rotate-admin` log in to a database.
+  // The commands. Of these, only `import` and `rotate-admin` log in to a user's database.
   'cli/check': `${INSPECTION} cli/shared/charts cli/shared/manifests databases databases/admin-secret node:path`,
   'cli/doctor': `${INSPECTION} cli/check cli/shared/manifests databases/admin-secret cli/shared/cluster config kubectl node platform/sync node:net @kubernetes/*`,
   'cli/import': `${RESOURCES} ${DATABASE} cli/shared/charts client k8s/client formats controllers/operator/converge pg yaml databases databases/admin-secret k8s/node-* cli/shared/cluster engines formats cli/shared/manifests kubectl controllers/logins node:* @kubernetes/*`,
@@ -78,7 +78,8 @@ export const LAYERS: Readonly<Record<string, string>> = {
   'cli/rotate-admin': `${DATABASE} k8s k8s/client credentials formats controllers/logins databases databases/admin-secret controllers/operator/connections node:util`,
   'platform/jobs': `${ACCOUNTS} ${PLATFORM} platform platform/conversion`,
   'cli/local-server': `${LOCAL} handlers app.ts services.ts`,
-  'cli/demo': `${LOCAL} cli/local-server kubectl`,
+  'cli/local-server/database': `${LOCAL} app.ts cli/local-server k8s/crds/login.ts controllers/logins controllers/operator controllers/operator/connections controllers/operator/kubernetes databases pg`,
+  'cli/demo': `${LOCAL} cli/local-server cli/local-server/database kubectl`,
 
   // The command line only parses. It takes the types of each command's options from the command.
   cli: 'core k8s cli/shared/cluster cli/import cli/rotate kubectl k8s/crds version.ts node:util commander',
