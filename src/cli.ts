@@ -2,7 +2,7 @@
 import './node/require-version.ts'
 import './node/crash.ts'
 import { parseCommandLine } from './cli/command-line.ts'
-import { complain, print } from './cli/run/process.ts'
+import { complain, exitOnSignal, print } from './cli/run/process.ts'
 import { codeOf } from './core/error-code.ts'
 
 /** This path works from both `src` and `dist`. */
@@ -38,6 +38,7 @@ async function main(args: readonly string[]): Promise<number | undefined> {
     }
     case 'demo': {
       const { runDemo } = await import('./cli/demo/demo.ts')
+      exitOnSignal()
       return (await runDemo(command, ROLES, print)) ? 0 : 1
     }
     case 'dev': {

@@ -1,44 +1,80 @@
-/** `mintonce demo`: runs a scripted scenario against the real server, backed by a sandbox. */
-import { readConfig } from '../../config/config.ts'
+/** `mintonce demo`: runs a scripted scenario on the sandbox, with a PostgreSQL server if one is installed. */
+import { type Config, readConfig } from '../../config/config.ts'
+import type { Fetch } from '../../core/deps.ts'
 import { createHttpsClient } from '../../k8s/node-https.ts'
 import { sendOver } from '../../k8s/send.ts'
+import { AGGREGATED_GROUP } from '../../kubectl/flags.ts'
 import { createDeps } from '../../node/command-services.ts'
 import { VERSION } from '../../version.ts'
+import { INSTALL_ADVICE, startPostgresql, type TemporaryServer } from '../local-server/database/postgresql.ts'
 import { listen } from '../local-server/dev.ts'
 import { openExample } from '../local-server/example.ts'
 import { platformStory } from './platform-story.ts'
-import { type Story, tell } from './story.ts'
+import { type Stage, type Story, tell } from './story.ts'
 import { teamStory } from './team-story.ts'
 
 interface DemoOptions {
   readonly platform: boolean
 }
 
+type Print = Stage['print']
+
 /** Returns whether all steps passed. */
-export async function runDemo(
-  { platform }: DemoOptions,
-  rolesFolder: URL,
-  print: (text: string) => void,
-): Promise<boolean> {
-  const story = platform ? platformStory : teamStory
-  const { config, admin, kube } = await openSandboxFor(story, rolesFolder)
-  const serving = await listen(config, sendOver(kube))
-  print(`mintonce ${VERSION}: one password, from the request to the check that a database makes.`)
-  print(`The real server listens on ${serving.origin}. The cluster is a sandbox in memory, with no database.`)
-  if (!platform)
-    print('Each step shows the command that you would type, and sends its request to that server.')
-  try {
-    // The global fetch may repeat a request.
-    const { fetch } = createHttpsClient(undefined)
-    return await tell(story, { baseUrl: serving.origin, fetch, admin, print })
-  } finally {
-    await serving.stop()
+export async function runDemo({ platform }: DemoOptions, rolesFolder: URL, print: Print): Promise<boolean> {
+  if (platform) return runWithoutDatabase(platformStory, rolesFolder, print)
+  const server = await startPostgresql()
+  if ('problem' in server) {
+    print(`${server.problem}. For the full demo, ${INSTALL_ADVICE}.\n`)
+    return runWithoutDatabase(teamStory, rolesFolder, print)
   }
+  return runOnDatabase(server, rolesFolder, print)
+}
+
+async function runOnDatabase(server: TemporaryServer, rolesFolder: URL, print: Print): Promise<boolean> {
+  print(
+    `mintonce ${VERSION}, with a temporary PostgreSQL ${server.version} server on ${server.host}:${server.port}.`,
+  )
+  print('The real mint service, operator and Login controller run on an in-memory Kubernetes API.')
+  print('Each step shows the command that you would type, and sends the equivalent request.')
+  const { openDatabaseSandbox } = await import('../local-server/database/database-sandbox.ts')
+  const { databaseStory } = await import('./database-story.ts')
+  const config = await configFor(AGGREGATED_GROUP)
+  const { admin, kube, close } = await openDatabaseSandbox(server, config, rolesFolder)
+  return whileServing(config, kube, (service) =>
+    tell(databaseStory(server), { ...service, admin, print }),
+  ).finally(close)
+}
+
+async function runWithoutDatabase(story: Story, rolesFolder: URL, print: Print): Promise<boolean> {
+  const { config, admin, kube } = await openSandboxFor(story, rolesFolder)
+  return whileServing(config, kube, (service) => {
+    print(`mintonce ${VERSION}: one password, from the request to the check that a database makes.`)
+    print(
+      `The real server listens on ${service.baseUrl}. The cluster is a sandbox in memory, with no database.`,
+    )
+    if (story === teamStory)
+      print('Each step shows the command that you would type, and sends its request to that server.')
+    return tell(story, { ...service, admin, print })
+  })
+}
+
+async function whileServing(
+  config: Config,
+  kube: Fetch,
+  run: (service: Pick<Stage, 'baseUrl' | 'fetch'>) => Promise<boolean>,
+): Promise<boolean> {
+  const serving = await listen(config, sendOver(kube))
+  // The global fetch may repeat a request.
+  const { fetch } = createHttpsClient(undefined)
+  return run({ baseUrl: serving.origin, fetch }).finally(serving.stop)
 }
 
 /** Ignores the environment, so that every run is the same. */
+const configFor = (apiGroup: string | undefined): Promise<Config> =>
+  readConfig({ PORT: '0', MINTONCE_LOG_LEVEL: 'error', MINTONCE_API_GROUP: apiGroup })
+
 export async function openSandboxFor({ apiGroup, objects, users }: Story, rolesFolder: URL) {
-  const config = await readConfig({ PORT: '0', MINTONCE_LOG_LEVEL: 'error', MINTONCE_API_GROUP: apiGroup })
+  const config = await configFor(apiGroup)
   const { audiences } = config
   const sandbox = await openExample({
     deps: createDeps(config),

@@ -42,7 +42,7 @@ export const KUBE = 'https://kubernetes.default.svc'
 export const PASSWORD = new RegExp(`^[A-Za-z0-9]{${PASSWORD_LENGTH}}$`)
 
 /** Prints every step. Returns whether all of them passed. */
-export async function tell(story: Story, stage: Stage): Promise<boolean> {
+export async function tell(story: Pick<Story, 'stepsOn'>, stage: Stage): Promise<boolean> {
   const { print } = stage
   const printIndented = (text: string) => print(text.replace(/^(?=.)/gm, '   '))
   const steps = story.stepsOn({ ...stage, print: printIndented })
@@ -56,6 +56,8 @@ export async function tell(story: Story, stage: Stage): Promise<boolean> {
   print(failed.length === 0 ? '\nAll steps passed.' : `\nThese steps failed:\n${failed.join('\n')}`)
   return failed.length === 0
 }
+
+export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
 
 /** What the account's Secret holds in place of a password. */
 export async function readStored({ admin }: Stage, { namespace, name }: Target): Promise<string | undefined> {
@@ -89,7 +91,7 @@ export const checkRejection = (answer: Answer<unknown>, code: number, says: stri
     ? undefined
     : unexpected(answer)
 
-function unexpected(answer: Answer<unknown>): string {
+export function unexpected(answer: Answer<unknown>): string {
   if (answer.ok) return 'unexpected response'
   const { failure } = answer
   if (failure.kind === 'silence') return `no answer: ${failure.message}`

@@ -34,6 +34,8 @@ export interface DevCommand {
   readonly is: 'dev'
   /** Undefined selects the sandbox. */
   readonly cluster: ClusterOptions | undefined
+  /** Adds a temporary PostgreSQL server and both controllers to the sandbox. */
+  readonly database: boolean
 }
 
 const SERVER_EXIT_CODES = { 1: 'Failed to start', 130: 'Stopped by SIGINT', 143: 'Stopped by SIGTERM' }
@@ -60,7 +62,9 @@ export function declareUi(program: Parser, onParsed: OnParsed<UiCommand>): void 
 
 export function declareDemo(program: Parser, onParsed: OnParsed<DemoCommand>): void {
   addCommand(program, 'demo', {
-    summary: 'Demonstrate minting and revoking in a sandbox',
+    summary: 'Demonstrate minting, revoking and rotation in a sandbox',
+    details:
+      'If PostgreSQL is installed, the demo runs on a temporary server. Otherwise, it runs a shorter scenario without a database. See docs/demo.md.',
     example: '',
     exitCodes: { 0: 'All steps passed', 1: 'A step failed' },
   })
@@ -81,5 +85,13 @@ export function declareDev(program: Parser, onParsed: OnParsed<DevCommand>): voi
     .addOption(
       new Option('--sandbox', 'use the in-memory sandbox (default)').conflicts(['kubeconfig', 'context']),
     )
-    .action((flags) => onParsed({ is: 'dev', cluster: clusterIfNamed(flags) }))
+    .addOption(
+      new Option(
+        '--database',
+        'add a temporary PostgreSQL server, the operator and the Login controller to the sandbox (requires PostgreSQL)',
+      ).conflicts(['kubeconfig', 'context']),
+    )
+    .action((flags) =>
+      onParsed({ is: 'dev', cluster: clusterIfNamed(flags), database: flags.database ?? false }),
+    )
 }

@@ -75,7 +75,7 @@ export interface NamedCluster {
   readonly namespace: string
 }
 
-interface Invitation {
+export interface Invitation {
   readonly origin: string
   readonly group: string
   readonly audiences: readonly string[]
@@ -85,11 +85,10 @@ interface Invitation {
 
 /** The commands that `dev` prints, ready to paste into a shell. */
 export function invitationOf({ origin, group, audiences, cluster }: Invitation): string {
-  const api = (namespace: string) => `${origin}/apis/${group}/v1alpha1/namespaces/${namespace}/credentials`
+  const api = (namespace: string) => credentialsUrl(origin, group, namespace)
   if (cluster === undefined) {
     return [
-      `The sandbox is served on ${origin}. It is not secure, because its tokens are fixed.`,
-      `Open the web UI at ${origin}/ui/, or call the API:`,
+      ...introduceSandbox(origin),
       '',
       `API=${api('db')}`,
       ...callsOf('tenant-admin', 'orders.web'),
@@ -98,7 +97,7 @@ export function invitationOf({ origin, group, audiences, cluster }: Invitation):
       'Other tokens: tenant-viewer (read-only), pipeline (a ServiceAccount that can mint), stranger (no permissions)',
       'Cozystack example, in the namespace tenant-acme (listed once minted): postgres-orders.web, postgres-orders.report, mariadb-shop.app, clickhouse-events.etl, redis-cache.default',
       'To use kubectl, see "Try it without a cluster" in docs/kubectl.md.',
-      ...(origin.startsWith('https:') ? ['Pass the CA of your certificate to curl with --cacert.'] : []),
+      ...adviseOnTls(origin),
       '',
     ].join('\n')
   }
@@ -128,8 +127,21 @@ export function invitationOf({ origin, group, audiences, cluster }: Invitation):
   ].join('\n')
 }
 
+export const introduceSandbox = (origin: string): readonly string[] => [
+  `The sandbox is served on ${origin}. It is not secure, because its tokens are fixed.`,
+  `Open the web UI at ${origin}/ui/, or call the API:`,
+]
+
+export const adviseOnTls = (origin: string): readonly string[] =>
+  origin.startsWith('https:') ? ['Pass the CA of your certificate to curl with --cacert.'] : []
+
+export const credentialsUrl = (origin: string, group: string, namespace: string): string =>
+  `${origin}/apis/${group}/v1alpha1/namespaces/${namespace}/credentials`
+
+export const curlAs = (token: string): string => `curl -sS -H "Authorization: Bearer ${token}"`
+
 function callsOf(token: string, credential: string): readonly string[] {
-  const curl = `curl -sS -H "Authorization: Bearer ${token}"`
+  const curl = curlAs(token)
   return [
     `${curl} $API`,
     `${curl} -X POST $API/${credential}/mint`,

@@ -5,15 +5,14 @@ import { type Config, readConfig } from '../../config/config.ts'
 import type { Deps } from '../../core/deps.ts'
 import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
 import { ok } from '../../core/result.ts'
-import { DELIVERY_API, type WebUiSettings } from '../../core/web-ui.ts'
+import { DELIVERY_API } from '../../core/web-ui.ts'
 import { readPerson, readTeam } from '../../credentials/team/secrets.ts'
-import { withWebUi } from '../../handlers/web-ui.ts'
 import { createIssuerGet } from '../../k8s/node-issuer.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
 import { KUBE_ORIGIN, sendOver } from '../../k8s/send.ts'
 import { createDeps } from '../../node/command-services.ts'
 import type { App } from '../../node/server.ts'
-import { exampleMintService, exampleUsers } from '../../sandbox/example.ts'
+import { exampleMintService } from '../../sandbox/example.ts'
 import { DB, quickStartObjects } from '../../sandbox/quick-start.ts'
 import type { Sandbox } from '../../sandbox/sandbox.ts'
 import {
@@ -29,20 +28,7 @@ import {
 } from '../../sandbox/showcase.ts'
 import { createServices } from '../../services.ts'
 import { openExample } from './example.ts'
-
-const SANDBOX_WEB_UI: Omit<WebUiSettings, 'group'> = {
-  namespace: SHOP,
-  caller: {
-    from: 'sandbox',
-    users: [
-      { token: 'tenant-admin', label: 'jane, who may mint' },
-      { token: 'tenant-viewer', label: 'victor, who may only read' },
-      { token: analyst.token, label: 'ana, who has only orders.ana' },
-      { token: member.token, label: 'mia, who is in the team orders.analysts' },
-      { token: 'stranger', label: 'mallory, who has no permissions' },
-    ],
-  },
-}
+import { MENU, withSandboxWebUi } from './sandbox-web-ui.ts'
 
 const secretsIn = (namespace: string) => `/api/v1/namespaces/${namespace}/secrets`
 /** Long enough for a user to see the status change in the web UI. */
@@ -68,7 +54,8 @@ export async function openShowcase(config: Config, rolesFolder: URL) {
   }
   return {
     send: sendOver(sandbox.kube),
-    addWebUi: (app: App) => withWebUi(withDelivery(app, sandbox), { group, ...SANDBOX_WEB_UI }, deps.log),
+    addWebUi: (app: App) =>
+      withSandboxWebUi(app, sandbox, { group, namespace: SHOP, users: Object.values(MENU), log: deps.log }),
   }
 }
 
@@ -138,16 +125,3 @@ function patch({ admin }: Sandbox, path: string, body: object): Promise<Response
   const headers = { 'Content-Type': 'application/merge-patch+json' }
   return admin(new Request(`${KUBE_ORIGIN}${path}`, { method: 'PATCH', headers, body: JSON.stringify(body) }))
 }
-
-/** The mint service does not serve Logins and AccountSets, so the sandbox answers these reads itself. */
-const withDelivery = (app: App, sandbox: Sandbox): App => ({
-  fetch(request, bindings) {
-    const isDeliveryRead =
-      request.method === 'GET' && new URL(request.url).pathname.startsWith(`/apis/${DELIVERY_API}/`)
-    const authorization = request.headers.get('Authorization')
-    const user = [...exampleUsers, analyst, member].find(({ token }) => authorization === `Bearer ${token}`)
-    return isDeliveryRead && user
-      ? sandbox.fetchAs(user)(new Request(request.url))
-      : app.fetch(request, bindings)
-  },
-})

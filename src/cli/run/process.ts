@@ -22,7 +22,8 @@ export function listenForStop(): AbortSignal {
   return stop.signal
 }
 
+/** The handlers stay installed while the process exits, because under npm one Ctrl-C arrives twice. */
 export function exitOnSignal(): void {
-  process.once('SIGINT', () => process.exit(130))
-  process.once('SIGTERM', () => process.exit(143))
+  process.on('SIGINT', () => process.exit(130))
+  process.on('SIGTERM', () => process.exit(143))
 }

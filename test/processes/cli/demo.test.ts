@@ -72,11 +72,31 @@ async function expectFailure(story: Story, title: string, url: RegExp, fault: Fa
   expect(lines.at(-1)).toContain(`These steps failed:\n  - ${title}`)
 }
 
-test('mintonce demo passes whatever the environment says, and shows each password once', async () => {
+/** Hides the installed servers. Emptying the PATH would leave those of Debian and Homebrew. */
+const HIDE_POSTGRESQL = `
+  import fs from 'node:fs'
+  import { syncBuiltinESMExports } from 'node:module'
+  const { existsSync } = fs
+  fs.existsSync = (path) => !String(path).endsWith('/initdb') && existsSync(path)
+  syncBuiltinESMExports()`
+const WITHOUT_POSTGRESQL = {
+  NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(HIDE_POSTGRESQL)}`,
+}
+
+test('without PostgreSQL, dev --database fails and explains what to install', async () => {
+  expect(await runCommand(['dev', '--database'], { env: { ...WITHOUT_POSTGRESQL, PORT: '0' } })).toEqual({
+    code: 1,
+    stdout: '',
+    stderr: expect.stringMatching(/^mintonce: PostgreSQL was not found.*apt install postgresql.*\n$/),
+  })
+})
+
+test('without PostgreSQL, the demo explains what to install, passes and shows each password once', async () => {
   const { code, stdout, stderr } = await runCommand(['demo'], {
-    env: { MINTONCE_API_GROUP: 'not-even-a-group' },
+    env: { ...WITHOUT_POSTGRESQL, MINTONCE_API_GROUP: 'not-even-a-group' },
   })
   expect([code, stderr, stdout.trim().split('\n').at(-1)]).toEqual([0, '', 'All steps passed.'])
+  expect(stdout).toMatch(/^PostgreSQL was not found.*apt install postgresql/)
   const passwords = stdout.match(/(?<=password: )\w{32}/g) ?? []
   expect(passwords.map((password) => stdout.split(password).length - 1)).toEqual([1, 1])
 })

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { parseCommandLine } from '../../../src/cli/command-line.ts'
 
-const dev = (path?: string, context?: string) => ({ is: 'dev', cluster: { path, context } })
+const dev = (path?: string, context?: string) => ({ is: 'dev', cluster: { path, context }, database: false })
 const adopt = (more: object = {}) => ({
   is: 'adopt',
   cluster: { path: undefined, context: undefined },
@@ -34,8 +34,9 @@ const HOOK = 'convert hook --platform-namespace cozy-system'
 test.each([
   ['demo', { is: 'demo', platform: false }],
   ['demo --platform', { is: 'demo', platform: true }],
-  ['dev', { is: 'dev', cluster: undefined }],
-  ['dev --sandbox', { is: 'dev', cluster: undefined }],
+  ['dev', { is: 'dev', cluster: undefined, database: false }],
+  ['dev --sandbox', { is: 'dev', cluster: undefined, database: false }],
+  ['dev --database', { is: 'dev', cluster: undefined, database: true }],
   ['dev --kubeconfig', dev()],
   ['dev --kubeconfig /a/config', dev('/a/config')],
   ['dev --kubeconfig=/a/config', dev('/a/config')],
@@ -151,6 +152,8 @@ test.each([
   ['adopt --dry-run=false', "unknown option '--dry-run=false'"],
   ['dev /a/config', 'too many arguments'],
   ['dev --kubeconfig /a /b', 'too many arguments'],
+  ['dev --database --kubeconfig', 'cannot be used with'],
+  ['dev --database --context kind', 'cannot be used with'],
   ['dev --sandbox --kubeconfig', 'cannot be used with'],
   ['sweep --sandbox', "unknown option '--sandbox'"],
   ['sweep --dry-run', "unknown option '--dry-run'"],

@@ -1,0 +1,56 @@
+/** Runs the AccountSet operator and the Login controller in this process, on the sandbox. */
+import { randomUUID } from 'node:crypto'
+import { createApp } from '../../../app.ts'
+import { createClient } from '../../../client/client.ts'
+import { readConfig } from '../../../config/config.ts'
+import { startLoginController } from '../../../controllers/logins/controller.ts'
+import { openDatabase } from '../../../controllers/operator/connections/open-database.ts'
+import { createCluster } from '../../../controllers/operator/kubernetes/cluster.ts'
+import { startOperator } from '../../../controllers/operator/operator.ts'
+import type { Deps } from '../../../core/deps.ts'
+import { findUsernameProblem } from '../../../databases/index.ts'
+import { KUBE_ORIGIN, sendOver } from '../../../k8s/send.ts'
+import { servicesFor } from '../../../node/command-services.ts'
+import { loginController } from '../../../sandbox/database-example.ts'
+import { exampleMintService } from '../../../sandbox/example.ts'
+import type { Sandbox } from '../../../sandbox/sandbox.ts'
+
+const INSTANCE = 'sandbox'
+/** The Login controller polls instead of watching Credentials, because the sandbox has no aggregation layer. */
+const RESYNC_MS = { operator: 30_000, logins: 2000 }
+
+/** Returns a function that stops both controllers. */
+export async function startControllers(sandbox: Sandbox, { now, log }: Deps): Promise<() => Promise<void>> {
+  const stop = new AbortController()
+  const common = { now, log, fetch: sandbox.admin, namespaces: [], signal: stop.signal }
+  const operator = startOperator({
+    ...common,
+    cluster: createCluster(sandbox.admin),
+    openDatabase,
+    findUsernameProblem,
+    instance: INSTANCE,
+    resyncMs: RESYNC_MS.operator,
+  })
+  const logins = startLoginController({
+    ...common,
+    mintonce: await connectToMintService(sandbox),
+    consent: 'annotation',
+    controllerId: INSTANCE,
+    onDelivery: () => undefined,
+    watchedGroup: undefined,
+    resyncMs: RESYNC_MS.logins,
+  })
+  return async () => {
+    stop.abort()
+    await Promise.all([operator.finish(), logins.finishRunning()])
+  }
+}
+
+/** The Login controller calls its own replica, which the user's TLS and authentication settings do not affect. */
+async function connectToMintService(sandbox: Sandbox) {
+  const config = await readConfig({ MINTONCE_LOG_LEVEL: 'error' })
+  const app = createApp(servicesFor(config, sendOver(sandbox.fetchAs(exampleMintService))))
+  const token = randomUUID()
+  sandbox.addToken(token, { ...loginController, audiences: config.audiences })
+  return createClient({ baseUrl: KUBE_ORIGIN, token, fetch: async (request) => app.fetch(request) })
+}
