@@ -77,7 +77,7 @@ describe('demo', () => {
     for (const path of ['package.json', 'deploy/base/rbac'])
       await cp(join(ROOT, path), join(cwd, path), { recursive: true })
     const { code, stdout, stderr } = await ended(
-      spawn('./node', ['dist/cli.js', 'demo'], { cwd, env, ...NOBODY }),
+      spawn(join(cwd, 'node'), ['dist/cli.js', 'demo'], { cwd, env, ...NOBODY }),
     )
     expect({ code, stderr }, stdout).toEqual({ code: 0, stderr: '' })
     await expectRemoved(stdout)
@@ -128,6 +128,7 @@ describe('dev --database', () => {
     await answersTo(`${api}\n${revoke}`)
     expect((await logIn(status.password)).stderr).toContain('password authentication failed')
 
+    expect(dev.output()).not.toContain('"level":"warn","event":"login"')
     await dev.stop('SIGINT')
     await expectRemoved(dev.output())
   })

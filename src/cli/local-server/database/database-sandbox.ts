@@ -22,7 +22,8 @@ export async function openDatabaseSandbox(server: TemporaryServer, config: Confi
   try {
     clearPostgresqlVariables()
     const { audiences } = config
-    const deps = createDeps(config)
+    // The controllers would warn about things that are normal here, such as a Secret that no pod reads.
+    const deps = createDeps({ logLevel: config.logLevel === 'debug' ? 'debug' : 'error' })
     const sandbox = await openExample({ deps, rolesFolder, audiences, moreObjects: databaseExample(server) })
     sandbox.addToken(member.token, { ...member, audiences })
     cleanup.defer(await startControllers(sandbox, deps))
