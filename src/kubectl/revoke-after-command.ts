@@ -9,7 +9,7 @@ import type { Called, Calls } from './calls.ts'
 import type { Issue } from './command-line.ts'
 import { type Attempt, EXIT, WORTH_RETRYING } from './exit-codes.ts'
 import { revokeCommand } from './revoke-command.ts'
-import type { Leaving } from './terminals.ts'
+import type { Leaving } from './sharing/terminals.ts'
 import { describeNameChange, hasLeft, isApplied } from './wait.ts'
 
 interface Context {

@@ -1,7 +1,7 @@
 import { chmod, mkdir, readdir, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { joinTerminals } from '../../../src/kubectl/terminals.ts'
+import { joinTerminals } from '../../../src/kubectl/sharing/terminals.ts'
 import { socketFolder } from '../../support/network/socket-folder.ts'
 
 // test/processes/kubectl/two-terminals.test.ts has real commands, and one that is killed.

@@ -12,7 +12,7 @@ import { lstatSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:f
 import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { codeOf } from '../core/error-code.ts'
+import { codeOf } from '../../core/error-code.ts'
 
 export interface Terminal {
   /** The values that uniquely identify this account across clusters. */
