@@ -28,6 +28,7 @@ interface Failed extends Exit {
 export type Calls = ReturnType<typeof createCalls>
 
 const PAGE = 500
+const DRY_RUN_ATTEMPTS = 3
 
 /** The server warns that revoking a team name affects only the caller's password. */
 export const isTeamNotice = (warning: string): boolean => warning.includes('kubectl revoke --everyone')
@@ -60,6 +61,20 @@ export function createCalls(attempt: Attempt, kubectl: Kubectl, say: (line: stri
     return { ok: false, status, ...chooseExit(kubectlError ?? answer.failure, { ...attempt, ...kind }) }
   }
 
+  /** Even a dry run conflicts with a write by a parallel command. Unlike a real request, it is safe to repeat. */
+  async function issue(
+    verb: PluginVerb,
+    options: IssueOptions,
+    limitMs: number | undefined,
+  ): Promise<Called<Issued>> {
+    const { dryRun = false, preconditions } = options
+    const attempts = dryRun && preconditions === undefined ? DRY_RUN_ATTEMPTS : 1
+    for (let sent = 1; ; sent++) {
+      const answer = await call({ verb, dryRun }, limitMs, (client) => client[verb](address, options))
+      if (answer.ok || answer.code !== EXIT.conflict || sent === attempts) return answer
+    }
+  }
+
   return {
     /** Whether a warning from the server may mean that the password still works. */
     hasWarned: (): boolean =>
@@ -85,8 +100,7 @@ export function createCalls(attempt: Attempt, kubectl: Kubectl, say: (line: stri
       const hint = `RBAC has to allow "list" on "credentials" in ${group}, as the ClusterRole mintonce:view does.`
       return last.status === 403 ? { ...last, lines: [...last.lines.slice(0, 1), hint] } : last
     },
-    issue: (verb: PluginVerb, options: IssueOptions, limitMs: number | undefined): Promise<Called<Issued>> =>
-      call({ verb, dryRun: options.dryRun ?? false }, limitMs, (client) => client[verb](address, options)),
+    issue,
     wait(
       issued: Issued,
       waitMs: number,

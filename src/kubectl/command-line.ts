@@ -49,6 +49,8 @@ export interface RevokeAll extends Pick<Issue, 'target' | 'dryRun' | 'reason' | 
 /** `kubectl mint` without a name. */
 export interface Unnamed extends Pick<Issue, 'target' | 'timeoutMs'> {
   readonly is: 'unnamed'
+  /** Its flags ask for a password, so the name was left out by mistake. */
+  readonly needsName: boolean
   readonly allNamespaces: boolean
 }
 
@@ -106,8 +108,10 @@ function toCommand(verb: PluginVerb, given: Args): Issue | RevokeAll | Unnamed {
     const subject = person ? { person } : { team: name }
     return { is: 'revoke-all', ...shared, subject, allNamespaces }
   }
-  if (positionals.length === 0)
-    return { is: 'unnamed', target: shared.target, timeoutMs: shared.timeoutMs, allNamespaces }
+  if (positionals.length === 0) {
+    const needsName = [...values.keys()].some((flag) => !isForListing(flag))
+    return { is: 'unnamed', target: shared.target, timeoutMs: shared.timeoutMs, allNamespaces, needsName }
+  }
   const format = FORMATS[last(values, 'output') ?? (values.has('to-file') ? 'password' : '')]
   const run = hasSession(given)
     ? {
@@ -143,6 +147,10 @@ export function targetSoFar(verb: PluginVerb, args: readonly string[]): KubectlS
     return undefined
   return targetIn(given.values)
 }
+
+const isForListing = (flag: string): boolean =>
+  ['namespace', 'all-namespaces', 'group', 'request-timeout'].includes(flag) ||
+  KUBECTL_FLAGS.some(({ name }) => name === flag)
 
 const last = (values: Values, name: string): string | undefined => values.get(name)?.at(-1)
 

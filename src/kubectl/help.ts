@@ -86,9 +86,11 @@ Running a command:
   account has an address, the plugin passes its host and database to the command, and opens a tunnel if the
   host is a Service.
 
-  An account has only one password. Starting a second command for the same account replaces the password of
-  the first and prints a warning. If the account belongs to an AccountSet and the passwords have a TTL, the
-  password is revoked only when the last command on this machine exits.
+  The commands of a team member on one machine share a password, and the last one to exit revokes it. With
+  --keep, --ttl or a different --reason, or after half of the TTL, a command replaces that password instead.
+
+  For any other account, a second command always replaces the password of the first and prints a warning. If
+  the account belongs to an AccountSet and the passwords have a TTL, the last command on this machine revokes.
 
 Using --hold:
   With --hold, the plugin prints the credentials and the address instead of running a command. It revokes the

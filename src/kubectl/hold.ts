@@ -23,13 +23,11 @@ interface Holding extends Pick<Io, 'print' | 'say'> {
   readonly signal: AbortSignal
 }
 
-const CLOCK_CHECK_MS = 5000
-const FOR_A_NEW_ONE = 'For a new one, press Ctrl-C and run this command again.'
+export const FOR_A_NEW_ONE = 'For a new one, press Ctrl-C and run this command again.'
 
 /** Prints the connection details and returns the exit code once a signal is received. */
 export async function holdCredentials({ status }: Issued, holding: Holding): Promise<number> {
   const { tunnel, print, say, signal } = holding
-  const stopWatching = watchExpiry(status, say)
   checkAtConnections(status, holding)
   try {
     await withCaFile(toClientTls(status.tls), async (tls) => {
@@ -43,8 +41,6 @@ export async function holdCredentials({ status }: Issued, holding: Holding): Pro
       `error: the password is stored, but the credentials could not be displayed (${codeOf(error) ?? 'no reason'})`,
     )
     return EXIT.unknown
-  } finally {
-    stopWatching()
   }
 }
 
@@ -80,21 +76,6 @@ function explain({ address }: Issued['status'], { tunnel, revokes }: Holding): s
     ? 'No tunnel is open: your client connects to the server itself.'
     : 'No tunnel is open, because the account has no address. For a tunnel, add --forward.'
   return [why, ending]
-}
-
-/**
- * Reports when the password expires. It polls the clock, because timers are suspended while a laptop sleeps. Its timer
- * also keeps the process alive if there is no tunnel.
- */
-function watchExpiry({ issuedAt, expiresAt }: Issued['status'], say: Io['say']): () => void {
-  // The server's clock may differ from ours.
-  let expiryTime = expiresAt ? Date.now() + Date.parse(expiresAt) - Date.parse(issuedAt) : undefined
-  const timer = setInterval(() => {
-    if (expiryTime === undefined || Date.now() < expiryTime) return
-    expiryTime = undefined
-    say(`The password has expired. ${FOR_A_NEW_ONE}`)
-  }, CLOCK_CHECK_MS)
-  return () => clearInterval(timer)
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Asks kubectl which cluster, user and namespace it will use. This does not contact the API server. */
+import { isatty } from 'node:tty'
 import { own, parseJson, textAt } from '../core/json.ts'
 import { readText } from '../k8s/node-files.ts'
 import { EXIT, KubectlError } from './exit-codes.ts'
@@ -12,6 +13,8 @@ export interface Kubeconfig {
   readonly context: { readonly namespace: string | undefined } | undefined
   /** The user has a credential plugin. */
   readonly hasPlugin: boolean
+  /** kubectl would give the terminal to that plugin. */
+  readonly isInteractive: boolean
   /** The user has a token, or a credential plugin that may supply one. */
   readonly hasToken: boolean
   /** The cluster has a `proxy-url`. */
@@ -34,6 +37,7 @@ export async function readKubeconfig(flags: readonly string[]): Promise<Kubeconf
     server: textAt(cluster, 'server') ?? '',
     context: config === undefined ? undefined : { namespace: textAt(context, 'context', 'namespace') },
     hasPlugin,
+    isInteractive: hasPlugin && isatty(0) && textAt(user, 'exec', 'interactiveMode') !== 'Never',
     hasToken: hasPlugin || Boolean(own(user, 'token') || own(user, 'tokenFile')),
     hasProxyUrl: Boolean(own(cluster, 'proxy-url')),
   }

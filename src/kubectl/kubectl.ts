@@ -34,10 +34,10 @@ export async function openKubectl(
   const kubeconfig = await readingKubeconfig
   if (!kubeconfig || wouldOmitToken(kubeconfig)) return undefined
 
-  const { server, hasPlugin } = kubeconfig
+  const { server } = kubeconfig
   const namespace = await findNamespace(kubeconfig)
   const prefix = await findMissingPrefix(server, flags)
-  const { fetch, watch, proxySocket } = createTransport({ flags, show, prefix, hasPlugin, earlyProxy })
+  const { fetch, watch, proxySocket } = createTransport({ flags, show, prefix, kubeconfig, earlyProxy })
   if (hasHttpProxy(kubeconfig)) return { namespace, server, fetch, watch }
   return { namespace, server, fetch, watch, proxySocket }
 }
@@ -54,7 +54,7 @@ interface TransportOptions {
   readonly flags: readonly string[]
   readonly show: Show
   readonly prefix: string
-  readonly hasPlugin: boolean
+  readonly kubeconfig: Kubeconfig
   /** A proxy that was started before the kubeconfig was known. */
   readonly earlyProxy: Promise<StartedProxy | undefined> | undefined
 }
@@ -64,7 +64,7 @@ function createTransport({
   flags,
   show,
   prefix,
-  hasPlugin,
+  kubeconfig: { hasPlugin, isInteractive },
   earlyProxy,
 }: TransportOptions): Required<Transport> {
   const ordinary: Required<Pick<Transport, 'fetch' | 'watch'>> = {
@@ -73,19 +73,20 @@ function createTransport({
       runKubectl(['get', `--raw=${prefix}${path}`, ...flags], { signal, onLine }),
   }
 
-  async function logIn(starting: Promise<StartedProxy | undefined>) {
-    const proxy = await starting
-    return proxy?.logIn(show)
-  }
-
-  // Nothing can prompt the user, so the early proxy can take the first request.
-  if (!hasPlugin) return shareProxy(ordinary, () => logIn(startProxy(flags)), earlyProxy)
-
-  // A credential plugin may need the terminal, so the early proxy stays idle until an ordinary kubectl has logged in.
   let idleProxy = earlyProxy
-  return shareProxy(ordinary, () => {
+  async function takeProxy(): Promise<StartedProxy | undefined> {
     const starting = idleProxy ?? startProxy(flags)
     idleProxy = undefined
-    return logIn(starting)
-  })
+    const proxy = await starting
+    if (hasPlugin) proxy?.showLogin(show)
+    return proxy
+  }
+
+  // The proxy cannot give a credential plugin the terminal, or exclude its run from a timeout.
+  const needsOrdinaryLogin = (timeoutMs?: number) => isInteractive || (hasPlugin && timeoutMs !== undefined)
+  return shareProxy(
+    ordinary,
+    async () => (await takeProxy())?.logIn(),
+    (timeoutMs) => (idleProxy && !needsOrdinaryLogin(timeoutMs) ? takeProxy() : undefined),
+  )
 }

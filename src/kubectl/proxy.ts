@@ -5,14 +5,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { startBackgroundKubectl } from './background-kubectl.ts'
 import type { KubectlProxy } from './proxy-client.ts'
+import type { Show } from './run-kubectl.ts'
 
 /** A listening proxy. It does not run a credential plugin before its first request. */
 export interface StartedProxy extends KubectlProxy {
-  /**
-   * Forwards the output of the credential plugin from now on. If authentication requires a terminal, this stops the
-   * proxy.
-   */
-  readonly logIn: (show: ((text: string) => void) | undefined) => Promise<KubectlProxy | undefined>
+  /** Forwards the output of the credential plugin from now on. */
+  readonly showLogin: (show: Show) => void
+  /** If authentication requires a terminal, this stops the proxy. */
+  readonly logIn: () => Promise<KubectlProxy | undefined>
 }
 
 const START_TIMEOUT_MS = 30_000
@@ -50,10 +50,9 @@ export async function startProxy(flags: readonly string[]): Promise<StartedProxy
   const proxy = clientOf(socketPath)
   return {
     ...proxy,
-    async logIn(show) {
-      child.stderr.on('data', (chunk: string) => show?.(chunk.replace(LOG_LINES, '')))
-      return (await isLoggedIn(proxy)) ? proxy : stop()
-    },
+    showLogin: (show) =>
+      void child.stderr.on('data', (chunk: string) => show?.(chunk.replace(LOG_LINES, ''))),
+    logIn: async () => ((await isLoggedIn(proxy)) ? proxy : stop()),
   }
 }
 

@@ -1,6 +1,6 @@
 /**
  * Revokes the password at the end of `kubectl mint NAME -- COMMAND`. It revokes only the password that this command
- * minted, and warns if that may still work.
+ * minted or borrowed, and warns if that may still work.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Credential, Issued } from '../client/client.ts'
@@ -9,6 +9,7 @@ import type { Called, Calls } from './calls.ts'
 import type { Issue } from './command-line.ts'
 import { type Attempt, EXIT, WORTH_RETRYING } from './exit-codes.ts'
 import { revokeCommand } from './revoke-command.ts'
+import type { Obtained } from './sharing/borrow.ts'
 import type { Leaving } from './sharing/terminals.ts'
 import { describeNameChange, hasLeft, isApplied } from './wait.ts'
 
@@ -20,7 +21,7 @@ interface Context {
 
 /** The passwords that this command may revoke: its own, and those that other commands have left to it. */
 interface OwnedPasswords extends Pick<Leaving, 'isLeftOver'> {
-  readonly minted: Issued
+  readonly minted: Obtained
 }
 
 interface Revoked {
@@ -74,6 +75,7 @@ async function revokeOnce(
     const status = { username, issuedAt: at, ...(id && { id }), ...(person && { person }) }
     return { ok: true, value: { issued: { metadata: minted.metadata, status }, before } }
   }
+  if (minted.borrowed?.keep && id === minted.status.id) return giveUp()
   if (!isOurs(owned, before)) return giveUp(...explainOtherPassword(before, command))
 
   const { resourceVersion, uid } = before.metadata

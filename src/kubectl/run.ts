@@ -50,7 +50,7 @@ async function runOnCluster(verb: PluginVerb, command: Issue | RevokeAll, io: Io
   const isSession = command.is === 'issue' && command.run !== undefined
   try {
     const [kubectl] = await Promise.all([
-      io.open(command.target.flags, isSession),
+      io.open(command.target.flags, isSession || startsWithProxy(command)),
       // This loads while kubectl starts.
       isSession && import('./session.ts'),
     ])
@@ -68,6 +68,15 @@ async function runOnCluster(verb: PluginVerb, command: Issue | RevokeAll, io: Io
     for (const line of error.message.split('\n')) io.say(visible(line))
     return error.exitCode
   }
+}
+
+/**
+ * Whether the command sends several requests, and the proxy can take the first. With `--request-timeout`, only an ordinary
+ * kubectl can tell whether it has reached the server.
+ */
+function startsWithProxy(command: Issue | RevokeAll): boolean {
+  if (command.timeoutMs !== undefined) return false
+  return command.is === 'revoke-all' || Boolean(command.waitMs || command.toSecret || command.needsAddress)
 }
 
 async function show(text: string, io: Io): Promise<number> {
@@ -111,13 +120,10 @@ async function issue(given: Issue & Attempt, kubectl: Kubectl, io: Io): Promise<
     ).prepareSession(command.run, { command, kubectl, calls, say: io.say, print: io.print }))
   // An interruption can lose the password until it has been delivered.
   const cancelWarning = dryRun ? undefined : io.whenInterrupted(`interrupted. ${retryAdvice(command)}`)
-  const read = session?.read ?? (waitMs || session ? await calls.get(timeoutMs ?? waitMs) : undefined)
+  const read = session?.read ?? (waitMs || session ? await calls.get(timeoutMs) : undefined)
   const before = read?.ok ? read.value : undefined
-  const answer = await calls.issue(
-    verb,
-    { preconditions, dryRun, force, expirationSeconds, reason },
-    timeoutMs,
-  )
+  const send = () => calls.issue(verb, { preconditions, dryRun, force, expirationSeconds, reason }, timeoutMs)
+  const answer = await (session && !dryRun ? session.obtain(send) : send())
   if (answer.ok && session && !dryRun) {
     const ended = session.run(answer.value, before)
     // Not earlier: without a listener, a signal would terminate the process before the password is revoked.
@@ -172,7 +178,7 @@ async function prepareStore(command: Issue & Attempt, kubectl: Kubectl): Promise
 }
 
 const SCROLL_BACK =
-  'warning: the password stays in the scroll-back of your terminal: clear it, or pipe with -o password'
+  'To keep passwords out of the scroll-back of your terminal, pipe the output of -o password.'
 
 /** For standard error, after a change that was printed. */
 function adviceAfter(

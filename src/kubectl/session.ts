@@ -1,7 +1,6 @@
 /** `kubectl mint NAME -- COMMAND`: waits until the password works, runs the command, and revokes. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { setTimeout as pause } from 'node:timers/promises'
 import type { Credential, Issued } from '../client/client.ts'
 import { toClientTls } from '../core/client-tls.ts'
 import { codeOf } from '../core/error-code.ts'
@@ -12,24 +11,28 @@ import { describeUnchecked } from '../core/unchecked-replicas.ts'
 import type { Route } from '../k8s/node-route.ts'
 import { askForLocation, atEndOfRoute, findRoute } from './address.ts'
 import { throughTunnel, withAddressOptions } from './address-options.ts'
+import { awaitPassword } from './await-password.ts'
 import type { Called, Calls } from './calls.ts'
 import type { Issue, Run } from './command-line.ts'
 import { type Attempt, EXIT, KubectlError, SIGNALS, signalExitCode } from './exit-codes.ts'
-import { holdCredentials } from './hold.ts'
+import { watchExpiry } from './expiry-notice.ts'
+import { FOR_A_NEW_ONE, holdCredentials } from './hold.ts'
 import type { Kubectl } from './kubectl.ts'
 import { type PreparedProgram, prepareProgram } from './programs.ts'
 import { revokeAfterCommand } from './revoke-after-command.ts'
-import { ALONE, joinTerminals, type Leaving, terminalsFolder } from './sharing/terminals.ts'
+import type { Obtained } from './sharing/borrow.ts'
+import { createSharing, type Sharing } from './sharing/sharing.ts'
+import type { Leaving } from './sharing/terminals.ts'
 import { withCaFile } from './tls.ts'
 import { adviseOnDeniedTunnel } from './tunnel/permissions.ts'
 import { TunnelError } from './tunnel/port-forward.ts'
 import { openTunnel, type Tunnel } from './tunnel/tunnel.ts'
 
-export interface Session {
+export interface Session extends Pick<Sharing, 'obtain'> {
   /** The Credential before minting, if the checks have read it. */
   readonly read: Called<Credential> | undefined
   /** Takes over the signals at once. Returns the exit code. */
-  readonly run: (minted: Issued, before: Credential | undefined) => Promise<number>
+  readonly run: (minted: Obtained, before: Credential | undefined) => Promise<number>
   readonly close: () => void
 }
 
@@ -41,8 +44,6 @@ interface Context {
   readonly print: (text: string) => Promise<void>
 }
 
-/** For an engine that does not report when it has applied a password. */
-const BLIND_PAUSE_MS = 2000
 /** A read during `--hold` must not keep the process from exiting. */
 const CHECK_TIMEOUT_MS = 10_000
 const CANNOT_RUN = 126
@@ -54,10 +55,9 @@ export async function prepareSession(run: Run, context: Context): Promise<Sessio
   const { waitMs, timeoutMs } = command
   const program = hold ? undefined : prepareProgram(argv, prefix)
   const read = keep && forward ? undefined : await calls.get(timeoutMs)
-  const revokes = !keep && read !== undefined && (await mayRevoke(read, context))
-  const route = await chooseRoute(run, read, context)
-  const tunnel = route && (await openRoute(route, run, context))
-  const holding = { ...context, tunnel, revokes, read: () => calls.get(timeoutMs ?? CHECK_TIMEOUT_MS) }
+  const { canRevoke, route, tunnel } = await checkAndConnect(run, read, context)
+  const sharing = createSharing(read?.ok ? read.value : undefined, context)
+  const holding = { ...context, tunnel, read: () => calls.get(timeoutMs ?? CHECK_TIMEOUT_MS) }
 
   let child: ChildProcess | undefined
   let hasStarted = false
@@ -66,19 +66,6 @@ export async function prepareSession(run: Run, context: Context): Promise<Sessio
     interruption.abort(signal)
     // The terminal sends Ctrl-C and Ctrl-\ to the command itself.
     if (signal === 'SIGTERM' || signal === 'SIGHUP') child?.kill(signal)
-  }
-
-  /** Returns an exit code if the command must not run. */
-  async function awaitPassword(minted: Issued, before: Credential | undefined): Promise<number | undefined> {
-    if (!waitMs) return undefined
-    const { signal } = interruption
-    const { code, but = '', missingRights } = await calls.wait(minted, waitMs, before, signal)
-    if (missingRights) say(`warning: ${visible(missingRights)}`)
-    if (code === EXIT.notReported) await pause(Math.min(BLIND_PAUSE_MS, waitMs), 0, { signal }).catch(() => 0)
-    if (signal.aborted) return signalExitCode(signal.reason)
-    if (code !== EXIT.notApplied) return undefined
-    say(notAppliedError(hold, but))
-    return code
   }
 
   async function spawnCommand(
@@ -105,9 +92,9 @@ export async function prepareSession(run: Run, context: Context): Promise<Sessio
     return code ?? signalExitCode(signal)
   }
 
-  async function runCommand(minted: Issued): Promise<number> {
+  async function runCommand(minted: Issued, revokes: boolean): Promise<number> {
     hasStarted = true
-    if (!program) return holdCredentials(minted, { ...holding, signal: interruption.signal })
+    if (!program) return holdCredentials(minted, { ...holding, revokes, signal: interruption.signal })
     try {
       return await withCaFile(toClientTls(minted.status.tls), (tls) => spawnCommand(program, minted, tls))
     } catch (error) {
@@ -116,7 +103,8 @@ export async function prepareSession(run: Run, context: Context): Promise<Sessio
     }
   }
 
-  async function revokePassword(minted: Issued, { othersRun, isLeftOver }: Leaving): Promise<void> {
+  async function revokePassword(minted: Obtained, { othersRun, isLeftOver }: Leaving): Promise<void> {
+    if (!canRevoke) return
     if (othersRun) return say(putOffNotice(command.name))
     const revoked = await revokeAfterCommand({ minted, isLeftOver }, context)
     if (!revoked || !hasStarted || !waitMs) return
@@ -130,49 +118,57 @@ export async function prepareSession(run: Run, context: Context): Promise<Sessio
 
   return {
     read,
+    obtain: sharing.obtain,
     close: () => tunnel?.close(),
     async run(minted, before) {
       for (const signal of SIGNALS) process.on(signal, onSignal)
-      if (before && isInUse(before)) say(replacedPasswordWarning(command.name, before))
-      const { expiresAt } = minted.status
-      if (expiresAt) say(`The password expires at ${visible(expiresAt)}.`)
-      if (expiresAt && revokes && !hold) say('It is revoked earlier, when the command exits.')
-      const leave = await announce(minted, keep, context)
-      const code = (await awaitPassword(minted, before)) ?? (await runCommand(atEndOfRoute(minted, route)))
+      await sharing.join(minted)
+      const revokes = canRevoke && !minted.borrowed?.keep
+      if (!minted.borrowed && before && isInUse(before)) say(describeReplacement(command.name, before))
+      if (minted.status.expiresAt) say(describeExpiry(minted, revokes && !hold))
+      const stopWatching = watchExpiry(minted, tunnel, () => say(expiredNotice(hold)))
+      const code =
+        (await awaitPassword(minted, { ...context, before, route, signal: interruption.signal })) ??
+        (await runCommand(atEndOfRoute(minted, route), revokes))
+      stopWatching()
       tunnel?.close()
       // A signal cannot stop the revocation, but a new one cancels the wait that follows it.
       interruption = new AbortController()
-      const leaving = (await leave?.()) ?? ALONE
-      if (revokes) await revokePassword(minted, leaving)
+      await sharing.leave((leaving) => revokePassword(minted, leaving))
       for (const signal of SIGNALS) process.off(signal, onSignal)
       return code
     },
   }
 }
 
-/**
- * Tells the account's other commands on this machine about this one. Only an AccountSet would terminate their
- * sessions, and only a password that expires may be left to a command that could be killed.
- */
-async function announce({ status }: Issued, keep: boolean, { command, kubectl, say }: Context) {
-  const { id: passwordId, username, accountSet, expiresAt } = status
-  if (!passwordId || !accountSet || !expiresAt) return undefined
-  // Under a team's name, each person has their own user.
-  const account = [kubectl.server ?? '', command.namespace, command.name, username]
-  const folder = terminalsFolder()
-  return joinTerminals({ account, passwordId, keep }, folder).catch((error: Error) => {
-    const problem = `cannot use ${folder} (${codeOf(error) ?? error.message})`
-    say(
-      visible(
-        `warning: ${problem}, so two commands for ${command.name} can terminate each other's sessions. Set TMPDIR to another directory`,
-      ),
-    )
-    return undefined
-  })
+/** Checks the permission to revoke while the tunnel opens. If both fail, it reports the permission. */
+async function checkAndConnect(run: Run, read: Called<Credential> | undefined, context: Context) {
+  const connect = async () => {
+    const route = await chooseRoute(run, read, context)
+    return { route, tunnel: route && (await openRoute(route, run, context)) }
+  }
+  const checking = !run.keep && read !== undefined && mayRevoke(read, context)
+  // After a failed read, the cluster may be unreachable or need a login. A tunnel would only repeat that.
+  if (!read?.ok) await checking
+  const [checked, connected] = await Promise.allSettled([checking, connect()])
+  if (checked.status === 'rejected') {
+    if (connected.status === 'fulfilled') connected.value.tunnel?.close()
+    throw checked.reason
+  }
+  if (connected.status === 'rejected') throw connected.reason
+  return { canRevoke: checked.value, ...connected.value }
 }
 
-const notAppliedError = (hold: boolean, but: string): string =>
-  `error: ${hold ? 'the credentials were not displayed' : 'the command was not run'}: the password is stored, but ${visible(but)}`
+function describeExpiry(
+  { status: { expiresAt = '' }, borrowed }: Obtained,
+  endsWithCommand: boolean,
+): string {
+  if (borrowed) return `Sharing the password of another command. It expires at ${visible(expiresAt)}.`
+  return `The password expires at ${visible(expiresAt)}${endsWithCommand ? ', or when the command exits' : ''}.`
+}
+
+const expiredNotice = (hold: boolean): string =>
+  `The password has expired. ${hold ? FOR_A_NEW_ONE : 'For a new one, exit and run this command again.'}`
 
 const WAIT_INTERRUPTED = 'the wait for the engine was interrupted'
 
@@ -235,7 +231,9 @@ const unusedTunnelWarning = (program: string, { host, port }: Tunnel): string =>
 const isInUse = ({ status: { password } }: Credential): boolean =>
   !['NotIssued', 'Revoked'].includes(password.origin) && !password.overdue
 
-function replacedPasswordWarning(name: string, { spec, status: { password } }: Credential): string {
+function describeReplacement(name: string, { spec, status: { password } }: Credential): string {
+  const isOwn = spec.team === name && password.by === spec.person
+  if (isOwn) return 'This replaces your previous password, which can no longer open connections.'
   const source = password.by && password.at ? `, which ${password.by} set at ${password.at}` : ''
   // A member of a team has only one account.
   const advice = spec.person ? '' : ': use one account for each'

@@ -10,19 +10,25 @@ import type { KubectlProxy } from './proxy-client.ts'
 import type { Transport } from './transport.ts'
 
 /**
- * `start` resolves to undefined if a proxy does not work here. It is then not called again. `first` is a proxy that
- * does not need interactive authentication, and therefore gets the first request too.
+ * `start` resolves to undefined if a proxy does not work here. It is then not called again. `first` may return a
+ * proxy that can authenticate by itself for a request with this timeout, and therefore gets the first request too.
  */
 export function shareProxy(
   ordinary: Required<Pick<Transport, 'fetch' | 'watch'>>,
   start: () => Promise<KubectlProxy | undefined>,
-  first?: Promise<KubectlProxy | undefined>,
+  first: (timeoutMs?: number) => Promise<KubectlProxy | undefined> | undefined,
 ): Required<Transport> {
-  let isLoggedIn = first !== undefined
-  let shared = first
+  let isFirst = true
+  let isLoggedIn = false
+  let shared: Promise<KubectlProxy | undefined> | undefined
   const retired = new Set<KubectlProxy>()
 
-  async function currentProxy(signal: AbortSignal): Promise<KubectlProxy | undefined> {
+  async function currentProxy(signal: AbortSignal, timeoutMs?: number): Promise<KubectlProxy | undefined> {
+    if (isFirst) {
+      isFirst = false
+      shared = first(timeoutMs)
+      isLoggedIn = shared !== undefined
+    }
     if (!isLoggedIn || signal.aborted) return undefined
     shared ??= start()
     return Promise.race([shared, whenAborted(signal)])
@@ -56,7 +62,7 @@ export function shareProxy(
 
   return {
     async fetch(request, timeoutMs) {
-      const proxy = await currentProxy(request.signal)
+      const proxy = await currentProxy(request.signal, timeoutMs)
       const proxied = proxy && (await tryProxy(proxy, request, timeoutMs))
       if (proxied) return proxied
       const response = await ordinary.fetch(request, timeoutMs)

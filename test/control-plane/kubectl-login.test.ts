@@ -120,10 +120,10 @@ describe('kubectl logs in', () => {
 
   test('again after a 401, but does not repeat the mint', async () => {
     const { mint, received } = await server(status(401, 'Unauthorized', 'Unauthorized'))
-    // With --wait, a read comes before the mint.
+    // With --wait, a read comes before the mint. An ordinary kubectl repeats it after the proxy.
     expect(await mint({ user: login(), args: ['--wait=5m'] })).toMatchObject({ code: 3, stdout: '' })
-    expect(received.map(({ method }) => method)).toEqual(['GET', 'POST'])
-    expect(received[1]?.headers.authorization).not.toBe(received[0]?.headers.authorization)
+    expect(received.map(({ method }) => method)).toEqual(['GET', 'GET', 'POST'])
+    expect(received[2]?.headers.authorization).not.toBe(received[1]?.headers.authorization)
   })
 })
 

@@ -85,9 +85,7 @@ test('the list and the completion have her team, and nothing else', async () => 
 
 test('without -n, she is told to add it, or finds the namespace if she may list those', async () => {
   expect((await asMaria('kubectl mint orders.analysts')).stderr).toContain('the namespace was default')
-  expect((await asMaria('kubectl mint')).stderr).toMatch(
-    /^error: .*\nNothing .* default\.\n.* and add -n\.\n$/,
-  )
+  expect((await asMaria('kubectl mint')).stderr).toMatch(/^Nothing .* default\.\n.* and add -n\.\n$/)
 
   await asAdmin('create clusterrole namespaces --verb=list --resource=namespaces')
   await asAdmin('create clusterrolebinding namespaces --clusterrole=namespaces --group=analysts')

@@ -9,6 +9,7 @@ import { pipeline } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { expect, onTestFinished, test } from 'vitest'
 import { type WebSocket, WebSocketServer } from 'ws'
+import { shellQuote } from '../../src/core/text.ts'
 import { account } from '../support/in-memory/one-account.ts'
 import { kubeconfig } from '../support/network/kubeconfig-file.ts'
 import { answerJson, serve, sharedCertificates, temporaryFolder } from '../support/network/loopback.ts'
@@ -68,6 +69,8 @@ interface Setup {
   readonly login?: string
   /** A user without a credential plug-in. */
   readonly user?: object
+  /** The command runs in a terminal, which the credential plugin may use. */
+  readonly hasTerminal?: boolean
 }
 
 const CREDENTIAL = {
@@ -79,13 +82,13 @@ const CREDENTIAL = {
 async function start(
   server: { cluster: object },
   args: readonly string[],
-  { cluster, user, login = ':' }: Setup = {},
+  { cluster, user, hasTerminal, login = ':' }: Setup = {},
 ) {
   const cwd = await temporaryFolder()
   const script = `echo >> logins; ${login}; printf '${JSON.stringify(CREDENTIAL)}' "$(cat token)"`
   const exec = {
     apiVersion: CREDENTIAL.apiVersion,
-    interactiveMode: 'Never',
+    interactiveMode: hasTerminal ? 'IfAvailable' : 'Never',
     command: 'sh',
     args: ['-c', script],
   }
@@ -99,7 +102,11 @@ async function start(
     VERB=$1 exec '${await program('kubectl')}' "$@"`
   await writeFile(join(cwd, 'kubectl'), counting, { mode: 0o755 })
   await writeFile(join(cwd, 'token'), 'first')
-  const child = spawn(process.execPath, [await builtFile('kubectl-mint.js'), 'web', ...args], {
+  const plugin = [process.execPath, await builtFile('kubectl-mint.js'), 'web', ...args]
+  const [file = '', ...rest] = hasTerminal
+    ? ['script', '-qec', plugin.map(shellQuote).join(' '), '/dev/null']
+    : plugin
+  const child = spawn(file, rest, {
     cwd,
     detached: true,
     env: bareEnv({ PATH: [cwd, process.env.PATH].join(delimiter), KUBECONFIG, HOME: cwd, TMPDIR: cwd }),
@@ -143,7 +150,7 @@ async function open(port: number) {
   return { socket, ask }
 }
 
-test('a command with many connections and a Ctrl-C starts four kubectl processes, and logs in twice', async () => {
+test('a command with many connections and a Ctrl-C starts three kubectl processes, and logs in once', async () => {
   const server = await startServer()
   const { child, cwd, port, lines, folders, result, leavesNothing } = await start(server, [
     '--as=jane',
@@ -170,18 +177,45 @@ test('a command with many connections and a Ctrl-C starts four kubectl processes
   expect(await result).toEqual({ code: 0, stdout: '', stderr: 'Warning: suspended\n' })
   expect(server.api.writes).toEqual(BOTH)
   // Only a gateway's path needs `version`.
-  expect((await lines('started')).toSorted()).toEqual(['config', 'get', 'proxy', 'version'])
-  expect(await lines('logins')).toHaveLength(2)
+  expect((await lines('started')).toSorted()).toEqual(['config', 'proxy', 'version'])
+  expect(await lines('logins')).toHaveLength(1)
   const requests = [...server.received, ...server.upgrades]
   expect(new Set(requests.map(({ headers }) => headers['impersonate-user']))).toEqual(new Set(['jane']))
   expect(server.upgrades[0]?.url).toBe(`${PREFIX}/api/v1/namespaces/default/pods/db/portforward?ports=5432`)
   await leavesNothing()
 })
 
-test('a credential plug-in prompts once, although the proxy starts before the login', async () => {
+test.each([[['--wait']], [['-o=uri']], [['--', 'true']]])(
+  '%j runs a non-interactive credential plugin once, and shows its output',
+  async (args) => {
+    const server = await startServer()
+    server.api.address = 'postgresql://db.example.org/app'
+    const { result, lines } = await start(server, args, { login: 'echo "Open your browser" >&2' })
+    expect(await result).toMatchObject({ code: 0, stderr: expect.stringContaining('Open your browser\n') })
+    expect(await lines('logins')).toHaveLength(1)
+  },
+)
+
+test('reports a credential plugin that fails, and sends nothing', async () => {
+  const server = await startServer()
+  const { result } = await start(server, ['--wait'], { login: 'exit 1' })
+  expect(await result).toMatchObject({ code: 3, stderr: expect.stringContaining('getting credentials') })
+  expect(server.received).toEqual([])
+})
+
+test('an interactive credential plugin gets the terminal before the proxy logs in', async () => {
+  const { result, lines } = await start(await startServer(), ['--wait'], {
+    hasTerminal: true,
+    login: 'echo $VERB $([ -t 0 ] && echo terminal) >> verbs',
+  })
+  expect(await result).toMatchObject({ code: 0 })
+  expect(await lines('verbs')).toEqual(['get terminal', 'proxy'])
+})
+
+test('with --request-timeout, an ordinary kubectl logs in first, and prompts once', async () => {
   // Like a real one, it keeps its token. It prompts until the proxy listens, which is the worst case.
   const prompt = 'echo "$VERB prompts" >&2; until [ -S mintonce-*/api ]; do sleep 0.1; done; : > cached'
-  const { result, lines } = await start(await startServer(), ['--', 'true'], {
+  const { result, lines } = await start(await startServer(), ['--request-timeout=5m', '--', 'true'], {
     login: `echo $VERB >> verbs; [ -e cached ] || { ${prompt}; }`,
   })
   expect(await result).toEqual({ code: 0, stdout: '', stderr: 'get prompts\nWarning: suspended\n' })
@@ -197,7 +231,8 @@ test('without a credential plug-in, the proxy sends every request, and the check
     user: { token: server.token },
   })
   expect(await result).toMatchObject({ code: 0 })
-  expect(calls).toEqual(['web', 'revoke?dryRun=All', 'db', 'portforward?ports=5432', 'mint', 'web', 'revoke'])
+  expect(calls.slice(0, 4).toSorted()).toEqual(['db', 'portforward?ports=5432', 'revoke?dryRun=All', 'web'])
+  expect(calls.slice(4)).toEqual(['mint', 'web', 'revoke'])
   expect((await lines('started')).toSorted()).toEqual(['config', 'proxy', 'version'])
 })
 
@@ -267,7 +302,14 @@ test('a credential plug-in that fails without a terminal is left to ordinary kub
     login: '[ $VERB != proxy ] || exit 1',
   })
   expect(await result).toEqual({ code: 0, stdout: '', stderr: 'Warning: suspended\n' })
-  expect((await lines('started')).toSorted()).toEqual(['config', 'create', 'get', 'proxy', 'version'])
+  expect((await lines('started')).toSorted()).toEqual([
+    'config',
+    'create',
+    'get',
+    'proxy',
+    'proxy',
+    'version',
+  ])
 })
 
 const LEFT_TO_KUBECTL = {

@@ -10,6 +10,8 @@ export interface Session {
   readonly run: (sql: string) => Promise<string>
   /** Ends the client's input, and returns what it prints until it exits. */
   readonly leave: () => Promise<string>
+  /** Sends SIGKILL to the program, and resolves when it has exited. */
+  readonly kill: () => Promise<void>
 }
 
 /** Starts a client that reads SQL from its input, and keeps it open until the test ends. Waits for its login. */
@@ -36,6 +38,10 @@ export async function openSession(program: string, args: readonly string[], hell
   expect(await send(hello)).toMatch(/(^|\n)hello$/)
   return {
     run: (sql) => send(`${sql};`),
+    async kill() {
+      client.kill('SIGKILL')
+      await once(client, 'exit')
+    },
     async leave() {
       printed = ''
       client.stdin.end()

@@ -24,7 +24,8 @@ import {
 const REQUEST_TIMEOUT_MS = 10_000
 
 export async function showMintable(command: Unnamed, io: Io): Promise<number> {
-  io.say('error: a credential is missing: give its name, as in "kubectl mint -n NAMESPACE NAME"')
+  if (command.needsName)
+    io.say('error: a credential is missing: give its name, as in "kubectl mint -n NAMESPACE NAME"')
   const lines = await listMintable(command, io).catch((error: unknown) => {
     if (!(error instanceof KubectlError)) throw error
     return ['What you can mint could not be listed:', ...error.message.split('\n')]

@@ -2,24 +2,23 @@
  * In an AccountSet, revoking a password terminates all sessions of the user. Local commands that use the same account
  * therefore leave the revocation to whichever exits last.
  *
- * Each command keeps two files in a private folder. It listens on a Unix socket while it runs: unlike a process id, that
- * cannot outlive a killed process, or belong to another one. The second file stays until the last command exits. The
- * names of both are digests of the account and of the password's id, and neither has any content.
+ * Each command keeps two files. It listens on a socket while it runs. The second file is empty, and stays until the last
+ * command exits. Both are named after digests of the account and of the password's id. Released plugins read them too.
  */
-import { createHash } from 'node:crypto'
-import { once } from 'node:events'
-import { lstatSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
-import { connect, createServer } from 'node:net'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { codeOf } from '../../core/error-code.ts'
+import { randomUUID } from 'node:crypto'
+import { readdirSync, rmSync, writeFileSync } from 'node:fs'
+import type { Socket } from 'node:net'
+import { dirname, join } from 'node:path'
+import { type AccountKey, digest, isListening, listen, preparePrefix } from './sockets.ts'
 
 export interface Terminal {
-  /** The values that uniquely identify this account across clusters. */
-  readonly account: readonly string[]
-  readonly passwordId: string
+  readonly account: AccountKey
+  /** Undefined for a borrowed password, which the command that minted it has already recorded. */
+  readonly passwordId: string | undefined
   /** `--keep`: no other command may revoke this password. */
   readonly keep: boolean
+  /** Handles a connection from another command. */
+  readonly serve?: ((socket: Socket) => void) | undefined
 }
 
 export interface Leaving {
@@ -30,40 +29,32 @@ export interface Leaving {
 
 export const ALONE: Leaving = { othersRun: false, isLeftOver: () => false }
 
-/** macOS has the lowest limit. A longer path might be cut without an error. */
-const MAX_SOCKET_PATH_BYTES = 103
 const NOTE = /\.(revoke|keep)$/
-
-export const terminalsFolder = (): string => join(tmpdir(), `mintonce-${process.geteuid?.()}`)
 
 /** Announces a running command, and returns the function to call when it exits. Rejects if the folder cannot be used. */
 export async function joinTerminals(
-  { account, passwordId, keep }: Terminal,
+  { account, passwordId, keep, serve = (socket) => socket.destroy() }: Terminal,
   folder: string,
 ): Promise<() => Promise<Leaving>> {
-  const prefix = join(folder, `${digest(JSON.stringify(account))}-`)
+  const prefix = preparePrefix(account, folder)
   const noteOf = (id: string, kind: 'revoke' | 'keep') => `${prefix}${digest(id)}.${kind}`
-  const ownNote = noteOf(passwordId, keep ? 'keep' : 'revoke')
-  if (Buffer.byteLength(socketOf(ownNote)) > MAX_SOCKET_PATH_BYTES) throw new Error('its path is too long')
-  makePrivateFolder(folder)
+  const ownNote = noteOf(passwordId ?? randomUUID(), keep ? 'keep' : 'revoke')
 
   // The socket is created first, so that a second file without a listener always means that its command has exited.
-  const server = createServer((socket) => socket.destroy()).unref()
-  await once(server.listen(socketOf(ownNote)), 'listening')
+  const close = await listen(socketOf(ownNote), serve)
   try {
     writeFileSync(ownNote, '')
   } catch (error) {
-    server.close()
+    close()
     throw error
   }
 
   async function leave(): Promise<Leaving> {
     // Close before checking. If two commands exit at the same time, at least one then finds that it is the last.
-    server.close()
-    const paths = readdirSync(folder).map((name) => join(folder, name))
-    const notes = paths.filter((path) => path.startsWith(prefix) && NOTE.test(path))
-    const running = await Promise.all(notes.map(socketOf).map(isListening))
-    if (running.includes(true)) return { ...ALONE, othersRun: true }
+    close()
+    if (passwordId === undefined) rmSync(ownNote, { force: true })
+    const { notes, running } = await survey(prefix)
+    if (running.length > 0) return { ...ALONE, othersRun: true }
     for (const path of [...notes.map(socketOf), ...notes]) rmSync(path, { force: true })
     return { othersRun: false, isLeftOver: (id) => notes.includes(noteOf(id, 'revoke')) }
   }
@@ -71,28 +62,17 @@ export async function joinTerminals(
   return () => leave().catch(() => ALONE)
 }
 
-const digest = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 12)
+/** The sockets of the account's running commands. Rejects if the folder cannot be used. */
+export const findTerminals = async (account: AccountKey, folder: string): Promise<readonly string[]> =>
+  (await survey(preparePrefix(account, folder))).running
+
+async function survey(prefix: string) {
+  const folder = dirname(prefix)
+  const paths = readdirSync(folder).map((name) => join(folder, name))
+  const notes = paths.filter((path) => path.startsWith(prefix) && NOTE.test(path))
+  const sockets = notes.map(socketOf)
+  const isRunning = await Promise.all(sockets.map(isListening))
+  return { notes, running: sockets.filter((_, index) => isRunning[index]) }
+}
 
 const socketOf = (note: string): string => note.replace(NOTE, '.sock')
-
-/** Anyone with write access to this directory could delay or trigger a revocation. */
-function makePrivateFolder(folder: string): void {
-  mkdirSync(folder, { recursive: true, mode: 0o700 })
-  const found = lstatSync(folder)
-  const isPrivate = found.isDirectory() && found.uid === process.geteuid?.() && (found.mode & 0o077) === 0
-  if (!isPrivate) throw new Error('it is not a folder that only you can open')
-}
-
-/** The kernel answers, so this also finds a command that Ctrl-Z has stopped. */
-async function isListening(path: string): Promise<boolean> {
-  const socket = connect(path)
-  try {
-    await once(socket, 'connect')
-    return true
-  } catch (error) {
-    // EAGAIN: its queue of connections is full.
-    return codeOf(error) === 'EAGAIN'
-  } finally {
-    socket.destroy()
-  }
-}

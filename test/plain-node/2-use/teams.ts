@@ -6,7 +6,7 @@ import type { Followed } from '../../support/pages/follow.ts'
 import { command } from '../../support/processes/command.ts'
 import { signIn } from '../people.ts'
 import { expectSample } from '../samples.ts'
-import { openSession } from '../session.ts'
+import { openSession, query as queryOnce, uriOf } from '../session.ts'
 import { openAfterReadme } from '../states.ts'
 
 const GROUPS = { maria: 'analysts', li: 'analysts', stranger: 'sales', auditor: 'auditors' } as const
@@ -161,6 +161,38 @@ export function testTeamsPage(asSuperuser: (sql: string) => Promise<string>): vo
     expect(await query).toBe('survived')
 
     await first.leave()
+    expect(await unlockedUsers()).toBe('')
+  })
+
+  test('ten parallel commands succeed, and none of their passwords works afterwards', async () => {
+    const script = `psql -XAtc 'select 6 * 7' && echo "$PGPASSWORD"`
+    const results = await Promise.all(
+      Array.from({ length: 10 }, () => kubectlAs('maria', `mint ${TEAM} --reason INC-2042 -- sh -c`, script)),
+    )
+    for (const { code, stdout, stderr } of results)
+      expect([code, stdout], stderr).toEqual([0, expect.stringMatching(/^42\n\w+\n$/)])
+
+    expect(await unlockedUsers()).toBe('')
+    const { podIP } = (await get('-n db pod orders-0')).status
+    const username = (await accountOf('maria')).spec.user
+    for (const password of new Set(results.map(({ stdout }) => stdout.split('\n')[1] ?? '')))
+      expect(await queryOnce(uriOf(podIP, { username, password }))).toMatch(
+        /authentication failed|not permitted to log in/,
+      )
+  })
+
+  test('killing the first command does not break the others', async () => {
+    const first = await openTerminal('maria')
+    const { spec, status } = await accountOf('maria')
+    const second = await openTerminal('maria')
+    await first.kill()
+
+    const third = await openTerminal('maria')
+    expect((await accountOf('maria')).status.history).toEqual(status.history)
+    expect(await second.run('\\connect\nselect user')).toBe(spec.user)
+    await second.leave()
+    expect(await third.run('\\connect\nselect user')).toBe(spec.user)
+    await third.leave()
     expect(await unlockedUsers()).toBe('')
   })
 

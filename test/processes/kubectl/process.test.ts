@@ -124,7 +124,7 @@ test('leaves the terminal to kubectl for logging in, and warns about the scroll-
   const create = `test -t 0 && grep -q CredentialRequest "\${2#*=}" && ${ANSWER}`
   const config = `echo '{"users": [{"user": {"exec": {}}}]}'`
   const { stdout } = await shell('script -qec "kubectl mint web -o password" /dev/null', { create, config })
-  expect(stdout).toMatch(/^warning: .*scroll-back.*\r\nhunter2\r\n$/)
+  expect(stdout).toMatch(/^.*scroll-back.*\r\nhunter2\r\n$/)
 })
 
 test('without kubectl, the plug-ins mint, wait, complete and revoke against `mintonce dev`', async () => {

@@ -185,6 +185,12 @@ describe('the revoke', () => {
     expect(await session(['--', 'true'], api)).toMatchObject({ stderr: '', writes: BOTH })
   })
 
+  test('is checked again if its dry run conflicts with a parallel command', async () => {
+    const conflicts = [409]
+    const api = account((call) => (call === 'revoke?dryRun' ? conflicts.shift() : undefined))
+    expect(await session(['--', 'true'], api)).toMatchObject({ code: 0, stderr: '', writes: BOTH })
+  })
+
   test('says what to run if it fails', async () => {
     const api = account((call) => (call === 'revoke' ? 401 : undefined))
     expect((await session(['--as=a b', '--', 'true'], api)).stderr).toMatch(

@@ -64,7 +64,7 @@ test('only the last command revokes, also the password of one that was killed', 
   // The warning about --everyone is for a revoke by hand.
   expect(await first.end()).toMatchObject({
     code: 0,
-    stderr: 'The password expires at later.\nIt is revoked earlier, when the command exits.\n',
+    stderr: 'The password expires at later, or when the command exits.\n',
   })
   expect(api.writes).toEqual(['mint', 'mint', 'mint', 'revoke'])
 })

@@ -1,6 +1,6 @@
 /** test/processes/kubectl/session.test.ts has the signals, and test/control-plane/kubectl-member.test.ts the tunnel. */
 import { existsSync, readFileSync } from 'node:fs'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import type { Credential, Issued } from '../../../src/client/client.ts'
 import { holdCredentials } from '../../../src/kubectl/hold.ts'
 
@@ -66,19 +66,6 @@ test('says what is missing without an address, and promises no revoke that will 
     stdout: 'username: web\npassword: hunter2\n',
     said: [expect.stringContaining('add --forward'), 'Ctrl-C will not revoke the password.'],
   })
-})
-
-test("says once that the password has expired, whatever the server's clock shows", async () => {
-  vi.useFakeTimers({ now: Date.parse('2026-06-01T00:00:00Z') })
-  onTestFinished(() => void vi.useRealTimers())
-  const { output, interrupt } = hold({ expiresAt: '2026-01-01T00:10:00Z' })
-  const notices = () => output.said.filter((line) => line.includes('has expired'))
-  await vi.advanceTimersByTimeAsync(9 * 60_000)
-  expect(notices()).toHaveLength(0)
-  await vi.advanceTimersByTimeAsync(2 * 60_000)
-  expect(notices()).toHaveLength(1)
-  await interrupt()
-  expect(vi.getTimerCount()).toBe(0)
 })
 
 const holding = (password: object, person?: string) =>

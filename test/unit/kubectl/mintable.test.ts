@@ -60,16 +60,11 @@ function clusterFor({ rules, incomplete, allowed, mayList, mayGet = true, namesp
   }
 }
 
-/** The lines after the error. The context's namespace is `db`. */
+/** The lines on standard error. The context's namespace is `db`. */
 async function list(caller: Caller, ...args: readonly string[]): Promise<string[]> {
   const { code, stdout, stderr } = await runAgainst(clusterFor(caller), 'mint', args)
-  const [error, ...lines] = stderr.trimEnd().split('\n')
-  expect({ code, stdout, error }).toEqual({
-    code: 2,
-    stdout: '',
-    error: expect.stringContaining('a credential is missing'),
-  })
-  return lines
+  expect({ code, stdout }).toEqual({ code: 2, stdout: '' })
+  return stderr.trimEnd().split('\n')
 }
 
 const namesIn = (lines: readonly string[]) =>
@@ -88,7 +83,9 @@ describe('the list', () => {
   })
 
   test('never reaches a script as its password', async () => {
-    expect(namesIn(await list({ rules: { db: [mintOf(TEAM)] } }, '-o', 'password'))).toEqual([TEAM])
+    const lines = await list({ rules: { db: [mintOf(TEAM)] } }, '-o', 'password')
+    expect(lines[0]).toMatch(/^error: a credential is missing/)
+    expect(namesIn(lines)).toEqual([TEAM])
   })
 
   test('needs no right to read', async () => {

@@ -261,7 +261,7 @@ test('the help says what a revoke does not end', async () => {
 describe('standard error', () => {
   test('warns about the scroll-back only for a password on a terminal', async () => {
     const args = [NAME, '-o', 'password']
-    expect((await runWith(answer, { args, isTerminal: true })).stderr).toMatch(/^warning: .*scroll-back.*\n$/)
+    expect((await runWith(answer, { args, isTerminal: true })).stderr).toMatch(/^.*scroll-back.*\n$/)
     expect((await runWith(answer, { args })).stderr).toBe('')
     const other = { args: [NAME, '--dry-run=server'], isTerminal: true }
     expect((await runWith(answer, other)).stderr).toBe('')

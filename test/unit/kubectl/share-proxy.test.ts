@@ -28,7 +28,7 @@ function cluster(outcomes: Outcome[], { canStart = true, hasFirst = false } = {}
     starts++
     return canStart ? { socketPath: `socket${starts}`, ...sender(`proxy${starts}`) } : undefined
   }
-  const shared = shareProxy(sender('kubectl'), start, hasFirst ? start() : undefined)
+  const shared = shareProxy(sender('kubectl'), start, () => (hasFirst ? start() : undefined))
   return {
     ...shared,
     sent,

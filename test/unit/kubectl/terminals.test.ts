@@ -1,7 +1,7 @@
 import { chmod, mkdir, readdir, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
-import { joinTerminals } from '../../../src/kubectl/sharing/terminals.ts'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { findTerminals, joinTerminals } from '../../../src/kubectl/sharing/terminals.ts'
 import { socketFolder } from '../../support/network/socket-folder.ts'
 
 // test/processes/kubectl/two-terminals.test.ts has real commands, and one that is killed.
@@ -70,4 +70,15 @@ test('a folder whose path is too long for a socket is not used', async () => {
   await expect(joinTerminals({ account: [], passwordId: 'a', keep: false }, folder)).rejects.toThrow(
     'too long',
   )
+})
+
+test('does not look for lenders in a folder that another user owns', async () => {
+  const { folder, start } = await machine()
+  onTestFinished(await start('a').then((leave) => async () => void (await leave())))
+  const find = () => findTerminals(['cluster', 'db', 'web'], folder)
+  expect(await find()).toHaveLength(1)
+  const { uid } = await stat(folder)
+  const geteuid = vi.spyOn(process as { geteuid: () => number }, 'geteuid').mockReturnValue(uid + 1)
+  onTestFinished(() => geteuid.mockRestore())
+  await expect(find()).rejects.toThrow('only you can open')
 })

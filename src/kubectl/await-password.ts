@@ -1,0 +1,47 @@
+/** Delays a command or `--hold` until its password works. */
+import { once } from 'node:events'
+import type { Credential } from '../client/client.ts'
+import { visible } from '../core/text.ts'
+import { timeLimit } from '../core/time-limit.ts'
+import type { Route } from './address.ts'
+import type { Calls } from './calls.ts'
+import type { Issue } from './command-line.ts'
+import { EXIT, signalExitCode } from './exit-codes.ts'
+import type { Kubectl } from './kubectl.ts'
+import { mayLagBehind } from './replica-lag.ts'
+import type { Obtained } from './sharing/borrow.ts'
+
+interface Context {
+  readonly command: Issue
+  readonly kubectl: Kubectl
+  readonly calls: Calls
+  readonly say: (line: string) => void
+  readonly before: Credential | undefined
+  readonly route: Route | undefined
+  /** Its reason is the name of the process's signal. */
+  readonly signal: AbortSignal
+}
+
+/** For an engine or a replica that does not report when it has applied a password. */
+const BLIND_PAUSE_MS = 2000
+
+/** Returns an exit code if the command must not run. */
+export async function awaitPassword(minted: Obtained, context: Context): Promise<number | undefined> {
+  const { command, calls, say, before, signal } = context
+  const { waitMs, run } = command
+  if (!waitMs) return undefined
+  const { code, but = '', missingRights } = await calls.wait(minted, waitMs, before, signal)
+  if (missingRights) say(`warning: ${visible(missingRights)}`)
+  if (code !== EXIT.notApplied) {
+    const pause = timeLimit(Math.min(BLIND_PAUSE_MS, waitMs), signal)
+    const isUnconfirmed =
+      code === EXIT.notReported || (await mayLagBehind(context.route, minted, context.kubectl, pause.signal))
+    if (isUnconfirmed && !pause.signal.aborted) await once(pause.signal, 'abort')
+    pause.end()
+  }
+  if (signal.aborted) return signalExitCode(signal.reason)
+  if (code !== EXIT.notApplied) return undefined
+  const result = run?.hold ? 'the credentials were not displayed' : 'the command was not run'
+  say(`error: ${result}: the password is stored, but ${visible(but)}`)
+  return code
+}

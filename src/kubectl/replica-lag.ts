@@ -1,0 +1,31 @@
+/**
+ * A password counts as applied once the primary has it, and nothing reports when it reaches a replica. Trial logins would
+ * tell, but each failure counts toward a lockout. The plugin pauses instead if its tunnel may lead to a replica.
+ */
+import { findRoute, type Route } from './address.ts'
+import type { Kubectl } from './kubectl.ts'
+import type { Obtained } from './sharing/borrow.ts'
+import { findPod } from './tunnel/find-pod.ts'
+
+/** How the common operators and charts name the Services and pods of replicas. */
+const REPLICA_NAME = /-(r|ro|read|readonly|repl|replicas?|secondary|standby)(-\d+)?$/
+/** A borrowed password of this age has had time to replicate. */
+const REPLICATED_AFTER_MS = 10_000
+
+/** Whether the server at the end of the route might not have the password yet. */
+export async function mayLagBehind(
+  route: Route | undefined,
+  { status, borrowed }: Obtained,
+  kubectl: Pick<Kubectl, 'fetch'>,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (!route || (borrowed?.ageMs ?? 0) >= REPLICATED_AFTER_MS) return false
+  if (REPLICA_NAME.test(route.forward.resource)) return true
+  const usual = findRoute(status, route.namespace)
+  if (!usual || usual.forward.resource === route.forward.resource) return false
+
+  const podOf = ({ namespace, forward }: Route) =>
+    findPod(kubectl, namespace, forward, signal).catch(() => undefined)
+  const [chosen, primary] = await Promise.all([podOf(route), podOf(usual)])
+  return chosen === undefined || chosen.name !== primary?.name
+}

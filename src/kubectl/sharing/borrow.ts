@@ -1,0 +1,62 @@
+/** Decides whether a command may use the password of another. Everything but the password itself comes from the server. */
+import type { Credential, Issued } from '../../client/client.ts'
+import type { Called, Calls } from '../calls.ts'
+import type { Issue } from '../command-line.ts'
+import { flagValues } from '../flags.ts'
+import { type LoanRequest, requestLoan } from './loan.ts'
+
+/** The password of a command. */
+export interface Obtained extends Issued {
+  /** Undefined if the command has minted it. */
+  readonly borrowed?: { readonly ageMs: number; readonly keep: boolean }
+}
+
+export const requestFor = (passwordId: string, { target }: Issue): LoanRequest => ({
+  passwordId,
+  as: flagValues(target.flags, 'as').at(-1),
+})
+
+/** These flags ask for something that only minting provides. */
+export const needsNewPassword = ({ run, expirationSeconds, preconditions }: Issue): boolean =>
+  run?.keep === true || expirationSeconds !== undefined || Object.keys(preconditions).length > 0
+
+/** Undefined if the command should mint. A failed check is an error, because minting would lock the lenders out. */
+export async function borrow(
+  lenders: readonly string[],
+  command: Issue,
+  calls: Calls,
+): Promise<Called<Obtained> | undefined> {
+  const { force, reason, timeoutMs } = command
+  const [trial, read] = await Promise.all([
+    calls.issue('mint', { dryRun: true, force, reason }, timeoutMs),
+    calls.get(timeoutMs),
+  ])
+  if (!trial.ok) return trial
+  if (!read.ok) return read
+
+  const { metadata, status } = trial.value
+  const { id, at: issuedAt, expiresAt } = read.value.status.password
+  if (!id || !issuedAt || !expiresAt || !wasMintedFor(read.value, status.person, reason)) return undefined
+  // The dry run provides the time on the server's clock.
+  const ageMs = Date.parse(status.issuedAt) - Date.parse(issuedAt)
+  const remainingMs = Date.parse(expiresAt) - Date.parse(status.issuedAt)
+  if (remainingMs < ageMs) return undefined
+
+  const loan = await requestLoan(lenders, requestFor(id, command))
+  if (!loan) return undefined
+  const { password, keep } = loan
+  return {
+    ok: true,
+    value: { metadata, status: { ...status, password, id, issuedAt, expiresAt }, borrowed: { ageMs, keep } },
+  }
+}
+
+/** Whether the history attributes the current password to this person and this reason. */
+function wasMintedFor({ spec, status }: Credential, person: string | undefined, reason: string | undefined) {
+  const { origin, by, changedOutside } = status.password
+  // A dry run passes without a required reason.
+  if (spec.requireReason && reason === undefined) return false
+  return (
+    origin === 'Minted' && !changedOutside && by === person && status.history[0]?.reason === reason?.trim()
+  )
+}

@@ -1,0 +1,86 @@
+/**
+ * The commands of a team member on one machine share a password: the first mints it, every command lends it, and the last
+ * revokes it.
+ *
+ * A command holds the account's lock while it joins (borrows or mints, and starts to lend) and while it leaves (stops
+ * lending, and revokes if it is the last). A new command therefore finds either a lender that cannot leave yet, or a
+ * finished revocation. Without the lock, a command continues anyway: at worst, it replaces the password of another.
+ */
+import type { Credential, Issued } from '../../client/client.ts'
+import { codeOf } from '../../core/error-code.ts'
+import { visible } from '../../core/text.ts'
+import type { Called, Calls } from '../calls.ts'
+import type { Issue } from '../command-line.ts'
+import type { Attempt } from '../exit-codes.ts'
+import type { Kubectl } from '../kubectl.ts'
+import { borrow, needsNewPassword, type Obtained, requestFor } from './borrow.ts'
+import { lend } from './loan.ts'
+import { lockAccount, type Unlock } from './lock.ts'
+import { terminalsFolder } from './sockets.ts'
+import { ALONE, findTerminals, joinTerminals, type Leaving } from './terminals.ts'
+
+interface Context {
+  readonly command: Issue & Attempt
+  readonly kubectl: Kubectl
+  readonly calls: Calls
+  readonly say: (line: string) => void
+}
+
+export interface Sharing {
+  /** Borrows a password, or else calls `mint`. If that succeeds, other commands wait until `join` is called. */
+  readonly obtain: (mint: () => Promise<Called<Issued>>) => Promise<Called<Obtained>>
+  /** Tells the account's other commands about this one. */
+  readonly join: (obtained: Obtained) => Promise<void>
+  /** New commands wait until `finish` returns. */
+  readonly leave: (finish: (leaving: Leaving) => Promise<void>) => Promise<void>
+}
+
+export function createSharing(credential: Credential | undefined, context: Context): Sharing {
+  const { command, kubectl, calls, say } = context
+  const folder = terminalsFolder()
+  // Under a team's name, each person has their own user.
+  const keyOf = (username: string) => [kubectl.server ?? '', command.namespace, command.name, username]
+  const member = credential?.spec.team === command.name ? keyOf(credential.spec.user) : undefined
+  const lock = async () => member && lockAccount(member, folder).catch(() => undefined)
+  let finishJoining: Unlock | undefined
+  let leaveTerminals: (() => Promise<Leaving>) | undefined
+
+  async function tryBorrowing(): Promise<Called<Obtained> | undefined> {
+    if (!member || needsNewPassword(command)) return undefined
+    // `join` reports a folder that cannot be used.
+    const lenders = await findTerminals(member, folder).catch(() => [])
+    return lenders.length > 0 ? borrow(lenders, command, calls) : undefined
+  }
+
+  async function announce({ status, borrowed }: Obtained): Promise<void> {
+    const { id, username, password = '', person, accountSet, expiresAt } = status
+    // Only an AccountSet terminates sessions, and only a password that expires may be left to a command that could be killed.
+    if (!id || !accountSet || !expiresAt) return
+    const keep = borrowed?.keep ?? command.run?.keep ?? false
+    const serve = person ? lend(requestFor(id, command), { password, keep }) : undefined
+    const passwordId = borrowed ? undefined : id
+    leaveTerminals = await joinTerminals({ account: keyOf(username), passwordId, keep, serve }, folder)
+  }
+
+  return {
+    async obtain(mint) {
+      finishJoining = await lock()
+      const obtained = (await tryBorrowing()) ?? (await mint())
+      if (!obtained.ok) await finishJoining?.()
+      return obtained
+    },
+    async join(obtained) {
+      await announce(obtained).catch((error: Error) => say(folderWarning(folder, command.name, error)))
+      await finishJoining?.()
+    },
+    async leave(finish) {
+      const unlock = await lock()
+      await finish((await leaveTerminals?.()) ?? ALONE).finally(unlock)
+    },
+  }
+}
+
+const folderWarning = (folder: string, name: string, error: Error): string =>
+  visible(
+    `warning: cannot use ${folder} (${codeOf(error) ?? error.message}), so two commands for ${name} can terminate each other's sessions. Set TMPDIR to another directory`,
+  )
