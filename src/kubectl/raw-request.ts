@@ -81,6 +81,7 @@ interface Body {
  * the request was not sent.
  */
 function offerBody(text: string, needsTerminal: boolean, mayTimeOut: boolean): Body {
+  if (text === '' && needsTerminal) return { filename: '-' }
   const file = text !== '' && (needsTerminal || mayTimeOut) ? fileWith(text) : undefined
   if (file === undefined) return { filename: '-', input: text }
   if (needsTerminal) return { filename: file }
