@@ -12,7 +12,7 @@ export interface Figure extends Pairs {
   /** What the baseline is. */
   readonly against: string
   /** The default is milliseconds. */
-  readonly unit?: 'MiB' | '/s'
+  readonly unit?: 'MiB' | '/s' | 'runs'
   /** The highest ratio that meets the goal. */
   readonly goal?: number
 }

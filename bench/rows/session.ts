@@ -1,19 +1,25 @@
-/** How long a person waits for `kubectl mint NAME -- psql`, on the README's database. This row runs on the test node. */
-import { spawn } from 'node:child_process'
+/** How long a person waits for `kubectl mint`, on the README's database. This row runs on the test node. */
+import { execFile, spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
 import { delimiter, dirname, join } from 'node:path'
 import { text } from 'node:stream/consumers'
+import { promisify } from 'node:util'
 import { ROOT } from '../../test/support/root.ts'
 import { installEngines } from '../../test/support/tools/debian.ts'
-import { type Bench, inRounds, type Row } from '../measure.ts'
+import { countPluginRuns } from '../credential-plugin.ts'
+import type { Figure } from '../figures.ts'
+import { type Bench, inPairs, inRounds, type Row, timed } from '../measure.ts'
 import { bundleBare } from '../servers.ts'
 import { installAccountSet } from './account-sets.ts'
 import { GROUP, readmeInstallation } from './pods.ts'
 
 const TEAM = 'session.people'
 const QUERY = ['app', '-Atc', 'select 6 * 7']
+const WAIT = ['mint', TEAM, '--wait']
+const GET = ['get', 'credentials.credentials.cozystack.io', TEAM]
+const PLAN = { rounds: 30, warmUp: 6, pauseMs: 300 }
 const EXEC = 'kubectl exec -- psql'
 
 /** Returns an environment in which kubectl finds the clone's plug-ins, and the floor as `kubectl bare`. */
@@ -42,24 +48,42 @@ async function timeAnswer(args: readonly string[], env: NodeJS.ProcessEnv): Prom
   return time
 }
 
+const runKubectl = (args: readonly string[], env: NodeJS.ProcessEnv) =>
+  promisify(execFile)('kubectl', args, { env })
+
+async function countLogins(
+  bench: Bench,
+  what: string,
+  args: readonly string[],
+  env: NodeJS.ProcessEnv,
+): Promise<Figure> {
+  const count = (command: readonly string[]) => () =>
+    countPluginRuns((KUBECONFIG) => runKubectl(command, { ...env, KUBECONFIG }))
+  const runs = await inPairs(bench, { rounds: 5, warmUp: 0 }, { ours: count(args), baseline: count(GET) })
+  return { what: `credential plugin, for ${what}`, against: 'kubectl get', unit: 'runs', goal: 1, ...runs }
+}
+
 export const session: Row = async (bench) => {
   await readmeInstallation(bench)
   await installAccountSet(bench, 'session', randomUUID())
   const [{ psql }, env] = await Promise.all([installEngines(), withPlugins(bench)])
   const credential = `${GROUP}/namespaces/default/credentials/${TEAM}`
   const pod = '/api/v1/namespaces/default/pods/orders-1'
-  const { ours, floor, exec } = await inRounds(
-    bench,
-    { rounds: 30, warmUp: 6, pauseMs: 300 },
-    {
-      ours: () => timeAnswer(['mint', TEAM, '--', psql, ...QUERY], env),
-      floor: () => timeAnswer(['bare', credential, pod, psql, ...QUERY], env),
-      exec: () => timeAnswer(['exec', 'orders-1', '-c', 'postgres', '--', 'psql', ...QUERY], env),
-    },
-  )
+  const { ours, floor, exec } = await inRounds(bench, PLAN, {
+    ours: () => timeAnswer(['mint', TEAM, '--', psql, ...QUERY], env),
+    floor: () => timeAnswer(['bare', credential, pod, psql, ...QUERY], env),
+    exec: () => timeAnswer(['exec', 'orders-1', '-c', 'postgres', '--', 'psql', ...QUERY], env),
+  })
+  const waited = await inPairs(bench, PLAN, {
+    ours: () => timed(() => runKubectl(WAIT, env)),
+    baseline: () => timed(() => runKubectl(GET, env)),
+  })
   return [
-    { what: 'kubectl mint -- psql, to the first answer', against: EXEC, goal: 3.5, ours, baseline: exec },
+    { what: 'kubectl mint -- psql, to the first answer', against: EXEC, goal: 2.5, ours, baseline: exec },
     { what: 'to the first answer', against: 'the floor', ours, baseline: floor },
     { what: 'floor: to the first answer', against: EXEC, ours: floor, baseline: exec },
+    { what: 'kubectl mint --wait', against: 'kubectl get', goal: 4, ...waited },
+    await countLogins(bench, 'kubectl mint --wait', WAIT, env),
+    await countLogins(bench, 'kubectl mint -- psql', ['mint', TEAM, '--', psql, ...QUERY], env),
   ]
 }

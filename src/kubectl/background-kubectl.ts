@@ -1,4 +1,5 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
+import { kubectlEnv } from './run-kubectl.ts'
 
 /** When standard input closes, this removes the folder in `$1`, if there is one, and terminates the kubectl process group. */
 const SUPERVISOR_SCRIPT =
@@ -12,4 +13,4 @@ export const startBackgroundKubectl = (
   args: readonly string[],
   folderToRemove = '',
 ): ChildProcessWithoutNullStreams =>
-  spawn('sh', ['-c', SUPERVISOR_SCRIPT, 'sh', folderToRemove, ...args], { detached: true })
+  spawn('sh', ['-c', SUPERVISOR_SCRIPT, 'sh', folderToRemove, ...args], { env: kubectlEnv(), detached: true })

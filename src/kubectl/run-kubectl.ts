@@ -15,6 +15,9 @@ export class KubectlMissing extends KubectlError {}
 /** A browser that a credential plugin opened can keep kubectl's standard error open after kubectl exits. */
 const LINGER_MS = 1000
 
+/** At Go's default setting, kubectl spends a sixth of its start time collecting garbage in a tiny heap. */
+export const kubectlEnv = (): NodeJS.ProcessEnv => ({ GOGC: '400', ...process.env })
+
 interface RunOptions {
   readonly signal?: AbortSignal
   readonly show?: Show
@@ -30,7 +33,10 @@ export async function runKubectl(
 ): Promise<FinishedProcess> {
   const isInteractive = input === undefined && show !== undefined && isatty(0)
   const stdin = typeof input === 'number' ? input : 'pipe'
-  const child = spawn('kubectl', args, { stdio: [isInteractive ? 'inherit' : stdin, 'pipe', 'pipe'] })
+  const child = spawn('kubectl', args, {
+    env: kubectlEnv(),
+    stdio: [isInteractive ? 'inherit' : stdin, 'pipe', 'pipe'],
+  })
   const stop = () => void child.kill()
   let stdout = ''
   let stderr = ''

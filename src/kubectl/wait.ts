@@ -3,7 +3,8 @@ import { own, parseJson } from '../core/json.ts'
 import { createAlarm, timeLimit } from '../core/time-limit.ts'
 import { EXIT, type ExitCode } from './exit-codes.ts'
 
-const FIRST_PAUSE_MS = 100
+/** The operator needs only tens of milliseconds, and the Role of a team does not allow a watch. */
+const FIRST_PAUSE_MS = 20
 const LONGEST_PAUSE_MS = 1000
 /** Beside a watch, reads only guard against a connection that has silently died. */
 const WATCHED_PAUSE_MS = 10_000
