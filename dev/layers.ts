@@ -48,7 +48,7 @@ export const LAYERS: Readonly<Record<string, string>> = {
   'controllers/runtime': `${CONTROLLER} @kubernetes/*`,
   'controllers/logins': `${CONTROLLER} k8s/crds controllers/runtime client engines version.ts @kubernetes/* croner`,
 
-  // The operator. Only its servers log in to a database, and nothing below `operator/kubernetes` calls Kubernetes.
+  // The operator. Only `databases` logs in to a server, and nothing below `controllers/operator/kubernetes` calls Kubernetes.
   'databases/database.ts': 'core k8s/crds',
   databases: `${DATABASE} formats credentials node:* pg mysql2 mysql2/*`,
   'databases/admin-secret': `${DATABASE} databases k8s node:*`,
@@ -73,12 +73,12 @@ export const LAYERS: Readonly<Record<string, string>> = {
   // The commands. Of these, only `import` and `rotate-admin` log in to a user's database.
   'cli/check': `${INSPECTION} cli/shared/charts cli/shared/manifests databases databases/admin-secret node:path`,
   'cli/doctor': `${INSPECTION} cli/check cli/shared/manifests databases/admin-secret cli/shared/cluster config kubectl node platform/sync node:net @kubernetes/*`,
-  'cli/import': `${RESOURCES} ${DATABASE} cli/shared/charts client k8s/client formats controllers/operator/converge pg yaml databases databases/admin-secret k8s/node-* cli/shared/cluster engines formats cli/shared/manifests kubectl controllers/logins node:* @kubernetes/*`,
+  'cli/import': `${RESOURCES} ${DATABASE} cli/shared/charts client k8s/client formats controllers/operator/converge pg yaml databases databases/admin-secret k8s/node-* cli/shared/cluster engines cli/shared/manifests controllers/logins node:* @kubernetes/*`,
   'cli/rotate': `${RESOURCES} client k8s/client kubectl controllers/logins`,
   'cli/rotate-admin': `${DATABASE} k8s k8s/client credentials formats controllers/logins databases databases/admin-secret controllers/operator/connections node:util`,
   'platform/jobs': `${ACCOUNTS} ${PLATFORM} platform platform/conversion`,
   'cli/local-server': `${LOCAL} handlers app.ts services.ts`,
-  'cli/local-server/database': `${LOCAL} app.ts cli/local-server k8s/crds/login.ts controllers/logins controllers/operator controllers/operator/connections controllers/operator/kubernetes databases pg`,
+  'cli/local-server/database': `${LOCAL} app.ts cli/local-server k8s/crds controllers/logins controllers/operator controllers/operator/connections controllers/operator/kubernetes databases pg`,
   'cli/demo': `${LOCAL} cli/local-server cli/local-server/database kubectl`,
 
   // The command line only parses. It takes the types of each command's options from the command.

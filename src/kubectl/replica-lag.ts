@@ -2,7 +2,9 @@
  * A password counts as applied once the primary has it, and nothing reports when it reaches a replica. Trial logins would
  * tell, but each failure counts toward a lockout. The plugin pauses instead if its tunnel may lead to a replica.
  */
-import { findRoute, type Route } from './address.ts'
+
+import type { Route } from '../k8s/node-route.ts'
+import { findRoute } from './address.ts'
 import type { Kubectl } from './kubectl.ts'
 import type { Obtained } from './sharing/borrow.ts'
 import { findPod } from './tunnel/find-pod.ts'
@@ -21,7 +23,7 @@ export async function mayLagBehind(
 ): Promise<boolean> {
   if (!route || (borrowed?.ageMs ?? 0) >= REPLICATED_AFTER_MS) return false
   if (REPLICA_NAME.test(route.forward.resource)) return true
-  const usual = findRoute(status, route.namespace)
+  const usual = route.isInferred ? route : await findRoute(status, route.namespace, kubectl)
   if (!usual || usual.forward.resource === route.forward.resource) return false
 
   const podOf = ({ namespace, forward }: Route) =>
