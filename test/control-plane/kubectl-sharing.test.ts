@@ -5,6 +5,7 @@ import { chmod, readdir, stat } from 'node:fs/promises'
 import { delimiter, dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
+import { parse } from 'yaml'
 import {
   type AccountSetPlace,
   setsIn,
@@ -15,6 +16,7 @@ import { startPostgresql } from '../support/databases/postgresql.ts'
 import type { DatabaseServer } from '../support/databases/server.ts'
 import { eventually } from '../support/eventually.ts'
 import { socketFolder } from '../support/network/socket-folder.ts'
+import { codeOf } from '../support/pages/code.ts'
 import { command } from '../support/processes/command.ts'
 import { bareEnv, type Running, startProgram } from '../support/processes/program.ts'
 import { installPrograms } from '../support/tools/debian.ts'
@@ -236,6 +238,31 @@ test('--forward reaches a replica that lags by one second', async () => {
   // The Service selects only the primary.
   await asAdmin('-n db label pod orders-0 app-')
   expect((await runOnce('--forward=pod/orders-0:5432')).username).toMatch(/^maria_/)
+})
+
+test('a second AccountSet sends its team to a replica, as the manual describes', async () => {
+  const replica = await server.startReplica()
+  onTestFinished(replica.stop)
+  await serveAsPod(place.admin, replica.port)
+  await place.admin.create('/api/v1/namespaces/db/services', {
+    metadata: { name: 'orders-ro' },
+    spec: { selector: { app: 'orders' }, ports: [{ port: 5432 }] },
+  })
+  const { host } = server.endpoint
+  const reports = parse(codeOf('#teams-replica'))
+  Object.assign(reports.spec.server, { host, adminSecret: 'admin', replicas: [`${host}:${replica.port}`] })
+  await place.createSet('db', 'first', [{ name: 'web', access: 'read' }], {
+    database: 'app',
+    createDatabase: true,
+  })
+  await place.admin.create(setsIn('db'), reports)
+  await asAdmin('-n db wait --for=condition=Ready --timeout=2m accountset/first accountset/reports')
+
+  const mint = ['mint', '-n', 'db', 'reports.analysts', '--wait=2m', `--kubeconfig=${place.plane.kubeconfig}`]
+  const query = ['psql', '-XAtc', 'select current_database(), pg_is_in_recovery()']
+  const { stdout, stderr } = await command('kubectl', [...mint, '--', ...query], { env })
+  expect(stdout, stderr).toBe('app|t\n')
+  expect(stderr).not.toMatch(/warning|error/i)
 })
 
 test('a member who may no longer mint cannot borrow', async () => {

@@ -26,6 +26,16 @@ test.each(PAGES)('%s: the command is spelled mintonce', async (page) => {
   expect(lines.filter((line) => otherSpelling.test(line))).toEqual([])
 })
 
+const HERE_DOCUMENT = /<<-? ?'?(\w+)'?.*\n[\s\S]*?^\1$/gm
+
+// An interactive zsh treats a comment as a command or as arguments. The sed of macOS requires an argument after -i.
+test.each(PAGES)('%s: shell blocks can be pasted into zsh on macOS', (page) => {
+  const lines = fencesOf(page)
+    .filter(({ language }) => language === 'sh')
+    .flatMap(({ block }) => block.replace(HERE_DOCUMENT, '').split('\n'))
+  expect(lines.filter((line) => /(^|\s)#|\bsed -i /.test(line))).toEqual([])
+})
+
 test('the table of contents links to every page', async () => {
   const contents = await readText('docs/README.md')
   const unlisted = ['platform', 'images', ...MOVED]
