@@ -16,7 +16,7 @@ import {
   repeatable,
 } from './shared.ts'
 
-interface ControllerOptions {
+export interface ControllerOptions {
   readonly cluster: ClusterOptions
   /** Empty means all. */
   readonly namespaces: readonly string[]

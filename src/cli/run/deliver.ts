@@ -10,9 +10,7 @@ import {
 import { createLoginMetrics } from '../../controllers/logins/metrics.ts'
 import { IDLE_CONNECTION_MS } from '../../controllers/runtime/watch.ts'
 import { formatColumns } from '../../core/columns.ts'
-import type { Fetch } from '../../core/deps.ts'
 import { codeOf } from '../../core/error-code.ts'
-import { createLog } from '../../core/log.ts'
 import { timeLimit } from '../../core/time-limit.ts'
 import { withUserAgent } from '../../k8s/client/client.ts'
 import { readText } from '../../k8s/node-files.ts'
@@ -20,26 +18,18 @@ import { createHttpsClient } from '../../k8s/node-https.ts'
 import { parseTokenFile } from '../../k8s/node-in-cluster.ts'
 import { KUBE_ORIGIN } from '../../k8s/send.ts'
 import type { DeliverCommand } from '../flags/controllers.ts'
-import { openCluster } from '../shared/cluster/connect.ts'
-import { nameInstance, serveUntilStopped } from './controller-process.ts'
-import { listenForStop, print, readSettings } from './process.ts'
+import { nameInstance, openControllerProcess } from './controller-process.ts'
+import { print } from './process.ts'
 
 /** Returns the exit code. */
 export async function runDeliver(command: DeliverCommand): Promise<number> {
-  const { logLevel, listenAddress } = await readSettings()
-  const { namespaces, server, group, consent, timeoutMs, resyncMs, port } = command
-  const now = () => Date.now()
+  const { server, group, consent, timeoutMs } = command
   // With --once, standard output is for the result.
   const output = timeoutMs === undefined ? process.stdout : process.stderr
-  const log = createLog(logLevel, now, (line) => output.write(`${line}\n`))
-  const signal = listenForStop()
-
-  const access = await openCluster({ ...command.cluster, idleMs: IDLE_CONNECTION_MS })
-  const fetch: Fetch = (request) => access.fetch(request)
-  const metrics = createLoginMetrics(now)
+  const { fetch, common, serveUntilStopped } = await openControllerProcess(command, output)
+  const metrics = createLoginMetrics(common.now)
   const options: LoginControllerOptions = {
-    now,
-    log,
+    ...common,
     fetch: withUserAgent(fetch, 'mintonce-logins'),
     mintonce: createClient({
       group,
@@ -48,17 +38,12 @@ export async function runDeliver(command: DeliverCommand): Promise<number> {
     consent,
     controllerId: nameInstance(),
     onDelivery: metrics.onDelivery,
-    namespaces,
     watchedGroup: server ? undefined : group,
-    resyncMs,
-    signal,
   }
   if (timeoutMs !== undefined) return deliverOnce(options, timeoutMs)
 
   const controller = startLoginController(options)
-  const probes =
-    port === undefined ? undefined : { app: metrics.createApp(controller), port, address: listenAddress }
-  await serveUntilStopped({ log, signal, namespaces, probes, finish: controller.finishRunning })
+  await serveUntilStopped(() => metrics.createApp(controller), controller.finishRunning)
   return 0
 }
 
