@@ -28,22 +28,30 @@ function warnOfUnfinishedRotation({ name, namespace, spec }: AccountSetManifest,
 }
 
 /** The cause, a colon and the remedy. */
-function findObstacle({ namespace, spec }: AccountSetManifest, input: Input): Sentence {
-  const { adminAuth, adminSecret, adminSecretKeys } = spec.server
+function findObstacle(set: AccountSetManifest, input: Input): Sentence {
+  const { adminAuth, adminSecret } = set.spec.server
   if (adminAuth === 'token') return 'adminAuth is token: remove the CronJob'
 
   const secret = `Secret ${quote(adminSecret)}`
   const remedy = 'use a Secret that nothing else writes (see "Prerequisites" in docs/admin-password.md)'
-  const [login] = input.loginsBySecret(adminSecret, namespace, 1)
+  const [login] = input.loginsBySecret(adminSecret, set.namespace, 1)
   if (login) return `Login ${quote(login.name)} writes ${secret}: ${remedy}`
-  const [writer] = input.writers(adminSecret, namespace, 1)
+  const [writer] = input.writers(adminSecret, set.namespace, 1)
   if (writer) return `${writer.kind} ${quote(writer.name)} writes ${secret}: ${remedy}`
 
+  return (
+    findKeySetByManifest(set, input) && `the manifest of ${secret} would restore the old password: ${remedy}`
+  )
+}
+
+/** The key of the admin password, if a manifest of the admin Secret sets it. */
+export function findKeySetByManifest({ namespace, spec }: AccountSetManifest, input: Input): string | false {
+  const { adminSecret, adminSecretKeys } = spec.server
   const key = adminSecretKeys.password || 'password'
   const setsPassword = input
     .secrets(adminSecret, namespace, FEW)
     // A Secret with a UID was read from a cluster.
     .filter(({ object }) => !at(object, 'metadata', 'uid'))
     .some(({ object }) => (at(object, 'data', key) ?? at(object, 'stringData', key)) !== undefined)
-  return setsPassword && `the manifest of ${secret} would restore the old password: ${remedy}`
+  return setsPassword && key
 }

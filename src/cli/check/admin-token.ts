@@ -1,22 +1,17 @@
 /** Warns about manifests that don't work with `adminAuth: token`. */
-import { at } from '../../core/json.ts'
+
 import type { Sentence } from '../../engines/engine.ts'
 import { quote } from '../shared/manifests/sentences.ts'
 import type { AccountSetManifest } from './account-set-manifest.ts'
-import { FEW, type Input } from './input.ts'
+import { findKeySetByManifest } from './admin-rotation.ts'
+import type { Input } from './input.ts'
 
 /** A CronJob writes the password of the admin Secret. Nothing else may write it. */
-export function warnOfOverwrittenToken({ spec, namespace }: AccountSetManifest, input: Input): Sentence {
-  const { adminAuth, adminSecret, adminSecretKeys } = spec.server
-  if (adminAuth !== 'token') return undefined
-  const key = adminSecretKeys.password || 'password'
-  const setsToken = input
-    .secrets(adminSecret, namespace, FEW)
-    // A Secret with a UID was read from a cluster.
-    .filter(({ object }) => !at(object, 'metadata', 'uid'))
-    .some(({ object }) => (at(object, 'data', key) ?? at(object, 'stringData', key)) !== undefined)
+export function warnOfOverwrittenToken(set: AccountSetManifest, input: Input): Sentence {
+  const { adminAuth, adminSecret } = set.spec.server
+  const key = adminAuth === 'token' && findKeySetByManifest(set, input)
   return (
-    setsToken &&
+    key &&
     `adminAuth is token, but the manifest of Secret ${quote(adminSecret)} has the key ${key}, so applying it overwrites the current token: remove that key (see docs/admin-tokens.md)`
   )
 }

@@ -1,5 +1,5 @@
 /** Parses a Secret manifest. */
-import { at, isObject, type Json, textAt } from '../../core/json.ts'
+import { at, type Json, textAt } from '../../core/json.ts'
 import { read } from '../../core/shape.ts'
 import { encodeData, fromBase64 } from '../../core/text.ts'
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
@@ -7,10 +7,8 @@ import { readPerson, readTeam } from '../../credentials/team/secrets.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import { metadataOf } from '../shared/manifests/files.ts'
 
-export const entriesAt = (object: Json, ...path: readonly string[]) => {
-  const map = at(object, ...path)
-  return Object.entries(isObject(map) ? map : {})
-}
+export const entriesAt = (object: Json, ...path: readonly string[]) =>
+  Object.entries(read(Object, at(object, ...path)))
 
 /** As Go decodes it: with padding, and ignoring line breaks. */
 const isBase64 = (text: string): boolean =>

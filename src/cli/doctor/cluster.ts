@@ -37,8 +37,8 @@ export async function checkKubernetes(
 ) {
   if (Number.parseInt(minor, 10) < (isOnKnative ? 30 : 31))
     return [error(gitVersion, 'mintonce needs Kubernetes 1.31, or 1.30 on Knative', 'upgrade the cluster')]
-  const served = await reader.path<{ resources: { name: string }[] }>('/apis/admissionregistration.k8s.io/v1')
-  if (served?.resources.some(({ name }) => name === 'validatingadmissionpolicies')) return [fine(gitVersion)]
+  if (await reader.serves('admissionregistration.k8s.io/v1/validatingadmissionpolicies'))
+    return [fine(gitVersion)]
   return [
     error(
       gitVersion,

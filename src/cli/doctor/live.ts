@@ -9,7 +9,7 @@ import { identifyDeclarer } from '../../credentials/secret/ownership.ts'
 import { ACCOUNT_SELECTOR } from '../../credentials/view/view.ts'
 import { ROTATION_STARTED_AT } from '../../databases/admin-secret/rotation.ts'
 import { workloads } from '../../engines/workloads.ts'
-import { ACCOUNT_SET_API_VERSION, ACCOUNT_SETS, type AccountSet } from '../../k8s/crds/account-set.ts'
+import { ACCOUNT_SET_API_VERSION, type AccountSet } from '../../k8s/crds/account-set.ts'
 import { LOGIN_API_VERSION, type Login, secretName } from '../../k8s/crds/login.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
 import { WORKLOAD_KINDS } from '../../k8s/pods/kinds.ts'
@@ -73,12 +73,7 @@ export async function readLogins(
   namespace: string | undefined,
 ): Promise<readonly Login[]> {
   if (!(await reader.path(`/apis/${LOGIN_API_VERSION}`))) return []
-  return reader.collect(
-    'delivery.credentials.cozystack.io/v1alpha1/logins',
-    namespace,
-    {},
-    withoutManagedFields,
-  )
+  return reader.collect(`${LOGIN_API_VERSION}/logins`, namespace, {}, withoutManagedFields)
 }
 
 /** Logins have the same API group, so this looks for the kind itself. */
@@ -86,14 +81,9 @@ export async function readAccountSets(
   reader: ClusterReader,
   namespace: string | undefined,
 ): Promise<readonly AccountSet[]> {
-  const served = await reader.path<V1APIResourceList>(`/apis/${ACCOUNT_SET_API_VERSION}`)
-  if (!served?.resources.some(({ name }) => name === ACCOUNT_SETS.plural)) return []
-  return reader.collect(
-    'delivery.credentials.cozystack.io/v1alpha1/accountsets',
-    namespace,
-    {},
-    withoutManagedFields,
-  )
+  const resource = `${ACCOUNT_SET_API_VERSION}/accountsets` as const
+  if (!(await reader.serves(resource))) return []
+  return reader.collect(resource, namespace, {}, withoutManagedFields)
 }
 
 const withoutManagedFields = <T extends { readonly metadata?: object }>(object: T): T => {

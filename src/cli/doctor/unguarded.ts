@@ -4,13 +4,9 @@
  */
 import type { V1ValidatingAdmissionPolicy } from '@kubernetes/client-node'
 import { shellQuote } from '../../core/text.ts'
+import { fullName, type Name } from '../../k8s/crds/login.ts'
 import type { ClusterReader } from '../shared/cluster/reader.ts'
 import { error, type Remark } from './finding.ts'
-
-interface ServiceAccount {
-  readonly namespace: string
-  readonly name: string
-}
 
 const SERVICE_ACCOUNT = /system:serviceaccount:([-a-z0-9]+):([-a-z0-9.]+)/g
 
@@ -29,11 +25,11 @@ export async function findUnguardedServiceAccounts(reader: ClusterReader): Promi
     .flatMap((policy) => checkPolicy(policy, ours))
 }
 
-function checkPolicy({ metadata, spec }: V1ValidatingAdmissionPolicy, ours: readonly ServiceAccount[]) {
+function checkPolicy({ metadata, spec }: V1ValidatingAdmissionPolicy, ours: readonly Name[]) {
   return (spec?.matchConditions ?? []).flatMap(({ expression }, index) => {
     const missed = findMissed(expression, ours)
     if (missed.length === 0) return []
-    const names = missed.map(({ namespace, name }) => `${namespace}/${name}`).join(' and ')
+    const names = missed.map(fullName).join(' and ')
     const problem = `does not guard the ServiceAccount ${names}, because it names another namespace, so only RBAC limits what mintonce may do`
     // The old name stays, because that ServiceAccount may still be in use.
     const value = [expression, ...missed.map(toCondition)].join(' || ')
@@ -47,7 +43,7 @@ function checkPolicy({ metadata, spec }: V1ValidatingAdmissionPolicy, ours: read
 }
 
 /** Those of our ServiceAccounts whose name the expression has, but only with another namespace. */
-function findMissed(expression: string, ours: readonly ServiceAccount[]): readonly ServiceAccount[] {
+function findMissed(expression: string, ours: readonly Name[]): readonly Name[] {
   const named = [...expression.matchAll(SERVICE_ACCOUNT)].map(([, namespace, name]) => ({ namespace, name }))
   return ours.filter(({ namespace, name }) => {
     const namesakes = named.filter((each) => each.name === name)
@@ -55,5 +51,5 @@ function findMissed(expression: string, ours: readonly ServiceAccount[]): readon
   })
 }
 
-const toCondition = ({ namespace, name }: ServiceAccount): string =>
+const toCondition = ({ namespace, name }: Name): string =>
   `request.userInfo.username == 'system:serviceaccount:${namespace}:${name}'`

@@ -1,5 +1,6 @@
 /** The flags and help of `mintonce import`. Most flags are the fields of an AccountSet's `spec.server`. */
 import { InvalidArgumentError, Option, type OptionValues, type Command as Parser } from 'commander'
+import { TLS_MODES } from '../../core/client-tls.ts'
 import type { ServerSpec } from '../../k8s/crds/account-set.ts'
 import type { ImportAction } from '../import/commands.ts'
 import type { ImportOptions } from '../import/import.ts'
@@ -147,7 +148,6 @@ function addStrategy(text: string, before: ImportOptions['strategies'] = []): Im
 const listOption = (flags: string, about: string): Option =>
   repeatable(new Option(flags, `${about}; can be repeated`))
 
-const TLS_MODES = ['verify-full', 'verify-ca', 'require', 'disable']
 const SECRET_FIELDS = ['username', 'password', 'host', 'port', 'database']
 
 function addSecretKey(text: string, before: object = {}): object {

@@ -44,3 +44,5 @@ export interface Findings {
 
 /** `import` cannot continue. The message is safe to show and explains what to do. */
 export class ImportError extends ExplainedError {}
+
+export const countSessions = (all: readonly Sessions[]) => all.reduce((sum, { count }) => sum + count, 0)

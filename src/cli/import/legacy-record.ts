@@ -4,6 +4,8 @@
  */
 import type { Json } from '../../core/json.ts'
 import { read, type Shaped } from '../../core/shape.ts'
+import { ACCOUNT_SET_SPEC, type ACCOUNT_SPEC } from '../../k8s/crds/generated/account-set-shapes.ts'
+import { LOGIN_SPEC } from '../../k8s/crds/generated/login-shapes.ts'
 import { isSecret, podSpecOf } from '../../k8s/pods/spec.ts'
 import { parseConnectionString } from './evidence/connection-strings.ts'
 import { ImportError } from './findings.ts'
@@ -23,20 +25,10 @@ export interface LegacyFolder {
 }
 
 const METADATA = { namespace: String, name: String }
-const ENTRY = {
-  name: String,
-  username: String,
-  role: String,
-  adopt: Boolean,
-  deliverTo: String,
-}
-const ACCOUNT_SET = {
-  metadata: METADATA,
-  spec: { server: { engine: String, database: String, owners: [String] }, accounts: [ENTRY] },
-}
-const LOGIN = { kind: String, metadata: METADATA, spec: { secret: { data: Object } } }
+const ACCOUNT_SET = { metadata: METADATA, spec: ACCOUNT_SET_SPEC }
+const LOGIN = { kind: String, metadata: METADATA, spec: LOGIN_SPEC }
 
-type Entry = Shaped<typeof ENTRY>
+type Entry = Shaped<typeof ACCOUNT_SPEC>
 type LegacySet = Shaped<typeof ACCOUNT_SET>
 
 /** An entry, and the user that its application had. */

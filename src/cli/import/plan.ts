@@ -3,7 +3,7 @@ import type { AccountSpec, ServerSpec } from '../../k8s/crds/account-set.ts'
 import type { PasswordManager } from './cluster/password-managers.ts'
 import { titleOf } from './cluster/workloads.ts'
 import type { Client } from './evidence/clients.ts'
-import { distinct } from './wording.ts'
+import { distinct, distinctBy } from './wording.ts'
 
 /** What a client asks for when it logs in. */
 export interface Connection {
@@ -143,15 +143,17 @@ export function createNamer(takenNames: Iterable<string> = []): Namer {
 /**
  * Each group is named after its first workload. If that workload has other credentials too, the name also includes the
  * user or the AccountSet, so that neither this import nor another one gives two Logins the same name.
+ *
+ * Returns the groups of each username.
  */
 export function groupClients(
   clients: readonly Client[],
   request: Request,
   nameEntry: Namer,
-): readonly ClientGroup[] {
+): ReadonlyMap<string, readonly ClientGroup[]> {
   const nameLogin = createNamer(request.takenLogins)
   const groups = Map.groupBy(clients, ({ workload, username }) => `${workload.namespace}/${username}`)
-  return [...groups.values()].map((group) => {
+  const named = [...groups.values()].map((group) => {
     const { workload, username, hasOtherCredentials } = group[0] as Client
     const { namespace } = workload
     const hasSeveralUsers = clients.some(
@@ -169,6 +171,7 @@ export function groupClients(
     const login = nameLogin(`${namespace}/${name}-login`).slice(namespace.length + 1)
     return { namespace, username, clients: group, name, login }
   })
+  return Map.groupBy(named, ({ username }) => username)
 }
 
 /** Shortens the name rather than lose the suffix. */
@@ -207,8 +210,7 @@ export function connectionsOf(
     const others = databases.filter((name) => !named.some(({ database }) => database === name))
     return [...named, ...others.map((database) => ({ database, options: undefined }))]
   })
-  const distinctOnes = new Map(all.map((each) => [JSON.stringify(each), each]))
-  return distinctOnes.size > 0 ? [...distinctOnes.values()] : [{ database: fallback, options: undefined }]
+  return all.length > 0 ? distinctBy(all, JSON.stringify) : [{ database: fallback, options: undefined }]
 }
 
 export const addressesOf = ({ clients }: Pick<ClientGroup, 'clients'>): readonly string[] =>

@@ -7,7 +7,7 @@ import type { Suspect } from './evidence/clients.ts'
 import { type Application, connectionsOf, type Plan, type Request } from './plan.ts'
 import type { ImportRecord, IntendedDifference, PasswordSource } from './record.ts'
 import type { ImportServices } from './services.ts'
-import { distinct } from './wording.ts'
+import { distinct, distinctBy } from './wording.ts'
 
 export interface Proposal extends Plan, Pick<Request, 'name' | 'server' | 'databases' | 'outsideAddresses'> {
   /** The AccountSet's. */
@@ -80,5 +80,5 @@ function findPasswordSources(applications: readonly Application[]): readonly Pas
         source ? { namespace, ...source, isWholeValue: parameter !== undefined } : [],
       ),
   )
-  return [...new Map(sources.map((source) => [JSON.stringify(source), source])).values()]
+  return distinctBy(sources, JSON.stringify)
 }

@@ -166,7 +166,7 @@ async function findTakenLogins(
     const secrets = await attempt(reader.list('v1/secrets', namespace, { isMetadataOnly: true }))
     const referenced = inventory.workloads
       .filter((each) => each.namespace === namespace)
-      .flatMap(({ spec }) => listReferences(spec))
+      .flatMap(listReferences)
     const names = [
       ...(logins ?? []).flatMap((login) => [login.metadata.name, secretName(login)]),
       ...(secrets ?? []).map(({ metadata }) => metadata.name),

@@ -2,6 +2,7 @@
 import type { Client } from '../../client/client.ts'
 import type { Fetch } from '../../core/deps.ts'
 import { ExplainedError } from '../../core/message.ts'
+import type { ClusterOptions } from '../shared/cluster/connect.ts'
 import type { Target } from './connect.ts'
 import { inTermsOfFlags } from './flag-names.ts'
 import type { ImportServer } from './server.ts'
@@ -15,7 +16,7 @@ export interface ImportServices {
   /** The context's. */
   readonly namespace: string
   /** Selects this cluster in the printed commands. Undefined fields are left out. */
-  readonly cluster: { readonly path: string | undefined; readonly context: string | undefined }
+  readonly cluster: ClusterOptions
   readonly withServer: WithServer
   readonly print: (text: string) => void
   readonly complain: (line: string) => void

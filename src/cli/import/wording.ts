@@ -16,6 +16,11 @@ export function listOf(names: readonly string[]): string {
 
 export const distinct = <T>(values: readonly T[]): readonly T[] => [...new Set(values)]
 
+/** The last value with each key, in the order in which the keys first appear. */
+export function distinctBy<T>(values: readonly T[], keyOf: (value: T) => string): readonly T[] {
+  return [...new Map(values.map((value) => [keyOf(value), value])).values()]
+}
+
 /** Text that cannot end a line or move the cursor, in a terminal or in a file's comment. */
 export const oneLine = (text: string): string =>
   visible(text).replace(/[\u2028\u2029\ufeff\ufffe\uffff]/g, '\ufffd')

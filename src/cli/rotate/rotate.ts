@@ -1,6 +1,6 @@
 /** The steps of `mintonce rotate`: read the Login, revoke its accounts after a leak, request a rotation, and follow it. */
 
-import { own } from '../../core/json.ts'
+import { at } from '../../core/json.ts'
 import { CallError } from '../../k8s/client/call-error.ts'
 import { fullName, type Login, type Name } from '../../k8s/crds/login.ts'
 import { checkAdminSecret } from './admin-secret.ts'
@@ -89,8 +89,7 @@ const MANUAL_FIELD_MANAGERS = [FIELD_MANAGER, 'kubectl-patch', 'kubectl-edit']
 
 /** The tool, such as Flux or Helm, whose manifest has `spec.rotation.request`. */
 function findApplier({ metadata }: StoredLogin): string | undefined {
-  const ownsRequest = (fields: unknown) =>
-    own(own(own(fields, 'f:spec'), 'f:rotation'), 'f:request') !== undefined
+  const ownsRequest = (fields: unknown) => at(fields, 'f:spec', 'f:rotation', 'f:request') !== undefined
   const owners = (metadata.managedFields ?? []).filter(({ fieldsV1 }) => ownsRequest(fieldsV1))
   return owners.map(({ manager }) => manager).find((manager) => !MANUAL_FIELD_MANAGERS.includes(manager))
 }

@@ -1,7 +1,7 @@
 /** Detects whether mintonce is installed and whether an AccountSet already manages the database. */
 
 import { ACCOUNT_SET_API_VERSION, type AccountSet, type ServerSpec } from '../../../k8s/crds/account-set.ts'
-import { type ClusterReader, ReadError } from '../../shared/cluster/reader.ts'
+import { type ClusterReader, isForbidden } from '../../shared/cluster/reader.ts'
 import { ImportError } from '../findings.ts'
 import type { Managed } from '../output/report.ts'
 
@@ -25,7 +25,7 @@ export async function findManaged(reader: ClusterReader, target: ImportTarget): 
   const sets = await reader
     .list(`${ACCOUNT_SET_API_VERSION}/accountsets`, namespace)
     .catch((error: unknown) => {
-      if (!(error instanceof ReadError) || error.permission === undefined) throw error
+      if (!isForbidden(error)) throw error
       throw new ImportError(
         `you may not ${error.permission}, so the folder could replace one. Ask for the ClusterRole mintonce:operator:edit there`,
       )

@@ -9,7 +9,6 @@ import {
   commandOf,
   handlerCommandsOf,
   type Mount,
-  type ObjectRef,
   readPodSpec,
   type Volume,
 } from '../../../k8s/pods/spec.ts'
@@ -21,6 +20,7 @@ import {
   type Variable,
   type Variables,
 } from '../../../k8s/pods/variables.ts'
+import type { NamespacedRef } from './object-data.ts'
 
 /** A whole command line: that of the container, or of a probe or a lifecycle hook. */
 interface CommandLine extends Value {
@@ -72,10 +72,10 @@ export function findRecipients<Each extends Container>(
 }
 
 /** The Secrets and ConfigMaps that a pod names. An object may appear more than once. */
-export function listReferences(spec: k8s.V1PodSpec): readonly ObjectRef[] {
-  const references: ObjectRef[] = []
+export function listReferences({ namespace, spec }: { namespace: string; spec: k8s.V1PodSpec }) {
+  const references: NamespacedRef[] = []
   readContainers(spec, (object) => {
-    references.push(object)
+    references.push({ ...object, namespace })
     return {}
   })
   return references
@@ -121,3 +121,9 @@ export function describeInput(input: Input): string {
   if (input.type === 'variable') return `the variable ${input.name}`
   return input.type === 'file' ? `the file ${input.path}` : 'a command line'
 }
+
+export const variablesOf = ({ inputs }: Container): readonly Variable[] =>
+  inputs.filter((input) => input.type === 'variable')
+
+export const findVariable = (container: Container, name: string): Variable | undefined =>
+  variablesOf(container).find((variable) => variable.name === name)

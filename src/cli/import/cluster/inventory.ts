@@ -55,10 +55,7 @@ export async function readInventory(
   const templates = assignPods([...live, ...hooks.map(({ hook }) => hook)], pods)
 
   const data = createObjectData(reader, permissions)
-  const references = [...templates, ...pods].flatMap(({ namespace, spec }) =>
-    listReferences(spec).map((object) => ({ ...object, namespace })),
-  )
-  await data.load(references, progress)
+  await data.load([...templates, ...pods].flatMap(listReferences), progress)
 
   const workloads = templates.map((template) => {
     const lookup = data.lookupIn(template.namespace)
@@ -76,7 +73,7 @@ async function listTemplates(
   const kinds = WORKLOAD_KINDS.filter((each) => each.import && each.kind !== 'Pod')
   for (const { apiVersion, kind, plural, isCustom } of kinds) {
     const resource = `${apiVersion}/${plural}`
-    if (isCustom && !(await isServed(reader, resource))) continue
+    if (isCustom && !(await reader.serves(resource))) continue
     const keep = (object: Manifest) =>
       kind === 'Job' && !isStandaloneJob(object) ? undefined : toTemplate(kind, object)
     lists.push(
@@ -84,13 +81,6 @@ async function listTemplates(
     )
   }
   return lists.flat()
-}
-
-/** The API server would deny a list of an unknown kind, which must not count as a missing permission. */
-async function isServed(reader: ClusterReader, resource: string): Promise<boolean> {
-  const [group, version, plural] = resource.split('/')
-  const api = await reader.path<{ resources?: readonly { name: string }[] }>(`/apis/${group}/${version}`)
-  return api?.resources?.some(({ name }) => name === plural) === true
 }
 
 /** The pods of a CronJob's Job count as those of the CronJob. */

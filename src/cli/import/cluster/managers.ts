@@ -1,14 +1,10 @@
 /** Finds the tool that deploys a workload. That tool would undo a change to the live object. */
 import type { V1ObjectMeta } from '@kubernetes/client-node'
-
-interface Named {
-  readonly namespace: string
-  readonly name: string
-}
+import type { Name } from '../../../k8s/crds/login.ts'
 
 export type Manager =
   /** `flux` is the HelmRelease, if Flux runs Helm. */
-  | { readonly tool: 'helm'; readonly release: Named; readonly flux?: Named | undefined }
+  | { readonly tool: 'helm'; readonly release: Name; readonly flux?: Name | undefined }
   | { readonly tool: 'flux' | 'argo-cd'; readonly name: string }
 
 export const FIELD_MANAGERS = { flux: 'kustomize-controller', 'argo-cd': 'argocd-controller' } as const
@@ -30,7 +26,7 @@ export function findManager({ annotations, labels, managedFields }: V1ObjectMeta
     : undefined
 }
 
-function toNamed(map: Readonly<Record<string, string>> | undefined, prefix: string): Named | undefined {
+function toNamed(map: Readonly<Record<string, string>> | undefined, prefix: string): Name | undefined {
   const [name, namespace] = [map?.[`${prefix}name`], map?.[`${prefix}namespace`]]
   return name && namespace ? { namespace, name } : undefined
 }

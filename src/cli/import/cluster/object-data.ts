@@ -4,6 +4,7 @@ import { forEachLimited } from '../../../core/concurrency.ts'
 import type { ObjectRef } from '../../../k8s/pods/spec.ts'
 import { type Data, dataOf, type Lookup } from '../../../k8s/pods/variables.ts'
 import type { ClusterReader } from '../../shared/cluster/reader.ts'
+import { distinctBy } from '../wording.ts'
 import type { Permissions } from './permissions.ts'
 
 export interface NamespacedRef extends ObjectRef {
@@ -24,17 +25,14 @@ export function createObjectData(reader: ClusterReader, permissions: Permissions
 
   return {
     async load(objects: readonly NamespacedRef[], progress: (text: string) => void = () => undefined) {
-      const missing = [...new Map(objects.map((object) => [idOf(object), object]))].filter(
-        ([id]) => !loaded.has(id),
-      )
+      const missing = distinctBy(objects, idOf).filter((object) => !loaded.has(idOf(object)))
       const failure = new AbortController()
       let count = 0
-      async function loadOne([id, object]: (typeof missing)[number]): Promise<void> {
-        loaded.set(id, (await permissions.attempt(read(object))) ?? {})
+      async function loadOne(object: NamespacedRef): Promise<void> {
+        loaded.set(idOf(object), (await permissions.attempt(read(object))) ?? {})
         progress(`Reading Secrets and ConfigMaps: ${++count} of ${missing.length}`)
       }
-      const loadOrAbort = (entry: (typeof missing)[number]) =>
-        loadOne(entry).catch((error) => failure.abort(error))
+      const loadOrAbort = (object: NamespacedRef) => loadOne(object).catch((error) => failure.abort(error))
       await forEachLimited(missing, CONCURRENT_READS, loadOrAbort, failure.signal)
       failure.signal.throwIfAborted()
     },

@@ -4,7 +4,7 @@ import type { Json } from '../../../core/json.ts'
 import { DEFAULT_CLUSTER_DOMAIN, parseServiceHost } from '../../../core/service-host.ts'
 import { read, type Shaped } from '../../../core/shape.ts'
 import { clusterSources, databaseRoleSource, type Source } from '../../../engines/cloudnative-pg-roles.ts'
-import { type ClusterReader, ReadError } from '../../shared/cluster/reader.ts'
+import { type ClusterReader, isForbidden } from '../../shared/cluster/reader.ts'
 import type { Target } from '../connect.ts'
 import { ImportError } from '../findings.ts'
 
@@ -50,9 +50,6 @@ export async function findPasswordManagers(
     )
   }
 }
-
-const isForbidden = (error: unknown): error is ReadError =>
-  error instanceof ReadError && error.permission !== undefined
 
 /** For a read that is only a guess, because nothing shows that the operator is in use. */
 function ignoreForbidden(error: unknown): undefined {

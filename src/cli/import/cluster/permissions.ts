@@ -1,5 +1,5 @@
 /** Lets a cluster search skip the resources that the user cannot read, and records what was skipped. */
-import { ReadError } from '../../shared/cluster/reader.ts'
+import { isForbidden } from '../../shared/cluster/reader.ts'
 
 export type Permissions = ReturnType<typeof trackPermissions>
 
@@ -12,7 +12,7 @@ export function trackPermissions(namespaces: readonly string[]) {
     try {
       return await call
     } catch (error) {
-      if (!(error instanceof ReadError) || error.permission === undefined) throw error
+      if (!isForbidden(error)) throw error
       denied.add(error.permission)
       return undefined
     }

@@ -3,6 +3,7 @@
  * to the live object.
  */
 import type { Json } from '../../../core/json.ts'
+import type { Name } from '../../../k8s/crds/login.ts'
 import type { Manager } from '../cluster/managers.ts'
 import type { Workload } from '../cluster/workloads.ts'
 import { toTargetedPatches, writePostRenderer } from '../helm/post-renderer.ts'
@@ -22,7 +23,7 @@ export interface HelmDeployment extends Change {
   readonly by: 'helm'
   readonly release: FullRelease
   /** The HelmRelease, if Flux runs Helm. */
-  readonly flux: { readonly namespace: string; readonly name: string } | undefined
+  readonly flux: Name | undefined
   /** A known chart's values for the credentials. Undefined if a post-renderer applies the patches instead. */
   readonly values: Json | undefined
   /** For scripts that run `kubectl patch`, even if values make the change. No step uses them, because Helm can revert them. */
@@ -41,8 +42,7 @@ export type Deployment =
   | (Change & { readonly by: 'source'; readonly manager: Manager })
   | HelmDeployment
 
-export const fluxFileOf = ({ namespace, name }: NonNullable<HelmDeployment['flux']>): string =>
-  `flux/${namespace}.${name}.yaml`
+export const fluxFileOf = ({ namespace, name }: Name): string => `flux/${namespace}.${name}.yaml`
 
 /** The namespace is part of the name only if two releases would share the file. */
 export function valuesFileOf({ release }: HelmDeployment, all: readonly Deployment[]): string {

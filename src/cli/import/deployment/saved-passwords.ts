@@ -1,6 +1,5 @@
 /** Some applications save their password at the first start, and ignore a changed variable afterwards. */
 
-import type { Variable } from '../../../k8s/pods/variables.ts'
 import type { Override } from '../../shared/charts/chart.ts'
 import {
   describeOverride,
@@ -8,7 +7,7 @@ import {
   isSwitchedOn,
   type SavingApplication,
 } from '../../shared/charts/saved-password.ts'
-import type { Container } from '../cluster/inputs.ts'
+import { type Container, findVariable, variablesOf } from '../cluster/inputs.ts'
 import { readsSecret, titleOf, type Workload } from '../cluster/workloads.ts'
 import type { Client } from '../evidence/clients.ts'
 import type { User } from '../findings.ts'
@@ -19,12 +18,6 @@ interface SavingContainer {
   readonly container: Container
   readonly application: SavingApplication
 }
-
-const variablesOf = ({ inputs }: Container): readonly Variable[] =>
-  inputs.filter((input) => input.type === 'variable')
-
-const findVariable = (container: Container, name: string): Variable | undefined =>
-  variablesOf(container).find((variable) => variable.name === name)
 
 const findSavingContainers = ({ containers, podLabels }: Workload): readonly SavingContainer[] =>
   containers.flatMap((container) => {

@@ -1,5 +1,6 @@
 /** The steps that move the clients to their Logins' Secrets, and those that move them back. */
 
+import type { Name } from '../../../k8s/crds/login.ts'
 import { findKind } from '../../../k8s/pods/kinds.ts'
 import { describeOverride } from '../../shared/charts/saved-password.ts'
 import { describeManager, type Manager } from '../cluster/managers.ts'
@@ -35,15 +36,11 @@ const describeManualRollout = (workload: Workload): string =>
 const rollsOut = ({ kind, isHook, rolloutObstacle }: Workload): boolean =>
   !isHook && !findKind(kind)?.isBatch && !rolloutObstacle
 
+const rollout = (proposal: Proposal, workload: Workload, ...words: readonly string[]): string =>
+  commandsFor(proposal).kubectl('-n', workload.namespace, 'rollout', ...words, resourceOf(workload))
+
 const waitFor = (proposal: Proposal, workload: Workload): string =>
-  commandsFor(proposal).kubectl(
-    '-n',
-    workload.namespace,
-    'rollout',
-    'status',
-    '--timeout=10m',
-    resourceOf(workload),
-  )
+  rollout(proposal, workload, 'status', '--timeout=10m')
 
 const COMMIT = 'Commit that, and wait until it is deployed.'
 
@@ -72,11 +69,9 @@ function deploy(proposal: Proposal, deployment: Deployment): readonly Step[] {
   )
 }
 
-type FluxRef = NonNullable<HelmDeployment['flux']>
+const fluxTitleOf = (flux: Name): string => `the Flux HelmRelease ${flux.namespace}/${flux.name}`
 
-const fluxTitleOf = (flux: FluxRef): string => `the Flux HelmRelease ${flux.namespace}/${flux.name}`
-
-function describeFluxChange({ values, patches }: HelmDeployment, flux: FluxRef, folder: string): string {
+function describeFluxChange({ values, patches }: HelmDeployment, flux: Name, folder: string): string {
   const file = pathIn(folder, fluxFileOf(flux))
   if (values) return `Merge the values in ${file} into ${fluxTitleOf(flux)}. ${COMMIT}`
   const hooks = patches.filter(({ workload }) => workload.isHook).map(({ workload }) => titleOf(workload))
@@ -97,11 +92,10 @@ function describeSourceChange(manager: Manager, components: string): string {
 }
 
 function restartIndirectClients(proposal: Proposal, { indirectClients }: HelmDeployment): readonly Step[] {
-  const { kubectl } = commandsFor(proposal)
   return shellStep(
     `Restart ${listOf(indirectClients.map(titleOf))}, which gets the credentials from another pod when it starts.`,
     indirectClients.flatMap((workload) => [
-      kubectl('-n', workload.namespace, 'rollout', 'restart', resourceOf(workload)),
+      rollout(proposal, workload, 'restart'),
       waitFor(proposal, workload),
     ]),
   )
@@ -131,7 +125,6 @@ function rollBackRelease(proposal: Proposal, deployment: HelmDeployment): readon
 
 /** Returns the applications to the old password. */
 export function toRollbackSteps(proposal: Proposal): readonly Step[] {
-  const { kubectl } = commandsFor(proposal)
   return proposal.deployments.flatMap((deployment): readonly Step[] => {
     if (deployment.by === 'helm') return rollBackRelease(proposal, deployment)
     if (deployment.by === 'source')
@@ -140,10 +133,7 @@ export function toRollbackSteps(proposal: Proposal): readonly Step[] {
     const others = workloads.filter((each) => !rollsOut(each)).map(titleOf)
     const undo = workloads
       .filter(rollsOut)
-      .flatMap((each) => [
-        kubectl('-n', each.namespace, 'rollout', 'undo', resourceOf(each)),
-        waitFor(proposal, each),
-      ])
+      .flatMap((each) => [rollout(proposal, each, 'undo'), waitFor(proposal, each)])
     return [
       ...shellStep(
         'Undo the patches that you have applied. If you have deployed or rotated since, deploy your earlier manifests instead.',

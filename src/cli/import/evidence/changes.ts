@@ -1,10 +1,10 @@
 /** What must change in a client, so that it takes its credentials from a Login's Secret. It never rewrites a command line. */
 import { percentEncode } from '../../../core/template.ts'
 import { referencesIn } from '../../../k8s/pods/variables.ts'
-import { type Container, describeInput, findRecipients, type Input } from '../cluster/inputs.ts'
+import { type Container, describeInput, findRecipients, findVariable, type Input } from '../cluster/inputs.ts'
 import { distinct } from '../wording.ts'
 import { parseConnectionString } from './connection-strings.ts'
-import { type Copy, isIncluded } from './copies.ts'
+import { type Copy, describeCopy, isIncluded } from './copies.ts'
 import { findOtherPasswordUse, findOtherUsernameUse } from './other-uses.ts'
 import { findSibling, isForDatabase, isForOtherService, type Parameter } from './parameters.ts'
 import type { SubjectContainer } from './search.ts'
@@ -46,9 +46,7 @@ export function findChanges(
   const ofPassword: Redirection[] = []
   const shared = copies.flatMap((copy) => {
     const use = findOtherPasswordUse(copy, copies, containers)
-    return use
-      ? `${describeInput(copy.input)} of the container ${copy.container.name} also supplies ${use}, which must keep its value`
-      : []
+    return use ? `${describeCopy(copy)} also supplies ${use}, which must keep its value` : []
   })
   const manual = [...shared]
   for (const copy of copies.filter((each) => needsRedirection(each, username))) {
@@ -137,8 +135,7 @@ function findUsernameChanges(
     const use = findOtherUsernameUse(source, sources, container, copies)
     return use ? `${describeInput(source.input)} of the container ${container.name} also supplies ${use}` : []
   })
-  const isSet = (name: string) =>
-    container.inputs.some((input) => input.type === 'variable' && input.name === name)
+  const isSet = (name: string) => findVariable(container, name) !== undefined
   const written = container.inputs.find(
     (input) =>
       namesUser(withShellDefaults(input.literal, isSet), username) &&

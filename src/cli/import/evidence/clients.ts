@@ -1,11 +1,11 @@
 /** Decides which workloads are clients of which user. It takes a session or a confirmed password to be one. */
-import { describeInput, type Input } from '../cluster/inputs.ts'
+import { findVariable, type Input } from '../cluster/inputs.ts'
 import type { Workload } from '../cluster/workloads.ts'
-import type { Findings } from '../findings.ts'
+import { countSessions, type Findings } from '../findings.ts'
 import { distinct } from '../wording.ts'
 import { type Changes, findChanges } from './changes.ts'
 import { keepHarmlessSettings, parseConnectionString } from './connection-strings.ts'
-import { type Copy, findCopies, isIncluded, withKnownKeys } from './copies.ts'
+import { type Copy, describeCopy, findCopies, isIncluded, withKnownKeys } from './copies.ts'
 import { mayBeEscaped } from './escapes.ts'
 import { findDatabase, findSibling, type Parameter } from './parameters.ts'
 import { findPairs, type Pair, type Passwords } from './passwords.ts'
@@ -107,9 +107,6 @@ const keyOf = ({ workload }: Subject, { source }: Input): string | undefined =>
 
 type Reason = Pick<Suspect, 'kind' | 'reason'>
 
-export const describeCopy = ({ container, input }: Copy): string =>
-  `${describeInput(input)} of the container ${container.name}`
-
 /** A patch would restart the database, or lock out all clients of a pooler. */
 function findBystander(
   subject: Subject,
@@ -174,7 +171,7 @@ function toClient(subject: Subject, username: string, all: readonly Copy[]): Cli
   return {
     workload: subject.workload,
     username,
-    sessions: sessions.reduce((sum, { count }) => sum + count, 0),
+    sessions: countSessions(sessions),
     databases: distinct([...sessions, ...connections].flatMap(({ database }) => database ?? [])),
     connections,
     copies,
@@ -203,12 +200,9 @@ function findAddress(parameters: readonly Parameter[], password: Parameter, user
     )
 }
 
-function toConnection(
-  { container: { parameters, inputs }, parameter, string }: Copy,
-  username: string,
-): ConnectionParameters {
-  const variable = (name: string) =>
-    inputs.find((input) => input.type === 'variable' && input.name === name)?.value
+function toConnection({ container, parameter, string }: Copy, username: string): ConnectionParameters {
+  const { parameters, inputs } = container
+  const variable = (name: string) => findVariable(container, name)?.value
   const address = string ?? (parameter && findAddress(parameters, parameter, username))
   const [inCommandLine] = inputs.flatMap(({ type, value }) =>
     type === 'command' ? (DATABASE_FLAG.exec(value)?.[1] ?? []) : [],

@@ -4,7 +4,7 @@
  */
 
 import { referencesIn } from '../../../k8s/pods/variables.ts'
-import type { Input } from '../cluster/inputs.ts'
+import { describeInput, type Input } from '../cluster/inputs.ts'
 import type { UserCredentials } from '../credentials.ts'
 import { type ConnectionString, findConnectionStrings, parseConnectionString } from './connection-strings.ts'
 import { containsPassword } from './escapes.ts'
@@ -174,3 +174,6 @@ function describeUnknownHost({ hosts: [host = ''] }: Signs, { username, password
     !isCommonPassword(password, username) && (host.includes(password) || password.includes(host))
   return `${UNKNOWN_HOST}${/^[-\w.]+$/.test(host) && !isPiece ? `, ${host},` : ''} is not known to be this server`
 }
+
+export const describeCopy = ({ container, input }: Copy): string =>
+  `${describeInput(input)} of the container ${container.name}`

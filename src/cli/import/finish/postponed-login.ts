@@ -1,5 +1,5 @@
 /** The Login of a kept PostgreSQL user. It exists only in the folder until `finish`, because creating it replaces the password. */
-import { isObject, type Json } from '../../../core/json.ts'
+import type { Json } from '../../../core/json.ts'
 import { addressTemplates } from '../../../core/server-address.ts'
 import { read } from '../../../core/shape.ts'
 import { LOGIN_SPEC } from '../../../k8s/crds/generated/login-shapes.ts'
@@ -45,10 +45,7 @@ export async function readPostponedLogin(
     )
   }
 
-  const { credentials, secret } = read(
-    { spec: LOGIN_SPEC },
-    await readLoginManifest(folder, application),
-  ).spec
+  const { credentials, secret } = read(LOGIN_SPEC, (await readLoginManifest(folder, application)).spec)
   if (secret.name && secret.name !== login)
     throw new ImportError(
       `the Login ${namespace}/${login} names another Secret than the patches do: remove its spec.secret.name`,
@@ -93,11 +90,8 @@ export async function createPostponedLogin(
 ): Promise<void> {
   const { namespace, login: name } = application
   const manifest = await readLoginManifest(folder, application)
-  const metadata = isObject(manifest.metadata) ? manifest.metadata : {}
-  const annotations = {
-    ...(isObject(metadata.annotations) && metadata.annotations),
-    [LAST_APPLIED]: JSON.stringify(manifest),
-  }
+  const metadata = read(Object, manifest.metadata)
+  const annotations = { ...read(Object, metadata.annotations), [LAST_APPLIED]: JSON.stringify(manifest) }
   try {
     const login = { ...manifest, metadata: { ...metadata, annotations } }
     await createClusterWriter(services.fetch).create('Login', { namespace, name }, login)

@@ -11,7 +11,7 @@ import { exitCodeOf, type ImportServices } from '../services.ts'
 import { readRecord } from '../verify/folder.ts'
 import { type ApplicationState, type State, type UserState, withState } from '../verify/state.ts'
 import { oneLine } from '../wording.ts'
-import { type PostponedLogin, readPostponedLogin } from './postponed-login.ts'
+import { type FolderContext, type PostponedLogin, readPostponedLogin } from './postponed-login.ts'
 
 /** Returns the exit code. */
 export function runPrepare(
@@ -22,7 +22,7 @@ export function runPrepare(
     const lines: string[] = []
     for (const user of state.users) {
       for (const application of user.applications.filter(({ strategy }) => strategy === 'keep'))
-        lines.push(await prepare({ folder, state, user, application }, services))
+        lines.push(await prepare({ folder, state, services }, user, application))
     }
     const nothing = 'No application keeps its PostgreSQL user, so there is nothing to prepare.'
     services.print(lines.map(oneLine).join('\n') || nothing)
@@ -32,23 +32,20 @@ export function runPrepare(
   return exitCodeOf(services, run(), ({ message }) => message)
 }
 
-interface Task {
-  readonly folder: string
-  readonly state: State
-  readonly user: UserState
-  readonly application: ApplicationState
-}
-
 /** Returns the line to print. */
-async function prepare(task: Task, services: ImportServices): Promise<string> {
-  const { folder, state, user, application } = task
+async function prepare(
+  context: FolderContext,
+  user: UserState,
+  application: ApplicationState,
+): Promise<string> {
+  const { state, services } = context
   const { namespace, login } = application
   // In this order, a Login that is created meanwhile either shows here, or makes the write below fail.
   const existing = await state.reader.get('v1/secrets', login, namespace)
   if (await state.reader.get(`${LOGIN_API_VERSION}/logins`, login, namespace))
     return `The Login ${namespace}/${login} exists, and writes its own Secret.`
 
-  const { type, templates, address } = await readPostponedLogin({ folder, state, services }, application)
+  const { type, templates, address } = await readPostponedLogin(context, application)
   const [password] = user.oldPasswords
   if (password === undefined)
     throw new ImportError(

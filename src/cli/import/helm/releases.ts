@@ -3,15 +3,15 @@ import { gunzipSync } from 'node:zlib'
 import { type Json, parseJson } from '../../../core/json.ts'
 import { read } from '../../../core/shape.ts'
 import { decodeData } from '../../../core/text.ts'
+import { fullName, type Name } from '../../../k8s/crds/login.ts'
 import type { StoredSecret } from '../../../k8s/objects.ts'
 import type { ClusterReader } from '../../shared/cluster/reader.ts'
 import type { Manager } from '../cluster/managers.ts'
 import type { Template } from '../cluster/workloads.ts'
+import { distinctBy } from '../wording.ts'
 import { parseRendered, type Rendered, splitDocuments } from './rendered.ts'
 
-export interface ReleaseRef {
-  readonly namespace: string
-  readonly name: string
+export interface ReleaseRef extends Name {
   readonly revision: number
   /** Flux can store Helm's record in another namespace than the release's objects. */
   readonly storageNamespace: string
@@ -97,7 +97,7 @@ export async function listReleases(reader: ClusterReader, namespace: string | un
   })
   // An interrupted operation can leave two revisions deployed.
   const inOrder = all.toSorted((a, b) => a.revision - b.revision)
-  return [...new Map(inOrder.map((release) => [`${release.namespace}/${release.name}`, release])).values()]
+  return distinctBy(inOrder, fullName)
 }
 
 /** Undefined if Helm has pruned that revision. */

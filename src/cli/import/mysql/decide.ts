@@ -62,10 +62,7 @@ export async function decideForMysql(
   const context = { catalog, found, request, nameUser: createNamer(found.takenNames) }
   const decisions: Decision[] = []
   const retirements: Retirement[] = []
-  for (const [username, groups] of Map.groupBy(
-    groupClients(clients, request, createNamer()),
-    (group) => group.username,
-  )) {
+  for (const [username, groups] of groupClients(clients, request, createNamer())) {
     const own = await decideForUser(context, username, groups)
     decisions.push(...own)
     if (!isAdminUser(catalog, username)) retirements.push(toRetirement(request, username, own))

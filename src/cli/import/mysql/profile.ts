@@ -2,7 +2,7 @@
 import { isOwnDatabase } from '../../../databases/access.ts'
 import { identifier } from '../../../databases/mysql/client.ts'
 import { PRIVILEGES, patternOf } from '../../../databases/mysql/names.ts'
-import { distinct } from '../wording.ts'
+import { distinct, distinctBy } from '../wording.ts'
 import { type Account, expandRoles, isAdministrator, isSameAccount, toTitle } from './accounts.ts'
 import { type Catalog, coversDatabase } from './catalog.ts'
 import type { AccountName, Grant, Grants } from './grants.ts'
@@ -42,10 +42,8 @@ export async function readProfiles(
     matched.length > 0
       ? matched
       : findRemoteAccounts(own).map((account) => chainOf(account, (host) => host === '%'))
-  const distinctChains = new Map(
-    chains.map((chain) => [JSON.stringify(chain.map(({ host }) => host)), chain]),
-  )
-  return Promise.all([...distinctChains.values()].map((chain) => readProfile(catalog, chain)))
+  const distinctChains = distinctBy(chains, (chain) => JSON.stringify(chain.map(({ host }) => host)))
+  return Promise.all(distinctChains.map((chain) => readProfile(catalog, chain)))
 }
 
 /**

@@ -6,7 +6,7 @@ import { readsSecret, titleOf } from '../cluster/workloads.ts'
 import type { Redirection } from '../evidence/changes.ts'
 import type { Evidence } from '../evidence/clients.ts'
 import { addressOf } from '../evidence/outside-sessions.ts'
-import type { Findings, Sessions, User } from '../findings.ts'
+import { countSessions, type Findings, type Sessions, type User } from '../findings.ts'
 import { type Plan, type Request, titlesOf } from '../plan.ts'
 import type { Proposal } from '../proposal.ts'
 import { countOf, distinct, listOf, oneLine } from '../wording.ts'
@@ -62,7 +62,7 @@ function describeUses(
   if (isLocalTwin) return []
   const own = clients.filter(({ username }) => username === user.name)
   const others = unmatchedSessions.filter(({ username }) => username === user.name)
-  const count = others.reduce((sum, each) => sum + each.count, 0)
+  const count = countSessions(others)
   const addresses = distinct(others.map(addressOf))
   return [
     ...own.map(

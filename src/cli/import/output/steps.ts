@@ -51,23 +51,16 @@ function create(proposal: Proposal): readonly Step[] {
   const { name, namespace, folder, applications } = proposal
   const { kubectl } = commandsFor(proposal)
   // The Login of a kept user would replace its password at once, so `finish` creates it.
+  const waitFor = (namespace: string, resource: string, timeout: string) =>
+    kubectl('-n', namespace, 'wait', '--for=condition=Ready', `--timeout=${timeout}`, resource)
   const withLogin = applications.filter(({ strategy }) => strategy !== 'keep')
   const what = withLogin.length > 0 ? 'the users and their Logins' : 'the AccountSet'
   return shellStep(
     `Create ${what}.${applications.length > 0 ? ' The current passwords keep working.' : ''}`,
     [
       kubectl('apply', '-k', folder),
-      kubectl('-n', namespace, 'wait', '--for=condition=Ready', '--timeout=5m', `accountset/${name}`),
-      ...withLogin.map((each) =>
-        kubectl(
-          '-n',
-          each.namespace,
-          'wait',
-          '--for=condition=Ready',
-          '--timeout=10m',
-          `login/${each.login}`,
-        ),
-      ),
+      waitFor(namespace, `accountset/${name}`, '5m'),
+      ...withLogin.map((each) => waitFor(each.namespace, `login/${each.login}`, '10m')),
     ],
   )
 }

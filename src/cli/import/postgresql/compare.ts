@@ -5,7 +5,7 @@ import type { ConnectedServer } from '../connect.ts'
 import type { UserCredentials } from '../credentials.ts'
 import type { Connection } from '../plan.ts'
 import type { Comparison, ComparisonResult, Difference } from '../server.ts'
-import { distinct } from '../wording.ts'
+import { distinct, distinctBy } from '../wording.ts'
 import { type AdminPower, describeAdminPowers } from './admin-powers.ts'
 import { asAdmin, type LoginFailure, logIn } from './connection.ts'
 import { diffHba, readHbaRules, readHbaUser } from './hba.ts'
@@ -83,13 +83,7 @@ export async function predictDifferences(
       differences.push(...(await compareHba(query, server, [old, ...planned], connection, addresses)))
     })
   }
-  differences.push(
-    ...(await findJobs(
-      connected,
-      oldUsername,
-      connections.map(({ database }) => database),
-    )),
-  )
+  differences.push(...(await findJobs(connected, oldUsername, connections)))
   return withoutRepeats(differences)
 }
 
@@ -104,13 +98,7 @@ export async function compareUsers(
   for (const connection of connections)
     results.push(await compareIn(connected, server, comparison, connection))
   // An admin user is never locked.
-  const jobs = dropsAdminPowers
-    ? []
-    : await findJobs(
-        connected,
-        oldUsername,
-        connections.map(({ database }) => database),
-      )
+  const jobs = dropsAdminPowers ? [] : await findJobs(connected, oldUsername, connections)
   const noHba = "pg_hba.conf was not checked for the pods' addresses, because the admin user may not read it."
   const all = results.flatMap(({ differences }) => differences)
   // The application keeps the databases of its connections.
@@ -239,6 +227,5 @@ async function compareHba(
   return successors.flatMap((next) => (old ? diffHba(hbaRules, [old, next], database, addresses) : []))
 }
 
-const withoutRepeats = (differences: readonly Difference[]): readonly Difference[] => [
-  ...new Map(differences.map((each) => [each.text, each])).values(),
-]
+const withoutRepeats = (differences: readonly Difference[]): readonly Difference[] =>
+  distinctBy(differences, ({ text }) => text)

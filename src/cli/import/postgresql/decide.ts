@@ -57,10 +57,7 @@ export async function decideForPostgresql(
     ...found.takenNames.filter((name) => /-[ab]$/.test(name)),
   ])
   const applications: Application[] = []
-  for (const [username, groups] of Map.groupBy(
-    groupClients(clients, request, nameEntry),
-    (group) => group.username,
-  ))
+  for (const [username, groups] of groupClients(clients, request, nameEntry))
     applications.push(...(await chooseStrategies(roleOf(username), groups, { found, request, predict })))
 
   const { owners, ownerRole, handover } = planOwnership(found, request, roles, users)

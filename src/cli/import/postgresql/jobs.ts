@@ -1,6 +1,7 @@
 /** Finds the jobs that pg_cron or TimescaleDB runs as a user. They stop when that user can no longer log in. */
 import type { Query } from '../../../databases/postgresql/client.ts'
 import type { ConnectedServer } from '../connect.ts'
+import type { Connection } from '../plan.ts'
 import type { Difference } from '../server.ts'
 import { distinct } from '../wording.ts'
 import { asAdmin, listIfAdmitted } from './connection.ts'
@@ -35,8 +36,9 @@ const OTHER_DATABASES = `
 export async function findJobs(
   connected: ConnectedServer,
   username: string,
-  databases: readonly string[],
+  connections: readonly Connection[],
 ): Promise<readonly Difference[]> {
+  const databases = connections.map(({ database }) => database)
   const rows = await asAdmin(connected, undefined, (query) =>
     query<{ name: string }>(OTHER_DATABASES, [databases, username]),
   )

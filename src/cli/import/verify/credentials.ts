@@ -1,5 +1,7 @@
 /** Checks that the new credentials exist, and that the server treats them like the old ones. */
-import { readyCondition } from '../../../k8s/crds/login.ts'
+
+import type { AccountSet } from '../../../k8s/crds/account-set.ts'
+import { fullName, type Login, type LoginCondition, readyCondition } from '../../../k8s/crds/login.ts'
 import type { UserCredentials } from '../credentials.ts'
 import { QUERY_CANCELLATION } from '../output/explanations.ts'
 import { changesUsername } from '../plan.ts'
@@ -121,38 +123,25 @@ function describe(
 const withPeriod = (message: string): string => message.replace(/\.?$/, '.')
 
 export function checkReadiness({ set, users }: State): Check {
-  const findings: Finding[] = []
-  const { namespace, name, generation } = set.metadata
-  const [ready] = set.status?.conditions ?? []
-  const isStalled = (conditions: readonly { type: string; status: string }[] = []) =>
-    conditions.some(({ type, status }) => type === 'Stalled' && status === 'True')
-  const describeStatus = (message: string | undefined) => withPeriod(message ?? 'no controller has seen it')
-
-  if (ready?.status !== 'True' || ready.observedGeneration !== generation) {
-    const message = `The AccountSet ${namespace}/${name} is not ready: ${describeStatus(ready?.message)}`
-    findings.push({
-      id: `not-ready:${namespace}/${name}`,
-      message,
-      isTransient: ready !== undefined && !isStalled(set.status?.conditions),
+  const ofLogins = users
+    .flatMap(({ applications }) => applications)
+    .flatMap(({ loginObject: login, oldUsername: username }) => {
+      const finding = login && findNotReady('Login', login, readyCondition(login))
+      return finding ? { ...finding, username } : []
     })
-  }
-  for (const { loginObject: login, oldUsername: username } of users.flatMap(
-    ({ applications }) => applications,
-  )) {
-    const condition = login && readyCondition(login)
-    if (
-      !login ||
-      (condition?.status === 'True' && condition.observedGeneration === login.metadata.generation)
-    )
-      continue
-    const subject = `${login.metadata.namespace}/${login.metadata.name}`
-    const message = `The Login ${subject} is not ready: ${describeStatus(condition?.message)}`
-    findings.push({
-      id: `not-ready:${subject}`,
-      message,
-      username,
-      isTransient: condition !== undefined && !isStalled(login.status?.conditions),
-    })
-  }
+  const ofSet = findNotReady('AccountSet', set, set.status?.conditions?.[0])
+  const findings = ofSet ? [ofSet, ...ofLogins] : ofLogins
   return { title: 'The AccountSet and its Logins are ready.', subject: 'clients', findings }
+}
+
+function findNotReady(
+  kind: string,
+  { metadata, status }: AccountSet | Login,
+  ready: Pick<LoginCondition, 'status' | 'message' | 'observedGeneration'> | undefined,
+): Finding | undefined {
+  if (ready?.status === 'True' && ready.observedGeneration === metadata.generation) return undefined
+  const name = fullName(metadata)
+  const message = `The ${kind} ${name} is not ready: ${withPeriod(ready?.message ?? 'no controller has seen it')}`
+  const isStalled = status?.conditions?.some((each) => each.type === 'Stalled' && each.status === 'True')
+  return { id: `not-ready:${name}`, message, isTransient: ready !== undefined && !isStalled }
 }

@@ -2,8 +2,8 @@
 
 import { capitalize } from '../../../core/text.ts'
 import { isLeaving, readsSecret, resourceOf, titleOf, type Workload } from '../cluster/workloads.ts'
-import { describeCopy, type Suspect } from '../evidence/clients.ts'
-import { type Copy, findCopies } from '../evidence/copies.ts'
+import type { Suspect } from '../evidence/clients.ts'
+import { type Copy, describeCopy, findCopies } from '../evidence/copies.ts'
 import { containsPassword } from '../evidence/escapes.ts'
 import { type Subject, toSubject } from '../evidence/search.ts'
 import { namesUser } from '../evidence/text.ts'

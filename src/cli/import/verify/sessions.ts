@@ -1,7 +1,7 @@
 /** Checks an old user's sessions. No session of a new user is required, because an idle application or a CronJob has none. */
 import { isLeaving, titleOf } from '../cluster/workloads.ts'
 import { addressOf, findOutsideSessions, isFromOperator, isFromPooler } from '../evidence/outside-sessions.ts'
-import type { Sessions } from '../findings.ts'
+import { countSessions, type Sessions } from '../findings.ts'
 import { countOf, distinct, listOf } from '../wording.ts'
 import type { Check, Finding } from './check.ts'
 import { workloadsOf } from './consumers.ts'
@@ -21,10 +21,7 @@ export function checkSessions(state: State, user: UserState): readonly Check[] {
 
   const findings = [...findEarlierClients(state, user)]
   if (sessions.length > 0) {
-    const count = countOf(
-      sessions.reduce((sum, each) => sum + each.count, 0),
-      'session',
-    )
+    const count = countOf(countSessions(sessions), 'session')
     const hasLeavingPods = workloads.some(({ pods }) => pods.some(isLeaving))
     const areIdleInPooler = sessions.every((each) => each.isIdle !== false && isFromPooler(each, topology))
     const advice = areIdleInPooler

@@ -9,7 +9,7 @@ import { describeInput, listReferences } from '../cluster/inputs.ts'
 import { describeManager, FIELD_MANAGERS } from '../cluster/managers.ts'
 import { readsSecret, titleOf, toWorkload, type Workload } from '../cluster/workloads.ts'
 import { findSavedPasswordUsers } from '../deployment/saved-passwords.ts'
-import { describeCopy } from '../evidence/clients.ts'
+import { describeCopy } from '../evidence/copies.ts'
 import { toSubject } from '../evidence/search.ts'
 import { describeReleaseChange } from '../helm/changed-release.ts'
 import { findRelease, type Release, readRelease } from '../helm/releases.ts'
@@ -136,11 +136,7 @@ async function checkRelease(
   const release = await readRelease(reader, ref)
   if (!release) return []
   const { templates, overlay } = release.manifest
-  await inventory.data.load(
-    templates.flatMap(({ namespace, spec }) =>
-      listReferences(spec).map((object) => ({ ...object, namespace })),
-    ),
-  )
+  await inventory.data.load(templates.flatMap(listReferences))
 
   return templates.flatMap((template) => {
     const title = titleOf(template)

@@ -53,6 +53,9 @@ export class ReadError extends ExplainedError {
   }
 }
 
+export const isForbidden = (error: unknown): error is ReadError & { readonly permission: string } =>
+  error instanceof ReadError && error.permission !== undefined
+
 export const age = (time: Date | string | undefined): number => Date.now() - new Date(time ?? 0).getTime()
 
 /** Undefined for what does not exist. `permission` describes the call. */
@@ -72,6 +75,7 @@ export type ClusterReader = ReturnType<typeof createClusterReader>
 /** A `resource` is GROUP/VERSION/PLURAL. What does not exist is undefined, or an empty list. Other failures throw. */
 export function createClusterReader(fetch: Fetch) {
   const json = <T>(request: ApiRequest) => orReadError(request.what, requestObject<T>(fetch, request))
+  const getPath = <T>(path: string) => json<T>({ what: `get ${path.split('?')[0]}`, path })
 
   /** A request whose `what` is the permission that it needs. */
   function locate(verb: string, resource: string, namespace: string | undefined, ...name: readonly string[]) {
@@ -94,7 +98,7 @@ export function createClusterReader(fetch: Fetch) {
   }
 
   return {
-    path: <T>(path: string) => json<T>({ what: `get ${path.split('?')[0]}`, path }),
+    path: getPath,
 
     get: <K extends string>(resource: K, name: string, namespace?: string) =>
       json<Kind<K>>(locate('get', resource, namespace, name)),
@@ -103,6 +107,13 @@ export function createClusterReader(fetch: Fetch) {
 
     list: <K extends string>(resource: K, namespace: string | undefined, options: ListOptions = {}) =>
       collect(resource, namespace, options, (item) => item),
+
+    /** The API server would deny a list of an unknown kind, which must not count as a missing permission. */
+    async serves(resource: string): Promise<boolean> {
+      const [group, version, plural] = resource.split('/')
+      const api = await getPath<Partial<k8s.V1APIResourceList>>(`/apis/${group}/${version}`)
+      return api?.resources?.some(({ name }) => name === plural) === true
+    },
 
     async log(namespace: string, pod: string, container: string, isPrevious: boolean): Promise<string> {
       const what = `get pods/log in namespace ${namespace}`
