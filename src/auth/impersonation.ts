@@ -1,6 +1,6 @@
 import type { Access } from '../core/failure.ts'
 import { decodeUtf8Value, type HeaderLines, valuesOf } from '../core/headers.ts'
-import { fail, ok, type Result } from '../core/result.ts'
+import { fail, malformed, ok, type Result } from '../core/result.ts'
 import { cutBytes } from '../core/text.ts'
 import type { KubeCallOptions } from '../k8s/kube.ts'
 import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
@@ -159,5 +159,3 @@ function decodeKey(encoded: string): string | undefined {
 }
 
 const shown = (name: string): string => cutBytes(name, MAX_SHOWN_BYTES)
-
-const malformed = (message: string) => fail({ reason: 'request_malformed', message })

@@ -1,6 +1,7 @@
 import type { IssuerConfig } from '../auth/authentication-config.ts'
 import type { EventSenders } from '../auth/event-sender.ts'
 import type { LogLevel } from '../core/deps.ts'
+import { LOG_LEVELS } from '../core/log.ts'
 import type { ExpiryMode } from '../credentials/expiry/expiry.ts'
 import { CLUSTER_SERVICES, type WebhookHosts } from '../definitions/webhook-hosts.ts'
 import { readAnchors } from './anchors.ts'
@@ -59,7 +60,6 @@ export interface Config {
 }
 
 const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount'
-const LOG_LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error']
 /** Checks only the syntax. Listening fails later if the machine lacks the address. */
 const LISTEN_ADDRESS = /^(localhost|[\d.]+|[\da-fA-F:.]*:[\da-fA-F:.%a-z]*)$/
 /** The token is sent to this URL, so plain HTTP is allowed only on loopback. */

@@ -1,5 +1,5 @@
 import type { Deps } from './deps.ts'
-import { timeLimit } from './time-limit.ts'
+import { isFresh, timeLimit } from './time-limit.ts'
 
 /**
  * Runs `work` for each item in order, at most `limit` at a time. No new work starts after `signal` fires. `work` must
@@ -20,9 +20,6 @@ export async function forEachLimited<T>(
   }
   await Promise.all(Array.from({ length: Math.min(limit, items.length) }, worker))
 }
-
-/** False if the clock was set back. */
-const isAlive = (ageMs: number, limitMs: number): boolean => ageMs >= 0 && ageMs < limitMs
 
 interface ShareOptions extends Pick<Deps, 'now'> {
   /** How long callers wait for the work, and how long new callers may join it. */
@@ -48,7 +45,7 @@ export function createShare<T>({ now, timeoutMs }: ShareOptions) {
 
   return (start: () => Promise<T>, signal?: AbortSignal): Promise<T | undefined> => {
     const work =
-      pending !== undefined && isAlive(now() - pending.since, timeoutMs) ? pending.work : begin(start)
+      pending !== undefined && isFresh(pending.since, timeoutMs, now()) ? pending.work : begin(start)
     const limit = timeLimit(timeoutMs, signal)
     return firstOf(work, limit.signal).finally(limit.end)
   }
@@ -77,7 +74,7 @@ export function createOnceAtATime<T>({ now, aliveMs }: OnceOptions) {
 
   return async (key: string, work: () => Promise<T>): Promise<T | undefined> => {
     const other = running.get(key)
-    if (other !== undefined && isAlive(now() - other.since, aliveMs)) {
+    if (other !== undefined && isFresh(other.since, aliveMs, now())) {
       other.isAskedAgain = true
       return undefined
     }

@@ -25,6 +25,12 @@ export const textAt = (value: unknown, ...path: readonly string[]): string | und
 export const filledAt = (value: unknown, ...path: readonly string[]): string | undefined =>
   textAt(value, ...path) || undefined
 
+/** An empty list for anything but an array. */
+export function listAt(value: unknown, ...path: readonly string[]): readonly unknown[] {
+  const list = at(value, ...path)
+  return Array.isArray(list) ? list : []
+}
+
 /** The strings of an array; an empty list for anything else. */
 export const textsOf = (value: unknown): readonly string[] =>
   Array.isArray(value) ? value.filter((item) => typeof item === 'string') : []
@@ -76,3 +82,12 @@ export const canonicalJson = (value: unknown): string | undefined =>
 
 /** Whether two values are the same JSON, whatever the order of their keys. */
 export const isSameJson = (a: unknown, b: unknown): boolean => canonicalJson(a) === canonicalJson(b)
+
+/** One step of a JSON patch (RFC 6902). Paths are JSON pointers (RFC 6901). */
+export type JsonPatchOperation =
+  | { readonly op: 'add' | 'replace'; readonly path: string; readonly value: unknown }
+  | { readonly op: 'remove'; readonly path: string }
+
+/** Builds a JSON pointer (RFC 6901, section 3). */
+export const pointerTo = (...path: readonly string[]): string =>
+  path.map((name) => `/${name.replaceAll('~', '~0').replaceAll('/', '~1')}`).join('')

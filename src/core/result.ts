@@ -6,3 +6,5 @@ export type Failed<F extends Failure = Failure> = { readonly ok: false; readonly
 
 export const ok = <T>(value: T): { readonly ok: true; readonly value: T } => ({ ok: true, value })
 export const fail = <const F extends Failure>(failure: F): Failed<F> => ({ ok: false, failure })
+
+export const malformed = (message: string): Result<never> => fail({ reason: 'request_malformed', message })

@@ -90,6 +90,8 @@ export function parseHttpDate(text: string): number | undefined {
 
 export const capitalize = (word: string): string => word.charAt(0).toUpperCase() + word.slice(1)
 
+export const countOf = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
+
 const UNITS_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 }
 
 /** Seconds or a Go duration, as kubectl takes them, in milliseconds. `NaN` for anything else. */
@@ -108,6 +110,9 @@ export function parseDuration(text: string): number {
  */
 export const visible = (text: string): string =>
   text.replace(/[\r\n\t]+/g, ' ').replace(/[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu, '\ufffd')
+
+/** Sanitizes and truncates a status message, which may quote user input. */
+export const tidy = (message: string): string => cutBytes(visible(message), 1024)
 
 /** Single quotes keep everything but a single quote (POSIX, Shell Command Language, 2.2.2). */
 export const shellQuote = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`

@@ -1,4 +1,4 @@
-import { isDnsSubdomain } from '../k8s/names.ts'
+import { isLabelKey, isLabelValue } from '../k8s/names.ts'
 
 /** These labels decide who reads, owns or reconciles an object, so a definition must not set them. */
 const RESERVED_DOMAINS = [
@@ -10,16 +10,12 @@ const RESERVED_DOMAINS = [
   'k8s.io',
 ]
 
-const NAME = /^[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$/
-
 export function labelProblem(key: string, value: unknown): string | undefined {
+  if (!isLabelKey(key)) return 'is not a valid label key'
   const slash = key.lastIndexOf('/')
   const domain = slash < 0 ? '' : key.slice(0, slash)
-  if (!NAME.test(key.slice(slash + 1)) || (slash >= 0 && !isDnsSubdomain(domain))) {
-    return 'is not a valid label key'
-  }
   const reserved = RESERVED_DOMAINS.find((each) => domain === each || domain.endsWith(`.${each}`))
   if (reserved !== undefined) return `labels under ${reserved} are not allowed`
   if (typeof value !== 'string') return 'must be a string'
-  return value === '' || NAME.test(value) ? undefined : 'is not a valid label value'
+  return isLabelValue(value) ? undefined : 'is not a valid label value'
 }

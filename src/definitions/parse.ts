@@ -1,9 +1,9 @@
-import { canonicalJson, filledAt, isObject, type Json, own, parseJson, textAt } from '../core/json.ts'
+import { canonicalJson, filledAt, isObject, type Json, listAt, own, parseJson, textAt } from '../core/json.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import { fingerprint } from '../core/text.ts'
 import type { NamedFormat } from '../formats/format.ts'
 import { formats } from '../formats/index.ts'
-import { isDnsSubdomain } from '../k8s/names.ts'
+import { isDataKey, isDnsSubdomain } from '../k8s/names.ts'
 import type { ApplicationDefinition } from '../k8s/objects.ts'
 import { type ReportProblem, ROOT, readBlock } from './block.ts'
 import { checkFields, FieldError } from './fields.ts'
@@ -137,7 +137,7 @@ function readLegacy(block: unknown): Legacy {
   if (!isNameTemplate(secretName)) {
     throw new FieldError(`${path}.secretName`, 'must be the name of a Secret, such as {release}-auth')
   }
-  if (key !== undefined && (typeof key !== 'string' || !SECRET_KEY.test(key))) {
+  if (key !== undefined && (typeof key !== 'string' || !isDataKey(key))) {
     throw new FieldError(`${path}.key`, 'must be a key of a Secret')
   }
   return {
@@ -145,8 +145,6 @@ function readLegacy(block: unknown): Legacy {
     key: (username) => key ?? username,
   }
 }
-
-const SECRET_KEY = /^[-._a-zA-Z0-9]{1,253}$/
 
 const LONGEST_RELEASE = 'r'.repeat(63)
 
@@ -156,7 +154,7 @@ const isNameTemplate = (value: unknown): value is string =>
 
 /** A fingerprint of the account sources and of the schema defaults that enable them. */
 function fingerprintOf(accounts: unknown, schema: Json | undefined): string {
-  const switches = (Array.isArray(accounts) ? accounts : []).map((entry) => {
+  const switches = listAt(accounts).map((entry) => {
     const when = textAt(entry, 'when')
     return when === undefined ? null : (readPath({}, when, schema) ?? null)
   })

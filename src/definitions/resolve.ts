@@ -1,5 +1,5 @@
 import type { Cause, Failure } from '../core/failure.ts'
-import { isObject, own, textAt } from '../core/json.ts'
+import { isObject, listAt, own, textAt } from '../core/json.ts'
 import { cutBytes } from '../core/text.ts'
 import type { HelmRelease } from '../k8s/objects.ts'
 import {
@@ -86,9 +86,7 @@ function malformedName(username: string): readonly Malformed[] {
 }
 
 function referencesOf(release: HelmRelease): readonly string[] {
-  const references = own(release.spec, 'valuesFrom')
-  if (!Array.isArray(references)) return []
-  return references.map(
+  return listAt(release.spec, 'valuesFrom').map(
     (reference) => `${textAt(reference, 'kind') ?? '?'}/${textAt(reference, 'name') ?? '?'}`,
   )
 }

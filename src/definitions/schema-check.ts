@@ -2,7 +2,7 @@
  * Compares account sources with the application schema. The mint service skips this check, because a failure would stop
  * it from serving the kind.
  */
-import { at, isObject, type Json, own, textAt } from '../core/json.ts'
+import { at, isObject, type Json, listAt, own, textAt } from '../core/json.ts'
 import { fail } from '../core/result.ts'
 import type { ApplicationDefinition } from '../k8s/objects.ts'
 import { ROOT, readBlock } from './block.ts'
@@ -19,8 +19,8 @@ export function schemaProblem(
   const block = readBlock(definition, (field, problem) =>
     fail({ reason: 'definition_wrong', definition: definition.metadata.name, field, problem }),
   )
-  const sources = block.ok ? own(block.value, 'accounts') : undefined
-  for (const [index, source] of (Array.isArray(sources) ? sources : []).entries()) {
+  const sources = block.ok ? listAt(block.value, 'accounts') : []
+  for (const [index, source] of sources.entries()) {
     const problem = sourceProblem(source, schema)
     if (problem !== undefined) return `${ROOT}.accounts[${index}].${problem}`
   }

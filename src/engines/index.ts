@@ -5,7 +5,7 @@
 import type { Failure } from '../core/failure.ts'
 import { own } from '../core/json.ts'
 import { ACCOUNT_SET_LABEL } from '../core/labels.ts'
-import { cutBytes, visible } from '../core/text.ts'
+import { tidy } from '../core/text.ts'
 import type { Format, NamedFormat } from '../formats/format.ts'
 import { formats } from '../formats/index.ts'
 import type { Secret } from '../k8s/objects.ts'
@@ -77,8 +77,6 @@ export async function judge(
   const { message, obstacle } = worst
   return { ...worst, message: tidy(message), ...(obstacle && { obstacle: tidy(obstacle) }) }
 }
-
-const tidy = (text: string): string => cutBytes(visible(text), 1024)
 
 const unreadable = ({ reason }: Failure): EngineVerdict =>
   reason === 'kube_forbidden'

@@ -1,13 +1,13 @@
 import type { Cause } from '../core/failure.ts'
 import { isObject, own, parseJson } from '../core/json.ts'
 import { findReasonProblem } from '../core/reason.ts'
-import { fail, ok, type Result } from '../core/result.ts'
+import { fail, malformed, ok, type Result } from '../core/result.ts'
 import { duplicateFields } from '../core/strict-json.ts'
 import { cutBytes, fromUtf8, parseDuration } from '../core/text.ts'
 import { type Consent, isLoginName } from '../credentials/secret/consent.ts'
 import { MAX_SECONDS, MIN_SECONDS } from '../credentials/secret/expiry-time.ts'
 import type { CallerPreconditions } from '../credentials/write/issue.ts'
-import { malformed, parseQuery, type Query } from './params.ts'
+import { parseQuery, type Query } from './params.ts'
 
 /** The options of a mint or revoke request. */
 export interface CredentialRequest {

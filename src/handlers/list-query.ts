@@ -1,7 +1,6 @@
-import { ok, type Result } from '../core/result.ts'
+import { malformed, ok, type Result } from '../core/result.ts'
 import { ACCOUNT_LABEL } from '../credentials/secret/account-secret.ts'
 import { SHOWN_LABELS } from '../credentials/view/view.ts'
-import { malformed } from './params.ts'
 
 export interface ListQuery {
   readonly labelSelector: string

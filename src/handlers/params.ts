@@ -1,9 +1,7 @@
-import { fail, ok, type Result } from '../core/result.ts'
+import { malformed, ok, type Result } from '../core/result.ts'
 import type { Target } from '../credentials/account.ts'
 import { SECRET_SUFFIX } from '../credentials/naming.ts'
 import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
-
-export const malformed = (message: string): Result<never> => fail({ reason: 'request_malformed', message })
 
 /** No path of this API needs percent-encoding. */
 const SAFE_PATH = /^(\/|(\/[A-Za-z0-9._~:@!$&'()*+,=-]+)+)$/

@@ -17,7 +17,7 @@ import type {
   StoredSecret,
   TenantProjection,
 } from './objects.ts'
-import { CONFIG_MAP, RELEASE, resource, withSpec } from './resource.ts'
+import { CONFIG_MAP, PROJECTION_KIND, RELEASE_KIND, resource, TEMPLATE_KIND, withSpec } from './resource.ts'
 import { createReviews } from './reviews.ts'
 import type { Send } from './send.ts'
 import { createServerClock } from './server-clock.ts'
@@ -27,13 +27,11 @@ const SECRET = { apiVersion: 'v1', kind: 'Secret' }
 const NAMESPACE = { apiVersion: 'v1', kind: 'Namespace' }
 const ROLE_BINDING = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'RoleBinding' }
 const DEFINITION = { apiVersion: 'cozystack.io/v1alpha1', kind: 'ApplicationDefinition' }
-const TEMPLATE = { apiVersion: 'cozystack.io/v1alpha1', kind: 'CredentialTemplate' }
-const PROJECTION = { apiVersion: 'internal.cozystack.io/v1alpha1', kind: 'TenantProjection' }
 
 /** Kept small, because mint requests wait for this list. */
 const MAX_DEFINITION_PAGES = 100
 
-interface KubeOptions extends Pick<Deps, 'now' | 'metrics'> {
+export interface KubeOptions extends Pick<Deps, 'now' | 'metrics'> {
   readonly send: Send
   /** Receives the reason for each request that the API server rejects. */
   readonly log?: Deps['log']
@@ -57,9 +55,9 @@ export function createKube({ send, timeoutMs, reportingInstance, ...deps }: Kube
     quietly({ ...each, query: { ...each.query, limit: undefined, resourceVersion: '0' } })
   const bindings = resource<{ metadata: ObjectMeta }>(cached, ROLE_BINDING)
   const definitions = resource(call, DEFINITION, withSpec<ApplicationDefinition>)
-  const releases = resource(call, RELEASE, withSpec<HelmRelease>)
-  const projections = resource(call, PROJECTION, withSpec<TenantProjection>)
-  const templates = resource<CredentialTemplate>(ifServed, TEMPLATE)
+  const releases = resource(call, RELEASE_KIND, withSpec<HelmRelease>)
+  const projections = resource(call, PROJECTION_KIND, withSpec<TenantProjection>)
+  const templates = resource<CredentialTemplate>(ifServed, TEMPLATE_KIND)
   return {
     serverNow: () => deps.now() + clock.offsetMs(),
     ...createReviews(call, deps.log),

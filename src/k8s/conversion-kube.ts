@@ -1,16 +1,11 @@
-import type { Deps } from '../core/deps.ts'
+import type { JsonPatchOperation } from '../core/json.ts'
 import type { Result } from '../core/result.ts'
+import type { KubeOptions } from './adapter.ts'
 import { createCaller, JSON_PATCH, measured } from './call.ts'
 import type { KubeCallOptions, KubeListOptions } from './kube.ts'
 import { listAll } from './list-all.ts'
 import type { HelmRelease, ObjectMeta } from './objects.ts'
-import { CONFIG_MAP, guard, RELEASE, resource, toWriteCall, withSpec } from './resource.ts'
-import type { Send } from './send.ts'
-
-/** One step of a JSON patch (RFC 6902). Paths are JSON pointers (RFC 6901). */
-export type JsonPatchOperation =
-  | { readonly op: 'add'; readonly path: string; readonly value: unknown }
-  | { readonly op: 'remove'; readonly path: string }
+import { CONFIG_MAP, guard, RELEASE_KIND, resource, toWriteCall, withSpec } from './resource.ts'
 
 /** `v1`; `data` at most 1 MiB in all (`k8s.io/kubernetes/pkg/apis/core/validation`, ValidateConfigMap). */
 interface ConfigMap {
@@ -61,10 +56,6 @@ export interface ConversionKube {
   readonly listPods: (namespace: string, labelSelector: string) => Promise<Result<readonly Pod[]>>
 }
 
-/** Builds a JSON pointer (RFC 6901, section 3). */
-export const pointerTo = (...path: readonly string[]): string =>
-  path.map((name) => `/${name.replaceAll('~', '~0').replaceAll('/', '~1')}`).join('')
-
 /** A container and a command for `pods/exec`. The command shows in process lists, so it must not contain a secret. */
 export interface ExecTarget {
   readonly namespace: string
@@ -86,17 +77,13 @@ export interface ExecAnswer {
  */
 export type ExecInPod = (target: ExecTarget, stdin: string) => Promise<Result<ExecAnswer>>
 
-interface ConversionKubeOptions extends Pick<Deps, 'now' | 'metrics'> {
-  readonly send: Send
-  /** The time limit for each call, including reading its response. */
-  readonly timeoutMs: number
-}
+type ConversionKubeOptions = Omit<KubeOptions, 'log' | 'reportingInstance'>
 
 /** The calls that only a conversion makes. The mint service does not import them. */
 export function createConversionKube({ send, timeoutMs, ...deps }: ConversionKubeOptions): ConversionKube {
   const call = measured(createCaller(send, timeoutMs), deps)
   const configMaps = resource<StoredConfigMap>(call, CONFIG_MAP)
-  const releases = resource(call, RELEASE, withSpec<HelmRelease>)
+  const releases = resource(call, RELEASE_KIND, withSpec<HelmRelease>)
   const list = <T>(apiVersion: string, kind: string, namespace: string, options: KubeListOptions = {}) =>
     listAll<T, T>(
       (page) => resource<T>(call, { apiVersion, kind }).list(namespace, page),

@@ -15,6 +15,9 @@ export const isDnsSubdomain = (name: string): boolean => name.length <= 253 && D
 
 export const isLabelValue = (value: string): boolean => /^([a-z0-9]([\w.-]{0,61}[a-z0-9])?)?$/i.test(value)
 
+/** A key in the `data` of a Secret or a ConfigMap (`IsConfigMapKey`). */
+export const isDataKey = (key: string): boolean => /^[-._a-zA-Z0-9]{1,253}$/.test(key)
+
 /** `name` or `prefix/name`. */
 export function isLabelKey(key: string): boolean {
   const slash = key.indexOf('/')

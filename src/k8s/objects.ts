@@ -30,6 +30,7 @@ export interface ObjectMeta {
 export interface ManagedFields {
   readonly manager?: string
   readonly operation?: string
+  readonly time?: string
   readonly fieldsV1?: unknown
 }
 

@@ -15,7 +15,9 @@ import type { ObjectMeta } from './objects.ts'
 type Kind = Pick<EngineKind, 'apiVersion' | 'kind'> & { readonly plural?: string }
 
 export const CONFIG_MAP = { apiVersion: 'v1', kind: 'ConfigMap' }
-export const RELEASE = { apiVersion: 'helm.toolkit.fluxcd.io/v2', kind: 'HelmRelease' }
+export const RELEASE_KIND = { apiVersion: 'helm.toolkit.fluxcd.io/v2', kind: 'HelmRelease' }
+export const TEMPLATE_KIND = { apiVersion: 'cozystack.io/v1alpha1', kind: 'CredentialTemplate' }
+export const PROJECTION_KIND = { apiVersion: 'internal.cozystack.io/v1alpha1', kind: 'TenantProjection' }
 
 /**
  * The calls for one kind of object. `shape` completes each object that is read. A write takes the `secrets` that a

@@ -7,6 +7,7 @@ import type { Log, Metrics } from '../core/deps.ts'
 import type { ExpiryMode } from '../credentials/expiry/expiry.ts'
 import { ENGINES } from '../engines/index.ts'
 import { cutOff } from './limits.ts'
+import type { Serving } from './server.ts'
 import type { Tls } from './tls.ts'
 
 interface MetricsOptions {
@@ -19,12 +20,9 @@ interface MetricsOptions {
   readonly log: Log
 }
 
-export interface MetricsServing {
+export interface MetricsServing extends Serving {
   readonly metrics: Metrics
   readonly trackServing: (files: TlsConfig, tls: Tls) => void
-  readonly address: string
-  readonly port: number
-  readonly stop: () => Promise<void>
 }
 
 /** In seconds, up to the longest request timeout that can be configured. */

@@ -1,5 +1,4 @@
 /** The Login controller's Kubernetes API calls. Every failure becomes a `CallError`, whose message is safe to show. */
-import type { V1Secret } from '@kubernetes/client-node'
 import type { Fetch } from '../../core/deps.ts'
 import { toTimestamp } from '../../core/text.ts'
 import { unless } from '../../k8s/client/call-error.ts'
@@ -9,6 +8,7 @@ import { loginsPath } from '../../k8s/client/paths.ts'
 import { discard } from '../../k8s/client/responses.ts'
 import { getSecret, toSecretWrite } from '../../k8s/client/secrets.ts'
 import type { Login, LoginStatus, Name } from '../../k8s/crds/login.ts'
+import type { Secret } from '../../k8s/objects.ts'
 import { toWorkloadPatch } from '../../k8s/pods/kinds.ts'
 import { createEventWriter } from '../runtime/report.ts'
 import { createTurns } from '../runtime/throttle.ts'
@@ -61,12 +61,12 @@ export function createCluster(fetch: Fetch, listOptions: ConsumerListOptions = {
       return requestObject(fetch, { what: 'write the status', method: 'PUT', path, body })
     },
 
-    getSecret: (name: Name) => getSecret<V1Secret>(fetch, name),
+    getSecret: (name: Name): Promise<Secret | undefined> => getSecret(fetch, name),
 
     /** Creates the Secret, or replaces exactly the version `before`. */
     async writeSecret(
-      secret: V1Secret,
-      before: V1Secret | undefined,
+      secret: Secret,
+      before: Secret | undefined,
       { isDryRun = false, hasNewPassword = false } = {},
     ): Promise<void> {
       const fieldManager = hasNewPassword ? PASSWORD_MANAGER : MANAGER

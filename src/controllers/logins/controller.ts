@@ -4,7 +4,7 @@ import type { KubernetesObject } from '@kubernetes/client-node'
 import type { Credential } from '../../client/client.ts'
 import type { Fetch } from '../../core/deps.ts'
 import { isFresh, releasable, whenAborted } from '../../core/time-limit.ts'
-import { loginsPath } from '../../k8s/client/paths.ts'
+import { loginsPath, secretsPath } from '../../k8s/client/paths.ts'
 import { accountNames, fullName, type Login, secretName } from '../../k8s/crds/login.ts'
 import { joinPath, toScopeSegments } from '../../k8s/names.ts'
 import { backOff } from '../runtime/back-off.ts'
@@ -174,7 +174,7 @@ export function startLoginController(options: LoginControllerOptions) {
       onExcess: onExcessLogin,
     }),
     startInformer(options, {
-      path: joinPath('api', 'v1', ...toScopeSegments(namespace), 'secrets'),
+      path: secretsPath(namespace),
       labelSelector: LOGIN_LABEL,
       isMetadataOnly: true,
       keep: summarizeSecret,

@@ -1,8 +1,7 @@
 /** The state of a Login at the end of a reconciliation, and the status that reports it. */
 
-import { toTimestamp } from '../../core/text.ts'
+import { tidy, toTimestamp } from '../../core/text.ts'
 import { findCondition, type Login, type LoginCondition, type LoginStatus } from '../../k8s/crds/login.ts'
-import { tidy } from '../runtime/report.ts'
 import { findScheduleProblem, nextScheduled } from './schedule.ts'
 import type { Delivery, PasswordRef } from './secret/secret.ts'
 

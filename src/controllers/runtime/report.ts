@@ -1,6 +1,5 @@
 /** Status and Event reporting shared by the Login controller and the operator. */
 import type { Fetch, Log } from '../../core/deps.ts'
-import { cutBytes, visible } from '../../core/text.ts'
 import { describeError } from '../../k8s/client/call-error.ts'
 import { METADATA_ONLY, send } from '../../k8s/client/client.ts'
 import { eventsPath } from '../../k8s/client/paths.ts'
@@ -23,9 +22,6 @@ interface EventServices {
   readonly log: Log
   readonly now: () => number
 }
-
-/** Sanitizes and truncates a status message, which may quote user input. */
-export const tidy = (message: string): string => cutBytes(visible(message), 1024)
 
 export const createEventWriter =
   (fetch: Fetch) => async (event: KubeEvent, now: number, instance: string) => {

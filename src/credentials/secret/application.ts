@@ -1,4 +1,5 @@
 import { filledAt } from '../../core/json.ts'
+import { isLabelValue } from '../../k8s/names.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'
 
 /** The application behind a HelmRelease. Only three labels link the two. */
@@ -24,3 +25,6 @@ export function readApplication({ metadata }: Pick<HelmRelease, 'metadata'>): Ap
 
 /** Flux does nothing for a suspended release: the engine gets a new password when it is resumed. */
 export const isSuspended = (release: HelmRelease): boolean => release.spec.suspend === true
+
+/** A kind must be a valid label value, or no release can have it. */
+export const canHaveReleases = (kind: string): boolean => kind !== '' && isLabelValue(kind)

@@ -1,4 +1,3 @@
-import type { V1Secret } from '@kubernetes/client-node'
 import type { Fetch } from '../../core/deps.ts'
 import type { Name } from '../crds/login.ts'
 import type { Secret, StoredSecret } from '../objects.ts'
@@ -7,19 +6,19 @@ import { unless } from './call-error.ts'
 import { type ApiRequest, requestObject } from './client.ts'
 import { secretsPath } from './paths.ts'
 
-export function getSecret<T = StoredSecret>(fetch: Fetch, { namespace, name }: Name): Promise<T | undefined> {
+export function getSecret(fetch: Fetch, { namespace, name }: Name): Promise<StoredSecret | undefined> {
   const request = { what: `read Secret ${name}`, path: secretsPath(namespace, name) }
-  return requestObject<T>(fetch, request).catch(unless(404))
+  return requestObject<StoredSecret>(fetch, request).catch(unless(404))
 }
 
 /** The request that creates `secret`, or replaces `stored` with it. The API server keeps the managed fields. */
 export function toSecretWrite(
-  secret: Secret | V1Secret,
+  secret: Secret,
   stored: SecretValues | undefined,
   query: { readonly fieldManager: string; readonly dryRun?: 'All' },
 ): ApiRequest {
-  const { managedFields: _managedFields, ...metadata } = secret.metadata ?? {}
-  const { namespace = '', name = '' } = secret.metadata ?? {}
+  const { managedFields: _managedFields, ...metadata } = secret.metadata
+  const { namespace = '', name } = metadata
   const write = { what: `write Secret ${name}`, query, body: { ...secret, metadata } }
   return stored
     ? { ...write, method: 'PUT', path: secretsPath(namespace, name), stored }

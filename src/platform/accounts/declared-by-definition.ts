@@ -6,10 +6,10 @@ import type { Account } from '../../credentials/account.ts'
 import { type CredentialName, toCredentialName, toSecretName } from '../../credentials/naming.ts'
 import { type Application, isSuspended, KIND_LABEL } from '../../credentials/secret/application.ts'
 import { resolveDeclared } from '../../definitions/resolve.ts'
-import type { CredentialRules } from '../../definitions/rules.ts'
 import type { Kube } from '../../k8s/kube.ts'
 import type { HelmRelease, StoredSecret } from '../../k8s/objects.ts'
 import { findChartNameProblems } from './chart-names.ts'
+import type { ReleaseWithRules } from './legacy.ts'
 import { regardingApplication, regardingRelease } from './regarding.ts'
 import { findAccount, isPlatformAccount, ownUsername } from './release-accounts.ts'
 import { describeCause } from './release-problems.ts'
@@ -17,11 +17,9 @@ import { changedSecret, classifySecret, newSecret } from './release-secret.ts'
 import { warnOfUnusedAccount } from './unused-accounts.ts'
 
 /** A Credential's name, and the application that it points to. */
-export interface CredentialInRelease {
+export interface CredentialInRelease extends ReleaseWithRules {
   readonly name: CredentialName
   readonly application: Application
-  readonly release: HelmRelease
-  readonly rules: CredentialRules
 }
 
 /** Minting requires a declared account. Revoking requires only an account Secret of this release. */

@@ -20,11 +20,10 @@ import { readRecord, writeTemplateRecord } from '../../credentials/secret/record
 import { usernameProblem } from '../../definitions/rules.ts'
 import { formats } from '../../formats/index.ts'
 import type { CredentialTemplate, HelmRelease, ObjectMeta, StoredSecret } from '../../k8s/objects.ts'
+import { TEMPLATE_KIND } from '../../k8s/resource.ts'
 import { suspensionWarnings } from './declared-by-definition.ts'
 import { regardingApplication } from './regarding.ts'
 import { withoutReleaseMarks } from './release-secret.ts'
-
-const TYPE = { apiVersion: 'cozystack.io/v1alpha1', kind: 'CredentialTemplate' }
 
 /** `named` is the HelmRelease that the Credential's name starts with. */
 export function declaredByTemplate(
@@ -59,7 +58,7 @@ export function declaredByTemplate(
     format,
     valuesPath: textAt(spec, 'valuesPath') || undefined,
     application,
-    declaration: { ...TYPE, namespace, name, uid },
+    declaration: { ...TEMPLATE_KIND, namespace, name, uid },
     regarding: application && regardingApplication(application, release),
     existing: classifyTemplateSecret(secret, username, uid),
     key: 'password',
@@ -127,7 +126,7 @@ function buildTemplatedMetadata(
     annotations: { ...withoutReleaseMarks(current.annotations), ...annotations },
     ownerReferences: [
       ...listOwners(current).filter((owner) => !isHelmRelease(owner) && !isTemplate(owner)),
-      { ...TYPE, name, uid, controller: true, blockOwnerDeletion: true },
+      { ...TEMPLATE_KIND, name, uid, controller: true, blockOwnerDeletion: true },
     ],
   }
 }

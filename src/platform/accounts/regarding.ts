@@ -3,6 +3,7 @@
 import type { Regarding } from '../../credentials/events.ts'
 import type { Application } from '../../credentials/secret/application.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'
+import { RELEASE_KIND } from '../../k8s/resource.ts'
 
 export const regardingApplication = (
   { group, kind, name }: Application,
@@ -18,8 +19,7 @@ export const regardingApplication = (
 const namespaceOf = ({ metadata }: HelmRelease): string => metadata.namespace ?? ''
 
 export const regardingRelease = (release: HelmRelease): Regarding => ({
-  apiVersion: 'helm.toolkit.fluxcd.io/v2',
-  kind: 'HelmRelease',
+  ...RELEASE_KIND,
   namespace: namespaceOf(release),
   name: release.metadata.name,
   uid: release.metadata.uid,

@@ -22,6 +22,7 @@ import {
 } from '../../credentials/secret/ownership.ts'
 import { type AccountRecord, readRecord, writeRecord } from '../../credentials/secret/record.ts'
 import type { HelmRelease, ObjectMeta, OwnerReference, Secret, StoredSecret } from '../../k8s/objects.ts'
+import { RELEASE_KIND } from '../../k8s/resource.ts'
 
 /** Set by an administrator before a backup: the next release with this name may take the Secret over. */
 const ADOPT = 'credentials.cozystack.io/adopt'
@@ -227,8 +228,7 @@ const ownersWith = (current: ObjectMeta, release: HelmRelease): readonly OwnerRe
 ]
 
 const toOwnerReference = ({ metadata }: HelmRelease): OwnerReference => ({
-  apiVersion: 'helm.toolkit.fluxcd.io/v2',
-  kind: 'HelmRelease',
+  ...RELEASE_KIND,
   name: metadata.name,
   uid: metadata.uid,
   controller: false,

@@ -1,6 +1,6 @@
+import type { JsonPatchOperation } from '../../core/json.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import type { Declarations } from '../../definitions/resolve.ts'
-import type { JsonPatchOperation } from '../../k8s/conversion-kube.ts'
 import { LAST_APPLIED, type StoredSecret } from '../../k8s/objects.ts'
 import { legacyNameOf } from '../accounts/legacy.ts'
 import { isRace } from '../sync/carry-out.ts'

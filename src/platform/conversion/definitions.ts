@@ -1,4 +1,4 @@
-import { isSameJson, type Json, own, textAt } from '../../core/json.ts'
+import { isSameJson, type Json, listAt, own, textAt } from '../../core/json.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import { type ReportProblem, ROOT, readBlock } from '../../definitions/block.ts'
 import { parseRules } from '../../definitions/parse.ts'
@@ -94,13 +94,11 @@ function readKind(
   if (!rules.ok) return rules
   if (rules.value === undefined || fileRules.value === undefined) return wrong(ROOT, 'required')
   // A name that only the file reserves must not be converted as a tenant's, or miss its rotation.
-  const entries = sourceEntries(block.value)
+  const entries = listAt(block.value, 'accounts')
   const reserving = fileRules.value.sources.filter((_, index) => reservesName(entries[index]))
   const sources = [...new Set([...rules.value.sources, ...reserving])]
   return ok({ kind, rules: { ...rules.value, sources }, needsWebhook: needsWebhook(block.value) })
 }
-
-const sourceEntries = ({ accounts }: Json): readonly unknown[] => (Array.isArray(accounts) ? accounts : [])
 
 const reservesName = (entry: unknown): boolean =>
   textAt(entry, 'kind') === 'Static' && textAt(entry, 'owner') === 'platform'
@@ -108,11 +106,11 @@ const reservesName = (entry: unknown): boolean =>
 /** What the file and the cluster must agree on. `chartNamesSecrets` changes nothing that is stored. */
 const comparable = ({ chartNamesSecrets: _, ...block }: Json = {}): Json => ({
   ...block,
-  accounts: sourceEntries(block).filter((entry) => !reservesName(entry)),
+  accounts: listAt(block, 'accounts').filter((entry) => !reservesName(entry)),
 })
 
 const needsWebhook = (block: Json): boolean =>
-  [own(block, 'format'), ...sourceEntries(block)].some((each) => textAt(each, 'kind') === 'Webhook')
+  [own(block, 'format'), ...listAt(block, 'accounts')].some((each) => textAt(each, 'kind') === 'Webhook')
 
 /**
  * Finds the rules of the recorded kinds, in the files or else in the cluster's definitions. A kind that

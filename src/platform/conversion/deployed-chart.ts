@@ -2,7 +2,7 @@
  * Uses Helm's release record to determine whether a chart reads account Secrets. The version is not enough, because a
  * platform upgrade also gives an old chart a new version.
  */
-import { at, own, parseJson, textAt } from '../../core/json.ts'
+import { listAt, own, parseJson, textAt } from '../../core/json.ts'
 import { ok, type Result } from '../../core/result.ts'
 import { decodeData, fromBase64 } from '../../core/text.ts'
 import { isDnsSubdomain } from '../../k8s/names.ts'
@@ -58,8 +58,3 @@ const manifestsOf = (revision: unknown): readonly string[] =>
 
 const templatesOf = (revision: unknown): readonly string[] =>
   listAt(revision, 'chart', 'templates').map((each) => decodeData(textAt(each, 'data')) ?? '')
-
-function listAt(value: unknown, ...path: readonly string[]): readonly unknown[] {
-  const list = at(value, ...path)
-  return Array.isArray(list) ? list : []
-}

@@ -1,7 +1,6 @@
-import { at, isObject, own, parseJson, textAt } from '../../core/json.ts'
+import { at, isObject, own, parseJson, pointerTo, textAt } from '../../core/json.ts'
 import { ok, type Result } from '../../core/result.ts'
 import type { CredentialRules } from '../../definitions/rules.ts'
-import { pointerTo } from '../../k8s/conversion-kube.ts'
 import type { KubeCallOptions } from '../../k8s/kube.ts'
 import { isDnsSubdomain } from '../../k8s/names.ts'
 import { type HelmRelease, LAST_APPLIED, type StoredSecret } from '../../k8s/objects.ts'

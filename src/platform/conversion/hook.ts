@@ -5,12 +5,14 @@ import { type Failed, ok, type Result } from '../../core/result.ts'
 import { toTimestamp } from '../../core/text.ts'
 import {
   APPLICATION_GROUP,
+  canHaveReleases,
   GROUP_LABEL,
   KIND_LABEL,
   readApplication,
 } from '../../credentials/secret/application.ts'
 import type { Kube, KubeListOptions } from '../../k8s/kube.ts'
 import { listAll } from '../../k8s/list-all.ts'
+import { isDataKey } from '../../k8s/names.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'
 import { readExistingSecret } from '../sync/existing-secrets.ts'
 import { listConvertibleAccounts, type ReleaseToConvert } from './accounts.ts'
@@ -18,14 +20,7 @@ import { type Converted, convertRelease, countAccounts } from './convert-release
 import type { ConvertedKind } from './definitions.ts'
 import { legacyPassword, passwordsInValues, readLegacySecret } from './find-plaintext.ts'
 import { stateOf, type WriteTarget } from './migrated-secret.ts'
-import {
-  chartVersionOf,
-  isRecordKey,
-  type RecordedRelease,
-  recordKeyOf,
-  shortSkips,
-  withSkips,
-} from './record.ts'
+import { chartVersionOf, type RecordedRelease, recordKeyOf, shortSkips, withSkips } from './record.ts'
 import { changeRecord, type EntryChange, readConversionRecord } from './record-store.ts'
 import {
   failedTo,
@@ -94,9 +89,6 @@ export async function hook(
   return { is: signal.aborted ? 'interrupted' : 'finished', releases, total: targets.length }
 }
 
-/** A kind that is not a valid label value cannot have releases. */
-const LABEL_VALUE = /^[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$/
-
 /** Lists the releases of these kinds, except those that are being deleted. */
 async function listReleases(
   kube: Kube,
@@ -104,7 +96,7 @@ async function listReleases(
 ): Promise<Result<ReleaseToConvert[]>> {
   const targets: ReleaseToConvert[] = []
   const list = (page: KubeListOptions) => kube.listHelmReleases(namespace, page)
-  for (const kind of kinds.filter((each) => LABEL_VALUE.test(each.kind))) {
+  for (const kind of kinds.filter((each) => canHaveReleases(each.kind))) {
     const labelSelector = `${GROUP_LABEL}=${APPLICATION_GROUP},${KIND_LABEL}=${kind.kind}`
     const listed = await listAll(list, { signal, labelSelector }, (release) => {
       const application = readApplication(release)
@@ -133,7 +125,7 @@ async function recordVersions(
 ): Promise<Result<undefined>> {
   const at = toTimestamp(services.kube.serverNow())
   // One invalid key would make the whole write fail.
-  const todo = targets.filter(({ key, recorded }) => isRecordKey(key) && !recorded?.chartVersion)
+  const todo = targets.filter(({ key, recorded }) => isDataKey(key) && !recorded?.chartVersion)
   const onNewChart = new Set<string>()
   let rejection: Failed | undefined
   const check = async (target: HookTarget) => {

@@ -1,7 +1,8 @@
-import { isObject, own, parseJson, textAt } from '../../core/json.ts'
+import { isObject, listAt, parseJson, textAt, textsOf } from '../../core/json.ts'
 import { withOthers } from '../../core/lists.ts'
 import { utf8 } from '../../core/text.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'
+import type { ReleaseName } from '../sync/sync.ts'
 import type { CauseName, Skip } from './skip-causes.ts'
 
 /** A release's entry in the record. Fields added by another version are preserved. */
@@ -33,14 +34,6 @@ const MAX_NOT_ROTATED_BYTES = 200
 
 /** Unambiguous, because a namespace cannot contain a dot. */
 export const recordKeyOf = (namespace: string, release: string): string => `${namespace}.${release}`
-
-/** `IsConfigMapKey` in `k8s.io/apimachinery/pkg/util/validation`. */
-export const isRecordKey = (key: string): boolean => /^[-._a-zA-Z0-9]{1,253}$/.test(key)
-
-export interface ReleaseName {
-  readonly namespace: string
-  readonly release: string
-}
 
 /** The inverse of `recordKeyOf`. A malformed key gives an empty name. */
 export function releaseOfKey(key: string): ReleaseName {
@@ -110,7 +103,7 @@ export function readEntry(value: unknown): RecordedRelease | undefined {
   if (!uid || kind === undefined || chartVersion === undefined || at === undefined) return undefined
   const { skipped, notRotated, ...rest } = entry
   const skips = Array.isArray(skipped) ? skipped.filter(isSkip) : []
-  const usernames = Array.isArray(notRotated) ? notRotated.filter((each) => typeof each === 'string') : []
+  const usernames = textsOf(notRotated)
   return {
     ...rest,
     uid,
@@ -146,8 +139,7 @@ const MAX_VERSION_BYTES = 128
 
 /** The chart version of the newest Helm release, or else of the last attempt. Empty if Flux has made none. */
 export function chartVersionOf({ status }: Pick<HelmRelease, 'status'>): string {
-  const history = own(status, 'history')
-  const [newest] = Array.isArray(history) ? history : []
+  const [newest] = listAt(status, 'history')
   const version = textAt(newest, 'chartVersion') || textAt(status, 'lastAttemptedRevision') || ''
   return cutJson(version, MAX_VERSION_BYTES)
 }

@@ -1,6 +1,6 @@
 /** The conditions for deleting or rotating anything: a new chart that gets the accounts, and a legacy Secret hidden from tenants. */
 
-import { own, textAt, textsOf } from '../../core/json.ts'
+import { listAt, own, textAt, textsOf } from '../../core/json.ts'
 import { ok, type Result } from '../../core/result.ts'
 import { isSuspended, readApplication } from '../../credentials/secret/application.ts'
 import { selectsSecret } from '../../definitions/secret-selectors.ts'
@@ -8,7 +8,7 @@ import type { HelmRelease, StoredSecret } from '../../k8s/objects.ts'
 import { nameAccounts } from '../accounts/release-accounts.ts'
 import { listUsers } from '../accounts/unused-accounts.ts'
 import { findUnwired } from '../accounts/values-from.ts'
-import { hasLanded } from '../sync/release-state.ts'
+import { conditionOf, hasLanded } from '../sync/release-state.ts'
 import type { ConvertedTarget } from './clear-plaintext.ts'
 import { ignoresAccounts } from './deployed-chart.ts'
 import { chartVersionOf, type RecordedRelease } from './record.ts'
@@ -26,7 +26,7 @@ export const hasSwitched = (release: HelmRelease, { chartVersion }: RecordedRele
   (hasLanded(release) || (isSuspended(release) && isMarked(release)))
 
 export function notSwitched(release: HelmRelease, { chartVersion }: RecordedRelease): Skip {
-  const ready = itemsOf(release.status?.conditions).find((each) => textAt(each, 'type') === 'Ready')
+  const ready = conditionOf(release.status, 'Ready')
   const now = `${chartVersionOf(release) || 'none'}${textAt(ready, 'status') === 'True' ? '' : ', not Ready'}`
   const why =
     chartVersion === ''
@@ -57,8 +57,6 @@ export async function findObstacle(
 
 const OLD_CHART =
   'its version has changed, but the chart uses no account Secret; if it does, set chartNamesSecrets in the definition'
-
-const itemsOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : [])
 
 /** The platform sets this label on objects that tenants can see. */
 const TENANT_RESOURCE = 'internal.cozystack.io/tenantresource'
@@ -92,7 +90,7 @@ export async function stillReadable(
   }
   const definition = definitions.value.find(({ spec }) => selectsSecret(own(spec, 'secrets'), selected))
   if (definition !== undefined) return readable(`definition ${definition.metadata.name} selects it`)
-  const role = roles.value.find(({ rules }) => itemsOf(rules).some((rule) => namesSecret(rule, name)))
+  const role = roles.value.find(({ rules }) => listAt(rules).some((rule) => namesSecret(rule, name)))
   return role === undefined ? ok(undefined) : readable(`Role ${role.metadata.name} names it`)
 }
 

@@ -1,5 +1,5 @@
 import { isObject, own, parseJson, textAt } from '../../core/json.ts'
-import { fail, ok, type Result } from '../../core/result.ts'
+import { fail, malformed, ok, type Result } from '../../core/result.ts'
 import { fromBase64, fromUtf8 } from '../../core/text.ts'
 import { parseMediaType } from '../../handlers/body.ts'
 
@@ -42,8 +42,6 @@ export function parseCloudEvents(headers: Headers, body: Uint8Array): Result<rea
 
 const asList = (event: Result<CloudEvent>): Result<readonly CloudEvent[]> =>
   event.ok ? ok([event.value]) : event
-
-const malformed = (message: string): Result<never> => fail({ reason: 'request_malformed', message })
 
 function batchOf(parsed: unknown): Result<readonly CloudEvent[]> {
   if (!Array.isArray(parsed)) return malformed('the body must be a JSON array of CloudEvents')

@@ -5,7 +5,7 @@ import { ok, type Result } from '../../core/result.ts'
 import { scanForTick } from '../../credentials/expiry/expiry.ts'
 import type { PlatformServices } from '../services.ts'
 import { sweepAnchorsWith, syncServicesWith } from '../services.ts'
-import { type SyncOutcome, type SyncTarget, sync } from '../sync/sync.ts'
+import { type ReleaseName, type SyncOutcome, sync } from '../sync/sync.ts'
 import { createFollowAnchorHints } from './follow-anchors.ts'
 import type { Hint, Hinted } from './parse.ts'
 
@@ -54,7 +54,7 @@ export function createFollowHints(services: PlatformServices): FollowHints {
 
 const NOTHING: Hinted = { isStillRunning: false, failures: [] }
 
-const keyOf = ({ namespace, release }: SyncTarget): string => `${namespace}/${release}`
+const keyOf = ({ namespace, release }: ReleaseName): string => `${namespace}/${release}`
 
 /** The minimum time between two sweeps. */
 const PAUSE_MS = 10_000

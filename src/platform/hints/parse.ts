@@ -2,12 +2,12 @@ import type { Failure } from '../../core/failure.ts'
 import { isObject, own, textAt } from '../../core/json.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import { isDnsLabel, isDnsSubdomain } from '../../k8s/names.ts'
-import type { SyncTarget } from '../sync/sync.ts'
+import type { ReleaseName } from '../sync/sync.ts'
 import type { CloudEvent } from './cloud-event.ts'
 
 /** An object that may have changed. A hint is not trusted: the object is always read again. */
 export type Hint =
-  | { readonly is: 'release'; readonly target: SyncTarget }
+  | { readonly is: 'release'; readonly target: ReleaseName }
   | { readonly is: 'projection'; readonly target: { readonly namespace: string; readonly name: string } }
   | { readonly is: 'secret'; readonly target: { readonly namespace: string; readonly secret: string } }
   | { readonly is: 'tick' }

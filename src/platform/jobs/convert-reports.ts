@@ -1,3 +1,4 @@
+import { countOf } from '../../core/text.ts'
 import { countAccounts } from '../conversion/convert-release.ts'
 import type { HookResult } from '../conversion/hook.ts'
 import type { JobResult } from '../conversion/job.ts'
@@ -73,8 +74,6 @@ export function jobReport(result: JobResult, { dryRun, namespace }: RunOptions):
     summary,
   }
 }
-
-const countOf = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
 
 function plannedRow(report: JobReport): readonly (readonly string[])[] {
   const { namespace, release, chartVersion, passwords, keys, isSecretDeleted, rotated } = report

@@ -8,6 +8,7 @@ import { listAll } from '../../k8s/list-all.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
 import { adoptableSecret, hasOurType } from '../accounts/release-secret.ts'
 import { mapConcurrently } from './concurrency.ts'
+import type { ReleaseName } from './sync.ts'
 
 /** Undefined means all namespaces, or all releases. */
 export interface ReleaseFilter {
@@ -15,10 +16,8 @@ export interface ReleaseFilter {
   readonly release: string | undefined
 }
 
-export interface AdoptRow {
-  readonly namespace: string
+export interface AdoptRow extends ReleaseName {
   readonly secret: string
-  readonly release: string
   readonly result: 'marked' | 'unchanged' | 'gone' | 'failed'
   readonly failure?: string
 }

@@ -1,4 +1,4 @@
-import { own, textAt } from '../../core/json.ts'
+import { listAt, own, textAt } from '../../core/json.ts'
 import { parseTimestamp } from '../../core/text.ts'
 import { isSuspended } from '../../credentials/secret/application.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'
@@ -48,9 +48,8 @@ export function hasLanded(release: HelmRelease): boolean {
 const isTrue = (status: HelmRelease['status'], type: string): boolean =>
   textAt(conditionOf(status, type), 'status') === 'True'
 
-function conditionOf(status: HelmRelease['status'], type: string): unknown {
-  const conditions = own(status, 'conditions')
-  return Array.isArray(conditions) ? conditions.find((each) => textAt(each, 'type') === type) : undefined
+export function conditionOf(status: HelmRelease['status'], type: string): unknown {
+  return listAt(status, 'conditions').find((each) => textAt(each, 'type') === type)
 }
 
 /** Whether `valuesFrom` needs this Secret. True if `valuesFrom` is malformed. */

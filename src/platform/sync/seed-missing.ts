@@ -4,10 +4,10 @@ import type { KubeListOptions } from '../../k8s/kube.ts'
 import { listAll } from '../../k8s/list-all.ts'
 import type { ReleaseFilter } from './adopt.ts'
 import { type AuthoredOptions, seed } from './carry-out.ts'
-import { readPlan, type SyncServices, type SyncTarget } from './sync.ts'
+import { type ReleaseName, readPlan, type SyncServices } from './sync.ts'
 
 /** What happened to a missing Secret. `secret` is empty when the row is about the whole release. */
-export interface SeedRow extends SyncTarget {
+export interface SeedRow extends ReleaseName {
   readonly secret: string
   readonly result: 'seeded' | 'skipped' | 'failed'
   /** Why it was not seeded. */
@@ -33,7 +33,7 @@ export async function seedMissing(
 
 async function seedRelease(
   services: SyncServices,
-  target: SyncTarget,
+  target: ReleaseName,
   options: AuthoredOptions,
 ): Promise<readonly SeedRow[] | undefined> {
   const row = (secret: string, result: SeedRow['result'], failure?: string): SeedRow => ({

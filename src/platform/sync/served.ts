@@ -1,14 +1,12 @@
 import { ok, type Result } from '../../core/result.ts'
 import { type Application, readApplication } from '../../credentials/secret/application.ts'
 import type { Definitions } from '../../definitions/lookup.ts'
-import type { CredentialRules } from '../../definitions/rules.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'
+import type { ReleaseWithRules } from '../accounts/legacy.ts'
 
 /** A release of a kind that has minted credentials. */
-export interface ServedRelease {
-  readonly release: HelmRelease
+export interface ServedRelease extends ReleaseWithRules {
   readonly application: Application
-  readonly rules: CredentialRules
 }
 
 export interface Unserved {

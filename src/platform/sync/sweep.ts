@@ -2,6 +2,7 @@ import { forEachLimited } from '../../core/concurrency.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import {
   APPLICATION_GROUP,
+  canHaveReleases,
   GROUP_LABEL,
   KIND_LABEL,
   readApplication,
@@ -15,7 +16,7 @@ import { listAll } from '../../k8s/list-all.ts'
 import { CONCURRENCY } from './concurrency.ts'
 import { isOrphan, type ListedSecret, sweepOrphan, toListed } from './orphans.ts'
 import { planOf } from './plan.ts'
-import { type SyncServices, type SyncTarget, sync } from './sync.ts'
+import { type ReleaseName, type SyncServices, sync } from './sync.ts'
 
 /** What a sweep found and did, in numbers. */
 export interface SweepReport {
@@ -41,8 +42,6 @@ export interface SweepOptions extends KubeCallOptions {
 }
 
 const WRITES = ['created', 'adopted', 'marked', 'deleted'] as const
-/** A kind must be a valid label value, or no release can have it. */
-const LABEL_VALUE = /^[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$/
 
 /**
  * Syncs all releases and removes orphaned account Secrets. It plans from paged lists, then syncs only the
@@ -73,7 +72,7 @@ export async function sweep(
 
   const writes = { created: 0, adopted: 0, marked: 0, deleted: 0, orphansDeleted: 0 }
   const report = { releases: releases.value.length, synced: 0, ...writes, warnings: 0, failures: skipped }
-  const syncRelease = async (target: SyncTarget) => {
+  const syncRelease = async (target: ReleaseName) => {
     const outcome = await sync(services, target, { by, ...options })
     if (!outcome.ok) {
       report.failures += 1
@@ -106,7 +105,7 @@ function kindsOf({ deps }: SyncServices, { kinds, rulesFor }: Definitions) {
     if (!rules.ok) {
       skipped += 1
       deps.log('warn', 'sweep_skipped', { kind, failure: rules.failure.reason })
-    } else if (rules.value !== undefined && LABEL_VALUE.test(kind)) served.set(kind, rules.value)
+    } else if (rules.value !== undefined && canHaveReleases(kind)) served.set(kind, rules.value)
   }
   return { served, skipped }
 }
@@ -120,7 +119,7 @@ async function planReleases(
 ) {
   const byRelease = Map.groupBy(allSecrets, releaseKey)
   const list = (page: KubeListOptions) => kube.listHelmReleases(undefined, page)
-  const releases: { readonly uid: string; readonly target?: SyncTarget }[] = []
+  const releases: { readonly uid: string; readonly target?: ReleaseName }[] = []
   for (const [kind, rules] of served) {
     const labelSelector = `${GROUP_LABEL}=${APPLICATION_GROUP},${KIND_LABEL}=${kind}`
     const listed = await listAll(list, { ...options, labelSelector }, async (release) => {

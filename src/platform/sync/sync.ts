@@ -25,7 +25,7 @@ export interface SyncServices {
   readonly graceMs: number
 }
 
-export interface SyncTarget {
+export interface ReleaseName {
   readonly namespace: string
   readonly release: string
 }
@@ -55,7 +55,7 @@ const MAX_ROUNDS = 4
  */
 export async function sync(
   services: SyncServices,
-  target: SyncTarget,
+  target: ReleaseName,
   options: AuthoredOptions,
 ): Promise<Result<SyncOutcome>> {
   const allDone: Done[] = []
@@ -89,7 +89,7 @@ function report({ emit }: SyncServices, { release, steps }: Plan, done: readonly
 /** The release is read again before any deletion, in case it changes after this read. */
 export async function readPlan(
   services: SyncServices,
-  { namespace, release: name }: SyncTarget,
+  { namespace, release: name }: ReleaseName,
   { seedsDeployed = false, ...options }: KubeCallOptions & { readonly seedsDeployed?: boolean },
 ): Promise<Result<Plan | Exclude<SyncOutcome, { is: 'synced' }>>> {
   const { kube, definitions, graceMs } = services

@@ -1,4 +1,4 @@
-import { isDnsSubdomain } from '../../k8s/names.ts'
+import { isDataKey, isDnsSubdomain } from '../../k8s/names.ts'
 
 const SUFFIX = '.tenant-ca'
 
@@ -23,13 +23,9 @@ export const DEFAULT_KEY = 'ca.crt'
 const RELEASE = '{release}'
 /** The first would match every Secret, and the second is the target itself. */
 const NO_SOURCES: ReadonlySet<string> = new Set([RELEASE, targetName(RELEASE)])
-/** `k8s.io/apimachinery/pkg/util/validation`, IsConfigMapKey. */
-const DATA_KEY = /^[-._a-zA-Z0-9]{1,253}$/
-
-export const isSecretKey = (key: string): boolean => DATA_KEY.test(key)
 
 export function nameRuleOf(source: unknown, key: unknown = DEFAULT_KEY): NameRule | undefined {
-  if (typeof source !== 'string' || typeof key !== 'string' || !isSecretKey(key)) return undefined
+  if (typeof source !== 'string' || typeof key !== 'string' || !isDataKey(key)) return undefined
   const parts = source.split(RELEASE)
   // Without `{release}`, all releases would share one Secret.
   const isPattern = parts.length === 2 && !NO_SOURCES.has(source) && isDnsSubdomain(parts.join('x'))

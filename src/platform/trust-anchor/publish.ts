@@ -1,12 +1,13 @@
 import { isSameJson, own, textAt } from '../../core/json.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import { fromBase64 } from '../../core/text.ts'
-import { isDnsSubdomain } from '../../k8s/names.ts'
+import { isDataKey, isDnsSubdomain } from '../../k8s/names.ts'
 import type { StoredSecret, TenantProjection } from '../../k8s/objects.ts'
+import { PROJECTION_KIND } from '../../k8s/resource.ts'
 import { publishable, type Rejection } from './certificates.ts'
 import { isNotDeleting, type Source } from './declaration.ts'
 import { certificateEvents, secretEvent } from './events.ts'
-import { isSecretKey, targetName } from './names.ts'
+import { targetName } from './names.ts'
 import { type AnchorVerdict, judgeFailedWrite, verdict } from './outcome.ts'
 import { isLockedKey } from './private-key.ts'
 import { digestSelectors } from './selectors-digest.ts'
@@ -21,7 +22,6 @@ import {
   isOwnedBy,
   isPublishedFor,
   newTarget,
-  PROJECTION_KIND,
   TENANT_CA_LABEL,
 } from './target.ts'
 
@@ -44,7 +44,7 @@ export async function publish(scope: Scope, wanted: Wanted): Promise<Result<Anch
   const selectors = await selectorsDigest(scope, wanted.kind, 'load')
   if (!selectors.ok) return selectors
   if (!isDnsSubdomain(name)) return ok(verdict('SourceInvalid', 'the source name is not a valid Secret name'))
-  if (!isSecretKey(key)) return ok(verdict('SourceInvalid', 'the source key is not a valid Secret key'))
+  if (!isDataKey(key)) return ok(verdict('SourceInvalid', 'the source key is not a valid Secret key'))
 
   const isTarget = name === targetName(release)
   const found = isTarget ? ok(target) : await kube.getSecret(namespace, name, options)

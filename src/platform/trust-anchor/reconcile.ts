@@ -4,6 +4,7 @@ import { fail, ok, type Result } from '../../core/result.ts'
 import type { KubeCallOptions } from '../../k8s/kube.ts'
 import { isDnsLabel, isDnsSubdomain } from '../../k8s/names.ts'
 import type { HelmRelease, StoredSecret, TenantProjection } from '../../k8s/objects.ts'
+import { PROJECTION_KIND, RELEASE_KIND } from '../../k8s/resource.ts'
 import {
   type AnchorClaim,
   type AnchorDeclaration,
@@ -22,7 +23,6 @@ import { type AnchorOutcome, type AnchorVerdict, isReady, verdict } from './outc
 import { publish, withdraw } from './publish.ts'
 import type { AnchorServices, Scope } from './services.ts'
 import { withStatus } from './status.ts'
-import { PROJECTION_KIND, RELEASE_KIND } from './target.ts'
 
 /** A lost race starts a new round, which reads everything again. */
 const MAX_ROUNDS = 5

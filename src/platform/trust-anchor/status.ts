@@ -1,4 +1,4 @@
-import { at, isObject, own, textAt } from '../../core/json.ts'
+import { at, isObject, listAt, own, textAt } from '../../core/json.ts'
 import { toTimestamp } from '../../core/text.ts'
 import type { TenantProjection } from '../../k8s/objects.ts'
 import { type AnchorVerdict, isReady } from './outcome.ts'
@@ -46,8 +46,7 @@ export const readyReason = ({ status }: TenantProjection): string | undefined =>
   textAt(conditionsIn(status).find(isReadyCondition), 'reason')
 
 const conditionsIn = (status: TenantProjection['status']): readonly unknown[] => {
-  const conditions = own(status, 'conditions')
-  return Array.isArray(conditions) ? conditions.filter(isObject) : []
+  return listAt(status, 'conditions').filter(isObject)
 }
 
 /** Whether `managedFields` shows that we wrote the message. */

@@ -1,6 +1,7 @@
 import { textAt } from '../../core/json.ts'
 import { encodeData } from '../../core/text.ts'
 import type { OwnerReference, Secret, StoredSecret } from '../../k8s/objects.ts'
+import { PROJECTION_KIND, RELEASE_KIND } from '../../k8s/resource.ts'
 import { targetName } from './names.ts'
 
 // The names that Cozystack's controller uses (`cozystack/cozystack`, `api/internalapi/v1alpha1`).
@@ -18,12 +19,6 @@ export const CA_TYPE = 'Opaque'
 
 /** The target is garbage-collected with its owner. */
 type Owner = Pick<OwnerReference, 'apiVersion' | 'kind' | 'name' | 'uid'>
-
-export const PROJECTION_KIND = {
-  apiVersion: 'internal.cozystack.io/v1alpha1',
-  kind: 'TenantProjection',
-} as const
-export const RELEASE_KIND = { apiVersion: 'helm.toolkit.fluxcd.io/v2', kind: 'HelmRelease' } as const
 
 export interface Desired {
   readonly namespace: string

@@ -3,7 +3,7 @@ import type { Credential } from '../../client/client.ts'
 import { useWebUi } from '../context.ts'
 import { FILTERS, type FilterName, type Selection } from './select.ts'
 
-interface FiltersProps {
+export interface FiltersProps {
   readonly credentials: readonly Credential[]
   readonly selection: Selection
   readonly onSelect: (selection: Selection) => void

@@ -6,7 +6,8 @@ import { Badge, Mark, None, When } from '../parts/marks.tsx'
 import { Sheet } from '../parts/sheet.tsx'
 import { routeToLogin } from '../route.ts'
 import { roughly, secondsUntil } from '../time.ts'
-import { COLUMNS, type ColumnName, type Selection } from './select.ts'
+import type { FiltersProps } from './filters.tsx'
+import { COLUMNS, type ColumnName } from './select.ts'
 import {
   describeState,
   describeWorks,
@@ -17,11 +18,8 @@ import {
   shortenUser,
 } from './summary.ts'
 
-interface TableProps {
-  readonly credentials: readonly Credential[]
+interface TableProps extends FiltersProps {
   readonly showsNamespace: boolean
-  readonly selection: Selection
-  readonly onSelect: (selection: Selection) => void
 }
 
 export function AccountTable({ credentials, showsNamespace, selection, onSelect }: TableProps) {

@@ -7,17 +7,12 @@ import { useLive } from '../live.ts'
 import { Link } from '../parts/link.tsx'
 import { Mark } from '../parts/marks.tsx'
 import { Empty, ReadState } from '../parts/states.tsx'
-import { describeScope, ListTitle } from '../parts/titles.tsx'
-import type { Section } from '../route.ts'
+import { describeScope, ListTitle, type ListTitleProps } from '../parts/titles.tsx'
 import { describeReadiness } from './resources.ts'
 
 const PAUSE_MS = 5000
 
-interface ListProps<T> {
-  readonly title: string
-  readonly about: string
-  readonly section: Section
-  readonly namespace: string
+interface ListProps<T> extends ListTitleProps {
   readonly list: (namespace: string) => Promise<Answer<readonly T[]>>
   /** The columns after the name and the state, by their headings. */
   readonly columns: Readonly<Record<string, (item: T) => Child>>

@@ -13,7 +13,7 @@ export function readField(event: Event, name: string): string {
   return String(new FormData(event.target as HTMLFormElement).get(name)).trim()
 }
 
-interface ListTitleProps {
+export interface ListTitleProps {
   readonly title: string
   readonly about: string
   readonly section: Section

@@ -209,7 +209,7 @@ function createControllers(kit: Kit, admin: Partial<Endpoint>, { objects, find, 
       retiring: [],
     }
     const current = find('Secret', login.metadata.namespace, login.metadata.name)
-    put({ kind: 'Secret', ...render(login, current, credentials, delivery) })
+    put(render(login, current, credentials, delivery))
     if (previous && previous !== name) secretOf(previous).revoke()
     await converge(set)
     login.status = { active: { name }, observedRequest: String(login.spec.rotation?.request ?? '') }

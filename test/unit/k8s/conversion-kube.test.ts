@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest'
-import { pointerTo } from '../../../src/k8s/conversion-kube.ts'
+import { pointerTo } from '../../../src/core/json.ts'
 import { Cluster, merged, PLATFORM, SHOP } from '../../support/in-memory/conversion-cluster.ts'
 
 let cluster: Cluster

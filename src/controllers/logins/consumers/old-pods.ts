@@ -1,7 +1,7 @@
 /** Finds the consumers that may still hold an old password, and describes them for the status. */
-import type { V1Secret } from '@kubernetes/client-node'
 import { shortList } from '../../../core/lists.ts'
 import type { Login } from '../../../k8s/crds/login.ts'
+import type { Secret } from '../../../k8s/objects.ts'
 import type { Delivery } from '../secret/secret.ts'
 import { isRolloutPod } from './argo-rollouts.ts'
 import { type Consumer, isArgoRollout, isBatch, isPod, kubectlName, restartAnnotation } from './consumers.ts'
@@ -19,16 +19,15 @@ const CLOCK_SKEW_MS = 60_000
 
 interface Rollout {
   readonly login: Login
-  readonly secret: V1Secret
+  readonly secret: Secret
   readonly last: Delivery
   readonly now: number
 }
 
 /** A pod created up to this time, by the API server's clock, may have read an earlier password. */
-export function findOldUntil(secret: V1Secret, last: Delivery): number {
-  const written = secret.metadata?.managedFields?.find(({ manager }) => manager === PASSWORD_MANAGER)?.time
-  // The time is typed as a Date, but arrives as a string.
-  const deliveredAt = written ? new Date(written).getTime() : Date.parse(last.at) + CLOCK_SKEW_MS
+export function findOldUntil(secret: Secret, last: Delivery): number {
+  const written = secret.metadata.managedFields?.find(({ manager }) => manager === PASSWORD_MANAGER)?.time
+  const deliveredAt = written ? Date.parse(written) : Date.parse(last.at) + CLOCK_SKEW_MS
   return deliveredAt + KUBELET_LAG_MS
 }
 

@@ -3,9 +3,9 @@
  * write the password.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { V1Secret } from '@kubernetes/client-node'
 import { decodeData, toTimestamp } from '../../../core/text.ts'
 import { fullName, rotationRequest, secretName } from '../../../k8s/crds/login.ts'
+import type { Secret } from '../../../k8s/objects.ts'
 import { hasLivePassword, holds, isRejectedByEngine, type LoginAccount, toPasswordRef } from '../accounts.ts'
 import type { Obstacle } from '../obstacles/obstacles.ts'
 import { describeBlock, findLoginObstacles } from '../obstacles/review.ts'
@@ -230,7 +230,7 @@ function writePassword(observed: ObservedState, next: NextDelivery, password: Ne
 }
 
 /** The Secret with the new password and its record, and without the claim. */
-function secretWith(observed: ObservedState, next: NextDelivery, password: NewPassword): V1Secret {
+function secretWith(observed: ObservedState, next: NextDelivery, password: NewPassword): Secret {
   const { login, secret, consumers, now } = observed
   const { account, last } = next
   // Pods that are waiting for their first Secret need no restart.

@@ -8,8 +8,8 @@
  * The claim is an annotation on the Secret. It records which controller instance is about to mint which account.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { V1Secret } from '@kubernetes/client-node'
 import { fullName, rotationRequest, secretName } from '../../../k8s/crds/login.ts'
+import type { Secret } from '../../../k8s/objects.ts'
 import { holds, isRejectedByEngine } from '../accounts.ts'
 import { findScheduleProblem, hasNewRequest } from '../schedule.ts'
 import { lastDelivery } from '../secret/record.ts'
@@ -74,7 +74,7 @@ function renderEdits(
   return isUpToDate || hasRendered ? undefined : { do: 'render', secret: rendered }
 }
 
-const contents = ({ data, metadata }: V1Secret) => [data, metadata?.labels, metadata?.annotations]
+const contents = ({ data, metadata }: Secret) => [data, metadata.labels, metadata.annotations]
 
 /** Whatever request comes next is then a new one, even if it has the earlier value. */
 function forgetRemovedRequest(

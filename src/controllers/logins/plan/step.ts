@@ -1,6 +1,6 @@
 /** What the planner is given, and what it returns. */
-import type { V1Secret } from '@kubernetes/client-node'
 import type { Login } from '../../../k8s/crds/login.ts'
+import type { Secret } from '../../../k8s/objects.ts'
 import type { Accounts, LoginAccount } from '../accounts.ts'
 import type { Consumer } from '../consumers/consumers.ts'
 import type { Delivery, PasswordRef } from '../secret/secret.ts'
@@ -10,7 +10,7 @@ import { type State, state } from '../status.ts'
 /** What a reconciliation has read from the cluster, and what the process remembers from earlier ones. */
 export interface ObservedState {
   readonly login: Login
-  readonly secret: V1Secret | undefined
+  readonly secret: Secret | undefined
   readonly accounts: Accounts
   /** Read only when a step asks for them. */
   readonly consumers?: readonly Consumer[]
@@ -38,7 +38,7 @@ export interface ObservedState {
 /** The last delivery, when the Secret still holds its password and the account still accepts it. */
 export interface IntactDelivery {
   readonly last: Delivery
-  readonly secret: V1Secret
+  readonly secret: Secret
   readonly credentials: UserCredentials
   readonly active: LoginAccount
 }
@@ -54,19 +54,19 @@ export type LoginStep =
   /** Lists the pods and workloads that name the Secret, and asks the planner again. It can try each restart as a dry run. */
   | { readonly do: 'find-consumers'; readonly triesRestarts?: true }
   /** Writes the Secret with the same password. `record` and `abandon` change only the record or the claim. */
-  | { readonly do: 'record' | 'render' | 'abandon'; readonly secret: V1Secret }
+  | { readonly do: 'record' | 'render' | 'abandon'; readonly secret: Secret }
   /** Writes `trial`, which has a dummy password, as a dry run. Mints if that succeeds. */
   | {
       readonly do: 'mint'
       readonly account: LoginAccount
-      readonly trial: V1Secret
+      readonly trial: Secret
       readonly cause: MintCause
     }
   /** Writes the Secret with a new password. */
   | {
       readonly do: 'deliver'
       readonly account: LoginAccount
-      readonly secret: V1Secret
+      readonly secret: Secret
       readonly cause: MintCause
     }
   | {
@@ -79,6 +79,6 @@ export type LoginStep =
   /** Both store a value that nobody knows. `prime` does it for an account that has never had one. */
   | { readonly do: 'revoke' | 'prime'; readonly account: LoginAccount }
   /** Records that the rotation is complete. `spared` lists the old accounts that the controller may not revoke. */
-  | { readonly do: 'finish'; readonly secret: V1Secret; readonly spared: readonly LoginAccount[] }
+  | { readonly do: 'finish'; readonly secret: Secret; readonly spared: readonly LoginAccount[] }
 
 export const rest = (...args: Parameters<typeof state>): LoginStep => ({ do: 'rest', state: state(...args) })

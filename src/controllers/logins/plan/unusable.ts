@@ -1,6 +1,6 @@
 /** A phase of the planner: stops before minting if the controller cannot or must not write the Secret. */
-import type { V1OwnerReference, V1Secret } from '@kubernetes/client-node'
 import { type Login, secretName } from '../../../k8s/crds/login.ts'
+import type { OwnerReference, Secret } from '../../../k8s/objects.ts'
 import { LOGIN_LABEL, readDelivery } from '../secret/secret.ts'
 import { type LoginStep, type ObservedState, rest } from './step.ts'
 
@@ -16,14 +16,14 @@ export function rejectUnusableSecret({ login, secret }: ObservedState): LoginSte
   return rest('SecretUnusable', `Secret ${name} ${problem}`, { waitingFor: `secret/${name}` })
 }
 
-function findOtherOwner(login: Login, secret: V1Secret): string | undefined {
-  const owners = secret.metadata?.ownerReferences ?? []
+function findOtherOwner(login: Login, secret: Secret): string | undefined {
+  const owners = secret.metadata.ownerReferences ?? []
   const controller = owners.find((owner) => owner.controller)
   const hasDelivery = readDelivery(secret) !== undefined
   if (controller && !hasDelivery) return belongsTo(controller)
 
   const { namespace, name } = login.metadata
-  const labelled = secret.metadata?.labels?.[LOGIN_LABEL]
+  const labelled = secret.metadata.labels?.[LOGIN_LABEL]
   if (labelled === name) return undefined
   // An owner may write the Secret without being its controller. Strimzi does, and would remove the label again.
   const owner = controller ?? owners[0]
@@ -36,10 +36,10 @@ function findOtherOwner(login: Login, secret: V1Secret): string | undefined {
   return `${ownership}: ${RENAME}. Or, if only the application uses it, hand it over: ${handOver}`
 }
 
-const belongsTo = ({ kind, name }: V1OwnerReference): string => `belongs to ${kind} ${name}: ${RENAME}`
+const belongsTo = ({ kind, name }: OwnerReference): string => `belongs to ${kind} ${name}: ${RENAME}`
 
-function findWriteProblem(login: Login, secret: V1Secret): string | undefined {
-  if (secret.metadata?.deletionTimestamp) return 'is being deleted: remove its finalizers'
+function findWriteProblem(login: Login, secret: Secret): string | undefined {
+  if (secret.metadata.deletionTimestamp) return 'is being deleted: remove its finalizers'
   const remedy = login.spec.credentials.names.length > 1 ? DELETE : `${DELETE}. ${DOWNTIME}`
   if (secret.immutable) return `is immutable: ${remedy}`
   const wantedType = login.spec.secret?.type ?? secret.type

@@ -1,8 +1,8 @@
 /** Carries out one step of the planner. */
 import { isDeepStrictEqual } from 'node:util'
-import type { V1Secret } from '@kubernetes/client-node'
 import { CallError } from '../../../k8s/client/call-error.ts'
 import { fullName, type LoginStatus, secretName } from '../../../k8s/crds/login.ts'
+import type { Secret } from '../../../k8s/objects.ts'
 import { type LoginAccount, toPasswordRef } from '../accounts.ts'
 import { isRotation, type LoginStep, type MintCause, type ObservedState } from '../plan/step.ts'
 import { isBeforeFirstSecret, keepDelivering, lastDelivery } from '../secret/record.ts'
@@ -141,7 +141,7 @@ export class SecretRejected extends Error {
 
 async function writeSecret(
   { services, observed }: Context,
-  secret: V1Secret,
+  secret: Secret,
   options?: { isDryRun?: boolean; hasNewPassword?: boolean },
 ): Promise<void> {
   await services.cluster.writeSecret(secret, observed.secret, options).catch((error) => {

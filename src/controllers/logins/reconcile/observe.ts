@@ -1,7 +1,7 @@
 /** The reads that precede each step of a reconciliation. */
-import type { V1Secret } from '@kubernetes/client-node'
 import { unless } from '../../../k8s/client/call-error.ts'
 import { accountNames, fullName, type Login, type Name, secretName } from '../../../k8s/crds/login.ts'
+import type { Secret } from '../../../k8s/objects.ts'
 import { type Accounts, holds, isListed, type LoginAccount, outOfReach, toAccount } from '../accounts.ts'
 import { CHECKS_NEEDED } from '../plan/sessions.ts'
 import type { ObservedState } from '../plan/step.ts'
@@ -12,7 +12,7 @@ import { type LoginServices, type Memory, unwrap, within } from './services.ts'
 /** What the reconciliation has read so far. If it fails, the status is based on this. */
 export interface PartialObservation {
   login: Login
-  secret?: V1Secret | undefined
+  secret?: Secret | undefined
   accounts?: Accounts | undefined
 }
 
@@ -65,7 +65,7 @@ export async function observe(
 }
 
 /** False if the password has reached the Secret, or its account has another one by now. */
-const isUndelivered = (held: Memory['held'], secret: V1Secret | undefined, accounts: Accounts): boolean =>
+const isUndelivered = (held: Memory['held'], secret: Secret | undefined, accounts: Accounts): boolean =>
   held !== undefined && held.id !== readDelivery(secret)?.id && holds(accounts.get(fullName(held)), held)
 
 function findQuietSince(
@@ -83,7 +83,7 @@ function findQuietSince(
 /** Counts the checks instead of comparing times, so clock skew between the two controllers does not matter. */
 function recordSessionChecks(
   memory: Memory,
-  secret: V1Secret | undefined,
+  secret: Secret | undefined,
   accounts: Accounts,
 ): ObservedState['sessionChecks'] {
   const isOtherDelivery = memory.sessions?.id !== readDelivery(secret)?.id
@@ -111,7 +111,7 @@ function findNextMint(memory: Memory, now: number): number {
 async function readAccounts(
   services: LoginServices,
   login: Login,
-  secret: V1Secret | undefined,
+  secret: Secret | undefined,
 ): Promise<Accounts> {
   const last = lastDelivery(login, secret)
   const recorded = recordedPasswords(last)

@@ -2,8 +2,8 @@
  * The parts of the Secret's record that are copied to the Login status, in case the Secret is deleted or restored from
  * a backup.
  */
-import type { V1Secret } from '@kubernetes/client-node'
 import { fullName, type Login } from '../../../k8s/crds/login.ts'
+import type { Secret } from '../../../k8s/objects.ts'
 import { type Accounts, holds } from '../accounts.ts'
 import {
   type Delivery,
@@ -18,8 +18,8 @@ import {
 } from './secret.ts'
 
 /** The newer of the Secret's record and the status. */
-export function lastDelivery(login: Login, secret: V1Secret | undefined): Delivery | undefined {
-  const isOwnSecret = secret?.metadata?.labels?.[LOGIN_LABEL] === login.metadata.name
+export function lastDelivery(login: Login, secret: Secret | undefined): Delivery | undefined {
+  const isOwnSecret = secret?.metadata.labels?.[LOGIN_LABEL] === login.metadata.name
   const recorded = isOwnSecret ? readDelivery(secret) : undefined
   const reported = deliveryInStatus(login)
   const isRecordCurrent = !reported || reported.revision <= (recorded?.revision ?? 0)
@@ -32,11 +32,11 @@ function deliveryInStatus({ status }: Login): Delivery | undefined {
   return { ...active, at, request, isRolling: false, retiring: retiring.filter(isValidName) }
 }
 
-export const isBeforeFirstSecret = ({ status }: Login, secret: V1Secret | undefined): boolean =>
+export const isBeforeFirstSecret = ({ status }: Login, secret: Secret | undefined): boolean =>
   !secret && !status?.active
 
 /** A Secret is not created for a claim, because pods would start without a password. The first claim is in the status. */
-export const findClaim = (login: Login, secret: V1Secret | undefined): MintClaim | undefined =>
+export const findClaim = (login: Login, secret: Secret | undefined): MintClaim | undefined =>
   isBeforeFirstSecret(login, secret) ? login.status?.claim : readClaim(secret)
 
 /**

@@ -3,7 +3,6 @@
  * continues.
  */
 import { hash } from 'node:crypto'
-import type { V1Secret } from '@kubernetes/client-node'
 import { CA_KEY, type ClientTls, toClientTls } from '../../../core/client-tls.ts'
 import { parseJson } from '../../../core/json.ts'
 import { addressTemplates } from '../../../core/server-address.ts'
@@ -11,6 +10,7 @@ import { read } from '../../../core/shape.ts'
 import { decodeData, encodeData, parseTimestamp } from '../../../core/text.ts'
 import { GROUP, type Login, type Name, secretName } from '../../../k8s/crds/login.ts'
 import { isDnsLabel, isDnsSubdomain } from '../../../k8s/names.ts'
+import type { Secret } from '../../../k8s/objects.ts'
 import { fill } from './placeholders.ts'
 import type { UserCredentials } from './user-credentials.ts'
 
@@ -76,14 +76,14 @@ const STORED = {
 }
 export const MAX_RETIRING = 4
 
-const annotation = (secret: V1Secret | undefined, key: string) =>
-  parseJson(secret?.metadata?.annotations?.[key] ?? '')
+const annotation = (secret: Secret | undefined, key: string) =>
+  parseJson(secret?.metadata.annotations?.[key] ?? '')
 
 export const isValidName = ({ namespace, name }: Name): boolean =>
   isDnsLabel(namespace) && isDnsSubdomain(name)
 
 /** Undefined if the record is missing or damaged. */
-export function readDelivery(secret: V1Secret | undefined): Delivery | undefined {
+export function readDelivery(secret: Secret | undefined): Delivery | undefined {
   const { digest: _digest, keys, tlsMode, ...record } = read(STORED, annotation(secret, RECORD))
   const { revision = Number.NaN, isRolling = false, retiring } = record
   if (!isValidName(record) || !Number.isSafeInteger(revision) || !parseTimestamp(record.at)) return undefined
@@ -100,7 +100,7 @@ export function readDelivery(secret: V1Secret | undefined): Delivery | undefined
 }
 
 /** The username and password. Undefined unless they are the ones that were delivered. */
-export function readUserCredentials(secret: V1Secret | undefined): UserCredentials | undefined {
+export function readUserCredentials(secret: Secret | undefined): UserCredentials | undefined {
   const { id, digest } = read(STORED, annotation(secret, RECORD))
   const [username = '', password = ''] = ['username', 'password'].map((key) =>
     decodeData(secret?.data?.[key]),
@@ -109,7 +109,7 @@ export function readUserCredentials(secret: V1Secret | undefined): UserCredentia
 }
 
 /** The keys that others have put into the Secret, and that contain its password. */
-export function findStaleKeys(secret: V1Secret | undefined): readonly string[] {
+export function findStaleKeys(secret: Secret | undefined): readonly string[] {
   const credentials = readUserCredentials(secret)
   if (!credentials) return []
   const ours = read(STORED, annotation(secret, RECORD)).keys.data
@@ -122,14 +122,14 @@ export function findStaleKeys(secret: V1Secret | undefined): readonly string[] {
 const digestOf = (id: string, { username, password }: UserCredentials): string =>
   hash('sha256', JSON.stringify([id, username, password])).slice(0, 16)
 
-export function readClaim(secret: V1Secret | undefined): MintClaim | undefined {
+export function readClaim(secret: Secret | undefined): MintClaim | undefined {
   const claim = read({ ...NAME, helper: String }, annotation(secret, CLAIM))
   return claim.helper ? claim : undefined
 }
 
-export function withClaim(secret: V1Secret, claim: MintClaim | undefined): V1Secret {
+export function withClaim(secret: Secret, claim: MintClaim | undefined): Secret {
   const annotations = replace(
-    secret.metadata?.annotations,
+    secret.metadata.annotations,
     [CLAIM],
     claim && { [CLAIM]: JSON.stringify(claim) },
   )
@@ -139,10 +139,10 @@ export function withClaim(secret: V1Secret, claim: MintClaim | undefined): V1Sec
 /** The Secret as it should be. It keeps the version of `current`, so the write fails if anything has changed since. */
 export function render(
   login: Login,
-  current: V1Secret | undefined,
+  current: Secret | undefined,
   credentials: UserCredentials,
   delivery: Delivery,
-): V1Secret {
+): Secret {
   const {
     type = current?.type ?? 'Opaque',
     labels = {},
@@ -192,17 +192,19 @@ export function render(
     keys,
   }
   return {
+    apiVersion: 'v1',
+    kind: 'Secret',
     ...current,
     type,
     metadata: {
       ...current?.metadata,
       namespace: login.metadata.namespace,
       name: secretName(login),
-      labels: replace(current?.metadata?.labels, before.labels, {
+      labels: replace(current?.metadata.labels, before.labels, {
         ...labels,
         [LOGIN_LABEL]: login.metadata.name,
       }),
-      annotations: replace(current?.metadata?.annotations, before.annotations, {
+      annotations: replace(current?.metadata.annotations, before.annotations, {
         ...annotations,
         [RECORD]: JSON.stringify(record),
       }),

@@ -1,5 +1,6 @@
 /** What may go wrong for a user although the database holds what was asked for. */
 
+import { countOf } from '../../../core/text.ts'
 import { isOwnDatabase, warnOfDatabaseName } from '../../../databases/access.ts'
 import { warnOfBroadRole } from '../../../databases/broad-roles.ts'
 import type { FoundRole, Survey } from '../../../databases/connection.ts'
@@ -97,7 +98,7 @@ function warnOfReplicaOutage({ replicas }: ServerFacts): readonly string[] {
 
 function warnOfUnlistedReplicas({ survey, replicas }: ServerFacts): readonly string[] {
   if (survey.otherServers <= replicas.length) return []
-  const counts = `The server knows of ${survey.otherServers} replica or cluster node${survey.otherServers === 1 ? '' : 's'}, and server.replicas leads to ${replicas.length}.`
+  const counts = `The server knows of ${countOf(survey.otherServers, 'replica or cluster node')}, and server.replicas leads to ${replicas.length}.`
   const advice = 'List each one, or a headless Service that has them all.'
   return [`${counts} Revoking a password does not terminate sessions on the others. ${advice}`]
 }

@@ -15,14 +15,10 @@ import {
   type AccountSet,
   type AccountSetStatus,
 } from '../../../k8s/crds/account-set.ts'
+import type { Name } from '../../../k8s/crds/login.ts'
 import type { KubeEvent, Secret, StoredSecret } from '../../../k8s/objects.ts'
 import { createEventWriter } from '../../runtime/report.ts'
 import { type AccountSecret, summarizeSecret } from './account-secret.ts'
-
-interface Name {
-  readonly namespace: string
-  readonly name: string
-}
 
 /** Every failure is a `CallError`. What does not exist is undefined. */
 export interface Cluster {

@@ -1,10 +1,10 @@
 /** Finishes the removal of an account from the spec: once its user is locked, its Secret is deleted. */
 
+import { tidy } from '../../../core/text.ts'
 import { SECRET_SUFFIX } from '../../../credentials/naming.ts'
 import type { UserResult } from '../../../databases/database.ts'
 import { CallError } from '../../../k8s/client/call-error.ts'
 import type { AccountSet, UserStatus } from '../../../k8s/crds/account-set.ts'
-import { tidy } from '../../runtime/report.ts'
 import { loginOf } from '../kubernetes/account-secret.ts'
 import type { Cluster } from '../kubernetes/cluster.ts'
 import { byCredential, isInUse, removalIdOf, type Served, type StatusByCredential } from './desired-state.ts'

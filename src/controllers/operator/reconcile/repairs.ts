@@ -1,8 +1,8 @@
 /** Reports each repair in the log and in an Event. */
 
+import { tidy } from '../../../core/text.ts'
 import type { Repair } from '../../../databases/database.ts'
 import type { AccountSet, Drift } from '../../../k8s/crds/account-set.ts'
-import { tidy } from '../../runtime/report.ts'
 import { announce, MAX_EVENTS } from './report.ts'
 import type { OperatorServices } from './services.ts'
 

@@ -1,7 +1,7 @@
 /** Builds an AccountSet's status from the results of a reconciliation. */
 
 import { withOthers } from '../../../core/lists.ts'
-import { toTimestamp, visible } from '../../../core/text.ts'
+import { countOf, toTimestamp, visible } from '../../../core/text.ts'
 import {
   type Converged,
   indexByUser,
@@ -191,9 +191,6 @@ export const rowsOf = ({ users = [], teams = [], strayUsers = [] }: Found): read
   ...teams,
 ]
 
-const count = ({ length }: readonly Row[], noun: string): string =>
-  `${length} ${noun}${length === 1 ? '' : 's'}`
-
 type Summary = Pick<Condition, 'reason' | 'message'>
 
 /** The notice comes first, because a message may end with SQL. */
@@ -212,8 +209,8 @@ function summarize(found: Found): Summary {
   const pending = rows.filter(({ state }) => state === 'Pending')
   if (pending.length > 0) return { reason: 'UserPending', message: quoteFirst(pending, pending[0]?.message) }
 
-  const andTeams = teams.length > 0 ? ` and ${count(teams, 'team')}` : ''
-  const applied = `the database has ${count(users, 'user')}${andTeams} of this AccountSet`
+  const andTeams = teams.length > 0 ? ` and ${countOf(teams.length, 'team')}` : ''
+  const applied = `the database has ${countOf(users.length, 'user')}${andTeams} of this AccountSet`
   const warned = rows.filter(({ warnings = [] }) => warnings.length > 0)
   const warning = warned.length > 0 ? `. Warning for ${quoteRarest(warned)}` : ''
   return { reason: 'Applied', message: `${applied}${warning}` }

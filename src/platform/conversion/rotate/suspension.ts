@@ -1,8 +1,7 @@
-import { own, textAt } from '../../../core/json.ts'
+import { type JsonPatchOperation, listAt, own, pointerTo, textAt } from '../../../core/json.ts'
 import { fail, ok, type Result } from '../../../core/result.ts'
 import { toTimestamp } from '../../../core/text.ts'
 import { isSuspended } from '../../../credentials/secret/application.ts'
-import { type JsonPatchOperation, pointerTo } from '../../../k8s/conversion-kube.ts'
 import type { HelmRelease } from '../../../k8s/objects.ts'
 import { hasLanded } from '../../sync/release-state.ts'
 import { type ConvertServices, isTransient, MAX_CONFLICTS } from '../services.ts'
@@ -127,8 +126,8 @@ function uniqueToken({ deps }: ConvertServices): string {
 
 /** The newest Helm revision, which every upgrade increases. */
 function revisionOf({ status }: HelmRelease): number {
-  const history = own(status, 'history')
-  return Array.isArray(history) ? Number(own(history[0], 'version') ?? 0) : 0
+  const [newest] = listAt(status, 'history')
+  return Number(own(newest, 'version') ?? 0)
 }
 
 const POLL_MS = 2_000

@@ -1,4 +1,4 @@
-import { at, isSameJson, own } from '../../../core/json.ts'
+import { at, isSameJson, type JsonPatchOperation, own, pointerTo } from '../../../core/json.ts'
 import { toAccountName, toSecretName } from '../../../credentials/naming.ts'
 import type { Entry } from '../../../definitions/rules.ts'
 import type { KubeCallOptions } from '../../../k8s/kube.ts'
@@ -8,7 +8,7 @@ import type { NamedAccount } from '../../accounts/release-accounts.ts'
 import { listAccountEntries, toFieldPath } from '../../accounts/release-problems.ts'
 import { isTerminating, readExistingSecrets, type SecretReader } from '../existing-secrets.ts'
 import type { ServedRelease } from '../served.ts'
-import type { AdmissionRequest, PatchOperation } from './verdict.ts'
+import type { AdmissionRequest } from './verdict.ts'
 
 /**
  * Drops passwords from the values. An existing password is kept, unchanged, until its account has a Secret,
@@ -23,7 +23,7 @@ export async function dropPasswords(
   const entriesIn = (release: HelmRelease) =>
     listAccountEntries(served.rules, release).filter((each) => each.hasPassword)
   // Two sources may read the same map, and removing a path twice would fail the whole patch.
-  const found = new Map(entriesIn(served.release).map((entry) => [pointerTo(entry), entry]))
+  const found = new Map(entriesIn(served.release).map((entry) => [passwordPointer(entry), entry]))
   const before = new Map(
     oldObject && entriesIn(oldObject).map((entry) => [idOf(entry), passwordAt(entry, oldObject)]),
   )
@@ -39,7 +39,7 @@ export async function dropPasswords(
   )
   const converted = new Set(withSecret.map(({ account }) => account.username))
 
-  const patch: PatchOperation[] = []
+  const patch: JsonPatchOperation[] = []
   const warnings: string[] = []
   for (const [path, entry] of found) {
     const warn = (what: string) =>
@@ -75,8 +75,5 @@ const accountsFor = (entries: readonly Entry[], release: HelmRelease): readonly 
     return isDnsSubdomain(secretName) ? [{ username, name, secretName }] : []
   })
 
-const pointerTo = ({ within, key }: Entry): string =>
-  ['spec', 'values', ...within.split('.'), String(key), 'password'].map(segmentOf).join('')
-
-/** RFC 6901, section 3. */
-const segmentOf = (name: string): string => `/${name.replaceAll('~', '~0').replaceAll('/', '~1')}`
+const passwordPointer = ({ within, key }: Entry): string =>
+  pointerTo('spec', 'values', ...within.split('.'), String(key), 'password')

@@ -1,4 +1,4 @@
-import { isObject, isSameJson, own } from '../../../core/json.ts'
+import { isObject, isSameJson, type JsonPatchOperation, own } from '../../../core/json.ts'
 import { readApplication } from '../../../credentials/secret/application.ts'
 import { resolveDeclared } from '../../../definitions/resolve.ts'
 import type { KubeCallOptions } from '../../../k8s/kube.ts'
@@ -21,14 +21,7 @@ import {
   readServed,
   resolveAccounts,
 } from './reads.ts'
-import {
-  type AdmissionRequest,
-  type AdmissionVerdict,
-  ALLOWED,
-  allowed,
-  type PatchOperation,
-  readFailed,
-} from './verdict.ts'
+import { type AdmissionRequest, type AdmissionVerdict, ALLOWED, allowed, readFailed } from './verdict.ts'
 
 /**
  * The mutating webhook. Drops passwords from a HelmRelease's values, and adds its account Secrets to
@@ -89,7 +82,7 @@ async function wireSecrets(
   served: ServedRelease,
   options: KubeCallOptions,
   prefetched: KnownSecrets,
-): Promise<{ readonly patch: readonly PatchOperation[]; readonly warnings: readonly string[] }> {
+): Promise<{ readonly patch: readonly JsonPatchOperation[]; readonly warnings: readonly string[] }> {
   const { release, rules } = served
   const { valuesPath } = rules
   const current = valuesFromOf(release)

@@ -1,4 +1,5 @@
 import type { Cause, Failure } from '../../../core/failure.ts'
+import type { JsonPatchOperation } from '../../../core/json.ts'
 import type { Application } from '../../../credentials/secret/application.ts'
 import type { HelmRelease } from '../../../k8s/objects.ts'
 
@@ -17,10 +18,6 @@ export interface AdmissionRequest {
   readonly by: string
 }
 
-export type PatchOperation =
-  | { readonly op: 'add' | 'replace'; readonly path: string; readonly value: unknown }
-  | { readonly op: 'remove'; readonly path: string }
-
 export type AdmissionRejection =
   /** The object is invalid. Each cause names a field of the application. */
   | { readonly is: 'invalid'; readonly application: Application; readonly causes: readonly Cause[] }
@@ -35,7 +32,7 @@ export type AdmissionVerdict =
   | {
       readonly is: 'allowed'
       readonly warnings: readonly string[]
-      readonly patch: readonly PatchOperation[]
+      readonly patch: readonly JsonPatchOperation[]
       /** Adopt the release's account Secrets after responding. */
       readonly adopts: boolean
     }

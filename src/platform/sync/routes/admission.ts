@@ -6,7 +6,7 @@ import { json, reject } from '../../../handlers/answer.ts'
 import { readBody } from '../../../handlers/body.ts'
 import { afterResponse, type Env } from '../../../handlers/context.ts'
 import { timeout } from '../../../handlers/middleware.ts'
-import type { Details } from '../../../handlers/status.ts'
+import type { StatusAnswer } from '../../../handlers/status.ts'
 import { toStatus } from '../../../handlers/status.ts'
 import { describeCause } from '../../accounts/release-problems.ts'
 import type { PlatformServices } from '../../services.ts'
@@ -100,12 +100,7 @@ const MAX_CAUSES = 16
 const MAX_MESSAGE_BYTES = 2048
 
 /** `metav1.Status`, as far as a webhook fills it in. */
-interface RejectionStatus {
-  readonly code: number
-  readonly reason: string
-  readonly message: string
-  readonly details?: Details
-}
+type RejectionStatus = Pick<StatusAnswer, 'code' | 'reason' | 'message' | 'details'>
 
 /** The HTTP status is 200 even for a rejection. */
 function answerReview(uid: string, verdict: AdmissionVerdict, group: string): Response {

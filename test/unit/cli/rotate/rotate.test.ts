@@ -4,6 +4,7 @@ import { parseCommandLine } from '../../../../src/cli/command-line.ts'
 import { type RotateOptions, rotate } from '../../../../src/cli/rotate/rotate.ts'
 import type { RotateServices } from '../../../../src/cli/rotate/services.ts'
 import { CallError } from '../../../../src/k8s/client/call-error.ts'
+import type { Secret } from '../../../../src/k8s/objects.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { SimulatedController } from '../../controllers/logins/simulation/controller.ts'
 import { checkReady } from '../../controllers/logins/simulation/promises.ts'
@@ -162,7 +163,7 @@ describe('--wait', () => {
 
   test('fails at once if the Login needs a person', async () => {
     const { world, run } = await start()
-    world.putSecret({ ...world.secret, immutable: true })
+    world.putSecret({ ...(world.secret as Secret), immutable: true })
     expect(await run(WAIT)).toMatchObject({
       ...fails(/requires manual intervention/),
       stdout: expect.stringContaining('SecretUnusable: Secret orders is immutable'),
@@ -252,7 +253,7 @@ describe('--leaked', () => {
 
   test('reports a lockout only if no new password was delivered', async () => {
     const blocked = await start()
-    blocked.world.putSecret({ ...blocked.world.secret, immutable: true })
+    blocked.world.putSecret({ ...(blocked.world.secret as Secret), immutable: true })
     expect(await blocked.run(LEAKED)).toMatchObject(fails(/may be locked out.* -n shop"$/))
 
     const delivered = await start()

@@ -1,5 +1,4 @@
 /** What the planner does in each state. Unless a row says otherwise, the Secret holds the password a1, and b is idle. */
-import type { V1Secret } from '@kubernetes/client-node'
 import { describe, expect, test } from 'vitest'
 import { type LoginAccount, outOfReach } from '../../../../src/controllers/logins/accounts.ts'
 import type { Consumer, WorkloadPod } from '../../../../src/controllers/logins/consumers/consumers.ts'
@@ -13,11 +12,13 @@ import {
 } from '../../../../src/controllers/logins/secret/secret.ts'
 import { REASONS } from '../../../../src/controllers/logins/status.ts'
 import { encodeData, toTimestamp } from '../../../../src/core/text.ts'
+import type { Secret } from '../../../../src/k8s/objects.ts'
 import {
   claimed,
   consumer,
   entry,
   FAILED,
+  foreignSecret,
   type Given,
   HOUR_MS,
   held,
@@ -67,7 +68,7 @@ const CRASHED: Given = {
   quietMs: 3000,
 }
 const handedOver = (username: string) => ({
-  metadata: { labels: { [LOGIN_LABEL]: 'orders' } },
+  ...foreignSecret({ labels: { [LOGIN_LABEL]: 'orders' } }),
   data: { username: encodeData(username) },
 })
 /** A hand-made password of a user with dualPassword, in this key of a Secret that was handed over. */
@@ -159,7 +160,7 @@ const TOKEN = running('deployment', 'b1', takes('password'))
 const cronJob = (succeededAt: number) => ({
   consumers: [consumer('cronjob', '', { ...takes('password'), succeededAt })],
 })
-const withCopy = (secret: V1Secret) => ({
+const withCopy = (secret: Secret) => ({
   ...secret,
   data: { ...secret.data, URL: encodeData('x://b:password-b1@db') },
 })
@@ -169,7 +170,7 @@ const LEAKED: Given = {
   accounts: [revoked('a', 'helper', FAILED), revoked('b', 'jane')],
 }
 const BLOCKED_MINT: Given = {
-  secret: withClaim(ROLLING.secret ?? {}, { namespace: 'db', name: 'a', helper: 'me' }),
+  secret: withClaim(ROLLING.secret as Secret, { namespace: 'db', name: 'a', helper: 'me' }),
   accounts: [minted('a2', FAILED), revoked('b', 'jane')],
 }
 const CLAIMS_A = 'record that me claims a'
@@ -189,10 +190,10 @@ const KAFKA_USER = {
 // biome-ignore format: one row on each line
 const TABLE: Readonly<Record<string, readonly Row[]>> = {
   'a Secret that the helper must not write': [
-    ['it has no label', { secret: { metadata: {} } }, 'SecretUnusable', `secret orders ${LOGIN_LABEL}=orders`],
+    ['it has no label', { secret: foreignSecret() }, 'SecretUnusable', `secret orders ${LOGIN_LABEL}=orders`],
     ['another Login has it', { secret: withMetadata({ labels: { [LOGIN_LABEL]: 'x' } }) }, 'SecretUnusable', 'the Login x'],
     ['a controller has it', { secret: withMetadata({ annotations: {}, ownerReferences: [{ controller: true, kind: 'Cluster', name: 'x' }] }) }, 'SecretUnusable', 'Cluster x'],
-    ['it has an owner that is not its controller', { secret: { metadata: { ownerReferences: [KAFKA_USER] } } }, 'SecretUnusable', 'belongs to KafkaUser orders'],
+    ['it has an owner that is not its controller', { secret: foreignSecret({ ownerReferences: [KAFKA_USER] }) }, 'SecretUnusable', 'belongs to KafkaUser orders'],
     ['another Login has it, and so does an owner', { secret: withMetadata({ labels: { [LOGIN_LABEL]: 'x' }, ownerReferences: [{ ...KAFKA_USER, controller: true }] }) }, 'SecretUnusable', 'belongs to KafkaUser orders'],
     ['it is being deleted', { secret: withMetadata({ deletionTimestamp: new Date(NOW) }) }, 'SecretUnusable', 'finalizers'],
     ['it is immutable', { secret: { ...SECRET, immutable: true } }, 'SecretUnusable', 'immutable'],
@@ -479,14 +480,14 @@ test('the table has every step, and every reason except CallFailed, which only a
 })
 
 test('a delivery writes the password, the next revision and the request, and drops the claim', () => {
-  const { secret } = planFor(HOLDING) as { secret: V1Secret }
+  const { secret } = planFor(HOLDING) as { secret: Secret }
   expect(readUserCredentials(secret)).toEqual(pair('b1'))
   expect(readDelivery(secret)).toMatchObject({ revision: 2, request: '1', at: toTimestamp(NOW) })
   expect(readClaim(secret)).toBeUndefined()
 })
 
 test('an abandoned rotation serves its request, and drops the claim', () => {
-  const { secret } = planFor({ ...ONE_REQUESTED, secret: claimed('b') }) as { secret: V1Secret }
+  const { secret } = planFor({ ...ONE_REQUESTED, secret: claimed('b') }) as { secret: Secret }
   expect(summarize(planFor({ ...ONE_REQUESTED, secret }))).toBe('Delivered')
 })
 
@@ -501,7 +502,7 @@ test.each([
 
 test("an address adds keys to the Secret, and the Login's own data wins", () => {
   const spec = { secret: { data: { host: 'pooler' } } }
-  const { secret } = planFor({ spec, accounts: [minted('a1', ADDRESS), unused('b')] }) as { secret: V1Secret }
+  const { secret } = planFor({ spec, accounts: [minted('a1', ADDRESS), unused('b')] }) as { secret: Secret }
   expect(
     Object.fromEntries(Object.entries(secret.data ?? {}).map(([key, value]) => [key, atob(value)])),
   ).toEqual({
@@ -512,13 +513,13 @@ test("an address adds keys to the Secret, and the Login's own data wins", () => 
     uri: 'postgresql://a:password-a1@orders.db.svc/app',
     'jdbc-uri': 'jdbc:postgresql://orders.db.svc/app?password=password-a1&user=a',
   })
-  const { secret: without } = planFor({ secret }) as { secret: V1Secret }
+  const { secret: without } = planFor({ secret }) as { secret: Secret }
   expect(Object.keys(without.data ?? {}).sort()).toEqual(['password', 'username'])
 })
 
 test('an address with a password in its options gives the same keys as one without', () => {
   const dataFor = (address: string) =>
-    (planFor({ accounts: [minted('a1', { address }), unused('b')] }) as { secret: V1Secret }).secret.data
+    (planFor({ accounts: [minted('a1', { address }), unused('b')] }) as { secret: Secret }).secret.data
   expect(dataFor(`${ADDRESS.address}?password=x&ssl=true`)).toEqual(dataFor(`${ADDRESS.address}?ssl=true`))
 })
 
@@ -537,9 +538,9 @@ test('mentions the downtime of deleting an immutable Secret only if there is one
 
 test('a key with a part of the address is filled, and stays as it is if the address goes', () => {
   const accounts = [minted('a1', ADDRESS), unused('b', ADDRESS)]
-  const { secret } = planFor({ spec: DSN, accounts }) as { secret: V1Secret }
+  const { secret } = planFor({ spec: DSN, accounts }) as { secret: Secret }
   expect(atob(secret.data?.DSN ?? '')).toBe('a:password-a1@tcp(orders.db.svc:5432)/app')
-  const { secret: later } = planFor({ spec: DSN, secret }) as { secret: V1Secret }
+  const { secret: later } = planFor({ spec: DSN, secret }) as { secret: Secret }
   expect(later.data).toEqual({ ...SECRET.data, DSN: secret.data?.DSN })
   expect(summarize(planFor({ spec: DSN, secret: later }))).toBe('WaitingForAccount')
 })
@@ -547,8 +548,7 @@ test('a key with a part of the address is filled, and stays as it is if the addr
 describe('an account with a CA', () => {
   const withCa = (ca: string) => ({ ...ADDRESS, tls: { mode: 'verify-full', ca } }) as const
   const secret = secretOf('a1', withCa('old'))
-  const textOf = (step: LoginStep, key: string) =>
-    atob((step as { secret: V1Secret }).secret.data?.[key] ?? '')
+  const textOf = (step: LoginStep, key: string) => atob((step as { secret: Secret }).secret.data?.[key] ?? '')
 
   test('a new password comes with the CA, and the URI names its file', () => {
     const spec = { ...HOLDING.spec, secret: { caFile: '/db/ca.crt' } }

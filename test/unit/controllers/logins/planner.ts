@@ -1,5 +1,4 @@
 /** Builds the planner's input for its tests, and summarizes the step that it returns. */
-import type { V1Secret } from '@kubernetes/client-node'
 import type { LoginAccount } from '../../../../src/controllers/logins/accounts.ts'
 import {
   type Consumer,
@@ -17,6 +16,7 @@ import {
 } from '../../../../src/controllers/logins/secret/secret.ts'
 import { toTimestamp } from '../../../../src/core/text.ts'
 import { fullName, type Login, type LoginSpec, type LoginStatus } from '../../../../src/k8s/crds/login.ts'
+import type { ObjectMeta, Secret } from '../../../../src/k8s/objects.ts'
 
 export const NOW = Date.parse('2030-01-10T12:00:00Z')
 export const HOUR_MS = 3_600_000
@@ -56,12 +56,18 @@ export const UNREADABLE = {
   applied: { status: 'Unknown', reason: 'Unreadable', message: 'timed out' },
 } as const
 
-export function secretOf(id: string, more: Partial<Delivery> = {}): V1Secret {
+export function secretOf(id: string, more: Partial<Delivery> = {}): Secret {
   const at = toTimestamp(NOW - HOUR_MS)
   const delivery = { ...ref(id), revision: 1, at, request: '', isRolling: false, retiring: [], ...more }
   return render(LOGIN, undefined, pair(id), delivery)
 }
 export const SECRET = secretOf('a1')
+/** A Secret that the controller has never written. */
+export const foreignSecret = (metadata: Partial<ObjectMeta> = {}): Secret => ({
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata: { name: 'orders', ...metadata },
+})
 export const withMetadata = (metadata: object) => ({
   ...SECRET,
   metadata: { ...SECRET.metadata, ...metadata },
@@ -113,7 +119,7 @@ export function planFor({
   })
 }
 
-function describeRecord(secret: V1Secret): string {
+function describeRecord(secret: Secret): string {
   const { id, isRolling, retiring = [] } = readDelivery(secret) ?? {}
   return [id, ...(isRolling ? ['rolling'] : []), ...retiring.map((old) => `retiring ${old.id}`)].join(', ')
 }

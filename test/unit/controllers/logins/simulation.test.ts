@@ -6,6 +6,7 @@ import { expect, test } from 'vitest'
 import { LOGIN_LABEL } from '../../../../src/controllers/logins/secret/secret.ts'
 import { readyCondition } from '../../../../src/k8s/crds/login.ts'
 import { sized } from '../../../support/soak.ts'
+import { foreignSecret } from './planner.ts'
 import { isWrite, SimulatedController } from './simulation/controller.ts'
 import { ACCOUNT_ACCIDENTS, ROUTINE, SECRET_ACCIDENTS } from './simulation/edits.ts'
 import { promise } from './simulation/promises.ts'
@@ -149,9 +150,9 @@ test('an edit of the data causes no mint, and a restart causes no write', () =>
 test('nothing is minted until the Secret is handed over and can be written', () =>
   forSeeds(FEW, async (run) => {
     const { world } = run
-    world.putSecret({ type: 'Opaque', metadata: {} })
+    world.putSecret({ ...foreignSecret(), type: 'Opaque' })
     await run.storm(10)
-    world.putSecret({ type: 'Opaque', metadata: { labels: { [LOGIN_LABEL]: 'orders' } } })
+    world.putSecret({ ...foreignSecret({ labels: { [LOGIN_LABEL]: 'orders' } }), type: 'Opaque' })
     world.isSecretRefused = true
     await run.storm(10)
     promise('the helper never mints what it cannot deliver', world.minted.length === 0)

@@ -4,10 +4,10 @@
  */
 
 import { withOthers } from '../../../../core/lists.ts'
+import { tidy } from '../../../../core/text.ts'
 import { teamCredential } from '../../../../credentials/team/names.ts'
 import type { TeamResult } from '../../../../databases/database.ts'
 import type { AccountSet, TeamStatus } from '../../../../k8s/crds/account-set.ts'
-import { tidy } from '../../../runtime/report.ts'
 import type { Problem } from '../status.ts'
 import { type Finding, isOnlyReported, type Member } from './members.ts'
 import type { ListedTeam } from './team-secret.ts'

@@ -3,6 +3,7 @@
  * after.
  */
 
+import { tidy } from '../../../../core/text.ts'
 import { SECRET_SUFFIX } from '../../../../credentials/naming.ts'
 import { teamCredential } from '../../../../credentials/team/names.ts'
 import {
@@ -16,7 +17,6 @@ import {
 } from '../../../../databases/database.ts'
 import { CallError } from '../../../../k8s/client/call-error.ts'
 import type { AccountSet, TeamStatus } from '../../../../k8s/crds/account-set.ts'
-import { tidy } from '../../../runtime/report.ts'
 import type { AccountSecret } from '../../kubernetes/account-secret.ts'
 import { isMoving } from '../../kubernetes/address.ts'
 import type { Cluster } from '../../kubernetes/cluster.ts'

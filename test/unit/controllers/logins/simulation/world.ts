@@ -1,6 +1,5 @@
 /** A model of the application's namespace: a Login, its Secret, a Deployment and pods, on a clock that the test moves. */
 import { isDeepStrictEqual } from 'node:util'
-import type { V1Secret } from '@kubernetes/client-node'
 import type { Minted } from '../../../../../src/client/client.ts'
 import type { Cluster } from '../../../../../src/controllers/logins/cluster.ts'
 import type { Consumer } from '../../../../../src/controllers/logins/consumers/consumers.ts'
@@ -10,6 +9,7 @@ import type { Log } from '../../../../../src/core/deps.ts'
 import { decodeData } from '../../../../../src/core/text.ts'
 import { CallError } from '../../../../../src/k8s/client/call-error.ts'
 import type { Login, LoginSpec } from '../../../../../src/k8s/crds/login.ts'
+import type { Secret } from '../../../../../src/k8s/objects.ts'
 import { seeded } from '../../../../support/fuzz/http.ts'
 import { createDatabase } from './database.ts'
 
@@ -32,9 +32,9 @@ const USES = { variables: [['username', 'password']], files: [], fixedFiles: [] 
 export class World {
   now = Date.parse('2030-01-01T00:10:00Z')
   login: Login
-  secret: V1Secret | undefined
+  secret: Secret | undefined
   /** Every version of the Secret that a helper has written. */
-  readonly backups: V1Secret[] = []
+  readonly backups: Secret[] = []
   pods: Pod[] = []
   isRolloutStuck = false
   isEngineStopped = false
@@ -100,7 +100,7 @@ export class World {
     this.edit({ rotation: { ...this.login.spec.rotation, request: this.unique() } })
   }
 
-  putSecret(secret: V1Secret): V1Secret {
+  putSecret(secret: Secret): Secret {
     this.secret = { ...secret, metadata: { ...secret.metadata, resourceVersion: this.unique() } }
     return this.secret
   }
@@ -176,7 +176,7 @@ export class World {
         throw new CallError('conflict', 409)
       if (isDryRun) return
       const managedFields = hasNewPassword
-        ? [{ manager: PASSWORD_MANAGER, time: new Date(this.#timestamp()).toISOString() as unknown as Date }]
+        ? [{ manager: PASSWORD_MANAGER, time: new Date(this.#timestamp()).toISOString() }]
         : (this.secret?.metadata?.managedFields ?? [])
       this.backups.push(this.putSecret({ ...secret, metadata: { ...secret.metadata, managedFields } }))
       if (hasNewPassword && this.pair) this.delivered.push(this.pair)
