@@ -20,7 +20,7 @@ async function makeFolder(): Promise<string> {
   return folder
 }
 
-test('workerd serves the page, and a person mints there', async () => {
+test('workerd serves the web UI, and a user can mint a password in it', async () => {
   const [worker, browser] = await Promise.all([serveWorker([], { MINTONCE_UI: 'on' }), launchChromium()])
   onTestFinished(async () => void (await Promise.all([worker.stop('SIGTERM'), browser.close()])))
   // In place of a login proxy.
@@ -33,7 +33,7 @@ test('workerd serves the page, and a person mints there', async () => {
   await visit.sees('the engine does not report its status')
 })
 
-test("the server's bundle has the page in a chunk of its own, and serves it only if it is on", async () => {
+test('the server bundle keeps the web UI in a separate chunk, and serves it only when enabled', async () => {
   const folder = await makeFolder()
   const { outputs } = await bundle('node', folder, { outExtension: { '.js': '.mjs' } })
   const withPage = Object.values(outputs).filter(({ inputs }) => 'web-ui-files:built' in inputs)
@@ -52,11 +52,11 @@ test("the server's bundle has the page in a chunk of its own, and serves it only
   expect(JSON.parse(await fetchScript({}))).toMatchObject({ code: 404 })
 })
 
-test('the page is under 60 KiB, compressed', async () => {
+test('the web UI is smaller than 60 KiB when compressed', async () => {
   expect(gzipSync(Object.values(await loadWebUiFiles()).join('')).length).toBeLessThan(60 * 1024)
 })
 
-test("the script makes the README's picture", async () => {
+test('the script generates the README screenshot', async () => {
   const file = join(await makeFolder(), 'page.png')
   await succeed(process.execPath, [join(ROOT, 'test/support/browser/screenshot.ts'), file])
   // The signature, and the width and height.

@@ -142,7 +142,7 @@ describe('mintonce ui', () => {
     address = new URL(ui.found[1] ?? '')
   })
 
-  test('a person finds an account, mints, logs in with the URI, revokes, and is refused', async () => {
+  test('a person finds an account, mints, logs in with the URI, revokes, and can no longer log in', async () => {
     const visit = await startVisit(browser)
     const { page, button, sees } = visit
     await expect.poll(opened, SOON).not.toBe('')
@@ -174,12 +174,12 @@ describe('mintonce ui', () => {
     await expectNoTrace(new URL(uri).password, visit)
   })
 
-  test("the browser's command line has an address that works only once", async () => {
+  test("passes a single-use URL on the browser's command line", async () => {
     expect(await opened()).not.toContain(address.pathname.split('/')[1])
     expect((await fetch(await opened(), { redirect: 'manual' })).status).toBe(403)
   })
 
-  test('it shows AccountSets, and says that this cluster has no Logins', async () => {
+  test('shows AccountSets, and reports that the cluster has no Logins', async () => {
     const { page, sees } = await startVisit(browser)
     await page.goto(address.href)
     await page.getByRole('link', { name: 'AccountSets' }).click()
@@ -205,7 +205,7 @@ describe('mintonce ui', () => {
     expect(response.resume().statusCode).toBe(403)
   })
 
-  test('it ends on Ctrl-C', async () => {
+  test('exits on Ctrl-C', async () => {
     expect(await ui.stop('SIGINT')).toBe(130)
   })
 })
@@ -290,7 +290,7 @@ describe('behind oauth2-proxy', () => {
       expect(await page.evaluate('window.hit')).toBeUndefined()
     }
 
-    test('a member without the right to list signs in, gives a reason, mints, and logs in as their own user', async () => {
+    test('a member without permission to list signs in, gives a reason, mints, and logs in as their own user', async () => {
       const visit = await openLink(LI, link(TEAM))
       const { page, button, sees, writes } = visit
       await sees('You can view only your own account')
@@ -329,7 +329,7 @@ describe('behind oauth2-proxy', () => {
       await expectOnlyText(visit)
     })
 
-    test('an administrator sees who has access and why, saves that, and ends the access of one person', async () => {
+    test("an administrator sees who has access and why, exports the list, and revokes one person's access", async () => {
       const visit = await openLink(ADMINISTRATOR, link(TEAM))
       const { page, button, sees } = visit
       await sees('2 of 2 people have access')
@@ -380,7 +380,7 @@ describe('behind oauth2-proxy', () => {
   })
 
   test.runIf(sized({ usual: false, soak: true }))(
-    'so does an expired token in a cookie that is still good',
+    'an expired token in a valid cookie also redirects to the sign-in page',
     async () => {
       issuer.lifetime.seconds = 20
       const visit = await openLink()

@@ -94,7 +94,7 @@ describe('the table', () => {
     expect(await page.getByLabel('Namespace').inputValue()).toBe('half-ty')
   })
 
-  test('fits a phone', async () => {
+  test('fits on a phone screen', async () => {
     const { page, sees } = await open()
     await page.setViewportSize({ width: 360, height: 740 })
     await sees('13 accounts')
@@ -105,7 +105,7 @@ describe('the table', () => {
     ).toEqual([0, 0])
   })
 
-  test('says when it is loading, empty, forbidden and unreachable, and recovers by itself', async () => {
+  test('shows the loading, empty, forbidden and unreachable states, and recovers automatically', async () => {
     const { page, button, sees } = await startVisit(browser)
     const { promise: released, resolve: release } = Promise.withResolvers<void>()
     await page.route(API, (route) => released.then(() => route.abort()))
@@ -141,7 +141,7 @@ describe('the table', () => {
   })
 })
 
-describe('a mint', () => {
+describe('minting', () => {
   test('works by keyboard alone, and the password is in the document only while it is shown', async () => {
     const visit = await open(linkTo('orders.ana'))
     const { page, button, sees } = visit
@@ -189,7 +189,7 @@ describe('a mint', () => {
     expect(await copy('URI')).toMatch(/\/app\?sslmode=verify-full$/)
   })
 
-  test('a double click mints once, and does not close the answer', async () => {
+  test('a double click mints once, and does not close the result dialog', async () => {
     const { page, button, writes, sees } = await open(linkTo('orders.jane'))
     await button('Mint…').dblclick()
     await button('Mint').waitFor()
@@ -203,7 +203,7 @@ describe('a mint', () => {
     expect(writes()).toHaveLength(1)
   })
 
-  test('Escape does not lose an answer that is on its way', async () => {
+  test('pressing Escape does not discard a pending response', async () => {
     const { page, button, sees } = await open(linkTo('orders.jane'))
     const { promise: released, resolve: release } = Promise.withResolvers<void>()
     await page.route('**/mint*', (route) => released.then(() => route.continue()))
@@ -242,7 +242,7 @@ describe('a mint', () => {
     expect((await read('orders.jane')).status.password.id).toBe(id)
   })
 
-  test("somebody else's mint in between gives a clear conflict, and stays", async () => {
+  test('shows a conflict if another user has minted in the meantime, and keeps their password', async () => {
     const { page, button, sees } = await open(linkTo('orders.reports'))
     await button('Mint…').click()
     const { value } = Object(await asJane().mint({ namespace: 'shop', name: 'orders.reports' }))
@@ -255,7 +255,7 @@ describe('a mint', () => {
     expect((await read('orders.reports')).status.password.id).toBe(value.status.id)
   })
 
-  test("somebody else's mint afterwards turns the mark red", async () => {
+  test('turns the status indicator red when another user mints afterwards', async () => {
     const { button, sees } = await open(linkTo('orders.reports'))
     await button('Mint…').click()
     await button('Mint').click()
@@ -271,7 +271,7 @@ describe('a mint', () => {
       true,
       /the response was lost|might no longer be valid/,
     ],
-  ])('an answer that is lost on %s says so, and mints once', async (_, keepsAlive, words) => {
+  ])('reports a response that is lost on %s, and mints only once', async (_, keepsAlive, words) => {
     let losses = 0
     const proxy = createServer((request, response) => {
       const { method, headers, url } = request
@@ -297,7 +297,7 @@ describe('a mint', () => {
     await expect.poll(mints, SOON).toBe(before + 1)
   })
 
-  test('a reader is told which right is missing', async () => {
+  test('tells a read-only user which permission is missing', async () => {
     const { page, button, sees } = await open(linkTo('orders.reports'))
     await page.getByLabel('Sandbox user').selectOption('tenant-viewer')
     await button('Mint…').click()
@@ -339,7 +339,7 @@ test("a Login's account cannot be minted, and leads to the steps of its rotation
   await sees('cannot connect to billing.example.org:3306')
 })
 
-test('HTML, javascript: and formulas stay text, on the page and in the CSV', async () => {
+test('HTML, javascript: URLs and formulas are escaped in the web UI and in the CSV file', async () => {
   const [html, address, formula] = [
     '<img src=x onerror="window.hit=1"><b>',
     'javascript://x/%0Awindow.hit=1',
@@ -378,7 +378,7 @@ test('HTML, javascript: and formulas stay text, on the page and in the CSV', asy
   await expectOnlyText()
 })
 
-test('an AccountSet shows its databases and who else can get in, and saves those users', async () => {
+test('an AccountSet shows its databases and the other users with access, and exports those users', async () => {
   const { page, button, sees } = await open()
   await page.getByRole('link', { name: 'AccountSets' }).click()
   expect(await page.locator('[data-label="Other users"]').first().textContent()).toBe('–')

@@ -53,7 +53,7 @@ test.each([
   expect(new URL(page.url()).pathname).toBe(path)
 })
 
-test('the first page is the README, with its picture and without the marks for tests', async () => {
+test('the home page is the README, with its screenshot and without test markers', async () => {
   const page = await open('/')
   const picture = page.getByRole('img', { name: /web UI/ })
   expect(await picture.evaluate((image) => Reflect.get(image, 'naturalWidth'))).toBeGreaterThan(0)

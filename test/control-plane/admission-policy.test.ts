@@ -43,14 +43,14 @@ afterAll(() => plane?.stop())
 test.each([
   ['orders.web.account', ACCOUNT],
   ['orders.tenant-ca', 'Opaque'],
-])('the function creates, updates and deletes %s', async (name, type) => {
+])('the mint service creates, updates and deletes %s', async (name, type) => {
   expect(await asFunction('POST', SECRETS, secret(name, type))).toMatchObject({ status: 201 })
   expect(await asFunction('PUT', `${SECRETS}/${name}`, secret(name, type))).toMatchObject({ status: 200 })
   expect(await asFunction('DELETE', `${SECRETS}/${name}`)).toMatchObject({ status: 200 })
 })
 
 /** CEL has a budget, and a key is looked for in all of it. */
-test('the function writes a CA of the maximum size', async () => {
+test('the mint service writes a CA of the maximum size', async () => {
   const [root = ''] = rootCertificates
   const full = tenantCa('full', `${root}\n`.repeat(Math.floor(2 ** 20 / (root.length + 1))))
   expect(await asFunction('POST', SECRETS, full)).toMatchObject({ status: 201 })
@@ -58,7 +58,7 @@ test('the function writes a CA of the maximum size', async () => {
   expect(await asFunction('PUT', `${SECRETS}/full.tenant-ca`, labelled)).toMatchObject({ status: 200 })
 })
 
-describe('the function does not create', () => {
+describe('the mint service cannot create', () => {
   test.each([
     ['a token of another ServiceAccount', 'bait', TOKEN],
     ['such a token under the name of an account Secret', 'bait.account', TOKEN],
@@ -66,7 +66,7 @@ describe('the function does not create', () => {
     ['an account Secret of the default type', 'untyped.account', undefined],
     ['a Secret of the right type and another name', 'web', ACCOUNT],
     ['a Secret whose name only looks like one', 'web-account', ACCOUNT],
-    ['a Secret whose name goes on', 'orders.account.web', ACCOUNT],
+    ['a Secret whose name has an extra suffix', 'orders.account.web', ACCOUNT],
     ['a CA of another type', 'typed.tenant-ca', ACCOUNT],
     ['a CA under another name', 'orders-ca', 'Opaque'],
     ['a Helm release', 'sh.helm.release.v1.orders.v1', 'helm.sh/release.v1'],
@@ -88,7 +88,7 @@ describe('the function does not create', () => {
     expect(await asAnother('POST', `${SECRETS}?dryRun=All`, more)).toMatchObject({ status: 201 })
   })
 
-  test.each(['', ' ', '  '])('a CA with a private key behind its certificates and "%s"', async (space) => {
+  test.each(['', ' ', '  '])('a CA with a private key after its certificates and "%s"', async (space) => {
     const { privateKey } = generateKeyPairSync('ed25519')
     const key = privateKey.export({ format: 'pem', type: 'pkcs8' })
     const keyed = tenantCa('keyed', `${rootCertificates.join('\n')}\n${space}${key}`)
@@ -112,7 +112,7 @@ describe('the function does not create', () => {
   })
 })
 
-describe('the function never updates', () => {
+describe('the mint service never updates', () => {
   test.each([
     ["somebody else's Secret", 'foreign', 'Opaque'],
     ["somebody else's token", 'foreign-token', TOKEN],
@@ -178,7 +178,7 @@ describe('an Opaque Secret with the account label', () => {
   })
 
   test.each([
-    ['the function adds the label itself', 'unlabelled.account', 'false', 'Opaque'],
+    ['the mint service adds the label itself', 'unlabelled.account', 'false', 'Opaque'],
     ['the name has no suffix', 'labelled', 'true', 'Opaque'],
     ["it has the name of the CA's Secret, in another namespace", 'mintonce-ca', 'true', 'Opaque'],
     ['the type is another', 'custom.account', 'true', 'example.org/custom'],
@@ -189,7 +189,7 @@ describe('an Opaque Secret with the account label', () => {
   })
 })
 
-test("without the policy, the same rights yield any ServiceAccount's token", async () => {
+test('without the policy, the same permissions give access to any ServiceAccount token', async () => {
   expect(await asAnother('POST', SECRETS, secret('made', TOKEN))).toMatchObject({ status: 201 })
   await eventually('the token is filled in', async () => {
     const { data } = await asAnother('GET', `${SECRETS}/made`)

@@ -75,7 +75,7 @@ test('all Secrets exist when the create returns, and live exactly as long as the
   await expect.poll(accountSecrets, { timeout: 90_000, interval: 1000 }).toEqual([])
 })
 
-test('the seed of a refused create is reused, and swept a grace period after its last use', async () => {
+test('the seed of a rejected create request is reused, and swept a grace period after its last use', async () => {
   const other = await startOtherWebhook(api.plane)
   try {
     other.refuse(true)
@@ -96,7 +96,7 @@ test('the seed of a refused create is reused, and swept a grace period after its
   await eventually('the other webhook is gone', async () => (await create()).status === 201)
 })
 
-test("kubectl shows a refusal in the application's terms", async () => {
+test('kubectl shows a rejection in terms of the application', async () => {
   const release = JSON.stringify(postgres({ '-a': {} }))
   const { stderr } = await api.plane.kubectl(['create', '-n', tenant.namespace, '-f', '-'], release)
   expect(stderr).toContain('The Postgres "orders" is invalid: spec.users["-a"]: the username "-a"')
@@ -113,7 +113,7 @@ test('a generated name is used for the Secret', async () => {
   expect(await tenant.secret(`${body.metadata.name}.web`)).toBeDefined()
 })
 
-test('a create over the quota is refused with its name', async () => {
+test('a create request that exceeds a quota is rejected with the name of the quota', async () => {
   const path = `/api/v1/namespaces/${tenant.namespace}/resourcequotas`
   await send('POST', path, { metadata: { name: 'few' }, spec: { hard: { secrets: '0' } } })
   await send('PATCH', `${path}/few/status`, { status: { hard: { secrets: '0' }, used: { secrets: '0' } } })
@@ -161,7 +161,7 @@ test("Flux's own code finds each stored value after every kind of change", async
   }
 }, 900_000)
 
-test('the schema refuses a valuesPath for plaintext passwords', async () => {
+test('the schema rejects a valuesPath for plaintext passwords', async () => {
   const change = { spec: { credentials: { valuesPath: '_accounts' } } }
   expect((await send('PATCH', DEFINITION.replace('postgres', 'redis'), change)).status).toBe(422)
 })
@@ -205,7 +205,7 @@ test(`forged reviews cause no 500 and no echo, and only add seeds (seed ${SEED})
 })
 
 // Last, because it stops the replica.
-test("while no pod answers, only writes of a served kind's values fail", async () => {
+test('while no pod responds, only changes to the values of a served kind fail', async () => {
   await create(postgres({}, HELD))
   await webhook.stop()
   expect((await patchUsers({ more: {} })).body.message).toContain('failed calling webhook "values.')

@@ -88,7 +88,7 @@ const historyOf = async (tenant: AggregatedTenant): Promise<readonly Anything[]>
 
 const FORGED = ['X-Remote-User', 'admin', 'X-Remote-Group', 'system:masters']
 
-test("the cluster's client CA cannot vouch for a front proxy", async () => {
+test("the cluster's client CA cannot authenticate a front proxy", async () => {
   const client = await aggregated.plane.clientCertificateFor('front-proxy-client', ['system:masters'])
   expect(await send({ port: aggregated.entry.port, client, headers: FORGED })).toMatchObject({ status: 401 })
 })
@@ -103,7 +103,7 @@ describe('through the aggregator', () => {
     expect(await send({ client: bob, headers })).toMatchObject({ status: 403 })
   })
 
-  test('a group with commas is one group, and makes nobody a member of another', async () => {
+  test('a group name with commas is treated as a single group', async () => {
     const group = 'cn=dba,ou=people'
     await acme.bindRole(group, [{ apiGroups: [GROUP], resources: ['credentials'], verbs: ['list'] }], 'Group')
     const path = `/apis/${GROUP}/v1alpha1/namespaces/tenant-acme/credentials`
@@ -116,7 +116,7 @@ describe('through the aggregator', () => {
     })
   })
 
-  test('names beyond ASCII are the same name everywhere', async () => {
+  test('non-ASCII names are preserved everywhere', async () => {
     await acme.bindRole('Jürgen', [
       { apiGroups: [GROUP], resources: ['credentials/mint'], verbs: ['create'] },
     ])
@@ -125,7 +125,7 @@ describe('through the aggregator', () => {
     expect((await historyOf(acme))[0]).toMatchObject({ by: 'Jürgen' })
   })
 
-  test('a group " system:masters" with a leading space has no rights', async () => {
+  test('a group " system:masters" with a leading space has no permissions', async () => {
     const client = await aggregated.plane.clientCertificateFor('mallory', [' system:masters'])
     expect(await send({ client })).toMatchObject({ status: 403 })
   })
@@ -158,7 +158,7 @@ describe('through the aggregator', () => {
     expect(await aggregated.plane.auditLog()).not.toMatch(/"subresource":"mint".*"code":100/)
   })
 
-  test('an upgrade mints nothing', async () => {
+  test('a connection upgrade request does not mint', async () => {
     const before = await versionOf(acme)
     const headers = ['Connection', 'Upgrade', 'Upgrade', 'websocket']
     const answer = await send({ client: jane, headers })
@@ -176,7 +176,7 @@ async function minterIn(tenant: AggregatedTenant): Promise<KeyPair> {
 
 const isRead = (call: string) => call.endsWith('/applicationdefinitions')
 
-test('a caller who hangs up before the write changes nothing', async () => {
+test('a caller who disconnects before the write changes nothing', async () => {
   const before = await versionOf(acme)
   const goOn = between.hold(isRead)
   const gone = new AbortController()
@@ -191,7 +191,7 @@ test('a caller who hangs up before the write changes nothing', async () => {
   expect(await versionOf(acme)).toBe(before)
 })
 
-test('a mint whose answer is lost is not repeated, and the next one works', async () => {
+test('a mint request whose response is lost is not retried, and the next one succeeds', async () => {
   const mint = () => send({ client: jane, path: other.path(CREDENTIAL, 'mint') })
   void wire.cutNextAnswer()
   const lost = await mint()

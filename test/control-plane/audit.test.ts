@@ -39,7 +39,7 @@ async function auditOf(subresource: string): Promise<readonly Anything[]> {
     .filter(({ objectRef }) => objectRef?.apiGroup === GROUP && objectRef.subresource === subresource)
 }
 
-test('audit at level RequestResponse says who minted which account, and has no body', async () => {
+test('audit at level RequestResponse records who minted which account, and has no body', async () => {
   await eventually('the audit log is written', async () => (await auditOf('mint')).length === 3)
   const events = await auditOf('mint')
   for (const event of events) {
@@ -60,7 +60,7 @@ test('audit at level RequestResponse says who minted which account, and has no b
   ])
 })
 
-test('the log line of the function names the audit event', async () => {
+test('the mint service logs the ID of the audit event', async () => {
   const ids = (await auditOf('mint')).map(({ auditID }) => auditID)
   const lines = aggregated.entry
     .output()

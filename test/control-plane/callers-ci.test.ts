@@ -135,7 +135,7 @@ describe("from the README's installation", () => {
 })
 
 describe('the bindings of examples/ci', () => {
-  test('are accepted as they stand', async () => {
+  test('are accepted without changes', async () => {
     for (const object of await bindings()) {
       await admin.create(`${pathOf(object)}?dryRun=All&fieldValidation=Strict`, object)
       await admin.create(pathOf(object), object)
@@ -157,7 +157,7 @@ describe('the bindings of examples/ci', () => {
   )
 })
 
-test("a direct call needs a ServiceAccount token with mintonce's audience, and the refusal says so", async () => {
+test("a direct call needs a ServiceAccount token with mintonce's audience, and the error explains that", async () => {
   const token = async (...more: readonly string[]) =>
     (await succeed(api.plane, ['create', 'token', 'pipeline', ...more])).trim()
   const { status, body } = await call(await token(), `${WEB}/mint`)

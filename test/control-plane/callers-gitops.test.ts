@@ -110,7 +110,7 @@ describe('the manifests', () => {
     expect(await page.run('#gitops-external-secrets')).toMatch(/externalsecret\S* created/)
   })
 
-  test('Argo CD: an Application that it takes, and the waves are in order', async () => {
+  test('Argo CD: the Application is valid, and the sync waves are in order', async () => {
     const output = await page.run('#gitops-argo-cd')
     expect(output).toMatch(/^application\.argoproj\.io\/orders created \(server dry run\)$/m)
     const [, yaml = ''] = output.split('(server dry run)\n')
@@ -139,7 +139,7 @@ describe('the manifests', () => {
     expect(applied).toMatchObject({ code: 0, stderr: '' })
   })
 
-  test('Flux: each Kustomization names a folder that there is, and waits for the one before', async () => {
+  test('Flux: each Kustomization refers to an existing directory and depends on the previous one', async () => {
     const text = await readFile(join(page.folder, 'examples/gitops/flux/orders.yaml'), 'utf8')
     const objects = parseAllDocuments(text).map((document): Anything => document.toJS())
     for (const { spec } of objects) {
@@ -157,7 +157,7 @@ describe('the manifests', () => {
 })
 
 describe('the Job', () => {
-  test('may mint for one account and look at it, make Secrets, and write its own', async () => {
+  test('may mint and read one account, create Secrets, and update only its own Secret', async () => {
     const can = async (...question: readonly string[]) =>
       (
         await cluster.plane.kubectl([
@@ -181,7 +181,7 @@ describe('the Job', () => {
     expect(answers).toEqual(['yes', 'yes', 'yes', 'yes', 'yes', 'no', 'no', 'no', 'no'])
   })
 
-  test('installing it needs permission to grant its rights', async () => {
+  test('can be installed only by a user who may grant its permissions', async () => {
     const { plane } = cluster
     const own = await plane.kubeconfigFor('deployer', [])
     const deployer = (args: readonly string[]) => plane.kubectl(['--kubeconfig', own, ...args])
@@ -209,7 +209,7 @@ describe('the Job', () => {
     await writeKubeconfig()
   })
 
-  test('before the database is declared it fails, and nothing is stored', async () => {
+  test('fails and stores nothing before the database is declared', async () => {
     const { code, stderr } = await runJob()
     expect(code).not.toBe(0)
     expect(stderr).toContain('not found')
@@ -234,7 +234,7 @@ describe('the Job', () => {
     expect([minted(), await delivered('orders-login-1')]).toEqual([1, secret])
   })
 
-  test('when it cannot see whether the Secret is there, it does not mint', async () => {
+  test('does not mint if it cannot determine whether the Secret exists', async () => {
     const file = join(page.folder, LOGIN, 'who-mints.yaml')
     await edit(file, 'resourceNames: [orders-login-1]', 'resourceNames: [another]')
     await succeed(cluster.plane, ['apply', '-k', join(page.folder, LOGIN)])
@@ -258,7 +258,7 @@ describe('the Job', () => {
     expect((await runJob({ folder: 'examples/gitops/argocd' })).stdout).toContain('orders-login-2 is there')
   })
 
-  test('a Secret that cannot be written: nothing is minted, and the next try delivers', async () => {
+  test('does not mint if the Secret cannot be written, and delivers on the next attempt', async () => {
     await command('sed', ['-i', 's/orders-login-2/orders-login-3/g', join(page.folder, LOGIN, 'job.yaml')])
     await command('sed', [
       '-i',
@@ -283,7 +283,7 @@ describe('the Job', () => {
   test.each([
     ['before it writes what it got', 'write', LAST_WRITE, 2],
     ['before its mint', 'mint', MINT, 1],
-  ])('of two pods, one pauses %s: the delivered password works', async (_what, name, calls, mints) => {
+  ])('delivers a working password when one of two pods pauses %s', async (_what, name, calls, mints) => {
     await succeed(cluster.plane, ['delete', 'secret', 'orders-login-3', '-n', 'default'])
     const before = minted()
     const between = await paused(name, calls)
@@ -303,7 +303,7 @@ describe('the Job', () => {
     expect(minted()).toBe(before + mints)
   })
 
-  test('a second pod reads before the first one writes: the delivered password works', async () => {
+  test('delivers a working password when a second pod reads before the first one writes', async () => {
     await succeed(cluster.plane, ['delete', 'secret', 'orders-login-3', '-n', 'default'])
     const [older, newer] = [await paused('older', LAST_WRITE), await paused('newer', MINT)]
     const first = runJob({ uid: 'older', bin: older.bin })
@@ -318,7 +318,7 @@ describe('the Job', () => {
   })
 
   test.each([...NO_ANSWERS, ['no version', '{"metadata": {"uid": "1"}}'] as const])(
-    'a read with %s: nothing is minted',
+    'does not mint after a read with %s',
     async (name, answer) => {
       await succeed(cluster.plane, ['delete', 'secret', 'orders-login-3', '-n', 'default'])
       const before = minted()
@@ -331,7 +331,7 @@ describe('the Job', () => {
     },
   )
 
-  test.each(NO_ANSWERS)('an answer with %s is not stored as a password', async (name, answer) => {
+  test.each(NO_ANSWERS)('a response with %s is not stored as a password', async (name, answer) => {
     await succeed(cluster.plane, ['delete', 'secret', 'orders-login-3', '-n', 'default'])
     const real = cluster.plane.binaries.kubectl
     const { bin } = await answering(join(page.folder, `answers ${name}`), real, MINT, answer)
@@ -343,6 +343,6 @@ describe('the Job', () => {
   })
 })
 
-test('all of the page was run', () => {
+test('every command on the page was run', () => {
   expect(page.left()).toEqual([])
 })

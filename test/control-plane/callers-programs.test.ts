@@ -118,7 +118,7 @@ describe.each(CALLERS)('$topic', ({ topic, blocks, program, folder, unknown, ref
   }
 
   // On a new machine, Go first compiles client-go.
-  test('the commands of the page mint and revoke', { timeout: 900_000 }, async () => {
+  test('the documented commands mint and revoke', { timeout: 900_000 }, async () => {
     const before = stored()
     await page.run(blocks.build)
     const [minted = '', ...more] = (await page.run(blocks.run)).trim().split('\n')
@@ -151,7 +151,7 @@ describe.each(CALLERS)('$topic', ({ topic, blocks, program, folder, unknown, ref
   test.each([
     ['nobody may', 'bob', WEB, 'User "bob" cannot create resource "credentials/mint"'],
     ['no such account', 'jane', 'orders.nobody', 'orders.nobody.account'],
-  ] as const)('%s: nothing is stored, and it says why', async (_what, who, name, says) => {
+  ] as const)('%s: stores nothing and reports the reason', async (_what, who, name, says) => {
     const before = stored()
     const { code, stdout, stderr } = await mint(kubeconfigs[who], name)
     expect({ code, stdout }).toEqual({ code: 1, stdout: '' })
@@ -233,7 +233,7 @@ describe.each(CALLERS)('$topic', ({ topic, blocks, program, folder, unknown, ref
     },
   )
 
-  test('outside of a pod and without a kubeconfig it says so', async () => {
+  test('reports a missing kubeconfig outside a pod', async () => {
     const [file, ...before] = program
     const env = { KUBECONFIG: '', HOME: join(page.folder, 'docs'), KUBERNETES_SERVICE_HOST: '' }
     const args = [...before, '-n', 'default', 'mint', WEB]

@@ -79,7 +79,7 @@ const shows = (text: string): boolean =>
     [password, Buffer.from(password).toString('base64')].some((form) => text.includes(form)),
   )
 
-test('the commands of the page mint twice, and no more; the state has a number, and nothing shows a password', async () => {
+test('the documented commands mint exactly twice, and keep the password out of the state and the output', async () => {
   const printed = await page.run('#terraform-by-script')
   expect(printed).toContain('No changes. Your infrastructure matches the configuration.')
   expect(minted()).toBe(2)
@@ -131,7 +131,7 @@ test('a foreign Secret prevents the mint, and the next apply tries again', async
   expect([minted(), (await delivered()) === old]).toEqual([before + 1, false])
 })
 
-describe('the script by itself', () => {
+describe('the standalone script', () => {
   const script = async (bin = ''): Promise<Finished> => {
     const { binaries, kubeconfig } = aggregated.plane
     const PATH = [bin, dirname(binaries.kubectl), process.env.PATH].filter(Boolean).join(delimiter)
@@ -142,7 +142,7 @@ describe('the script by itself', () => {
   const MINT = '*--raw*/mint'
 
   test.each(NO_ANSWERS)(
-    'an answer with %s: it fails, and the Secret stays as it is',
+    'fails on a response with %s, and leaves the Secret unchanged',
     async (name, answer) => {
       const { data } = await admin.get(`${SECRETS}/orders-login`)
       const bin = join(page.folder, `answers ${name}`)
@@ -158,7 +158,7 @@ describe('the script by itself', () => {
     'there is none yet': () =>
       succeed(aggregated.plane, ['delete', 'secret', 'orders-login', '-n', 'default']),
   }
-  test.each(Object.entries(before))('two at once, %s: the slower one fails', async (name, prepare) => {
+  test.each(Object.entries(before))('the slower of two concurrent runs fails, %s', async (name, prepare) => {
     await prepare()
     const { kubectl } = aggregated.plane.binaries
     const last = '*" -f -"'
@@ -177,7 +177,7 @@ describe('the script by itself', () => {
   })
 })
 
-describe('what the page warns of, with a provider of our own that POSTs', () => {
+describe('the documented pitfalls, with a test provider that sends POST requests', () => {
   /** A configuration of its own, where the provider needs no registry. */
   async function configured(folder: string, hcl: string): Promise<ReturnType<typeof tofuIn>> {
     const { plane } = aggregated
@@ -198,7 +198,7 @@ variable "rotation" { default = 1 }
     return tofuIn(folder, { TF_CLI_CONFIG_FILE: join(page.folder, folder, 'tofurc') })
   }
 
-  test('a data source: a mint at every plan, and the password in the state', async () => {
+  test('a data source mints on every plan and stores the password in the state', async () => {
     const run = await configured('data', 'data "caller_post" "login" { url = local.url }\n')
     const before = minted()
     expect(await run('apply', '-auto-approve')).toMatchObject({ code: 0 })
@@ -209,7 +209,7 @@ variable "rotation" { default = 1 }
     expect(minted()).toBe(before + 2)
   })
 
-  test('an ephemeral resource: nothing in the state, and a mint at every plan and again at the apply', async () => {
+  test('an ephemeral resource stores nothing in the state, but mints on every plan and apply', async () => {
     const run = await configured(
       'ephemeral',
       `ephemeral "caller_post" "login" { url = local.url }

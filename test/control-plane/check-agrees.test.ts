@@ -143,7 +143,7 @@ async function dryRun(object: Anything): Promise<string> {
 }
 
 test.each(['AccountSet', 'Login'] as const)(
-  'check refuses an object of kind %s if, and only if, the API server does',
+  'check rejects an object of kind %s if, and only if, the API server does',
   async (kind) => {
     const random = seeded(SEED)
     const manifestOf = (spec: object) => ({
@@ -179,12 +179,15 @@ test.each([
   [{ database: 'app', additionalDatabases: ['App'] }, false],
   [{ additionalDatabases: ['cache', 'MySQL'] }, true],
   [{ additionalDatabases: ['mysql2', 'postgres'] }, false],
-])('both judge the server %j alike, which random changes seldom reach', async (server, isRefused) => {
-  const spec = { server: { engine: 'postgresql', adminSecret: 'admin', ...server } }
-  const object = { apiVersion: ACCOUNT_SET_API_VERSION, kind: 'AccountSet', metadata: { name: 'a' }, spec }
-  expect(await dryRun(object)).toEqual(isRefused ? expect.stringContaining('is invalid') : '')
-  expect(findRejections('AccountSet', object)).toHaveLength(isRefused ? 1 : 0)
-})
+])(
+  'check and the API server agree on the server %j, which random mutations rarely produce',
+  async (server, isRefused) => {
+    const spec = { server: { engine: 'postgresql', adminSecret: 'admin', ...server } }
+    const object = { apiVersion: ACCOUNT_SET_API_VERSION, kind: 'AccountSet', metadata: { name: 'a' }, spec }
+    expect(await dryRun(object)).toEqual(isRefused ? expect.stringContaining('is invalid') : '')
+    expect(findRejections('AccountSet', object)).toHaveLength(isRefused ? 1 : 0)
+  },
+)
 
 test.each([
   ['accountset.spec.server.host', 'The host of the primary server.'],

@@ -30,7 +30,7 @@ function listRights({ roleRef, subjects, metadata: { namespace } }: Anything): r
   })
 }
 
-test('docs/security.md lists every right that the overlay leaves, and only mintonce itself has any', async () => {
+test('docs/security.md lists every permission that the overlay keeps, and only the mint service has any', async () => {
   const rows = rowsOf(await readPage('docs/security.md'), /`tokenreviews`/)
   const listed = rows.map(
     ([verbs, resource, object]) => `mintonce ${codesIn(verbs)} ${codesIn(resource)} ${codesIn(object)}`,

@@ -137,7 +137,7 @@ test.each([
   [`--as=somebody --as-group=${TENANT}-admin`, ['read', 'mint']],
   [`--as=somebody --as-group=${TENANT}-super-admin`, ['read', 'mint']],
   [`--as=system:serviceaccount:${TENANT}:${TENANT}`, ['read', 'mint']],
-])('the installation gives %s the rights %j', async (who, expected) => {
+])('the installation grants %s the permissions %j', async (who, expected) => {
   const questions = {
     read: 'list credentials.credentials.cozystack.io',
     mint: 'create credentials.credentials.cozystack.io --subresource=mint',
@@ -159,7 +159,7 @@ test('both AccountSets become ready', async () => {
   }
 })
 
-test("the tenant's cluster gets both logins", async () => {
+test("the tenant's cluster gets both sets of credentials", async () => {
   await copyFile(platform.caFile, join(page.folder, 'platform.crt'))
   await writeFile(join(page.folder, 'tenant.token'), await platform.tokenOf(TENANT, TENANT))
   const printed = await runAs(tenantCluster.kubeconfig, '#cozystack-deliver')
@@ -177,7 +177,7 @@ describe.each([
     await runOnce(await enter(releases[set], login), 'CREATE TABLE late (id int)')
   })
 
-  test('a member only reads, and a revoke also ends the session on the replica', async () => {
+  test('a member has read-only access, and revocation also terminates the session on the replica', async () => {
     const release = releases[set]
     const login = await mintAsMember(set)
     expect(login.hostname).toBe(`${service}.${TENANT}.svc.cozy.local`)
@@ -200,7 +200,7 @@ describe('on PostgreSQL', () => {
   const asWeb = async (...statements: readonly string[]) =>
     runOnce(await enter(releases.orders, await delivered('orders')), ...statements)
 
-  test("the init job lets the application use the chart user's table, and a member keeps their rights", async () => {
+  test("the init job lets the application use the chart user's table, and a member keeps their privileges", async () => {
     const login = await mintAsMember('orders')
     await expect(asWeb('DELETE FROM early')).rejects.toThrow(DENIED)
     await runInitJob(releases.orders)
@@ -302,7 +302,7 @@ test("the page's resource name finds our Credential next to Cozystack's resource
   expect(await readFile(join(page.folder, 'ca.crt'), 'utf8')).toBe(releases.cart.server.endpoint.tls.ca)
 })
 
-test('all of the page was run', () => {
+test('every command on the page was run', () => {
   expect(page.left()).toEqual([])
 })
 

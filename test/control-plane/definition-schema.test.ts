@@ -57,7 +57,7 @@ describe('with the patch applied, the API server', () => {
   })
 
   test.each(wrong.filter(({ guard }) => guard !== 'blind'))(
-    'refuses a block that $why',
+    'rejects a block that $why',
     async ({ block, field }) => {
       const { status, message } = await create(block)
       expect(status).toBe(422)
@@ -67,7 +67,7 @@ describe('with the patch applied, the API server', () => {
   )
 
   test.each(wrong.filter(({ guard }) => guard === 'blind'))(
-    'leaves it to the function to refuse a block that $why',
+    'leaves it to the mint service to reject a block that $why',
     async ({ block }) => {
       expect(await create(block)).toMatchObject({ status: 201, spec: { credentials: block } })
     },
@@ -77,11 +77,11 @@ describe('with the patch applied, the API server', () => {
     expect(await create(undefined)).toMatchObject({ status: 201 })
   })
 
-  test('takes the patch a second time', async () => {
+  test('accepts the patch a second time', async () => {
     expect((await patch()).stdout).toContain('no change')
   })
 
-  test('explains the block', async () => {
+  test('describes the block in kubectl explain', async () => {
     const { stdout } = await plane.kubectl(['explain', 'applicationdefinition.spec.credentials.accounts'])
     expect(stdout).toContain('owner\t<string>\n  enum: tenant, platform')
   })

@@ -53,7 +53,7 @@ describe('kube-apiserver', () => {
     expect(Buffer.from(await protobuf.arrayBuffer()).includes(`${OURS}Credential`)).toBe(true)
   })
 
-  test('passes the OpenAPI 3 document on, by its hash', async () => {
+  test('proxies the OpenAPI 3 document by its hash', async () => {
     const key = `apis/${GROUP}/v1alpha1`
     const index = async () => (await read('/openapi/v3')).paths[key]
     await eventually('the group is in /openapi/v3', async () => (await index()) !== undefined)

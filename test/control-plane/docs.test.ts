@@ -98,7 +98,7 @@ describe('docs/platform/upgrade-and-uninstall.md', () => {
     await plane?.stop()
   })
 
-  test('upgrading: the diff shows the new image, and then it is there', async () => {
+  test('upgrading: the diff shows the new image, which is then applied', async () => {
     await edit(join(page.folder, TAG), `\n    newTag: ${VERSION}\n`, '\n    newTag: next\n')
     const output = await page.run('#platform-upgrading')
     expect(output).toContain(
@@ -109,7 +109,7 @@ describe('docs/platform/upgrade-and-uninstall.md', () => {
     expect((await read(plane, API_SERVICE)).spec.caBundle).toBeDefined()
   })
 
-  test('upgrading: a dry run shows that a mint would work', async () => {
+  test('upgrading: a dry run shows that minting would work', async () => {
     const block = { kind: 'BuiltIn', name: 'scram-sha-256' }
     const accounts = [{ kind: 'ValuesMap', path: 'users' }]
     const spec = { credentials: { format: block, accounts } }
@@ -128,7 +128,7 @@ describe('docs/platform/upgrade-and-uninstall.md', () => {
     expect(await mint()).toMatchObject({ code: 0 })
   })
 
-  test('rolling back: the old image, and the old revision', async () => {
+  test('rolling back: restores the old image and the old revision', async () => {
     await eventually('both images have been', async () => {
       const { items } = await read(plane, 'replicasets', ...IN)
       return items.length === 2
@@ -146,7 +146,7 @@ describe('docs/platform/upgrade-and-uninstall.md', () => {
     expect(spec.template.metadata.annotations).toHaveProperty(['kubectl.kubernetes.io/restartedAt'])
   })
 
-  test('from one group to the other: what both share stays', async () => {
+  test('changing the API group: keeps the shared objects', async () => {
     await page.run('#platform-change-group')
     const left = await ours(plane, before)
     expect(left.filter((name) => /apiserver|self-signed|knative/i.test(name))).toEqual([])
@@ -180,12 +180,12 @@ describe('docs/platform/upgrade-and-uninstall.md', () => {
     expect(await blockOfPostgres(plane)).toBeDefined()
   })
 
-  test('uninstalling: namespaces go at once', async () => {
+  test('uninstalling: namespaces can be deleted immediately', async () => {
     await succeed(plane, ['create', 'namespace', 'leaving'])
     await succeed(plane, ['delete', 'namespace', 'leaving', '--timeout=90s'])
   })
 
-  test('the CRD patch: the blocks are saved, and then gone', async () => {
+  test('the CRD patch: the blocks are saved, and then removed', async () => {
     await page.run('#platform-crd-patch')
     const { items } = JSON.parse(
       await readFile(join(page.folder, 'overlay/applicationdefinitions.json'), 'utf8'),
@@ -198,7 +198,7 @@ describe('docs/platform/upgrade-and-uninstall.md', () => {
     )
   })
 
-  test('all of it was run', () => {
+  test('every command on the page was run', () => {
     expect(page.left()).toEqual([])
   })
 })

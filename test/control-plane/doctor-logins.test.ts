@@ -22,7 +22,7 @@ async function complaints(namespace: string) {
   )
 }
 
-test('an obstacle is named once, although Ready, Rotatable and the checks all report it', async () => {
+test('an obstacle is listed once, although Ready, Rotatable and the checks all report it', async () => {
   const { shop, helper } = await runningShop(place)
   await place.admin.change(shop.paths.deployment, ({ spec }) => {
     const env = [{ name: 'PASSWORD', valueFrom: { secretKeyRef: { name: 'orders', key: 'password' } } }]
@@ -36,7 +36,7 @@ test('an obstacle is named once, although Ready, Rotatable and the checks all re
   ])
 })
 
-test('the remedy for an account whose Login is gone ends its password, and frees the account', async () => {
+test('the remedy for an account whose Login was deleted revokes its password and frees the account', async () => {
   const { shop } = await runningShop(place)
   expect(await complaints(shop.db)).toEqual([])
   await place.admin.remove(shop.paths.login)

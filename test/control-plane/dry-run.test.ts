@@ -103,7 +103,7 @@ test.each([
 test.each([
   ...HELPERS.map((folder) => [folder, 'deploy/logins/chosen-namespaces']),
   ['deploy/operator', 'deploy/operator/chosen-namespaces'],
-])('%s: %s leaves out the rights in all namespaces, and nothing else', async (folder, component) => {
+])('%s: %s omits only the cluster-wide permissions', async (folder, component) => {
   const text = await buildOverlay({ resources: [folder], components: [component] }, plane)
   const all = objectsIn(await built(folder))
   expect(objectsIn(text)).toEqual(all.filter(({ kind }) => kind !== 'ClusterRoleBinding'))
@@ -119,7 +119,7 @@ describe('publishing CAs', () => {
     ['knative', 2, 1],
     // The function, and the CronJob that walks all declarations.
     ['deploy/apiserver', 2, 2],
-  ])('is switched on by a component on %s, and off without it', async (folder, containers, switched) => {
+  ])('is enabled by a component on %s, and disabled without it', async (folder, containers, switched) => {
     const text = await buildOverlay({ resources: [folder], components: ['deploy/trust-anchor'] }, plane)
     expect(text.match(/ image: /g)).toHaveLength(containers)
     expect(text.match(isOn)).toHaveLength(switched)
@@ -143,7 +143,7 @@ describe('publishing CAs', () => {
     expect(source?.spec.resources.map(({ kind }: Anything) => kind)).toEqual(kinds)
   })
 
-  test('refuses to watch Secrets with a source that sends whole objects', async () => {
+  test('does not allow watching Secrets with a source that sends whole objects', async () => {
     const secrets = 'knative/eventing/trust-anchor-secrets'
     const patches = [
       {

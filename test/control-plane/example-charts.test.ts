@@ -47,6 +47,6 @@ test.each([
   ['mariadb', 'root'],
   ['clickhouse', 'backup'],
   ['clickhouse', 'a><b'],
-])('the chart of %s refuses the user %s', async (chart, username) => {
+])('the chart of %s rejects the user %s', async (chart, username) => {
   await expect(render(chart, { users: { [username]: {} } })).rejects.toThrow(/schema/)
 })

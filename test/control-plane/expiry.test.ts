@@ -70,7 +70,7 @@ beforeAll(async () => {
 })
 afterAll(() => plane?.stop())
 
-test('on Knative without its tick, a deadline is refused', async () => {
+test('rejects a TTL on Knative when the tick is not installed', async () => {
   const { mint } = await serve({ K_SERVICE: 'mintonce' })
   await account('default', 'limited', { annotations: { [`${KEY}max-ttl`]: '1h' } })
   await expect
@@ -79,7 +79,7 @@ test('on Knative without its tick, a deadline is refused', async () => {
   expect(await originOf('default', 'limited')).toBeUndefined()
 })
 
-test('mintonce expire ends a password whose Secret has lost its label, and fails for an immutable one', async () => {
+test('mintonce expire revokes a password whose Secret has lost its label, and fails for an immutable one', async () => {
   const { mint } = await serve({ MINTONCE_EXPIRY: 'tick' })
   for (const name of ['unlabelled', 'frozen']) {
     await account('default', name, HTPASSWD)
@@ -103,7 +103,7 @@ test('mintonce expire ends a password whose Secret has lost its label, and fails
   expect(await expire()).toMatchObject({ code: 0, stdout: '{"expired":0,"failures":0}\n' })
 })
 
-test('two processes expire while both mint, and no answered password is lost', async () => {
+test('no returned password is lost while two processes mint and expire passwords concurrently', async () => {
   const servers = await Promise.all([serve(), serve()])
   const expiries = () => servers.flatMap(({ output }) => output().match(/"event":"expired"/g) ?? []).length
   let answered = 0
@@ -129,7 +129,7 @@ test('two processes expire while both mint, and no answered password is lost', a
   expect(answered).toBeGreaterThan(0)
 })
 
-test('with chosen namespaces, it needs the binding of the manual, and no restart for a new one', async () => {
+test('with selected namespaces, expiry requires the documented binding, and picks up a new one without a restart', async () => {
   await kubectl('delete clusterrolebinding mintonce:accounts')
   const { mint, output } = await serve()
   const bind = (namespace: string, name: string) =>

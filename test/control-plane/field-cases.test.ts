@@ -41,7 +41,7 @@ test('the API server accepts the seeds of unusual and long names', async () => {
   expect((await accountSecrets()).map(({ data }) => decode(data.username))).toEqual(names)
 })
 
-test('invalid names and shapes are refused before any write', async () => {
+test('invalid names and shapes are rejected before any write', async () => {
   const invalid = ['..', 'web-', ' web', 'web\n', '\u200b', '\ud800'].map((name) => postgres({ [name]: {} }))
   for (const release of [...invalid, postgres([]), releaseOf('Postgres', 'pg.a', users('b'))]) {
     expect((await create(release)).status).toBe(422)
@@ -53,7 +53,7 @@ test.each([
   ['Postgres', ['postgres', 'streaming_replica']],
   ['MariaDB', ['root', 'mariadb.sys', 'repl']],
   ['ClickHouse', ['default', 'backup', 'clickhouse_operator']],
-])('the accounts that %s itself uses are refused', async (kind, reserved) => {
+])('the accounts that %s itself uses are rejected', async (kind, reserved) => {
   for (const name of reserved) {
     expect((await create(releaseOf(kind, 'orders', users(name)))).body.message).toContain('reserved')
   }

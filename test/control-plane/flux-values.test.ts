@@ -59,7 +59,7 @@ const wireable = [...formats.values()].filter(
   ({ storesPlaintext, neverInValues }) => !storesPlaintext && !neverInValues,
 )
 
-describe('a minted value arrives as it is stored', () => {
+describe('a minted value reaches the chart unchanged', () => {
   test('in every format that may reach a chart', () => {
     // Of the others one stores the password itself, and one holds a "#".
     expect(wireable.map(({ name }) => name).toSorted()).toEqual(
@@ -88,7 +88,7 @@ describe('a minted value arrives as it is stored', () => {
     },
   )
 
-  test.each(['a.b.c', '_a-b._c'])('under a path of more than one name: %s', async (valuesPath) => {
+  test.each(['a.b.c', '_a-b._c'])('under a nested path: %s', async (valuesPath) => {
     const stored = new Map([['etl', 'f'.repeat(64)]])
     const inner = valuesPath
       .split('.')
@@ -97,7 +97,7 @@ describe('a minted value arrives as it is stored', () => {
   })
 })
 
-test('whatever a user is called, the value arrives at the hash of the name and nowhere else', async () => {
+test('only under the hash of the username, for any username', async () => {
   const usernames = [
     'etl',
     'ETL',
@@ -179,7 +179,7 @@ const NOT_ARRIVING = [
   '\\',
 ]
 
-describe('a value that would not arrive as it is', () => {
+describe('a value that would not reach the chart unchanged', () => {
   test('is misread or rejected by Flux', async () => {
     const composed = await fluxValues(
       await Promise.all(NOT_ARRIVING.map((value) => wiredWith(new Map([['etl', value]])))),
@@ -199,7 +199,7 @@ const isExactly = (composed: Composed | undefined, value: string): boolean =>
   'values' in composed &&
   JSON.stringify(composed.values) === JSON.stringify({ [PATH]: { [keyOf('etl')]: value } })
 
-test('every value that is stored arrives: all of one and two characters, and many longer ones', async () => {
+test('every accepted value reaches the chart, including all values of one and two characters', async () => {
   const ascii = Array.from({ length: 0x7f - 0x20 }, (_, index) => String.fromCharCode(0x20 + index))
   const shapes = [
     '00012',
@@ -291,7 +291,7 @@ describe('other sources of values', () => {
   })
 })
 
-test('a Secret that is missing stops Flux: nothing is rendered without the account', async () => {
+test('a missing Secret stops Flux from rendering the chart without the account', async () => {
   const composition = await wiredWith(new Map([['etl', 'a'.repeat(64)]]))
   expect(await compose({ ...composition, secrets: {} })).toEqual({
     error: expect.stringContaining(`${RELEASE}.n0.account`),

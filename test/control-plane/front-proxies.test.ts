@@ -113,12 +113,12 @@ async function impostor(): Promise<KeyPair> {
   return { ...pair, certFile: await bundle(pair, forUsers, middle, root) }
 }
 
-test('every CA is an intermediate, and no root is published: it needs no setting', async () => {
+test('works without configuration when every CA is an intermediate and no root is published', async () => {
   await using cluster = await startCluster([forProxy], [forUsers], PROXY)
   expect(await cluster.serve({}, await forProxy.clientFor(PROXY), await impostor())).toEqual([201, 401])
 })
 
-test('both bundles share a root, as with custom CAs on k3s, and any name is allowed: it needs both pins', async () => {
+test('requires both pins when the bundles share a root and any name is allowed, as with custom CAs on k3s', async () => {
   await using cluster = await startCluster([forProxy, middle, root], [forUsers, middle, root], '')
   const refusal = await cluster.start().then(() => '', String)
   expect(refusal).toMatch(/allowed-names: is empty.*set MINTONCE_FRONT_PROXY_NAMES/)

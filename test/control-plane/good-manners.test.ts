@@ -175,7 +175,7 @@ describe('an installation for chosen namespaces', () => {
     expect(((await all.json()) as Anything).items).toEqual(each.flatMap(({ items }) => items))
   })
 
-  test('has no Credentials in another namespace, and says what it lacks there', async () => {
+  test('has no Credentials in another namespace, and reports the missing permission', async () => {
     const path = `/apis/${GROUP}/v1alpha1/namespaces/unbound/credentials`
     expect(await listAndWatch(path)).toEqual([])
     expect((await get(path)).headers.get('warning')).toContain('not installed for namespace \\"unbound\\"')

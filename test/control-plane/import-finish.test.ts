@@ -90,7 +90,7 @@ describe.each(STRATEGIES)('%s', (strategy) => {
     expect(await readFingerprint(migration)).toEqual(finished)
   })
 
-  test('two runs at once revoke the old password with at most one rotation', async () => {
+  test('two concurrent runs revoke the old password with at most one rotation', async () => {
     const migration = await start(strategy)
     const { shop, lineOf } = migration
     await follow(shop, (await migration.plan()).slice(0, -1))

@@ -38,7 +38,7 @@ test('an ordinary owner on PostgreSQL is revoked', async () => {
   await migration.expectFinished()
 })
 
-test('a kept MariaDB user gets its first rotation, and logins.yaml loses its note', async () => {
+test('a kept MariaDB user gets its first rotation, and logins.yaml loses its comment', async () => {
   const migration = await start('dual-password')
   await finishReleasedImport(migration)
   await migration.expectFinished()

@@ -50,7 +50,7 @@ async function secretAt(from: Variable['valueFrom']): Promise<string> {
   return decode(data[from?.secretKeyRef.key ?? ''])
 }
 
-test('Knative Eventing: sources that prove who they are by a token, and a function that lets them in', async () => {
+test('Knative Eventing: the sources authenticate with tokens that the mint service accepts', async () => {
   await page.run('#in-step-knative-eventing')
   const { eventSenders, fluxKeys } = await settings()
   expect({ eventSenders, fluxKeys }).toEqual({
@@ -67,7 +67,7 @@ test('Knative Eventing: sources that prove who they are by a token, and a functi
   }
 })
 
-test('Knative Eventing: whoever watches sees HelmReleases and no Secrets', async () => {
+test('Knative Eventing: the source can watch HelmReleases but not Secrets', async () => {
   const { spec } = await read(plane, 'apiserversource/mintonce-releases', ...IN)
   const who = `system:serviceaccount:mintonce:${spec.serviceAccountName}`
   const may = async (verb: string, resource: string) =>
@@ -77,7 +77,7 @@ test('Knative Eventing: whoever watches sees HelmReleases and no Secrets', async
   expect(await may('update', 'helmreleases')).toBe('no')
 })
 
-test('without the feature: sources have the key that the function knows', async () => {
+test('without token authentication, the sources use the key of the mint service', async () => {
   await page.run('#in-step-key')
   const { eventSenders } = await settings()
   const [key = ''] = eventSenders.keys
@@ -88,7 +88,7 @@ test('without the feature: sources have the key that the function knows', async 
   }
 })
 
-test('Flux: the Provider signs with the key that the function knows, for the namespaces that are named', async () => {
+test('Flux: the Provider signs events for the listed namespaces with the key of the mint service', async () => {
   await page.run('#in-step-flux')
   const { fluxKeys } = await settings()
   const { spec } = await read(plane, 'providers.notification.toolkit.fluxcd.io/mintonce', ...IN)
@@ -100,7 +100,7 @@ test('Flux: the Provider signs with the key that the function knows, for the nam
   expect(namespaces).toEqual(['tenant-root', 'tenant-acme'])
 })
 
-test('what is waiting to be deleted, and what was said, can be looked at', async () => {
+test('the documented commands show pending deletions and their messages', async () => {
   const secret = ['create', 'secret', 'generic', 'postgres-orders.web.account', '-n', 'tenant-acme']
   await succeed(plane, secret)
   const marks = {
@@ -114,7 +114,7 @@ test('what is waiting to be deleted, and what was said, can be looked at', async
   )
 })
 
-test('Events: those of the function are found, and no others', async () => {
+test('the documented command lists only the Events of the mint service', async () => {
   await plane.apply([
     eventBy('credentials.cozystack.io/mintonce', 'ours'),
     eventBy('somebody.example.org/else', 'theirs'),
@@ -138,7 +138,7 @@ const eventBy = (reportingController: string, note: string) => ({
   regarding: { kind: 'HelmRelease', namespace: 'tenant-acme', name: 'postgres-orders' },
 })
 
-test('webhook configurations go, and then the sources', async () => {
+test('the documented commands delete the webhook configurations and then the sources', async () => {
   await succeed(plane, ['apply', '--server-side', '-f', join(page.folder, 'deploy/apiserver/webhooks.yaml')])
   await page.run('#in-step-when-it-is-down')
   expect((await read(plane, WEBHOOKS)).items).toEqual([])
@@ -147,6 +147,6 @@ test('webhook configurations go, and then the sources', async () => {
   expect(items).toEqual([])
 })
 
-test('all of it was run', () => {
+test('every command on the page was run', () => {
   expect(page.left()).toEqual([])
 })

@@ -109,7 +109,7 @@ describe('kubectl logs in', () => {
     expect(await mint({ cluster, env: { HTTPS_PROXY: proxy.url } })).toEqual(MINTED)
   })
 
-  test('with a credential plug-in, which gets the extension of the cluster and can talk to the user', async () => {
+  test('with a credential plugin, which receives the cluster extension and can prompt the user', async () => {
     const { mint, received } = await server()
     const user = login('printf %s "$KUBERNETES_EXEC_INFO" >&2')
     const extensions = [{ name: 'client.authentication.k8s.io/exec', extension: { audience: 'acme' } }]
@@ -158,7 +158,7 @@ test('warnings are shown', async () => {
   expect(await mint()).toEqual({ ...MINTED, stderr: 'Warning: suspended\n' })
 })
 
-test('a warning about a revoke is shown once, and replaces "The password stops working"', async () => {
+test('a warning about a revocation is shown once, and replaces "The password stops working"', async () => {
   const { revoke } = await server((response) =>
     answerJson(response.setHeader('Warning', '299 - "\\"web\\" may still work"'), ISSUED, 201),
   )
@@ -176,7 +176,7 @@ test.each<[string, Setup, number, string]>([
   ['a missing token file', { user: { tokenFile: '/nowhere' } }, 2, '/nowhere'],
   ['a token with a line break', { user: { token: `${PASSWORD}\nx` } }, 2, 'invalid header'],
   ['no credentials', { user: {} }, 3, 'no credentials'],
-  ['a credential plug-in that is not installed', { user: plugin('no-such-login') }, 3, 'not found\n'],
+  ['a credential plugin that is not installed', { user: plugin('no-such-login') }, 3, 'not found\n'],
   ['an untrusted server', { cluster: { 'certificate-authority': '' } }, 1, 'x509'],
   ['a closed port', { cluster: { server: 'https://127.0.0.1:1' } }, 7, 'refused'],
 ])('nothing is sent with %s', async (_what, setup, code, said) => {
@@ -255,9 +255,9 @@ describe.each([
 ])('%s kubectl', (_, env) => {
   describe.each([
     ['a token', { token: 't' }],
-    ['a credential plug-in', login(':', '/bin/sh')],
+    ['a credential plugin', login(':', '/bin/sh')],
   ])('and %s, --request-timeout', (_what, user) => {
-    test('is 7 before the TLS handshake', async () => {
+    test('exits with 7 before the TLS handshake', async () => {
       const { mint } = await server()
       const { url, requests } = await rawServer(() => undefined)
       const cluster = { server: url.replace('http', 'https') }
@@ -272,7 +272,7 @@ describe.each([
       })
     })
 
-    test('is 6 once the request has arrived', async () => {
+    test('exits with 6 once the request has arrived', async () => {
       const { mint, received } = await server(() => undefined)
       const result = await withEnoughTime(
         (args) => mint({ env, user, args }),
@@ -281,7 +281,7 @@ describe.each([
       expect(result).toMatchObject({ code: 6, stdout: '' })
     })
 
-    test('leaves a refusal and its warning as they are', async () => {
+    test('does not affect a rejection or its warning', async () => {
       const { mint, received } = await server((response) =>
         status(
           429,

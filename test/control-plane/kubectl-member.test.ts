@@ -68,7 +68,7 @@ afterAll(async () => {
   await Promise.all([plugins?.remove(), server?.stop(), place?.stop()])
 })
 
-test('the list and the completion have her team, and nothing else', async () => {
+test("the list and shell completion show only the member's team", async () => {
   expect(await asMaria(codeOf('#kubectl-list'))).toEqual({
     code: 2,
     stdout: '',
@@ -83,7 +83,7 @@ test('the list and the completion have her team, and nothing else', async () => 
   expect(await completionsOf('mint', ['-n', 'db', 'ord'], completing)).toBe('orders.analysts\n:4\n')
 })
 
-test('without -n, she is told to add it, or finds the namespace if she may list those', async () => {
+test('without -n, suggests the flag, or finds the namespace if the member may list namespaces', async () => {
   expect((await asMaria('kubectl mint orders.analysts')).stderr).toContain('the namespace was default')
   expect((await asMaria('kubectl mint')).stderr).toMatch(/^Nothing .* default\.\n.* and add -n\.\n$/)
 
@@ -94,18 +94,18 @@ test('without -n, she is told to add it, or finds the namespace if she may list 
     .toBe(codeOf('#kubectl-list-output'))
 })
 
-test('a search of all namespaces is refused, which is not an outage', async () => {
+test('a denied search of all namespaces is not reported as an outage', async () => {
   expect(await asMaria('kubectl revoke -A --person li@example.org')).toMatchObject({
     code: 3,
     stderr: expect.stringMatching(/^Error from server \(Forbidden\).*\nRBAC has to allow "list"/),
   })
 })
 
-test('-A lists her team', async () => {
+test("-A lists the member's team", async () => {
   expect((await asMaria('kubectl mint -A')).stderr).toBe(codeOf('#kubectl-list-output'))
 })
 
-test('a revoke before her first mint does not say "revoked"', async () => {
+test('revoking does not print "revoked" if the member has never minted', async () => {
   expect((await asMaria('kubectl revoke -n db orders.analysts --dry-run=server')).stdout).toBe(
     'credential/orders.analysts unchanged: maria@example.org has no password in this team (server dry run)\n',
   )
@@ -133,7 +133,7 @@ async function hold() {
   return { terminal, screen: () => screen, port, username, password, connect }
 }
 
-test('--hold serves a client on the chosen port, revokes when the terminal closes, and reports another revoke', async () => {
+test('--hold serves a client on the chosen port, revokes when the terminal closes, and reports an external revocation', async () => {
   await serveAsPod(place.admin, server.endpoint.port)
   const { terminal, screen, port, username, password, connect } = await hold()
   const sample = codeOf('#kubectl-hold-output')
@@ -193,14 +193,14 @@ test('a denied tunnel names the missing permission', async () => {
   })
 })
 
-test('a revoke mentions the pooler, with and without --wait', async () => {
+test('kubectl revoke mentions the pooler, with and without --wait', async () => {
   const pooler = 'If orders.db.svc:5432 is a connection pooler, restart it'
   const { stderr } = await asMaria('kubectl revoke -n db orders.analysts')
   expect(stderr).toContain(`The password stops working once the engine applies the change.\n${pooler}`)
   expect((await asMaria('kubectl revoke -n db orders.analysts --wait=2m')).stderr).toContain(pooler)
 })
 
-test("--everyone --wait fails with the operator's message if her ownership marker was erased", async () => {
+test("--everyone --wait fails with the operator's message if the member's ownership marker was erased", async () => {
   const readOwn = async () =>
     JSON.parse((await asMaria('kubectl get -n db credential orders.analysts -o json')).stdout)
   const { user } = (await readOwn()).spec
@@ -215,7 +215,7 @@ test("--everyone --wait fails with the operator's message if her ownership marke
   expect(stderr).toContain(applied.message)
 })
 
-test('after her team is removed, she is told to ask whether it was', async () => {
+test('after the team is removed, the error suggests that as a possible cause', async () => {
   await setTeams([])
   const mint = () => asMaria('kubectl mint -n db orders.analysts -- true')
   await asAdmin('-n db wait --for=delete --timeout=2m secret/orders.analysts.account')

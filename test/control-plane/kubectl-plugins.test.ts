@@ -109,8 +109,8 @@ describe('kubectl mint, then kubectl revoke', () => {
   })
 })
 
-describe('a refusal changes nothing, and has an exit code', () => {
-  test('--resource-version: the one that get shows is taken, an older one is a conflict (5)', async () => {
+describe('a rejected request changes nothing and sets the exit code', () => {
+  test('--resource-version accepts the current version, and exits with 5 for an older one', async () => {
     const jsonpath = 'jsonpath={.metadata.resourceVersion}'
     const version = printed(await as('jane')('get', 'credentials', WEB, ...IN, '-o', jsonpath))
     const mint = () => as('jane')('mint', WEB, ...IN, '-o', 'password', '--resource-version', version)
@@ -122,18 +122,21 @@ describe('a refusal changes nothing, and has an exit code', () => {
     expect(await secret()).toEqual(before)
   })
 
-  test.each(['victor', 'bob'] as const)('%s is not allowed (3), and told whom to ask', async (who) => {
-    const before = await secret()
-    for (const verb of ['mint', 'revoke']) {
-      const { code, stdout, stderr } = await as(who)(verb, WEB, ...IN)
-      expect({ code, stdout }).toEqual({ code: 3, stdout: '' })
-      expect(stderr).toContain(`User "${who}" cannot create resource "credentials/${verb}"`)
-      expect(stderr).toContain('send an administrator this error')
-    }
-    expect(await secret()).toEqual(before)
-  })
+  test.each(['victor', 'bob'] as const)(
+    '%s is denied with exit code 3, and is told whom to ask',
+    async (who) => {
+      const before = await secret()
+      for (const verb of ['mint', 'revoke']) {
+        const { code, stdout, stderr } = await as(who)(verb, WEB, ...IN)
+        expect({ code, stdout }).toEqual({ code: 3, stdout: '' })
+        expect(stderr).toContain(`User "${who}" cannot create resource "credentials/${verb}"`)
+        expect(stderr).toContain('send an administrator this error')
+      }
+      expect(await secret()).toEqual(before)
+    },
+  )
 
-  test('a missing account or API (4)', async () => {
+  test('a missing account or API exits with 4', async () => {
     const account = await as('jane')('mint', 'postgres-orders.nobody', ...IN)
     expect(account).toMatchObject({ code: 4, stdout: '' })
     expect(account.stderr).toContain('"kubectl mint -n tenant-acme" lists')
@@ -144,7 +147,7 @@ describe('a refusal changes nothing, and has an exit code', () => {
 })
 
 describe('the identity of the caller', () => {
-  test('with --as, the rights of the impersonated user count', async () => {
+  test('with --as, the permissions of the impersonated user apply', async () => {
     const jane = ['--as=jane', '--as-group=a, b', '--as-group=system:authenticated', '--as-uid=u-7']
     const password = printed(await as('admin')('mint', WEB, ...IN, '-o', 'password', ...jane)).trim()
     expect(await isStored(password)).toBe(true)
@@ -159,7 +162,7 @@ describe('the identity of the caller', () => {
     expect((await as('admin')('mint', WEB, ...IN, '--as', 'bob')).code).toBe(3)
   })
 
-  test('--as needs the right to impersonate', async () => {
+  test('--as requires permission to impersonate', async () => {
     const { code, stderr } = await as('victor')('mint', WEB, ...IN, '--as', 'jane')
     expect(code).toBe(3)
     // KEP-5284 has more verbs than "impersonate".
@@ -168,7 +171,7 @@ describe('the identity of the caller', () => {
     expect(stderr).not.toContain('send an administrator')
   })
 
-  test('--context takes another person, and the namespace of that context', async () => {
+  test('--context uses the user and namespace of that context', async () => {
     const [victor, jane] = await Promise.all(
       ([kubeconfigs.victor, kubeconfigs.jane] as const).map(async (file) =>
         JSON.parse(await readFile(file, 'utf8')),
@@ -215,7 +218,7 @@ describe('docs/kubectl.md', () => {
     await admin.remove(`${SECRETS}/orders.web.account`)
   })
 
-  test('the plug-ins are built, and found', async () => {
+  test('the plugins build, and kubectl finds them', async () => {
     expect(await run('#kubectl-install')).toMatch(
       /^kubectl-mint\nkubectl-revoke\n(kubectl-\S+\n)*kubectl-mint \d+\.\d+\.\d+\n$/m,
     )
@@ -261,7 +264,7 @@ describe('docs/kubectl.md', () => {
   })
 })
 
-test('docs/credentials.md', async () => {
+test('the commands in docs/credentials.md work', async () => {
   const secrets = '/api/v1/namespaces/default/secrets'
   await declareReadmeAccount(admin)
   onTestFinished(async () => void (await admin.remove(`${secrets}/orders.web.account`)))
@@ -375,7 +378,7 @@ describe('--to-secret', () => {
       ['new', async () => undefined],
       ['from-git', (name) => applyAs(FLUX, name)],
       ['from-an-earlier-version', writeAsEarlierVersion],
-    ])('the login stays in a Secret that is %s', async (name, prepare) => {
+    ])('the credentials remain in a Secret that is %s', async (name, prepare) => {
       await prepare(name)
       expect(await mintTo(name)).toMatchObject({ code: 0 })
       expect(await reconcile(name)).toEqual(['password', 'username'])
@@ -399,7 +402,7 @@ describe('--to-secret', () => {
 })
 
 describe('when mintonce fails', () => {
-  test('the answer is lost after the password was stored: unknown (6), and a second mint counts', async () => {
+  test('exits with 6 if the response is lost after the password was stored, and minting again works', async () => {
     const isWrite = (call: string) => /^(POST|PUT) .*\/secrets/.test(call)
     const before = await secret()
     const writes = between.calls().filter(isWrite).length
@@ -418,7 +421,7 @@ describe('when mintonce fails', () => {
     expect(await isStored(again)).toBe(true)
   })
 
-  test('it is down: not reached (7), before and after kube-apiserver notices', async () => {
+  test('exits with 7 while the service is down, before and after kube-apiserver notices', async () => {
     await aggregated.entry.stop()
     await wire.stop()
     const before = await secret()

@@ -222,7 +222,7 @@ test('with --request-timeout, an ordinary kubectl logs in first, and prompts onc
   expect(await lines('verbs')).toEqual(['get', 'proxy'])
 })
 
-test('without a credential plug-in, the proxy sends every request, and the checks come before the mint', async () => {
+test('without a credential plugin, the proxy sends every request, and the checks run before minting', async () => {
   const server = await startServer()
   const calls: string[] = []
   server.server.prependListener('request', ({ url = '' }) => calls.push(basename(url)))
@@ -258,7 +258,7 @@ test.each<[string, Setup, number, RegExp]>([
   await leavesNothing()
 })
 
-test('a token may expire during the command: open connections stay, new ones work, and the revoke follows', async () => {
+test('a token may expire during the command: open connections stay, new ones work, and the password is revoked afterwards', async () => {
   const server = await startServer()
   const { child, cwd, port, result, leavesNothing } = await start(server, TUNNEL)
   const expire = async (token: string) => {
@@ -276,7 +276,7 @@ test('a token may expire during the command: open connections stay, new ones wor
   await leavesNothing()
 })
 
-test('a killed plug-in leaves neither the proxy nor its socket', async () => {
+test('a killed plugin leaves behind neither the proxy nor its socket', async () => {
   const { child, port, folders, leavesNothing } = await start(await startServer(), TUNNEL)
   await port()
   expect(await folders()).toHaveLength(1)
@@ -284,7 +284,7 @@ test('a killed plug-in leaves neither the proxy nor its socket', async () => {
   await leavesNothing()
 })
 
-test('a mint whose response is lost is sent once, and its outcome is unknown', async () => {
+test('a mint request whose response is lost is sent once, and its outcome is unknown', async () => {
   const server = Object.assign(await startServer(), { breaksMint: true })
   const { result, lines } = await start(server, ['--', 'true'])
   expect(await result).toEqual({
@@ -296,7 +296,7 @@ test('a mint whose response is lost is sent once, and its outcome is unknown', a
   expect(await lines('started')).not.toContain('create')
 })
 
-test('a credential plug-in that fails without a terminal is left to ordinary kubectl processes', async () => {
+test('falls back to ordinary kubectl processes if a credential plugin fails without a terminal', async () => {
   const server = await startServer()
   const { result, lines } = await start(server, ['--wait=0', '--keep', '--', 'true'], {
     login: '[ $VERB != proxy ] || exit 1',
@@ -318,13 +318,13 @@ const LEFT_TO_KUBECTL = {
   stderr: 'error: cannot open a tunnel to pod/db:5432: no tunnel, says kubectl\n',
 }
 
-test('a refused WebSocket leaves the tunnel to kubectl port-forward', async () => {
+test('falls back to kubectl port-forward if the WebSocket is rejected', async () => {
   const server = Object.assign(await startServer(), { allowsUpgrade: false })
   expect(await (await start(server, TUNNEL)).result).toEqual(LEFT_TO_KUBECTL)
   expect([server.upgrades.length, server.api.writes]).toEqual([1, []])
 })
 
-test('no WebSocket goes around the proxy-url of the kubeconfig', async () => {
+test('no WebSocket bypasses the proxy-url of the kubeconfig', async () => {
   const server = await startServer()
   const proxy = await serve(() => undefined)
   proxy.server.on('connect', (_, socket) => {

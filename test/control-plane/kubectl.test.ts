@@ -44,7 +44,7 @@ describe('kubectl get', () => {
     ])
   })
 
-  test('-o wide has kind, time and person', async () => {
+  test('-o wide adds the kind, time and person', async () => {
     const [header, row] = lines(
       await tenant.jane(['get', 'credential', 'postgres-orders.web', '-o', 'wide', ...IN]),
     )
@@ -81,7 +81,7 @@ describe('kubectl get', () => {
     ).toBe('')
   })
 
-  test('writes are refused with an explanation', async () => {
+  test('writes are rejected with an explanation', async () => {
     const { plane } = aggregated
     const refusals = await Promise.all([
       plane.kubectl(['delete', 'credentials', 'postgres-orders.web', ...IN]),
@@ -105,7 +105,7 @@ describe('kubectl get', () => {
 })
 
 describe('discovery', () => {
-  test('api-resources', async () => {
+  test('kubectl api-resources lists the resource', async () => {
     const rows = lines(await tenant.jane(['api-resources', '--api-group', GROUP, '--no-headers']))
     expect(rows).toEqual([['credentials', `${GROUP}/v1alpha1`, 'true', 'Credential']])
     const verbs = printed(
@@ -114,7 +114,7 @@ describe('discovery', () => {
     expect(verbs).toContain('get,list')
   })
 
-  test('explain', async () => {
+  test('kubectl explain describes the resource', async () => {
     await eventually(
       'the schema is merged',
       async () => (await tenant.jane(['explain', 'credentials'])).code === 0,
@@ -162,7 +162,7 @@ describe('RBAC', () => {
     expect(printed(listed).trim().split('\n')).toHaveLength(3)
   })
 
-  test('a role with resourceNames is good for that name, by get and by field selector', async () => {
+  test('a role with resourceNames grants access to that name, by get and by field selector', async () => {
     const ruth = await aggregated.kubectlAs('ruth', [])
     await tenant.bindRole('ruth', [
       {

@@ -193,7 +193,7 @@ describe.each(SERVERS)('on $engine', (kind) => {
     await server?.stop()
   })
 
-  test("an application's password, at rest", async () => {
+  test('recovers from a leaked application password between rotations', async () => {
     const holder = await holdApplication()
     const printed = await page.run('#leak-login')
     await holder.expectOut()
@@ -264,7 +264,7 @@ describe.each(SERVERS)('on $engine', (kind) => {
     expect(await logsIn(server, old)).toBe(false)
   })
 
-  test("both of an application's passwords, during a rotation", async () => {
+  test('recovers from a leak of both application passwords during a rotation', async () => {
     const old = await delivered()
     await editLogin({ restart: false, overlapSeconds: 3600 })
     expect((await run('mintonce', `rotate orders -n ${shop}`)).code).toBe(0)
@@ -401,7 +401,7 @@ describe.each(SERVERS)('on $engine', (kind) => {
     await expectApplicationWorks()
   })
 
-  test('while kube-apiserver is down', async () => {
+  test('recovers from a leak while kube-apiserver is down', async () => {
     const { username } = await delivered()
     const holder = await holdApplication()
     apiWire.cut()
@@ -423,7 +423,7 @@ describe.each(SERVERS)('on $engine', (kind) => {
     await expectApplicationWorks()
   })
 
-  test("the operator's login", async () => {
+  test('recovers from leaked admin credentials', async () => {
     const stolen = { username: 'mintonce', password: server.endpoint.password ?? '' }
     const holders = [await holdPerson(), await holdMember(), await holdApplication()]
     const thief = await startHolder(server, stolen)
@@ -483,6 +483,6 @@ describe.each(SERVERS)('on $engine', (kind) => {
   })
 })
 
-test('all of the page was run', () => {
+test('every command on the page was run', () => {
   expect(page.left()).toEqual([])
 })

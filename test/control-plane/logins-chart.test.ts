@@ -75,7 +75,7 @@ test.each([
   expect(await render({ variant })).toEqual(objects)
 })
 
-test("the helper gets the shared values and its own, but not the function's", async () => {
+test('the Login controller gets the shared values and its own, but not those of the mint service', async () => {
   const pod = {
     imagePullSecrets: [{ name: 'pull' }],
     nodeSelector: { pool: 'system' },
@@ -103,7 +103,7 @@ test("the helper gets the shared values and its own, but not the function's", as
   expect(Object.keys(objects).join()).not.toContain('NetworkPolicy')
 })
 
-test('on Knative, the helper follows the group and the audiences of the function', async () => {
+test('on Knative, the Login controller uses the group and the audiences of the mint service', async () => {
   const group = 'passwords.example.org'
   const objects = await render({
     variant: 'knative',
@@ -133,11 +133,11 @@ test.each([
   ['logins.enabled=true,rbac.allNamespaces=false', 'allNamespaces=false needs logins.namespaces'],
   ['logins.namespaces={Shop}', 'does not match pattern'],
   ['logins.namespace=shop', "'namespace' not allowed"],
-])('the chart refuses %s', (values, message) =>
+])('the chart rejects %s', (values, message) =>
   expect(helm(`template ${CHART} --set ${values}`)).rejects.toThrow(message),
 )
 
-test('an older release gets the helper for chosen namespaces, and Logins outlive both', async () => {
+test('an older release gets the Login controller for chosen namespaces, and Logins outlive both', async () => {
   await succeed('tar', ['-xf', CHART, '--exclude=logins*'], { cwd: plane.folder })
   const file = join(plane.folder, 'mintonce/values.yaml')
   const { variant, env, replicas, networkPolicy, webhooks } = parse(await readFile(file, 'utf8'))

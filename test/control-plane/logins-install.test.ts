@@ -125,7 +125,7 @@ describe('the API server', () => {
   )
 
   test.each(WRONG.map(([what, object, message]) => [what, object, message] as const))(
-    'refuses a Login with %s',
+    'rejects a Login with %s',
     async (_, object, message) => {
       expect((await asAdmin('POST', LOGINS + DRY, object)).message).toContain(message)
     },
@@ -157,7 +157,7 @@ describe('the API server', () => {
   })
 })
 
-describe.each(KINDS)('on a %s, the helper', (kind) => {
+describe.each(KINDS)('on a %s, the Login controller', (kind) => {
   const refused = refusal("the Login controller may change only the pod template's annotations")
 
   test.each(['bare', 'web', 'many'])('sets its annotation: %s', async (name) => {
@@ -193,7 +193,7 @@ describe.each(KINDS)('on a %s, the helper', (kind) => {
   })
 })
 
-describe('the helper', () => {
+describe('the Login controller', () => {
   test.each(['Opaque', 'kubernetes.io/basic-auth', 'servicebinding.io/mysql'])(
     'creates and updates a labelled Secret of type %s',
     async (type) => {
@@ -254,7 +254,7 @@ describe('the helper', () => {
   })
 })
 
-test.each(ROLES)('the role %s has its rights to Logins', async (role) => {
+test.each(ROLES)('the role %s has the expected permissions on Logins', async (role) => {
   const path = `${LOGINS}/stored`
   const codeOf = async (...args: Call) => (await asUser(role, ...args)).code
   const ifAllowed = (code: number) => (role === 'view' ? 403 : code)

@@ -141,7 +141,7 @@ const OTHERS: Row[] = [
   // Being killed after a read is the same as after the write before it.
   ['killed after each write for one account', 5, { accounts: ['a'], trigger: rotate, counts: isChange }],
   [
-    'frozen after each call up to the delivery, while a second helper mints',
+    'frozen after each call up to the delivery, while a second Login controller mints',
     20,
     {
       trigger: rotate,
@@ -150,12 +150,12 @@ const OTHERS: Row[] = [
     },
   ],
   [
-    'frozen after each call up to the delivery, while a second helper delivers',
+    'frozen after each call up to the delivery, while a second Login controller delivers',
     20,
     { trigger: rotate, counts: beforeDelivery, takeover: (second) => second.until('WaitingForPods') },
   ],
   [
-    'frozen with an old Secret or an old plan, while a second helper finishes and delivers the next rotation',
+    'frozen with an old Secret or an old plan, while a second Login controller finishes and delivers the next rotation',
     10,
     {
       trigger: rotate,

@@ -146,7 +146,7 @@ describe.concurrent('a mutating webhook changes the workload too', () => {
     expect(await warningsOf(shop)).toEqual(['RestartRefused', 'RotationBlocked'])
   })
 
-  test('with two, the command in the message ends the rotation', async ({ onTestFinished }) => {
+  test('with two accounts, the suggested command completes the rotation', async ({ onTestFinished }) => {
     const { shop, helper } = await refusingShop(['a', 'b'], onTestFinished)
     const { message } = await helper.until('WaitingForPods')
     expect([await helper.idle(), await shop.lockedOut()]).toEqual([['WaitingForPods'], []])
@@ -165,7 +165,7 @@ describe.concurrent('a mutating webhook changes the workload too', () => {
 })
 
 describe.concurrent('a Login', () => {
-  test('warns while nothing reads its Secret, and a CronJob counts', async () => {
+  test('warns while nothing reads its Secret, and counts a CronJob as a consumer', async () => {
     const shop = await openShop(place)
     shop.controls.isRolloutOn = false
     await place.admin.remove(shop.paths.deployment)
@@ -182,7 +182,7 @@ describe.concurrent('a Login', () => {
     expect(await conditionOf(shop, 'Rotatable')).toMatchObject({ status: 'True' })
   })
 
-  test('whose Secret can never be written is stalled, and goes on when its label is corrected', async () => {
+  test('whose Secret can never be written is stalled, and resumes when its label is corrected', async () => {
     const shop = await openShop(place, { spec: { secret: { labels: { team: 'Order Team' } } } })
     const helper = createHelper(place, shop)
     expect((await helper.until('SecretUnusable')).message).toMatch(/metadata\.labels.*correct spec\.secret/)
@@ -191,7 +191,7 @@ describe.concurrent('a Login', () => {
     await helper.until()
   })
 
-  test('gives up a rotation that the engine refuses, when the account leaves the spec', async () => {
+  test('abandons a rotation that the engine rejects once the account is removed from the spec', async () => {
     const { shop, helper } = await runningShop(place, { roles: ['a'] })
     const before = await shop.delivered()
     await request(shop, 1)
@@ -235,7 +235,7 @@ describe.concurrent('a Login', () => {
   })
 
   test.for(['active', 'retiring'])(
-    "with a hand-made record shows nothing of a stranger's %s account",
+    'with a forged record reveals nothing about an unrelated %s account',
     async (field) => {
       /** Everything that the Login's author sees, if the stranger's account has this data or does not exist. */
       async function probe(data: object | undefined) {

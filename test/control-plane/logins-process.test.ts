@@ -82,7 +82,7 @@ const reaches = (shop: Shop, reason: string, name?: string) =>
     }, SOON)
     .toEqual([reason, name])
 
-test('two helpers at once rotate several times, and lock nobody out', async () => {
+test('two concurrent Login controllers rotate several times without downtime', async () => {
   const requests = sized({ usual: [1, 2], soak: [1, 2, 3, 4, 5] })
   const shop = await openShop(place)
   const lockedOut = run(shop)
@@ -98,7 +98,7 @@ test('two helpers at once rotate several times, and lock nobody out', async () =
   expect([lockedOut, (await shop.login()).status.active.revision]).toEqual([[], revision + requests.length])
 })
 
-test('its watches notice a deleted Secret, a forced mint and a revoke; wrong Logins hold up nothing; it is measured', async () => {
+test('watches detect a deleted Secret, a forced password and a revocation despite invalid Logins, and metrics are exported', async () => {
   const [shop, wrong] = await Promise.all([openShop(place), openShop(place, { hasAccounts: false })])
   await wrong.createSecret({ metadata: { name: 'taken' } })
   for (let number = 0; number < 30; number += 1) {
@@ -146,7 +146,7 @@ test('its watches notice a deleted Secret, a forced mint and a revoke; wrong Log
     })
 })
 
-test('a rotation that is 90 days away costs no call now, and fires on time', async () => {
+test('a rotation that is 90 days away causes no API calls now, and fires on time', async () => {
   const due = new Date(Date.now() + 90 * 86_400_000)
   due.setUTCHours(0, 0, 0, 0)
   const schedule = `0 0 ${due.getUTCDate()} ${due.getUTCMonth() + 1} *`
@@ -181,7 +181,7 @@ test('a rotation that is 90 days away costs no call now, and fires on time', asy
   expect(Date.parse((await shop.login()).status.lastRotationTime)).toBeGreaterThanOrEqual(due.getTime())
 })
 
-test('without the right to watch, it is not ready and says why', async () => {
+test('without permission to watch, the controller is not ready and reports why', async () => {
   const helper = await start([], await place.kubeconfigOf('default', 'default'))
   await expect.poll(helper.output, SOON).toContain('logins (403): check its roles')
   expect((await helper.get('/readyz')).status).toBe(503)
@@ -211,7 +211,7 @@ test('--once finishes a rotation in its namespace only, and exits with 1 while a
   })
 })
 
-test("a tenant's helper uses mintonce's address and its own token, whose rights are the consent", async () => {
+test("a tenant's Login controller calls the mint service directly, authorized by its own token", async () => {
   const shop = await openShop(place, { hasAccounts: false })
   for (const name of ['a', 'b']) await place.admin.create(shop.paths.accounts, accountSecret(name))
   run(shop)

@@ -41,7 +41,7 @@ describe.concurrent('a password is lost', () => {
         await shop.createLogin()
       },
     ],
-  ])('%s: the idle account delivers, and running pods keep their login', async (_what, lose) => {
+  ])('%s: the idle account delivers, and running pods keep their credentials', async (_what, lose) => {
     const { shop, helper } = await runningShop(place)
     await lose(shop)
     await helper.until('WaitingForPods')
@@ -75,7 +75,7 @@ describe.concurrent('a password is lost', () => {
   test.each([
     [['a', 'b'], 'b'],
     [['a'], 'a'],
-  ])('somebody forces a mint of one of %j: %s delivers', async (accounts, next) => {
+  ])('a password is minted with force for one of %j: %s delivers', async (accounts, next) => {
     const { shop, helper } = await runningShop(place, { accounts })
     expect(await place.mintonce.mint(account(shop, 'a'))).toMatchObject({ failure: { code: 409 } })
     expect(await place.mintonce.mint(account(shop, 'a'), { force: true })).toMatchObject({ ok: true })
@@ -83,14 +83,14 @@ describe.concurrent('a password is lost', () => {
     await expectOnly(shop, next)
   })
 
-  test('somebody forces a mint of the idle account: it is revoked', async () => {
+  test('a password that is minted with force for the idle account is revoked', async () => {
     const { shop, helper } = await runningShop(place)
     await place.mintonce.mint(account(shop, 'b'), { force: true })
     await helper.until()
     await expectOnly(shop, 'a')
   })
 
-  test('the Secret is deleted on the way to other accounts: the old one is still revoked', async () => {
+  test('the Secret is deleted during a switch to other accounts: the old one is still revoked', async () => {
     const { shop, helper } = await runningShop(place, { accounts: ['a'], roles: ['a', 'b', 'c'] })
     for (const name of ['b', 'c']) await shop.addAccount(name)
     await shop.edit({ credentials: { namespace: shop.db, names: ['b', 'c'] } })
@@ -110,7 +110,7 @@ describe.concurrent('a password is lost', () => {
     expect(await shop.origins()).toEqual(['Minted', 'Minted'])
   })
 
-  test('again and again: the helper backs off', async () => {
+  test('the Login controller backs off if the loss repeats', async () => {
     const { shop, helper } = await runningShop(place)
     for (const _ of [1, 2]) await place.admin.remove(shop.paths.secret).then(() => helper.until())
     await place.admin.remove(shop.paths.secret)

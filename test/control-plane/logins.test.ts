@@ -89,7 +89,7 @@ describe.concurrent('a delivery', () => {
     expect([await shop.mints(), await shop.restartId()]).toEqual([1, undefined])
   })
 
-  test('one account is minted again, and its readers are restarted', async () => {
+  test('one account is minted again, and its consumers are restarted', async () => {
     const { shop, helper } = await runningShop(place, { accounts: ['a'] })
     const old = await shop.delivered()
     await request(shop, 1)
@@ -98,7 +98,7 @@ describe.concurrent('a delivery', () => {
     expect(shop.works(old)).toBe(false)
   })
 
-  test('every way to name the Secret restarts a workload, and no other workload is touched', async () => {
+  test('every kind of reference to the Secret restarts a workload, and no other workload is touched', async () => {
     const { shop, helper } = await runningShop(place)
     const container = { name: 'app', image: 'app' }
     const env = (name: string) =>
@@ -137,7 +137,7 @@ describe.concurrent('a delivery', () => {
     expect(await Promise.all(ids)).toEqual([...Array(4).fill(await shop.restartId()), undefined])
   })
 
-  test('an engine that does not report gets settleSeconds', async () => {
+  test('waits settleSeconds for an engine that does not report its status', async () => {
     const shop = await openShop(place, { spec: { settleSeconds: 600 } })
     await place.admin.remove(shop.paths.cluster)
     Object.assign(shop.controls, { isEngineOn: false })
@@ -153,7 +153,7 @@ describe.concurrent('a delivery', () => {
     })
   })
 
-  test('with restart: false, nothing is restarted and the old password ends after overlapSeconds', async () => {
+  test('with restart: false, nothing is restarted and the old password is revoked after overlapSeconds', async () => {
     const { shop, helper } = await runningShop(place, { spec: { restart: false, overlapSeconds: 3600 } })
     await request(shop, 1)
     await helper.until('Overlapping')
@@ -175,7 +175,7 @@ describe.concurrent('a delivery', () => {
   })
 })
 
-describe.concurrent('an old pod is left', () => {
+describe.concurrent('while an old pod remains', () => {
   async function expectHeldUpBy(pod: string, { shop, helper }: Awaited<ReturnType<typeof runningShop>>) {
     await request(shop, 1)
     await helper.until('WaitingForPods')
@@ -187,7 +187,7 @@ describe.concurrent('an old pod is left', () => {
     expect(await ready(shop)).toMatchObject({ status: 'False', message: expect.stringContaining(pod) })
   }
 
-  test('a stuck or paused rollout stops the revoke and the next rotation, until it goes on', async () => {
+  test('a stuck or paused rollout blocks the revocation and the next rotation until it resumes', async () => {
     const { shop, helper } = await runningShop(place)
     shop.controls.isRolloutOn = false
     await expectHeldUpBy('orders-1', { shop, helper })
@@ -197,7 +197,7 @@ describe.concurrent('an old pod is left', () => {
     expect(await shop.mints()).toBe(3)
   })
 
-  test('an operator that undoes the restart starts no fight', async () => {
+  test('an operator that undoes the restart does not cause a restart loop', async () => {
     const { shop, helper } = await runningShop(place)
     shop.controls.isRolloutOn = false
     await request(shop, 1)
@@ -207,14 +207,14 @@ describe.concurrent('an old pod is left', () => {
     expect((await ready(shop)).message).toContain('deployment/orders has lost its restart')
   })
 
-  test('a pod that is slow to stop holds it up', async () => {
+  test('a pod that is slow to stop delays the revocation', async () => {
     const { shop, helper } = await runningShop(place)
     await shop.startPod('a-slow-one', { finalizers: ['example.org/slow'] })
     await place.admin.remove(`${shop.paths.pods}/a-slow-one`)
     await expectHeldUpBy('a-slow-one', { shop, helper })
   })
 
-  test("a bare pod or a Job's holds it up until it has finished; one that started after the delivery does not", async () => {
+  test('a bare pod or Job pod delays the revocation until it finishes, unless it started after the delivery', async () => {
     const { shop, helper } = await runningShop(place)
     await shop.startPod('job')
     await expectHeldUpBy('job', { shop, helper })
@@ -231,7 +231,7 @@ describe.concurrent('an old pod is left', () => {
 })
 
 describe.concurrent('a schedule', () => {
-  test('three missed times cause one rotation, and suspend none', async () => {
+  test('three missed runs cause one rotation, or none while suspended', async () => {
     const rotation = { schedule: '0 3 1 * *', timeZone: 'Asia/Tokyo' }
     const { shop, helper } = await runningShop(place, { spec: { rotation: { ...rotation, suspend: true } } })
     shop.controls.clockAheadMs += 95 * DAY_MS
@@ -303,7 +303,7 @@ describe.concurrent('the Secret', () => {
     expect(rest).toMatchObject({ PGUSER: username, type: 'postgresql' })
   })
 
-  test('a restart of the helper, and the same manifest again, write nothing', async () => {
+  test('restarting the Login controller or reapplying the manifest causes no writes', async () => {
     const spec = {
       rotation: { schedule: '@yearly', request: 1 },
       secret: { data: { B: '{password}', A: 'a' } },
@@ -314,7 +314,7 @@ describe.concurrent('the Secret', () => {
     expect([await restarted.idle(), restarted.writes]).toEqual([['Delivered'], []])
   })
 
-  test("one that is not the helper's is refused before any mint, until its label hands it over", async () => {
+  test('is rejected before minting if the Login controller does not manage it, until a label hands it over', async () => {
     const shop = await openShop(place)
     await shop.createSecret({ stringData: { password: 'their own', host: 'db' } })
     const helper = createHelper(place, shop)
@@ -342,7 +342,7 @@ describe.concurrent('the Secret', () => {
     expect([await shop.delivered(), await shop.lockedOut()]).toMatchObject([{ username: 'b' }, []])
   })
 
-  test('a webhook that changes it holds up no rotation', async () => {
+  test('a webhook that changes it does not block a rotation', async () => {
     const { shop } = await runningShop(place, { spec: { secret: { labels: { team: 'ours' } } } })
     const helper = createHelper(place, shop, async (call, { method, url }) => {
       const response = await call()
@@ -395,7 +395,7 @@ describe.concurrent('the Secret', () => {
     expect([await shop.mints(), (await ready(shop)).reason]).toEqual([0, 'CallFailed'])
   })
 
-  test('it stays, with a working password, when the Login is deleted; a new Login takes it as it is', async () => {
+  test('keeps a working password when the Login is deleted, and is adopted unchanged by a new Login', async () => {
     const { shop } = await runningShop(place)
     await place.admin.remove(shop.paths.login)
     await expectOnly(shop, 'a')
@@ -406,7 +406,7 @@ describe.concurrent('the Secret', () => {
 })
 
 describe.concurrent('the accounts', () => {
-  test('do not exist yet, or are deleted and made again: it waits, then delivers', async () => {
+  test('are awaited if they are missing or recreated, and then delivered', async () => {
     const shop = await openShop(place, { hasAccounts: false })
     const helper = createHelper(place, shop)
     for (const _ of ['not yet', 'again']) {
@@ -427,7 +427,7 @@ describe.concurrent('the accounts', () => {
     expect(await shop.mints()).toBe(0)
   })
 
-  test("a forged record cannot make the helper revoke another Login's account", async () => {
+  test("a forged record cannot make the Login controller revoke another Login's account", async () => {
     const [victim, { shop, helper }] = await Promise.all([runningShop(place), runningShop(place)])
     const { active } = (await victim.shop.login()).status
     await place.admin.change(shop.paths.secret, ({ metadata: { annotations } }) => {
@@ -441,7 +441,7 @@ describe.concurrent('the accounts', () => {
     )
   })
 
-  test('new ones that the engine lacks replace nothing, unless settleSeconds says that it does not report', async () => {
+  test('are not replaced by accounts that the engine lacks, unless settleSeconds is set', async () => {
     const { shop, helper } = await runningShop(place, { accounts: ['a'] })
     await shop.addAccount('c')
     await shop.edit({ credentials: { namespace: shop.db, names: ['c'] } })
@@ -453,7 +453,7 @@ describe.concurrent('the accounts', () => {
     expect(await shop.delivered()).toMatchObject({ username: 'c' })
   })
 
-  test('a revoke that the engine does not apply keeps the Login from being ready', async () => {
+  test('a revocation that the engine does not apply keeps the Login from being ready', async () => {
     const { shop, helper } = await runningShop(place)
     await request(shop, 1)
     await helper.until('WaitingForPods')
@@ -465,7 +465,7 @@ describe.concurrent('the accounts', () => {
     expect(await shop.origins()).toEqual(['Revoked', 'Minted'])
   })
 
-  test('consent that is withdrawn after the helper has read it still stops the mint', async () => {
+  test('consent that is withdrawn after the Login controller has read it still prevents minting', async () => {
     const shop = await openShop(place, { accounts: ['a'] })
     const helper = createHelper(place, shop, async (call, { url }) => {
       if (url.includes('/mint'))
@@ -503,7 +503,7 @@ describe.concurrent('the accounts', () => {
   )
 })
 
-test('a refusal that quotes the Secret shows no password, and costs no second mint', async () => {
+test('a rejection that quotes the Secret neither leaks the password nor causes a second one to be minted', async () => {
   const { shop } = await runningShop(place, {
     spec: { secret: { data: { URL: 'x://{username}:{password}@db' } } },
   })

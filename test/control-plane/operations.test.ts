@@ -125,7 +125,7 @@ afterAll(async () => {
   await Promise.all([page?.remove(), plugins?.remove(), plane?.stop()])
 })
 
-test('a namespace stays while no pod answers, until the emergency exit', async () => {
+test('namespace deletion hangs while no pod responds, until the emergency procedure is run', async () => {
   await kubectl(`wait --for=condition=Available=False --timeout=60s ${API_SERVICE}`)
   await kubectl('create namespace leaving')
   await kubectl('delete namespace leaving --wait=false')
@@ -205,16 +205,16 @@ test('a restore fills the Secrets that GitOps has created, and later applies kee
   await expect.poll(async () => works(...(await delivered())), SOON).toBe(true)
 })
 
-test('a restored password still ends at its deadline', async () => {
+test('a restored password still expires on time', async () => {
   await expect.poll(() => works(saved.guest, 'orders.guest'), SOON).toBe(false)
   const [last] = (await get('credential orders.guest')).status.history
   expect(last).toMatchObject({ operation: 'Revoke', by: 'system:mintonce:expiry' })
 })
 
-test('a restore is not taken for a manifest', async () => {
+test('a restored Secret does not trigger the warning about manifests', async () => {
   expect((await plugin('revoke', 'orders.jane')).stderr).not.toContain('manifest')
 })
 
-test('all of it was run', () => {
+test('every command on the page was run', () => {
   expect(page.left()).toEqual([])
 })

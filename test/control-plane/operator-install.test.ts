@@ -150,7 +150,7 @@ describe("the operator's token", () => {
   )
 
   test.each(['Opaque', 'kubernetes.io/basic-auth'])(
-    'lets the function mint into its %s Secret',
+    'lets the mint service mint into its %s Secret',
     async (type) => {
       const name = `orders.${type.slice(-4)}.account`
       expect(await asOperator('POST', SECRETS, account(name, { type }))).toMatchObject({ code: 201 })
@@ -202,7 +202,7 @@ describe("the operator's token", () => {
       expect(await create(team(forPeople, { [`${PREFIX}/format`]: own }))).toMatchObject(refusal(FORMAT))
   })
 
-  test("deletes a person's Secret, but neither makes nor changes one", async () => {
+  test("deletes a member's Secret, but cannot create or update one", async () => {
     const NOT_WRITTEN = refusal('but may not write one')
     const name = 'orders.analysts.jane-5d1c09e7.account'
     const path = `${SECRETS}/${name}`
@@ -433,7 +433,7 @@ describe('the author of an AccountSet', () => {
 
 describe('an edit of an AccountSet', () => testRiskyEdits(() => plane))
 
-describe("the function's token", () => {
+describe('the token of the mint service', () => {
   const asFunction = (...args: Call) => withToken(tokens.function, ...args)
   testPeoplePolicy(() => plane, asFunction, asAdmin)
 })
@@ -478,7 +478,7 @@ describe('the chart', () => {
     expect(await render({ variant, operator: { enabled: true } })).toEqual(objects)
   })
 
-  test("gives the operator the shared values and its own, but not the function's", async () => {
+  test('gives the operator the shared values and its own, but not those of the mint service', async () => {
     const objects = await render({
       image: 'other:1',
       nodeSelector: { pool: 'system' },
@@ -525,7 +525,7 @@ describe('the chart', () => {
   test.each([
     [{ allNamespaces: false }, 'rbac.allNamespaces=false needs operator.namespaces'],
     [{ engines: false }, 'operator.enabled needs rbac.engines=true'],
-  ])('refuses the operator with rbac: %j', (rbac, message) =>
+  ])('rejects the operator with rbac: %j', (rbac, message) =>
     expect(render({ rbac, operator: { enabled: true } })).rejects.toThrow(message),
   )
 })

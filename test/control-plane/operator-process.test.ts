@@ -82,7 +82,7 @@ async function issue(verb: 'mint' | 'revoke', name: string, more = {}, namespace
   return password
 }
 
-test('only the watches are needed: a minted password logs in, and a revoke ends its session', async () => {
+test('without a resync, a minted password logs in, and revoking it terminates its session', async () => {
   const accounts = [
     { name: 'jane', role: 'app', maxTTL: '1h' },
     { name: 'web', role: 'app', deliverTo: 'shop/orders' },
@@ -177,7 +177,7 @@ test('a changed admin Secret takes effect without a restart', async () => {
   await reaches('Applied')
 })
 
-test("with clientTLS, a mint's response has the CA, and follows its Secret", async () => {
+test('with clientTLS, the mint response includes the CA, and follows its Secret', async () => {
   const clientTLS = { mode: 'verify-full' }
   await place.admin.change(orders(), ({ spec }) => Object.assign(spec.server, { clientTLS }))
   const address = { namespace: 'db', name: 'orders.web-b' }
@@ -194,7 +194,7 @@ test("with clientTLS, a mint's response has the CA, and follows its Secret", asy
   await reaches('Applied')
 })
 
-test("the operator's rights are enough for a team: its Secret, a person's login, and its removal", async () => {
+test("the operator's permissions are sufficient to create a team, let a member log in, and remove the team", async () => {
   const address = { namespace: 'db', name: 'orders.analysts' }
   const setTeams = async (teams: readonly object[]) => {
     await place.admin.change(orders(), ({ spec }) => Object.assign(spec, { teams }))
@@ -231,7 +231,7 @@ test("the operator's rights are enough for a team: its Secret, a person's login,
   ])
 })
 
-test('the probes answer, and the manual lists the metrics', async () => {
+test('the probes respond, and the manual lists the metrics', async () => {
   expect([(await ask('/livez')).status, (await ask('/readyz')).status]).toEqual([200, 200])
   const metrics = await (await ask('/metrics')).text()
   expect(metricsIn(metrics)).toEqual(describedMetrics('operator'))
@@ -241,7 +241,7 @@ const MARIADB = ['mariadb', startMariadb] as const
 const MYSQL = ['mysql', startMysql] as const
 
 test.each(sized({ usual: [MARIADB], soak: [MARIADB, MYSQL] }))(
-  'the bundle loads its driver for %s: a minted password logs in, and a revoke ends its session',
+  'the bundle loads its driver for %s: a minted password logs in, and revoking it terminates its session',
   async (engine, startServer) => {
     // The folder has no node_modules above it, as in the image.
     const folder = await mkdtemp(join(tmpdir(), 'mintonce-cli.'))
@@ -307,11 +307,11 @@ describe('the schema', () => {
     ['caSecret needs the mode verify-full or', [], { clientTLS: { mode: 'require', caSecret: 'ca' } }],
     ['clientTLS.mode: Required', [], { clientTLS: {} }],
     ['caSecret needs the mode verify-full', [], { tls: { mode: 'require', caSecret: 'ca' } }],
-  ])('refuses with "%s"', async (message, accounts, server?) => {
+  ])('rejects an invalid spec with "%s"', async (message, accounts, server?) => {
     await expect(place.createSet('unserved', 'wrong', accounts, server)).rejects.toThrow(message)
   })
 
-  test('accepts 100 accounts with long names, and refuses changes that would orphan a user', async () => {
+  test('accepts 100 accounts with long names, and rejects changes that would orphan a user', async () => {
     const names = Array.from({ length: 100 }, (_, index) => `${'a'.repeat(58)}${index}`)
     const accounts = names.map((name) => ({ name, username: name.toUpperCase(), users: 2 }))
     await place.createSet('unserved', 'large', accounts, { host: 'fd00::1' })

@@ -175,7 +175,7 @@ export function testPeoplePolicy(plane: () => ControlPlane, asFunction: Caller, 
       await createsSoon(person('joe'), CREATED)
     })
 
-    test('is limited beside the policy of an older deploy/base', async () => {
+    test('is still restricted together with the policy of an older deploy/base', async () => {
       const withoutLastRule = '[{"op": "remove", "path": "/spec/validations/4"}]'
       await plane().kubectl([
         'patch',
@@ -187,7 +187,7 @@ export function testPeoplePolicy(plane: () => ControlPlane, asFunction: Caller, 
       for (const secret of [LISTED, CA]) await createsSoon(secret, refusal("'mintonce-people'"))
     })
 
-    test('is limited while the right has arrived, and its policy has not', async () => {
+    test('is still restricted if the permission is applied before its policy', async () => {
       await plane().apply(await readObjects('deploy/base/admission-policy.yaml'))
       await remove('validatingadmissionpolicybinding', 'mintonce-people')
       for (const secret of [LISTED, CA]) await createsSoon(secret, refusal('unless it may get HelmReleases'))

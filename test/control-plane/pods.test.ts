@@ -89,7 +89,7 @@ test('the namespace enforces the profile "restricted", and accepts every pod wit
   }
 })
 
-test("a policy like OpenShift's restricted-v2 accepts every pod, and would refuse a fixed user", async () => {
+test("a policy like OpenShift's restricted-v2 accepts every pod, and would reject a fixed user", async () => {
   await plane.apply(REFUSES_FIXED_USERS)
   const job = await readFile(join(import.meta.dirname, '../../examples/gitops/login/job.yaml'), 'utf8')
   const [example] = podSpecsIn(objectsIn(job))

@@ -146,7 +146,7 @@ describe('docs/platform/restore.md', () => {
     expect(names).toEqual(['postgres-orders-tls', 'postgres-orders.web.account'])
   })
 
-  test('all of it was run', () => {
+  test('every command on the page was run', () => {
     expect(page.left()).toEqual([])
   })
 

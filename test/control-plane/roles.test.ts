@@ -17,7 +17,7 @@ beforeAll(async () => {
 
 afterAll(() => plane?.stop())
 
-describe('the function', () => {
+describe('the mint service', () => {
   const FUNCTION = {
     user: 'system:serviceaccount:mintonce:mintonce',
     groups: ['system:serviceaccounts', 'system:serviceaccounts:mintonce', 'system:authenticated'],
@@ -48,11 +48,11 @@ describe('the function', () => {
     ['rbac.authorization.k8s.io', 'clusterroles', []],
     ['rbac.authorization.k8s.io', 'clusterrolebindings', []],
     ['admissionregistration.k8s.io', 'validatingadmissionpolicies', []],
-  ])('may do to %s %s: %j', async (group, resource, verbs) => {
+  ])('has these verbs on %s %s: %j', async (group, resource, verbs) => {
     expect(await allowedVerbs(FUNCTION, { group, resource, namespace: TENANT })).toEqual(verbs)
   })
 
-  test('without mintonce:engines, may read no ConfigMap but the front proxy authority', async () => {
+  test('without mintonce:engines, may read no ConfigMap except the one with the front proxy CA', async () => {
     await plane.kubectl(['delete', 'clusterrolebinding', 'mintonce:engines'])
     const configMap = { group: '', resource: 'configmaps', namespace: 'kube-system' }
     const published = { ...configMap, name: 'extension-apiserver-authentication' }
@@ -84,7 +84,7 @@ describe.each(['core.cozystack.io', 'credentials.cozystack.io'])('of %s', (group
     ['the super-admin group', { groups: [`${TENANT}-super-admin`] }, READ, ['create']],
     ["the tenant's ServiceAccount", { user: `system:serviceaccount:${TENANT}:${TENANT}` }, READ, ['create']],
     ['another authenticated user', { groups: ['system:authenticated'] }, [], []],
-  ])('%s has what its tier says', async (_, subject, onCredentials, onMint) => {
+  ])('%s has the permissions of its tier', async (_, subject, onCredentials, onMint) => {
     const who = { user: 'jane@example.org', ...subject }
     const on = (resource: string) => allowedVerbs(who, { group, resource, namespace: TENANT })
     expect(await on('credentials')).toEqual(onCredentials)

@@ -158,7 +158,7 @@ test.each([
   [`patch ${SECRET} -p {"data":{"ca.key":"bm8="}}`, 'remove its data to get a new CA'],
   [`delete ${SECRET}`, "mintonce/mintonce-ca (kube_absent): apply mintonce's manifests again"],
 ])(
-  'after kubectl %s, a running replica still renews, and a new one says what to do',
+  'after kubectl %s, a running replica still renews, and a new one explains the fix',
   async (line, advice) => {
     const replica = await startReplica()
     const ca = await storedCa()
@@ -178,6 +178,6 @@ test.each([
   [MUTATING, { op: 'replace', path: '/webhooks/1/clientConfig/service/name', value: 'other' }],
   [VALIDATING, { op: 'remove', path: '/webhooks/0/matchConditions' }],
   [VALIDATING, { op: 'remove', path: '/webhooks/2' }],
-])('the function may not patch %s with %j', async (object, change) => {
+])('the mint service may not patch %s with %j', async (object, change) => {
   expect((await tryPatch(object, change)).stderr).toContain('mintonce may change only caBundle')
 })

@@ -44,12 +44,12 @@ const COMMON = [
   'tokenreviews.authentication.k8s.io [create]',
 ]
 
-test('on Knative, the function can neither create Secrets nor read HelmReleases', async () => {
+test('on Knative, the mint service can neither create Secrets nor read HelmReleases', async () => {
   await page.run('#install-on-knative')
   await expect.poll(rights).toEqual([...COMMON, 'secrets [get list watch update]'].sort())
 })
 
-test('for CredentialTemplates it can do both, and still deletes nothing', async () => {
+test('for CredentialTemplates, the mint service can create Secrets and read HelmReleases, but cannot delete', async () => {
   await page.run('#install-on-cozystack')
   const more = [
     'apiservices.apiregistration.k8s.io [v1alpha1.credentials.cozystack.io] [get patch]',
@@ -60,7 +60,7 @@ test('for CredentialTemplates it can do both, and still deletes nothing', async 
   await expect.poll(rights).toEqual([...COMMON, ...more].sort())
 })
 
-test('deploy/standalone has no webhooks, no sweep and nothing of cert-manager', async () => {
+test('deploy/standalone has no webhooks, no sweep and no cert-manager objects', async () => {
   expect(await build('deploy/standalone', plane)).not.toMatch(
     /WebhookConfiguration|mintonce-admission|: admission$|ADMISSION|sweep|cert-manager/m,
   )

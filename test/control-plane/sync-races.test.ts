@@ -65,7 +65,7 @@ test('the losers among concurrent creates get a conflict', async () => {
   expect(await accountSecrets()).toHaveLength(2 * ROUNDS)
 })
 
-describe('a release that is deleted and recreated at once never inherits a password', () => {
+describe('a release that is deleted and recreated immediately never inherits a password', () => {
   const uidNow = async () => (await tenant.admin.find(orders()))?.metadata.uid
   const secretUid = async () =>
     (await tenant.secret(WEB))?.metadata.annotations['credentials.cozystack.io/release-uid']
@@ -127,7 +127,7 @@ test('an account that returns while a sweep deletes it has either its password o
   expect(kept.slice(0, 2)).toEqual([true, false])
 })
 
-test('with sweeps and mints on two replicas, the history has exactly the mints that answered 201', async () => {
+test('with sweeps and mints on two replicas, the history has exactly the mint requests that returned 201', async () => {
   const other = await startEntry(api, SETTINGS)
   onTestFinished(async () => void (await other.stop()))
   let calls = 0

@@ -53,7 +53,7 @@ async function published() {
   return (await readConfig(Object.fromEntries(env.map(({ name, value }) => [name, value])))).anchors
 }
 
-test('Switch it on: the function publishes, and its source tells it of declarations', async () => {
+test('enabling the feature makes the mint service publish CAs and receive events about declarations', async () => {
   await page.run('#anchor-switch-it-on')
   expect(await published()).toEqual({ labels: false, names: new Map() })
   const source = await read(anchored.plane, 'apiserversource/mintonce-releases', ...IN)
@@ -62,12 +62,12 @@ test('Switch it on: the function publishes, and its source tells it of declarati
   expect(kinds).toEqual(['HelmRelease', 'TenantProjection'])
 })
 
-test('The names that operators use: the table that is built in', async () => {
+test('the built-in table of operator Secret names can be enabled', async () => {
   await page.run('#anchor-names')
   expect(await published()).toEqual({ labels: false, names: DEFAULT_NAMES })
 })
 
-test('Sync it now: the answer has the reason', async () => {
+test('a manual sync returns the reason', async () => {
   const { status, message, details } = JSON.parse(await page.run('#anchor-sync-it-now'))
   expect(status).toBe('Success')
   expect(message).toBe(
@@ -76,17 +76,17 @@ test('Sync it now: the answer has the reason', async () => {
   expect(details.causes[0].reason).toBe('Projected')
 })
 
-test("Beside Cozystack's own controller: the writer of a status is shown", async () => {
+test('the documented command shows which controller wrote a status', async () => {
   const printed = await page.run('#anchor-beside-cozystack')
   expect(printed).toMatch(/^NAMESPACE +NAME +STATUS-BY\ntenant-acme +postgres-orders-ca +mintonce\n$/)
 })
 
-test('For the tenant: the file has the certificate, to the byte, and nothing else', async () => {
+test("the tenant's file contains exactly the certificate", async () => {
   await page.run('#anchor-for-tenant')
   expect(await readFile(join(page.folder, 'ca.crt'), 'utf8')).toBe(anchored.ca.certificate)
 })
 
-test('Why it is not published: reasons, messages and Events are found', async () => {
+test('the troubleshooting commands show reasons, messages and Events', async () => {
   const { admin, ca } = anchored
   await admin.change(`${secretsIn(NAMESPACE)}/${SOURCE}`, (secret) => {
     secret.data = encoded({ 'ca.crt': ca.certificate + ca.key })
@@ -102,7 +102,7 @@ test('Why it is not published: reasons, messages and Events are found', async ()
   for (const line of ca.key.split('\n').filter((part) => part !== '')) expect(printed).not.toContain(line)
 })
 
-test('Switch it off: the roles, the settings and the published Secret are gone', async () => {
+test('disabling the feature removes the roles, the settings and the published Secret', async () => {
   const { plane } = anchored
   const rights = () => succeed(plane, ['get', 'clusterroles,clusterrolebindings', '-o', 'name'])
   // As knative/eventing/trust-anchor-secrets has it, which the page leaves to who needs it.

@@ -165,7 +165,7 @@ test('kubectl shows a missing source, and can wait for it', async () => {
   expect(await get()).toMatch(/^NAME +READY +AGE\npostgres-orders-ca +True +\d+s\n$/)
 })
 
-test("managedFields tell our status message, which is updated, from another controller's, which stays", async () => {
+test('uses managedFields to update its own status message and keep that of another controller', async () => {
   const acme = await anchored.tenant()
   await acme.sync()
   await acme.source({ 'ca.crt': ca.certificate.repeat(2) })
@@ -205,7 +205,7 @@ test('a full quota is reported in the status and in the response', async () => {
   expect(await ready(acme)).toMatchObject({ status: 'True', reason: 'Projected' })
 })
 
-test('the target passes from a name to a label to a TenantProjection and back, and goes with the release', async () => {
+test('the target passes from a name to a label to a TenantProjection and back, and is deleted with the release', async () => {
   const acme = await anchored.tenant()
   const { namespace } = acme
   const origin = async () => {

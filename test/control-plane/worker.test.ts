@@ -52,7 +52,7 @@ async function expectMints(backend: Backend): Promise<void> {
 /** Kubeconfigs, by what they authenticate with. */
 const KUBECONFIGS: readonly (readonly [string, () => Promise<string>])[] = [
   ['a client certificate', async () => api.plane.kubeconfig],
-  ['an exec plug-in', () => execKubeconfig(api.plane)],
+  ['an exec plugin', () => execKubeconfig(api.plane)],
 ]
 
 describe.each([
@@ -130,13 +130,13 @@ describe('workerd with what deploy/workerd configures', () => {
     await expectMints(backendOf(await startAsDocumented('#worker-workerd', api.plane.kubeconfig)))
   })
 
-  test('mints with a client certificate whose user has the rights of the function', async () => {
+  test('mints with a client certificate whose user has the permissions of the mint service', async () => {
     await api.plane.apply([bindingOf({ kind: 'User', name: 'worker' })])
     const kubeconfig = await api.plane.kubeconfigFor('worker', [])
     await expectMints(backendOf(await startAsDocumented('#worker-workerd-certificate', kubeconfig)))
   })
 
-  test('does not talk to an API server that another CA vouches for', async () => {
+  test('rejects an API server whose certificate is signed by another CA', async () => {
     const { plane } = api
     const created = await project(plane.kubeconfig)
     const { host } = new URL(plane.url)

@@ -25,7 +25,7 @@ test.each([
   [{ alerts: true, labels: null }, ['PrometheusRule/mintonce']],
   [{ dashboard: true }, ['ConfigMap/mintonce-dashboard']],
   [null, []],
-])('without the helper and the operator, monitoring: %j adds %j', async (monitoring, added) => {
+])('without the Login controller and the operator, monitoring: %j adds %j', async (monitoring, added) => {
   const before = plain.map(nameOf)
   expect((await render({ monitoring })).map(nameOf).filter((name) => !before.includes(name))).toEqual(added)
 })
@@ -57,11 +57,11 @@ test.each(['standalone', 'platform-cert-manager'])('%s: each Deployment is scrap
   ])
 })
 
-test.each(['knative', 'platform-knative'])('%s refuses alerts', async (variant) => {
+test.each(['knative', 'platform-knative'])('%s rejects alerts', async (variant) => {
   await expect(render({ variant, monitoring: { alerts: true } })).rejects.toThrow('remove monitoring.alerts')
 })
 
-test('every alert is valid, says what to do, and is documented', async () => {
+test('every alert is valid, includes a remedy, and is documented', async () => {
   expect(await promtool('check rules rules.json')).toMatchObject({ code: 0, stderr: '' })
   const alerts = alertsIn(objects)
   for (const { labels, annotations } of alerts) {
@@ -138,17 +138,17 @@ const CASES: readonly (readonly [what: string, series: Record<string, string>, a
     'LoginStuck',
   ],
   ['a stuck Login is repaired', { [stuck('A')]: '1x27 stale' }],
-  ['the helper does not answer', { [helper('a')]: '0x30' }, 'LoginsDown'],
-  ['the helper loses its pods', { [helper('a')]: '1x5 stale' }, 'LoginsDown'],
-  ['the helper gets a new pod', { [helper('a')]: '1x5 stale', [helper('b')]: '_x8 1x22' }],
-  ['one of two helpers answers', { [helper('a')]: '0x30', [helper('b')]: '1x30' }],
+  ['the Login controller does not respond', { [helper('a')]: '0x30' }, 'LoginsDown'],
+  ['the Login controller loses its pods', { [helper('a')]: '1x5 stale' }, 'LoginsDown'],
+  ['the Login controller gets a new pod', { [helper('a')]: '1x5 stale', [helper('b')]: '_x8 1x22' }],
+  ['one of two Login controllers responds', { [helper('a')]: '0x30', [helper('b')]: '1x30' }],
   [
-    'the helper answers, and may not list Logins',
+    'the Login controller responds, but may not list Logins',
     { [helper('a')]: '1x30', ...pods('login_helper_ready', '0x30') },
     'LoginsNotWatched',
   ],
-  ['the helper loses its watches for three minutes', pods('login_helper_ready', '1x26 0x3')],
-  ['one of two helpers watches', pods('login_helper_ready', '0x30', '1x30')],
+  ['the Login controller loses its watches for three minutes', pods('login_helper_ready', '1x26 0x3')],
+  ['one of two Login controllers watches', pods('login_helper_ready', '0x30', '1x30')],
   [
     'a blocked rotation changes its reason',
     { [blocked('A')]: '1x20 stale', [blocked('B')]: '_x21 1x9' },

@@ -123,7 +123,7 @@ async function nameLocalhost({ authority, asAdmin }: DatabaseServer, paths: stri
   await writeFile(String(files?.key), await readFile(keyFile))
 }
 
-test("PostgreSQL's clients", async () => {
+test('PostgreSQL clients apply the delivered TLS settings', async () => {
   const { psql } = await installEngines()
   const server = await startPostgresql('debian')
   onTestFinished(server.stop)
@@ -161,7 +161,7 @@ async function mariadbAsMysql(): Promise<string> {
 test.each([
   ['MySQL', startMysql, 'ALTER INSTANCE RELOAD TLS', async () => join(await installMysql(), 'mysql')],
   ['MariaDB', startMariadb, 'FLUSH SSL', mariadbAsMysql],
-])("%s's clients", async (_, start, reload, findTool) => {
+])('%s clients apply the delivered TLS settings', async (_, start, reload, findTool) => {
   const tool = await findTool()
   const server = await start()
   onTestFinished(server.stop)
@@ -183,7 +183,7 @@ test.each([
 const clientTlsOf = async (example: string): Promise<ClientTls> =>
   (await readObjects(`examples/account-sets/${example}.yaml`))[0].spec.server.clientTLS
 
-test('on MySQL, the first login after a mint works with the example, and without TLS', async () => {
+test('on MySQL, the first login after minting works with the example, and without TLS', async () => {
   const server = await startMysql()
   onTestFinished(server.stop)
   const address = `mysql://127.1:${server.endpoint.port}`

@@ -94,7 +94,7 @@ describe.each(ENGINES)('after converting a %s', (kind, start) => {
   })
   afterAll(() => engine?.stop())
 
-  test('every old password still logs in, byte for byte, and nothing near it does', async () => {
+  test('every old password still logs in, byte for byte, and similar passwords do not', async () => {
     expect(await convert(AWKWARD)).toMatchObject({ skips: [] })
     const wrong: string[] = []
     for (const [username, password] of Object.entries(AWKWARD)) {
@@ -130,7 +130,7 @@ describe.each(ENGINES)('after converting a %s', (kind, start) => {
   })
 
   if (kind !== 'Postgres') return
-  test('the same texts log in as when PostgreSQL hashed the password itself', async () => {
+  test('the same passwords log in as when PostgreSQL hashed the password itself', async () => {
     await convert(AWKWARD)
     for (const [username, password] of Object.entries(AWKWARD)) {
       for (const applied of [password, await storedFor(username)]) {

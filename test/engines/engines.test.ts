@@ -142,7 +142,7 @@ describe.runIf(IS_SOAK).each(CASES)('$name', ({ start, username, verifierOf, pub
   })
   afterAll(() => engine?.stop())
 
-  test('refuses logins before a password is applied', async () => {
+  test('rejects logins before a password is applied', async () => {
     expect(await engine.login(username, published.password)).toBe(false)
   })
 
@@ -154,7 +154,7 @@ describe.runIf(IS_SOAK).each(CASES)('$name', ({ start, username, verifierOf, pub
     expect(await engine.login(username, '')).toBe(false)
   })
 
-  test('forgets the old password when a new one is applied', async () => {
+  test('rejects the old password when a new one is applied', async () => {
     const [old, next] = [newPassword(), newPassword()]
     await engine.apply(username, verifierOf(old))
     expect(await engine.login(username, old)).toBe(true)
@@ -163,7 +163,7 @@ describe.runIf(IS_SOAK).each(CASES)('$name', ({ start, username, verifierOf, pub
     expect(await engine.login(username, next)).toBe(true)
   })
 
-  test('refuses a password that was hashed with a trailing newline', async () => {
+  test('rejects a password that was hashed with a trailing newline', async () => {
     const password = newPassword()
     await engine.apply(username, verifierOf(`${password}\n`))
     expect(await engine.login(username, password)).toBe(false)
@@ -178,11 +178,11 @@ describe.runIf(IS_SOAK).each(CASES)('$name', ({ start, username, verifierOf, pub
     expect(await engine.login('second', one)).toBe(false)
   })
 
-  test('follows two mints and a revoke', async () => {
+  test('applies two minted passwords and a revocation', async () => {
     expect(await chain(engine, inMemory(username, verifierOf))).toEqual(EXPECTED_LOGINS)
   })
 
-  test('refuses a password that does not match the stored value', async () => {
+  test('rejects a password that does not match the stored value', async () => {
     const minting = inMemory(username, () => verifierOf(newPassword()))
     expect(await chain(engine, minting)).toEqual({
       ...EXPECTED_LOGINS,

@@ -162,7 +162,7 @@ async function conditionOf(name: string): Promise<Anything> {
   return status?.conditions?.[0]
 }
 
-test('on Knative: the operator mints, and the Secret logs in', async () => {
+test('on Knative: the operator mints, and the delivered password works', async () => {
   await forKnative.run('#external-secrets-generator')
   await forKnative.run('#external-secrets-its-token')
   expect(await page.run('#external-secrets-secret')).toMatch(/^web$/m)
@@ -234,7 +234,7 @@ test('the pods are replaced after a rotation, and only then', async () => {
   expect([second.seen, first.seen === second.seen]).toEqual([metadata.resourceVersion, false])
 })
 
-test('behind an APIService: the same, through kube-apiserver', async () => {
+test('behind an APIService: the operator mints through kube-apiserver', async () => {
   const before = (await target()) as Login
   const minted = mints()
   await page.run('#external-secrets-generator')
@@ -315,7 +315,7 @@ test('a second ExternalSecret with the same generator invalidates the password o
   await succeed(aggregated.plane, ['delete', 'externalsecret', 'second', ...IN])
 })
 
-test('a Secret that cannot be rendered: each try mints, and none delivers', async () => {
+test('if the Secret cannot be rendered, each attempt mints a password that is never delivered', async () => {
   const minted = mints()
   const template = { data: { password: '{{ .passwort }}' } }
   await aggregated.plane.apply([externalSecret('misspelt', { target: { name: 'misspelt', template } })])
@@ -325,7 +325,7 @@ test('a Secret that cannot be rendered: each try mints, and none delivers', asyn
   await succeed(aggregated.plane, ['delete', 'externalsecret', 'misspelt', ...IN])
 })
 
-test('a Secret that cannot be written: each try mints, and none delivers', async () => {
+test('if the Secret cannot be written, each attempt mints a password that is never delivered', async () => {
   const minted = mints()
   const empty = await fillNamespace(aggregated.plane, NAMESPACE)
   await aggregated.plane.apply([externalSecret('no-room', {})])
@@ -344,7 +344,7 @@ test('a recreated ExternalSecret mints again', async () => {
   expect(mints()).toBeGreaterThan(minted)
 })
 
-test('the GitOps example delivers a working login and then stops minting', async () => {
+test('the GitOps example delivers working credentials and then stops minting', async () => {
   await succeed(aggregated.plane, ['delete', 'externalsecret/orders-login', 'secret/orders-minter', ...IN])
   await eventually('the Secret is gone', async () => (await target()) === undefined)
   await doesNotReplacePods()

@@ -27,7 +27,7 @@ async function logIn(server: DatabaseServer, login: Login | Endpoint | undefined
   return client
 }
 
-describe.runIf(IS_SOAK)('the servers of the tests', () => {
+describe.runIf(IS_SOAK)('the test servers', () => {
   test("MariaDB has had Debian's collation since its first start", async () => {
     const { asAdmin } = await startNamed('MariaDB as Debian packages it')
     const view = `SELECT COLLATION_CONNECTION AS name FROM information_schema.VIEWS
@@ -53,7 +53,7 @@ describe.runIf(IS_SOAK)('the servers of the tests', () => {
     await expect(master.query('GRANT pg_read_all_stats TO mintonce')).rejects.toThrow('permission denied')
   })
 
-  test('the master user and the least login on MySQL end a session only with the procedure', async () => {
+  test('the master user and the least-privilege admin user on MySQL can terminate a session only with the procedure', async () => {
     const server = await startNamed('MySQL 8.4 in an imitation of RDS')
     await server.asAdmin("CREATE USER jane IDENTIFIED BY 'secret'")
     for (const login of [server.master, server.endpoint]) {
@@ -74,7 +74,7 @@ describe.runIf(IS_SOAK)('the servers of the tests', () => {
     expect(await server.asAdmin(facts)).toEqual([{ lowers: 1, certificate: 'server-cert.pem' }])
   })
 
-  test('MariaDB loads a plug-in', async () => {
+  test('MariaDB loads a plugin', async () => {
     const { asAdmin } = await started(startMariadb({ plugins: ['simple_password_check'] }))
     await expect(asAdmin("CREATE USER jane IDENTIFIED BY 'weak'")).rejects.toMatchObject({ errno: 1819 })
   })

@@ -44,7 +44,7 @@ async function createOneUser(namespace: string) {
   }
 }
 
-test("only the last minted password logs in, and after a revoke only the one in Strimzi's copy", async () => {
+test("only the last minted password logs in, and after a revocation only the one in Strimzi's copy", async () => {
   const { strimzi, mint, revoke } = await createOneUser('default')
   const logsIn = (password: string) => kafka.login('orders', password)
   await strimzi.reconcileChanged()
@@ -67,7 +67,7 @@ test("only the last minted password logs in, and after a revoke only the one in 
   expect([await logsIn(first), await logsIn(second), await logsIn(copy)]).toEqual([false, false, true])
 })
 
-test("the example's Login rotates without a refused login, and its old passwords fail", async () => {
+test("the example's Login rotates without downtime, and its old passwords fail", async () => {
   const shop = await openExample(place, ROTATING)
   const strimzi = await createKafkaUsers(shop.db, ROTATING)
   const engine = { login: kafka.login, intervalMs: RECONCILE_ALL_MS, catchUp: strimzi.reconcileAll }
@@ -95,7 +95,7 @@ test('with the default settleSeconds, the application gets a password that does 
   expect(await kafka.login(username, password)).toBe(true)
 })
 
-test("the helper does not offer to take over the Secret with a KafkaUser's name", async () => {
+test("the Login controller does not offer to take over the Secret with a KafkaUser's name", async () => {
   const shop = await openShop(place)
   const { strimzi, mint } = await createOneUser(shop.namespace)
   await mint()

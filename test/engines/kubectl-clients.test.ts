@@ -65,14 +65,14 @@ async function clientsOf(starting: Promise<Engine>, format: Format) {
 /** The account has no rights, so the server names it in this refusal. That comes only after a login. */
 const NO_RIGHTS = "Access denied for user 'web'@'%' to database 'shop'"
 
-test("MariaDB's clients", async () => {
+test('MariaDB clients log in with the minted credentials', async () => {
   const { mariadb } = await installEngines()
   const run = await clientsOf(startMariadb(), mysqlNative)
   expect(await run(mariadb, 'shop')).toContain(NO_RIGHTS)
   expect(await run(`${mariadb}-check`, 'shop')).toContain(NO_RIGHTS)
 })
 
-test("MySQL's clients", async () => {
+test('MySQL clients log in with the minted credentials', async () => {
   const bin = await installMysql()
   const run = await clientsOf(startMysql(), cachingSha2Password)
   for (const [name = '', ...args] of [
@@ -89,7 +89,7 @@ test("MySQL's clients", async () => {
   expect(binlog).toContain('REPLICATION SLAVE privilege')
 })
 
-test("PostgreSQL's clients", async () => {
+test('PostgreSQL clients log in with the minted credentials', async () => {
   const { psql } = await installEngines()
   const run = await clientsOf(startPostgres(), scramSha256)
   expect(await run(psql, 'postgres', '-Atc', 'select user')).toBe('web\n')
@@ -113,7 +113,7 @@ test("psql checks the certificate against the address's host, also through a tun
   expect((await connect('localhost')).stderr).toContain('does not match host name "localhost"')
 })
 
-test('clickhouse-client', async () => {
+test('clickhouse-client logs in with the minted credentials', async () => {
   const { clickhouseClient } = await installEngines()
   const run = await clientsOf(startClickhouse(), sha256)
   expect(await run(clickhouseClient, '--query', 'select user from system.processes')).toBe('web\n')

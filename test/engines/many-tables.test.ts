@@ -40,7 +40,7 @@ test.for([
   [15, 'debian'],
   [18, 'conda-forge'],
 ] as const)(
-  'on PostgreSQL %s, and no other session sees an error',
+  'grants on many tables on PostgreSQL %s without causing errors in other sessions',
   { timeout: LIMIT_MS },
   async ([version, source], { annotate }) => {
     const server = await startPostgresql(source, { settings: DEFAULT_SETTINGS })

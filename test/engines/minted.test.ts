@@ -84,7 +84,7 @@ describe('a password minted with a real kube-apiserver', () => {
   afterAll(() => Promise.all([backend?.stop(), webhook?.stop('SIGTERM'), authority?.remove()]))
 
   test.each(CASES)(
-    'logs in to a real %s, until the next mint or a revoke',
+    'logs in to a real %s until it is replaced or revoked',
     async (kind, name, values, credential, username, start) => {
       await tenant.release(kind, name, values)
       const engine = await start()

@@ -162,7 +162,7 @@ test('a watch is counted while it is open', async () => {
   await expect.poll(watches, SOON).toEqual([1])
 })
 
-test('the certificates have their real ends and lifetimes', async () => {
+test('the certificate metrics report the actual expiry times and validity periods', async () => {
   const measured = (certificate: string, pod: number) =>
     Promise.all(
       ['end_timestamp', 'lifetime'].map((name) =>
@@ -189,12 +189,12 @@ test('the certificates have their real ends and lifetimes', async () => {
     .toEqual([0, 60])
 })
 
-test('only the alert for a revoked Login starts, and it names the namespace of the Login', async () => {
+test('only the alert for a revoked Login fires, and it names the namespace of the Login', async () => {
   await place.mintonce.revoke({ namespace: shop.db, name: 'a' })
   await expect.poll(startedAlerts, SOON).toEqual([`Login ${shop.namespace}/orders is stuck.`])
 })
 
-test('the alert for an AccountSet without its admin Secret starts, and names its namespace', async () => {
+test('the alert for an AccountSet without its admin Secret fires, and names its namespace', async () => {
   const metadata = { name: 'orders', namespace: shop.db }
   const spec = {
     server: { engine: 'postgresql', adminSecret: 'missing' },
@@ -211,7 +211,7 @@ test('a Login gets a series for its overdue time only once it has a schedule', a
   await expect.poll(overdue, SOON).toHaveLength(1)
 })
 
-test('the alert for an old admin password starts, and names its AccountSet', async () => {
+test('the alert for an old admin password fires, and names its AccountSet', async () => {
   const [closedPort] = await freePorts(1)
   await place.admin.create(shop.paths.accounts, {
     metadata: { name: 'admin', annotations: { [ROTATED_AT]: '2020-01-01T00:00:00Z' } },

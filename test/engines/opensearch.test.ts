@@ -55,7 +55,7 @@ test('the example names the version that runs here, and starts without users', a
   expect(await server.asAdmin('GET', 'internalusers')).toEqual({})
 })
 
-test('a Login rotates without a refused request, revoked passwords fail, and other users stay', async () => {
+test('a Login rotates without failed requests, revoked passwords fail, and other users are unchanged', async () => {
   const bystander = { password: 'Not-minted-4-sure', opendistro_security_roles: ['readall'] }
   await server.asAdmin('PUT', 'internalusers/jane', bystander)
   const shop = await openExample(place, EXAMPLE)

@@ -13,7 +13,7 @@ const isWrite = (call: string) => /^(POST|PUT) .*\/secrets/.test(call)
 
 beforeAll(async () => void (await goTools('knative')))
 
-test("behind Knative's queue-proxy, a mint whose caller hangs up writes nothing", async () => {
+test("behind Knative's queue-proxy, a mint request whose caller disconnects writes nothing", async () => {
   const api = await startExampleApiServer()
   onTestFinished(api.stop)
   const kube = await startApiProxy(createHttpsClient(api.url).fetch)

@@ -120,7 +120,7 @@ beforeAll(async () => {
 afterAll(() => backend?.stop())
 
 test.concurrent.for(['nats', 'prometheus', 'seaweedfs'])(
-  '%s: only the last minted password logs in, and none after a revoke',
+  '%s: only the last minted password logs in, and none after a revocation',
   { timeout: 600_000 },
   async (example, { expect, onTestFinished }) => {
     const { login, unprotected = [], clean, ...host } = servers.get(example) as Server

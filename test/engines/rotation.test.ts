@@ -168,7 +168,7 @@ const minted = (): number => [...cluster.entry.output().matchAll(/"operation":"M
 
 const KEYS = ['credential', 'password', 'username']
 
-test('alternating between two accounts never causes a refused login', async () => {
+test('alternating between two accounts never causes a failed connection', async () => {
   const printed = [await rotate()]
   const first = await given()
   printed.push(await rotate())
@@ -200,7 +200,7 @@ test('alternating between two accounts never causes a refused login', async () =
   }
 })
 
-test('nothing is minted until the old login is drained, and then the rotation resumes', async () => {
+test('nothing is minted until the old account is drained, and then the rotation resumes', async () => {
   await rotate()
   await expect(rotate('DRAINED=false')).rejects.toThrow('DRAINED failed')
   const { username, keys } = await given()
@@ -220,7 +220,7 @@ const AFTER_THE_ENGINE = ['after', /the engine still rejects web-a/] as const
 const OVERLAPS = sized({ usual: [BEFORE_THE_ENGINE], soak: [BEFORE_THE_ENGINE, AFTER_THE_ENGINE] })
 
 test.each(OVERLAPS)(
-  'of two rotations, the earlier one fails if it goes on %s the engine has the later mint',
+  'the earlier of two rotations fails if it resumes %s the engine has applied the later password',
   async (when, error) => {
     await rotate()
     const [earlier, later] = [gate(`earlier-${when}`), gate(`later-${when}`)]
@@ -252,7 +252,7 @@ test('an account that is not one of the two is left alone', async () => {
   expect(cluster.entry.output()).toBe(before)
 })
 
-test('with a single account, pods are refused between the mint and the switch', async () => {
+test('with a single account, pods cannot log in between minting and the switch', async () => {
   const mint = async (): Promise<Login> => {
     const path = `/apis/credentials.cozystack.io/v1alpha1/namespaces/${NAMESPACE}/credentials/orders.web/mint`
     const { status } = await admin.create(path, {})

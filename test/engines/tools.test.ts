@@ -62,7 +62,7 @@ const mariadb = async () => ({
 test.each([
   ['MySQL', mysql],
   ['MariaDB', mariadb],
-])("on %s, a trigger needs the setting, and a reader's dump silently lacks it", async (_, start) => {
+])("on %s, a trigger needs the setting, and a read-only user's dump silently lacks it", async (_, start) => {
   const { server, dump } = await start()
   const { levels, sessions, runAs } = await openShop(server)
   await sessions.owner.query("CREATE TABLE orders (item text); INSERT INTO orders VALUES ('a teapot')")

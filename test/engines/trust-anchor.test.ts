@@ -202,7 +202,7 @@ describe('nginx', () => {
     expect(await curl(fresh, after)).toBe('204')
   })
 
-  test('is still verified after its source turns bad', async () => {
+  test('is still verified after its source becomes invalid', async () => {
     const { ca, server, acme, anchor } = await engineOf('bad')
     const nginx = await serve(server)
     expect(await curl(nginx, anchor)).toBe('204')

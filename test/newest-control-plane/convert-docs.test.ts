@@ -66,7 +66,7 @@ describe('docs/platform/converting.md', () => {
       label.startsWith('rbac.cozystack.io/'),
     )
 
-  test('1. the blocks are right, the overlays are there, and nobody mints', async () => {
+  test('1. the definitions are valid, the overlays exist, and minting is disabled', async () => {
     const printed = await page.run('#convert-before')
     expect(printed).toMatch(/mintonce convert hook/)
     for (const kind of ['Postgres', 'MariaDB', 'ClickHouse']) expect(printed).toContain(kind)
@@ -110,13 +110,13 @@ describe('docs/platform/converting.md', () => {
     )
   })
 
-  test('2. a dry run says what would be, and writes nothing', async () => {
+  test('2. a dry run reports the planned changes and writes nothing', async () => {
     const printed = await page.run('#convert-hook-dry')
     expect(printed.match(/created with the value of the existing password$/gm)).toHaveLength(3)
     expect(await succeed(plane, ['get', 'secrets', '-n', TENANT, '-o', 'name'])).not.toContain('.account')
   })
 
-  test('2. the hook converts them, and the page shows it', async () => {
+  test('2. the hook converts the releases as documented', async () => {
     await page.run('#convert-hook')
     const job = await read(plane, 'job/mintonce-convert-hook', '-n', 'mintonce')
     expect(job.spec.template.spec.containers[0].image).toBe(`registry.example.org/mintonce:${VERSION}`)
@@ -138,7 +138,7 @@ describe('docs/platform/converting.md', () => {
     expect((await hook()).match(/\.account +Migrated$/gm)).toHaveLength(4)
   })
 
-  test('every old password is accepted by what is stored', async () => {
+  test('every old password matches its stored verifier', async () => {
     for (const [release, passwords] of Object.entries(PASSWORDS)) {
       for (const [user, password] of Object.entries(passwords)) {
         const { data } = await read(plane, 'secret', `${release}.${user}.account`, '-n', TENANT)
@@ -184,7 +184,7 @@ describe('docs/platform/converting.md', () => {
     for (const release of RELEASES) expect(shown).toMatch(new RegExp(`${release} +2\\.0\\.0 +True$`, 'm'))
   })
 
-  test('5. the job clears them, dry at first', async () => {
+  test('5. the job removes the plaintext passwords after a dry run', async () => {
     const printed = await page.run('#convert-job')
     for (const release of RELEASES) expect(printed).toContain(release)
     expect(await read(plane, 'secret', 'postgres-orders-credentials', '-n', TENANT)).toBeDefined()
@@ -194,7 +194,7 @@ describe('docs/platform/converting.md', () => {
     expect(left).not.toContain('-credentials')
   })
 
-  test('6. nothing is left, and the rights of the conversion are gone', async () => {
+  test('6. nothing is left, and the permissions for the conversion are removed', async () => {
     const shown = await page.run('#convert-check')
     for (const line of [
       'nothing was left out',
@@ -214,7 +214,7 @@ describe('docs/platform/converting.md', () => {
     expect(await read(plane, 'configmap', 'credential-conversion', '-n', 'mintonce')).toBeDefined()
   })
 
-  test('all of it was run', () => {
+  test('every command on the page was run', () => {
     expect(page.left()).toEqual([])
   })
 })

@@ -124,7 +124,7 @@ describe('the legacy Secret', () => {
     expect(await asHook('DELETE', path())).toMatchObject({ status: 422 })
   })
 
-  test('may lose keys to the job, but not gain any', async () => {
+  test('lets the job remove keys, but not add any', async () => {
     const more = { ...secret(NAME, 'Opaque'), data: { username: 'd2Vi', password: 'b2xk', more: 'b2xk' } }
     expect(await asJob('PUT', path(), more)).toMatchObject({
       status: 422,
@@ -239,7 +239,7 @@ describe('HelmReleases', () => {
     ['a new password', [{ op: 'add', path: '/spec/values/users/plain/password', value: 'x' }]],
     ['a user', [{ op: 'add', path: '/spec/values/users/more', value: {} }]],
     ['a user by removing it', [{ op: 'remove', path: '/spec/values/users/plain' }]],
-    ['the rights of a user', [{ op: 'replace', path: '/spec/values/users/web/readonly', value: false }]],
+    ['the privileges of a user', [{ op: 'replace', path: '/spec/values/users/web/readonly', value: false }]],
     ['all users', [{ op: 'replace', path: '/spec/values/users', value: null }]],
   ])('the job may not touch %s', async (_, operations) => {
     const answer = await patch(...operations)
@@ -270,7 +270,7 @@ describe('commands in pods', () => {
     expect(await asJob('GET', path)).toMatchObject({ status: 400 })
   })
 
-  test('a terminal or any other command is refused', async () => {
+  test('a terminal or any other command is denied', async () => {
     const command = CLIENT_COMMAND
     expect(await asJob('POST', `${exec('db-0', 'mariadb', command)}&tty=true`)).toMatchObject({ status: 422 })
     for (const other of [

@@ -145,7 +145,7 @@ test('the passwords of the stock charts log in', async () => {
   for (const client of [...clients, ...ofPlatform]) await retry(() => expectLogin(client, 'accepted'), 2000)
 })
 
-test("1. the tenant's administrators lose the right to mint", async () => {
+test("1. the tenant's administrators lose permission to mint", async () => {
   expect(await adminCanMint()).toBe(true)
   await page.run('#convert-before')
   await retry(async () => expect(await adminCanMint()).toBe(false))
@@ -166,7 +166,7 @@ test('2. the hook converts every user', async () => {
   await expectEveryClientToLogIn()
 })
 
-test('3. the touch connects ClickHouse to its account Secrets', async () => {
+test('3. touching the release connects ClickHouse to its account Secrets', async () => {
   expect(await page.run('#convert-touch')).toMatch(/clickhouse-events +cozystack-values$/m)
   await page.run('#convert-declare')
   expect(await page.run('#convert-webhooks')).toContain('"ClickHouse"')
@@ -182,7 +182,7 @@ test("MariaDB's password stays in the values while the schema requires it", asyn
   expect((await valuesOf(MARIADB)).users.app).toHaveProperty('password')
 })
 
-test('a mint before the switch does not reach the engine', async () => {
+test('a password that is minted before the switch does not reach the engine', async () => {
   const old = await legacyClient(CLICKHOUSE, 'early')
   early = { old, minted: { ...old, password: await mint(`${CLICKHOUSE}.early`) } }
   await expectEveryClientToLogIn()
@@ -190,12 +190,12 @@ test('a mint before the switch does not reach the engine', async () => {
   await expectLogin(early.minted, 'refused')
 })
 
-test('4. before the switch, the check says who can read the passwords', async () => {
+test('4. before the switch, the check reports who can read the passwords', async () => {
   const shown = fencesOf(PAGE).find(({ block }) => block.startsWith('view: '))
   expect(await page.run('#convert-who-reads')).toBe(shown?.block)
 })
 
-test('the upgrade loses a patched field for good, and the annotation still serves', async () => {
+test('the upgrade permanently drops a patched field, but the annotation still works', async () => {
   const credentials = { format: { name: 'plaintext' }, accounts: [{ kind: 'Static', name: 'default' }] }
   const fieldOfRedis = async () => (await get('applicationdefinition redis')).spec.credentials
   await kubectl(PATCH_CRD)
@@ -261,14 +261,17 @@ test.each([
   [CLICKHOUSE, 'etl'],
   [MARIADB, 'app'],
   [POSTGRES, 'web'],
-])('in %s, a mint ends the old password of %s, and a revoke the minted one', async (release, user) => {
-  const old = clients.find((client) => client.user === user) ?? expect.unreachable()
-  const minted = { ...old, password: await mint(`${release}.${user}`) }
-  await retry(() => expectLogin(minted, 'accepted'), 2000)
-  await expectLogin(old, 'refused')
-  await revoke(`${release}.${user}`)
-  await retry(() => expectLogin(minted, 'refused'), 2000)
-})
+])(
+  'in %s, minting invalidates the old password of %s, and revoking invalidates the minted one',
+  async (release, user) => {
+    const old = clients.find((client) => client.user === user) ?? expect.unreachable()
+    const minted = { ...old, password: await mint(`${release}.${user}`) }
+    await retry(() => expectLogin(minted, 'accepted'), 2000)
+    await expectLogin(old, 'refused')
+    await revoke(`${release}.${user}`)
+    await retry(() => expectLogin(minted, 'refused'), 2000)
+  },
+)
 
 test('with managed.roles, a user who is removed from the values is dropped', async () => {
   const roles = () =>

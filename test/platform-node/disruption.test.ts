@@ -44,7 +44,7 @@ const busyPod = () =>
     throw new Error('no pod mints')
   })
 
-test('a rolling update loses no answer', async () => {
+test('a rolling update loses no responses', async () => {
   const page = await open('docs/platform/upgrade-and-uninstall.md')
   onTestFinished(page.remove)
   const failures = await underMints(async () => {
@@ -56,7 +56,7 @@ test('a rolling update loses no answer', async () => {
   expect(failures).toEqual([])
 })
 
-test('an eviction loses no answer', async () => {
+test('an eviction loses no responses', async () => {
   const failures = await underMints(async () => {
     const pod = await busyPod()
     const { name } = pod.metadata
@@ -82,7 +82,7 @@ test('after SIGKILL, calls to that pod fail with 503, and every password that wa
   expect(failures.filter(({ code }) => code !== 503)).toEqual([])
 })
 
-test('bodies from unknown callers do not get a pod killed for its memory', async () => {
+test('request bodies from unauthenticated callers cannot get a pod OOM-killed', async () => {
   const [pod] = await pods()
   const before = await containerOf(pod)
   // Memory that one round leaves behind counts in the next.

@@ -60,7 +60,7 @@ describe('CloudNativePG, with examples/postgres-chart', () => {
     kubectl(`-n ${TENANT} exec postgres-orders-1 -c postgres -- psql -Atc`, 'select rolname from pg_roles')
   let password: string
 
-  test('an ordered user is seeded, and exists in PostgreSQL before any mint', async () => {
+  test('a declared user is seeded, and exists in PostgreSQL before any mint', async () => {
     await order('Postgres', 'orders', ['web', JANE])
     expect(await originOf(CREDENTIAL)).toBe('NotIssued')
     await retry(async () => expect(await roles()).toContain(JANE))
@@ -73,7 +73,7 @@ describe('CloudNativePG, with examples/postgres-chart', () => {
     expect(await psql(JANE, await secretValue(`${CREDENTIAL}.account`))).toContain(REFUSED)
   })
 
-  test('a second mint ends the first password, and a revoke the second', async () => {
+  test('minting again invalidates the first password, and revoking invalidates the second', async () => {
     const second = await minted(CREDENTIAL)
     await kubectl(`-n ${TENANT} wait --for=condition=Applied --timeout=3m credential/${CREDENTIAL}`)
     expect(await psql(JANE, second)).toBe(JANE)
@@ -115,11 +115,11 @@ describe('CloudNativePG, with examples/postgres-chart', () => {
     )
   })
 
-  test.each(['postgres', 'app'])("a tenant's user called %s is refused", async (user) => {
+  test.each(['postgres', 'app'])("a tenant's user called %s is rejected", async (user) => {
     await expect(order('Postgres', 'orders', ['web', user])).rejects.toThrow(/platform/)
   })
 
-  test('a Secret of format 1 is restored: its password logs in, and a mint replaces it', async () => {
+  test('a Secret of format 1 is restored: its password logs in, and minting replaces it', async () => {
     const { items } = JSON.parse(
       await readFile(join(import.meta.dirname, '../fixtures/format-1/account-secrets.json'), 'utf8'),
     )
@@ -178,7 +178,7 @@ test('helm-controller renders the seed, and then each minted value, through valu
   expect(await rendered()).not.toContain(seed)
 })
 
-test('mariadb-operator applies a mint, a second one and a revoke', async () => {
+test('mariadb-operator applies two minted passwords and a revocation', async () => {
   const logIn = (password: string) => mariadb('mariadb-shop', 'web', password)
   const first = await minted('mariadb-shop.web')
   await retry(async () => expect(await logIn(first)).toBe('web@%'))
@@ -264,7 +264,7 @@ describe('examples/logins in one HelmRelease, with drift correction', () => {
     expect(await logIn(first)).toBe('web-a|app\n')
   })
 
-  test('a new value rotates to the other account, and PostgreSQL refuses no login meanwhile', async () => {
+  test('a new value rotates to the other account without failed connections to PostgreSQL', async () => {
     await patch(RELEASE, { spec: { values: { rotation: { request: 2 } } } })
     second = await delivered('shop', 'orders', 2)
     shown.push(second.password)
@@ -286,7 +286,7 @@ describe('examples/logins in one HelmRelease, with drift correction', () => {
     expect(await eventsFor('DriftDetected')).toEqual([])
   })
 
-  test("a real drift is corrected without a mint, and the helper's annotation stays", async () => {
+  test("actual drift is corrected without minting, and the Login controller's annotation is kept", async () => {
     const { verifiers, secretVersion, spec, revisions } = await snapshot()
     expect(spec.template.metadata.annotations).toHaveProperty(['login.credentials.cozystack.io/orders'])
     await kubectl('-n shop scale deployment orders --replicas=1')
@@ -308,7 +308,7 @@ describe('examples/logins in one HelmRelease, with drift correction', () => {
     ])
   })
 
-  test("no password is in Helm's history, the Login, its Events or the helper's log", async () => {
+  test("no password is in Helm's history, the Login, its Events or the Login controller's log", async () => {
     // Helm encodes the gzipped release in base64, and the Secret encodes it again.
     const releases = (await get(HISTORY)).items.map(({ data }: Anything) =>
       gunzipSync(Buffer.from(atob(data.release), 'base64')).toString(),

@@ -64,12 +64,12 @@ describe('docs/platform/install-apiservice.md', () => {
     )
   })
 
-  test('the command line works in a pod, as docs/platform/restore.md says', async () => {
+  test('the command line works in a pod, as described in docs/platform/restore.md', async () => {
     const script = codeOf('#restore-in-a-pod')
     expect(await succeed('bash', ['-ec', script])).toContain('postgres-orders.web.account')
   })
 
-  test('the plug-ins mint and revoke', async () => {
+  test('the plugins mint and revoke', async () => {
     const calling = await open(
       'docs/calling.md',
       (block) => `${block.replaceAll('orders.web', `postgres-orders.web -n ${TENANT}`)}cat orders.password`,
@@ -89,7 +89,7 @@ describe('with both pods down', () => {
     await retry(async () => expect((await get(API_PODS)).items).toEqual([]))
   })
 
-  test('logins, changes beside the values and deletions still work', async () => {
+  test('logins, changes outside the values and deletions still work', async () => {
     await logsIn('web', password)
     await kubectl(`-n ${TENANT} annotate --overwrite helmrelease postgres-orders example.org/touched=yes`)
     await kubectl(`-n ${TENANT} delete helmrelease clickhouse-old`)

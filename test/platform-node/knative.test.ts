@@ -52,7 +52,7 @@ afterAll(async () => {
   await uninstall('knative')
 })
 
-test('a password ends while the function is scaled to zero', async () => {
+test('a password expires while the mint service is scaled to zero', async () => {
   const suspend = (isSuspended: boolean) =>
     patch('-n mintonce cronjob mintonce-expiry', { spec: { suspend: isSuspended } })
   await suspend(true)
@@ -80,7 +80,7 @@ test('a password ends while the function is scaled to zero', async () => {
   expect(await scale()).toBe(atZero)
 })
 
-test("it scales to zero, and the page's first call brings a pod and a password that logs in", async () => {
+test('scales to zero, and the first documented request starts a pod and returns a working password', async () => {
   await noPodOf('mintonce-00001')
   const block = codeOf('#knative-first-password')
   const output = await inToolbox('node', 'env', `TOKEN=${token}`, 'bash', '-ec', block)
@@ -111,7 +111,7 @@ test('a new application is seeded although Flux deployed it first', async () => 
   expect(await curl(token, '-X', 'POST', `${API}/helmreleases/postgres-quick/sync`)).toContain('created 1,')
 })
 
-test('a new revision under load loses no answer', async () => {
+test('a new revision under load loses no responses', async () => {
   const failures = await failuresDuring(`${API}/credentials`, token, async () => {
     await patch('-n mintonce ksvc mintonce', {
       spec: { template: { metadata: { annotations: { 'example.org/again': 'yes' } } } },
@@ -165,7 +165,7 @@ describe('knative/logins', () => {
     expect(await psql('web', password)).toBe('web')
   })
 
-  test('the function scales to zero while the helper runs, and stays there', async () => {
+  test('the mint service stays scaled to zero while the Login controller runs', async () => {
     const atZero = await retry(async () => {
       const now = await scales()
       expect(Math.max(...now.map(({ replicas }) => replicas))).toBe(0)
@@ -182,14 +182,14 @@ describe('knative/logins', () => {
     ])
   })
 
-  test('a new rotation.request wakes the function, and replaces the password', async () => {
+  test('a new rotation.request wakes the mint service and replaces the password', async () => {
     await patch(`-n ${TENANT} login web`, { spec: { rotation: { request: 2 } } })
     const next = await delivered(TENANT, 'web', 2)
     expect(await psql('web', next.password)).toBe('web')
     expect(await psql('web', password)).toContain('password authentication failed')
   })
 
-  test("the command in the message ends a rotation that waits for a Knative Service's pod", async () => {
+  test("the suggested command completes a rotation that waits for a Knative Service's pod", async () => {
     const login = `-n ${TENANT} login/web`
     const template = {
       metadata: { annotations: { 'autoscaling.knative.dev/min-scale': '1' } },

@@ -44,7 +44,7 @@ beforeAll(async () => {
 })
 afterAll(() => Promise.all([page?.remove(), steps?.remove()]))
 
-test('pods that never start block nothing; failing closed is a choice, with a way out', async () => {
+test('pods that never start block nothing by default, and failing closed is optional and reversible', async () => {
   onTestFinished(async () => {
     await kubectl('delete --ignore-not-found -f', `${page.folder}/release/install-platform.yaml`)
     await order('Postgres', 'orders', ['web'])

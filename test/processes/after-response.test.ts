@@ -21,7 +21,7 @@ test('work starts only after the response', async () => {
   expect(order).toEqual(['answer', 'work'])
 })
 
-test('work also starts if the caller hangs up', async () => {
+test('work also starts if the caller disconnects', async () => {
   const both = Promise.withResolvers<void>()
   const begun: string[] = []
   const begin = (name: string) => async () => {
@@ -97,7 +97,7 @@ test('many tasks cause no listener warning', async () => {
   expect(warnings).toEqual([])
 })
 
-test('a server that stops lets an answer be read to its end', async () => {
+test('a stopping server lets the client finish reading a response', async () => {
   const size = 30_000_000
   const server = await serveHandler(async () => text('x'.repeat(size)))
   const socket = connect(server.port, '127.0.0.1')

@@ -75,7 +75,7 @@ test.each([
   expect(stdout.includes('bench')).toBe(size === 'full')
 })
 
-test.each(['ful', 'usual platform_node', 'engines browser'])('.ci/run %s is refused', async (words) => {
+test.each(['ful', 'usual platform_node', 'engines browser'])('.ci/run %s is rejected', async (words) => {
   const { code, stdout } = await runCi('engines', 'true', `.ci/run ${words}`)
   expect(code).toBe(2)
   expect(stdout).toMatch(/^usage: .* plain_node /)

@@ -125,7 +125,7 @@ describe('installed globally, on a path with spaces,', () => {
   })
 
   test.each(['mintonce', 'kubectl-mint', 'kubectl-revoke'])(
-    '%s says that Node 20 is too old',
+    '%s reports that Node 20 is too old',
     async (name) => {
       const pretend =
         "Object.defineProperty(process.versions, 'node', { value: '20.1.0' }); delete Map.groupBy"
@@ -154,7 +154,7 @@ test('installed from a git URL, it builds itself and runs the demo', { timeout: 
   expect((await succeed(script, file('repository'))).stdout).toContain('All steps passed.')
 })
 
-describe('what is installed', () => {
+describe('the installed package', () => {
   const installed = (path = '') => file(`caller/node_modules/mintonce/${path}`)
 
   test('needs no other package', async () => {
@@ -175,7 +175,7 @@ describe('what is installed', () => {
   })
 
   test.each(['mintonce', 'mintonce/dist/client/client.js', 'mintonce/package.json'])(
-    'has no other entry: %s',
+    'has no other entry point: %s',
     async (name) => {
       const script = `import(${JSON.stringify(name)}).catch(({ code }) => console.log(code))`
       const { stdout } = await succeed(`node --eval '${script}'`, file('caller'))
@@ -216,7 +216,7 @@ describe('the bundled libraries', () => {
   })
 })
 
-test('the package asks for no other, not even for Node', async () => {
+test('the package declares only devDependencies', async () => {
   const manifest = JSON.parse(await readFile(file('caller/node_modules/mintonce/package.json'), 'utf8'))
   expect(Object.keys(manifest).filter((key) => /dependencies$/i.test(key))).toEqual(['devDependencies'])
 })
@@ -327,12 +327,12 @@ describe('in Node', () => {
     return ended(spawn(process.execPath, ['sandbox.ts'], { cwd: file('caller'), env: { PATH } }))
   }
 
-  test('mints as the page does, and prints nothing', async () => {
+  test('mints as documented, and prints nothing', async () => {
     await writeFile(file('token'), TOKEN)
     await expectOneMint(async () => expect(await run()).toEqual({ code: 0, stdout: '', stderr: '' }))
   })
 
-  test('reports a refusal without the token', async () => {
+  test('reports a rejection without the token', async () => {
     await writeFile(file('token'), 'tenant-viewer')
     const done = await run()
     expect(done).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining('Forbidden') })
@@ -394,7 +394,7 @@ describe('in workerd, without nodejs_compat', () => {
     await expectOneMint(async () => expect(await worker(script, { service: api })).toBe('{"username":"web"}'))
   })
 
-  test('mints with the global fetch, and an address is needed', async () => {
+  test('mints with the global fetch, which requires an address', async () => {
     await writeFile(
       file('caller/global.ts'),
       `import { createClient } from 'mintonce/client'

@@ -79,7 +79,7 @@ test('a thrown value that is not an Error stays out of the log', async () => {
   expect([code, JSON.parse(stderr)]).toMatchObject([1, { event: 'crashed', error: 'thrown value', at: [] }])
 })
 
-test('a 500 logs its source, and the server goes on', async () => {
+test('a 500 logs its source, and the server keeps running', async () => {
   const script = `import crypto from 'node:crypto'
     import { syncBuiltinESMExports } from 'node:module'
     crypto.randomBytes = () => { throw new TypeError('hunter2') }

@@ -40,7 +40,7 @@ describe('dev:worker, by default on the sandbox', () => {
     expect(sandbox.output()).not.toContain(answers[1].status.password)
   })
 
-  test('ends a password at its deadline', async () => {
+  test('revokes a password when it expires', async () => {
     const web = `${sandbox.origin}/apis/core.cozystack.io/v1alpha1/namespaces/tenant-acme/credentials/orders.web`
     const headers = { Authorization: 'Bearer tenant-admin', 'Content-Type': 'application/json' }
     const body = JSON.stringify({ spec: { expirationSeconds: 10 } })
@@ -54,7 +54,7 @@ describe('dev:worker, by default on the sandbox', () => {
     expect(sandbox.origin).toMatch(/^http:\/\/127\.0\.0\.1:\d+$/)
   })
 
-  test('says which port is in use, and ends with 1', async () => {
+  test('reports the port that is in use, and exits with 1', async () => {
     const { port } = new URL(sandbox.origin)
     const { code, stderr } = await runWorker(['--sandbox'], { PORT: port })
     expect(code).toBe(1)
@@ -67,14 +67,14 @@ describe('dev:worker, by default on the sandbox', () => {
 test.each([
   ['SIGINT', 130],
   ['SIGTERM', 143],
-] as const)('dev:worker ends on %s, and its workerd with it', async (signal, code) => {
+] as const)('dev:worker exits on %s and stops workerd', async (signal, code) => {
   const { origin, stop } = await served()
   await (await fetch(`${origin}/livez`)).text()
   expect(await stop(signal)).toBe(code)
   await expect.poll(() => refusalOf(origin)).toBe('ECONNREFUSED')
 })
 
-test('dev:worker hands the settings of its environment on to the worker', async () => {
+test('dev:worker passes its environment variables to the worker', async () => {
   const { origin, output } = await served({ MINTONCE_API_GROUP: 'credentials.cozystack.io' })
   const path = '/apis/credentials.cozystack.io/v1alpha1/namespaces/db/credentials'
   expect(output()).toContain(`API=${origin}${path}`)
@@ -88,7 +88,7 @@ test.each([
     { MINTONCE_AUTHENTICATION_CONFIG_FILE: '/etc/authentication.yaml' },
     'this runtime has no files: use MINTONCE_AUTHENTICATION_CONFIG',
   ],
-])('dev:worker with %j and %j says what is wrong, and ends with 1', async (args, env, message) => {
+])('dev:worker with %j and %j reports the error and exits with 1', async (args, env, message) => {
   const { code, stdout, stderr } = await runWorker(args, env)
   expect(code).toBe(1)
   expect(stdout).toBe('')
@@ -101,7 +101,7 @@ test.each(['worker', 'kube'])('dev:%s --help prints its help', async (name) => {
   expect(done).toEqual({ code: 0, stdout: expect.stringContaining(`npm run dev:${name} --`), stderr: '' })
 })
 
-test('a worker refuses MINTONCE_FRONT_PROXY', async () => {
+test('a worker rejects MINTONCE_FRONT_PROXY', async () => {
   const { origin, output } = await served({
     MINTONCE_TLS_CERT_FILE: '/tls.crt',
     MINTONCE_TLS_KEY_FILE: '/tls.key',

@@ -61,7 +61,7 @@ describe('a webhook format', () => {
   })
   afterAll(() => backend?.stop())
 
-  test('stores the document of the example, and MongoDB would take the password that was shown', async () => {
+  test('stores the document of the example, and MongoDB would accept the password that was shown', async () => {
     const { status, body } = await tenant.mint('mongo-shop.web')
     expect(status).toBe(201)
     const { data } = await tenant.secret('mongo-shop.web')
@@ -83,7 +83,7 @@ describe('a webhook format', () => {
     expect(text + backend.logged()).not.toContain(liar.asked[0]?.request.password)
   })
 
-  test('a failed webhook fails a revoke, but not a get or list', async () => {
+  test('a failed webhook fails a revocation, but not a get or list', async () => {
     liar.behave(answering(() => ({ value: 'verifier-of-web' })))
     expect((await tenant.mint('liar-shop.web')).status).toBe(201)
     const before = await tenant.secret('liar-shop.web')
@@ -110,7 +110,7 @@ describe('a webhook format', () => {
     expect(await syncing.secret('liar-new.web')).toBeUndefined()
   })
 
-  test('a dry run asks it too, and stores nothing', async () => {
+  test('a dry run also calls the webhook, and stores nothing', async () => {
     liar.behave(answering(() => ({ value: 'verifier-of-a-dry-run' })))
     const before = await tenant.secret('liar-shop.web')
     expect((await tenant.mint('liar-shop.web', { query: 'dryRun=All' })).status).toBe(201)

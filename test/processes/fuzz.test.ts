@@ -49,7 +49,7 @@ function wrongWith(heard: Heard): string | undefined {
   return isStatus ? undefined : `an answer ${heard.status} that is no Status: ${heard.body}`
 }
 
-test(`of ${INPUTS} requests at random none is a 500, none is left without an answer or a close, and none writes`, async () => {
+test(`${INPUTS} random requests cause no 500, no hanging connection and no write`, async () => {
   const seed = Number(process.env.MINTONCE_FUZZ_SEED ?? 1)
   const random = seeded(seed)
   const requests = Array.from({ length: INPUTS }, () => fuzzedRequest(random, { paths, token: TOKEN }))

@@ -153,7 +153,7 @@ describe('the front proxy', () => {
     expect(running.asked.map((subject) => subject.groups)).toEqual([groups])
   })
 
-  test('wins over any Authorization header', async () => {
+  test('takes precedence over any Authorization header', async () => {
     for (const authorization of [`Bearer ${TOKEN}`, 'Basic eDp5', 'nonsense']) {
       const answer = await get({ client: frontProxy, headers: { ...JANE, Authorization: authorization } })
       expect(answer.status).toBe(200)
@@ -186,7 +186,7 @@ describe('the front proxy', () => {
     expect(await get({ client })).toMatchObject({ status: 401 })
   })
 
-  test('cannot resume a session: every connection shows its certificate', async () => {
+  test('cannot resume a session: every connection presents its certificate', async () => {
     const [cert, key] = await Promise.all([readFile(frontProxy.certFile), readFile(frontProxy.keyFile)])
     for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
       const options = {
@@ -213,7 +213,7 @@ describe('the front proxy', () => {
   })
 })
 
-describe('the same headers mean nothing', () => {
+describe('the identity headers are ignored', () => {
   const forged = { 'X-Remote-User': 'admin', 'X-Remote-Group': 'system:masters' }
 
   test.each<[string, () => Promise<KeyPair | undefined>]>([
@@ -280,14 +280,14 @@ describe('a front proxy with an intermediate CA', () => {
   }
 })
 
-test('the log says why a proxy is not trusted', async () => {
+test('the log explains why a proxy is not trusted', async () => {
   await get({ client: await people.clientFor('front-proxy-client') })
   expect(running.logged).toEqual(['client_certificate_untrusted'])
   await get({ client: await proxies.clientFor('somebody') })
   expect(running.logged).toEqual(['client_certificate_untrusted', 'front_proxy_not_allowed'])
 })
 
-test('an upgrade is refused before anything is asked: the proxy would lose the answer', async () => {
+test('rejects a connection upgrade before any API call, because the proxy would lose the response', async () => {
   const headers = { ...JANE, Connection: 'Upgrade', Upgrade: 'websocket' }
   expect(await get({ client: frontProxy, headers })).toMatchObject({
     status: 400,
@@ -296,7 +296,7 @@ test('an upgrade is refused before anything is asked: the proxy would lose the a
   expect(running.asked).toEqual([])
 })
 
-describe('the authority of the front proxy is replaced', () => {
+describe('when the front proxy CA is replaced', () => {
   test('the old one is trusted only while it is listed, even on open connections', async () => {
     const agent = await agentOf(frontProxy)
     expect(await get({ agent })).toMatchObject({ status: 200 })
@@ -328,7 +328,7 @@ test('with a corrupt CA nobody is trusted, and the server keeps running', async 
 })
 
 describe('the serving certificate is replaced', () => {
-  test('new handshakes get the new one, and connections live on', async () => {
+  test('new handshakes get the new one, and existing connections stay open', async () => {
     const agent = await agentOf(frontProxy)
     const before = await get({ agent })
     const first = await servedCertificate()
@@ -341,7 +341,7 @@ describe('the serving certificate is replaced', () => {
     expect(after.socket).toBe(before.socket)
   })
 
-  test('while certificate and key do not belong together, the old pair goes on', async () => {
+  test('the old pair stays in use while the certificate and key do not match', async () => {
     const first = await servedCertificate()
     const renewed = await serving.serverFor(['localhost'])
     const another = await serving.serverFor(['localhost'])
@@ -360,7 +360,7 @@ describe('the serving certificate is replaced', () => {
   })
 })
 
-test('a pair that cannot be used at the start is named', async () => {
+test('an unusable pair is reported at startup', async () => {
   const missing = { certFile: join(folder, 'none.crt'), keyFile: join(folder, 'none.key') }
   const options = { ...missing, clientAuthority: () => undefined, now: () => 0, log: () => undefined }
   await expect(openTls(options)).rejects.toThrow(

@@ -16,7 +16,7 @@ async function copied(): Promise<readonly string[]> {
   return lines.flatMap(([, names = '']) => names.split(' '))
 }
 
-test('.dockerignore lets through what the Dockerfile copies, and nothing else', async () => {
+test('.dockerignore allows only the files that the Dockerfile copies', async () => {
   const [first, ...rest] = (await read('.dockerignore')).split('\n').filter((line) => /^[^#]/.test(line))
   expect(first).toBe('*')
   expect(rest.toSorted()).toEqual([...new Set(await copied())].map((name) => `!${name}`).toSorted())
@@ -29,7 +29,7 @@ test("the image's flags start V8 with 8 MiB for new objects", async () => {
   expect(stdout).toBe(`${8 * 1024 * 1024}\n`)
 })
 
-test('an unknown bundle name is refused', async () => {
+test('an unknown bundle name is rejected', async () => {
   const { code, stderr } = await ended(
     spawn(process.execPath, [join(ROOT, 'dev/build.ts'), 'nodejs'], { cwd: tmpdir() }),
   )

@@ -50,7 +50,7 @@ test.each(['postgresql', 'mariadb'])('the driver of %s connects through the tunn
   expect({ code, connections }).toEqual({ code: 1, connections: 1 })
 })
 
-test('a refused tunnel names the right that it needs', async () => {
+test('a denied tunnel reports the required permission', async () => {
   const { code, stderr } = await runImport('postgresql', 'echo "error: pods is forbidden" >&2')
   expect(stderr).toMatch(
     /^mintonce: the Service db\/shop cannot be reached through a tunnel: pods is forbidden\. .*pods\/portforward\n$/,

@@ -30,7 +30,7 @@ async function start(limits: Partial<Limits> = {}) {
   return { port, ask, held: held.promise, letGo: gate.resolve }
 }
 
-test('a request counts until its work ends, even if the caller hangs up', async () => {
+test('a request counts until its work ends, even if the caller disconnects', async () => {
   const { port, ask, held, letGo } = await start({ requests: 1 })
   const caller = startStorm({ port, connections: 1, bytes: post('/held') })
   const { signal } = await held
@@ -42,7 +42,7 @@ test('a request counts until its work ends, even if the caller hangs up', async 
   expect(await ask(post('/'))).toBe(200)
 })
 
-test('revokes and discovery have room when other requests have none', async () => {
+test('revocation and discovery have reserved capacity when other requests are at the limit', async () => {
   const { ask } = await start({ requests: 0 })
   const credential = '/apis/g/v1/namespaces/a/credentials/web'
   for (const path of [`${credential}/revoke?timeout=5s`, '/apis', '/apis/g/v1', '/openapi/v3'])
@@ -93,7 +93,7 @@ test.each([
   expect(await ask(post('/', 0, 'A: b\r\n'.repeat(lines - 2)))).toBe(status)
 })
 
-test('idle connections make way for new ones; large headers get 429 until they have gone', async () => {
+test('idle connections are closed to admit new ones, and large headers get 429 until then', async () => {
   const { port, ask } = await start({ connections: 150 })
   const large = post('/', 0, 'A: b\r\n'.repeat(400))
   const idle = startStorm({ port, connections: 160, bytes: '' })

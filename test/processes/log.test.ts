@@ -54,7 +54,7 @@ test.each([
   await expect.poll(() => log.match(/^\{.*"event":"credential".*\}$/gm)?.length).toBe(sent + 1)
 })
 
-test('when the reader has gone, no password is returned and the server stops in order', async () => {
+test('when the log reader exits, no password is returned and the server shuts down gracefully', async () => {
   const { api, child, mint } = await start()
   const [exited, complaint] = [once(child, 'exit'), text(child.stderr)]
   await once(child.stdout.destroy(), 'close')

@@ -134,7 +134,7 @@ test('invalid kinds, and new kinds after the first hundred, are counted as "othe
   expect(counts).toMatchObject({ 'get 200 Kind99': 2, 'get 200 ': 1, 'get 200 other': 36 })
 })
 
-test('failed mints are counted from 0, without refusals and other verbs', async () => {
+test('the counter of failed mint requests starts at 0, and excludes rejections and other verbs', async () => {
   const { metrics, port } = await open()
   expect(await scrape(port)).toContain('\nmintonce_failed_mints_total 0\n')
   for (const verb of ['mint', 'get'] as const)

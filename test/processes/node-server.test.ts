@@ -44,7 +44,7 @@ describe('a body', () => {
     })
   })
 
-  test.each(['during', 'before'])('that breaks off %s the read is an error', async (when) => {
+  test.each(['during', 'before'])('that is interrupted %s the read is an error', async (when) => {
     const outcome = Promise.withResolvers<unknown>()
     const port = await serving(async ({ readBody, signal }) => {
       if (when === 'before') await once(signal, 'abort')
@@ -74,7 +74,7 @@ describe('a body', () => {
     expect(await second).toMatchObject({ body: 'GET' })
   })
 
-  test('that is refused can still be sent in full, without a reset', async () => {
+  test('that is rejected can still be sent in full, without a reset', async () => {
     const port = await serving(() => new Response('no', { status: 413, headers: { Connection: 'close' } }))
     const socket = await connectTo(port)
     onTestFinished(() => void socket.destroy())
@@ -94,8 +94,8 @@ describe('a body', () => {
 
   test.each([
     ['ends', undefined],
-    ['goes on with what is no body', 'zz\r\n'],
-  ])('that was answered and then %s has that answer only', async (_, rest) => {
+    ['continues with an invalid chunk', 'zz\r\n'],
+  ])('that was responded to and then %s gets no second response', async (_, rest) => {
     const port = await serving(() => text('no', 401))
     const socket = await connected(port)
     const closed = closeOf(socket)
@@ -149,7 +149,7 @@ describe('a streamed response', () => {
     return { server, reader, writer: writable.getWriter(), signal: (await received.promise).signal }
   }
 
-  test('arrives piece by piece, and is cancelled when the caller hangs up', async () => {
+  test('arrives in chunks, and is cancelled when the caller disconnects', async () => {
     const { reader, writer, signal } = await open()
     for (const value of ['first', 'second']) {
       await writer.write(value)

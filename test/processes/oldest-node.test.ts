@@ -69,12 +69,12 @@ describe.each([OLDEST, process.versions.node])('the server on Node %s', (version
     ['h2c, and for 100 Continue', [...H2C, 'Expect: 100-continue']],
     ['a WebSocket', ['Connection: Upgrade', 'Upgrade: websocket']],
     ['SPDY', ['Connection: Upgrade', 'Upgrade: SPDY/3.1']],
-  ])('shows the password to a mint that asks for %s', async (_, headers) => {
+  ])('returns the password for a mint request that asks for %s', async (_, headers) => {
     const body = expect.stringMatching(/"password":"\w{32}"/)
     expect(await call(`POST ${EXAMPLE_MINT}`, headers, '{}')).toMatchObject({ status: 201, body })
   })
 
-  test('reads the body of a mint that asks for an upgrade', async () => {
+  test('reads the body of a mint request that asks for an upgrade', async () => {
     expect(await call(`POST ${EXAMPLE_MINT}`, H2C, '{"spec"')).toMatchObject({ status: 400 })
   })
 

@@ -108,7 +108,7 @@ describe.runIf(process.platform === 'linux')(
     })
 
     test.each([{ isTls: false }, { isTls: true }])(
-      '2,000 mints at once: 429 above the limit, and probes pass: %j',
+      '2,000 concurrent mint requests get 429 above the limit, and the probes pass: %j',
       async (port) => {
         const { proxy, storm, ask, expectHealthy } = await start(port)
         const letGo = proxy.hold(isLogin)
@@ -121,7 +121,7 @@ describe.runIf(process.platform === 'linux')(
       },
     )
 
-    test('300 dry runs at once over HTTPS all get an answer', async () => {
+    test('300 concurrent dry runs over HTTPS all get a response', async () => {
       const { storm, expectHealthy } = await start({ isTls: true })
       const { codes, done } = storm(300, MINT.replace('/mint', '/mint?dryRun=All'))
       await done()
@@ -132,7 +132,7 @@ describe.runIf(process.platform === 'linux')(
     test.each([
       [4000, 201],
       [60_000, 400],
-    ])('a mint with a body in %i chunks gets %i', async (chunks, status) => {
+    ])('a mint request with a body in %i chunks gets %i', async (chunks, status) => {
       const { ask } = await start()
       const chunked = MINT.replace('Content-Length: 0', 'Transfer-Encoding: chunked')
       expect(await ask(`${chunked}2\r\n{}\r\n${'1\r\n \r\n'.repeat(chunks)}0\r\n\r\n`)).toBe(status)

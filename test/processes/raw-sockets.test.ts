@@ -48,7 +48,7 @@ async function expectRefused(bytes: string | Buffer, ...codes: readonly number[]
   return heard.body
 }
 
-test('a mint over a bare socket is a 201', async () => {
+test('a mint request over a raw socket returns 201', async () => {
   const before = api.writes()
   const heard = await send(serving.port, post(MINT))
   expect(heard).toMatchObject({ is: 'answer', status: 201, rest: '' })
@@ -93,7 +93,7 @@ describe('a request line', () => {
     ['a letter beyond ASCII', MINT.replace('web', 'w\xe9b')],
     ['a segment too many', `${MINT}/status`],
     ['a name in capitals', MINT.replace('web', 'WEB')],
-  ])('with a target of %s is a 400 and no mint', async (_, target) => {
+  ])('with a target of %s returns 400 and does not mint', async (_, target) => {
     await expectRefused(post(target), 400)
   })
 
@@ -102,7 +102,7 @@ describe('a request line', () => {
   })
 
   test.each(['GET', 'PUT', 'PATCH', 'DELETE', 'OPTIONS', 'TRACE', 'PROPFIND'])(
-    'of a %s on a mint is a 405 that says what is allowed',
+    'with %s on the mint route returns 405 and the allowed methods',
     async (method) => {
       const heard = await send(serving.port, `${method} ${MINT} HTTP/1.1\r\n${HOST}${AUTH}${EMPTY}`)
       expect(heard).toMatchObject({ is: 'answer', status: 405 })
@@ -138,14 +138,14 @@ describe('a Host header', () => {
     await expectRefused(`${without}${host}${EMPTY}`, 400)
   })
 
-  test('is never part of the path: a mint cannot be hidden behind a harmless target', async () => {
+  test('is never part of the path: a mint request cannot be hidden behind a harmless target', async () => {
     const host = `Host: ${grown(`${MINT}?fieldManager=`)}\r\n`
     await expectRefused(`POST /livez HTTP/1.1\r\n${host}${AUTH}${EMPTY}`, 400)
     await expectRefused(`GET /livez HTTP/1.1\r\n${host}${AUTH}\r\n`, 400)
   })
 
   test.each(['mintonce', 'mintonce.example.org:8080', '127.0.0.1:80', '[::1]:8080', 'MintOnce.Example'])(
-    'of %s is fine',
+    'of %s is accepted',
     async (host) => {
       expect(await send(serving.port, `GET /livez HTTP/1.1\r\nHost: ${host}\r\n\r\n`)).toMatchObject({
         is: 'answer',
@@ -175,7 +175,7 @@ describe('headers', () => {
     }
   })
 
-  test('above 128 KiB the answer is a clean 431', async () => {
+  test('larger than 128 KiB return 431', async () => {
     const body = await expectRefused(post(MINT, `X-A: ${'a'.repeat(130 * 1024)}\r\n`), 431)
     expect(body).toContain('131072 bytes')
   })
@@ -190,7 +190,7 @@ describe('a body', () => {
     expect(await send(serving.port, post(MINT, '', body))).toMatchObject({ is: 'answer', status: 201 })
   })
 
-  test('of 5 MB in chunks is a 413, and the connection ends', async () => {
+  test('of 5 MB in chunks is a 413, and the connection is closed', async () => {
     const socket = await connectTo(serving.port)
     socket.on('error', () => undefined)
     const closed = new Promise((resolve) => socket.once('close', resolve))
@@ -206,7 +206,7 @@ describe('a body', () => {
     await closed
   })
 
-  test('that says it is 5 MB is a 413 before it is sent', async () => {
+  test('with a declared length of 5 MB returns 413 before it is sent', async () => {
     await expectRefused(post(MINT, JSON_TYPE, 'Content-Length: 5000000\r\n\r\n{'), 413)
   })
 
@@ -217,7 +217,7 @@ describe('a body', () => {
     },
   )
 
-  test('of 5 MB that says it is 10 bytes is at most one request of 10 bytes', async () => {
+  test('of 5 MB with a declared length of 10 bytes is read as at most one request of 10 bytes', async () => {
     const before = api.writes()
     const heard = await send(
       serving.port,
@@ -280,7 +280,7 @@ describe('a body', () => {
     socket.destroy()
   })
 
-  test('that is stuck holds up nobody else', async () => {
+  test('that stalls does not block other requests', async () => {
     const stuck = await Promise.all(Array.from({ length: 50 }, () => connectTo(serving.port)))
     for (const socket of stuck) socket.write(post(MINT, JSON_TYPE, 'Content-Length: 100\r\n\r\n{'))
     expect(await send(serving.port, post(MINT))).toMatchObject({ is: 'answer', status: 201 })
@@ -307,7 +307,7 @@ test('garbage after a request does not replace its response', async () => {
   else expect(answer).toEqual({ is: 'closed' })
 })
 
-describe('a client that hangs up', () => {
+describe('a client that disconnects', () => {
   const TIMES = 100
   const sockets = () => process.getActiveResourcesInfo().filter((name) => name === 'TCPSocketWrap').length
   const abandon = (socket: Socket) => socket.on('error', () => undefined).destroy()
@@ -321,7 +321,7 @@ describe('a client that hangs up', () => {
     await expect.poll(sockets).toBeLessThanOrEqual(before)
   }
 
-  test('in the middle of its body gets no new password, a hundred times', async () => {
+  test('in the middle of its body gets no new password in 100 attempts', async () => {
     const [before, writes] = [sockets(), api.writes()]
     for (let i = 0; i < TIMES; i += 1) {
       const socket = await connectTo(serving.port)
@@ -333,7 +333,7 @@ describe('a client that hangs up', () => {
     expect(api.writes()).toBe(writes)
   })
 
-  test('before the answer gets no new password, a hundred times', async () => {
+  test('before the response gets no new password in 100 attempts', async () => {
     const [before, writes, logged] = [sockets(), api.writes(), api.logged.length]
     // The review lasts until the server has noticed that nobody is there.
     behaviour.review = async (signal) => {
@@ -355,7 +355,7 @@ describe('a client that hangs up', () => {
     expect(api.writes()).toBe(writes)
   })
 
-  test('in the middle of a long answer harms nobody, ten times', async () => {
+  test('during a long response does not affect other clients in 10 attempts', async () => {
     const before = sockets()
     for (let i = 0; i < 10; i += 1) {
       const socket = await connectTo(serving.port)
@@ -368,7 +368,7 @@ describe('a client that hangs up', () => {
   })
 })
 
-test('a connection that was idle for six seconds takes the next request', async () => {
+test('a connection that was idle for six seconds accepts the next request', async () => {
   const socket = await connectTo(serving.port)
   for (const pauseMs of [6000, 0]) {
     const heard = hear(socket)

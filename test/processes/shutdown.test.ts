@@ -64,7 +64,7 @@ test('while draining, old and new connections are served and told to close', asy
   await stopped
 })
 
-test('a mint that outlasts the drain gets its answer', async () => {
+test('a mint request that outlasts the drain still gets its response', async () => {
   const { proxy, connect, stop, closed } = await start(0)
   const letGo = proxy.hold(isReview)
   const mint = ask(await connect(), MINT)
@@ -77,7 +77,7 @@ test('a mint that outlasts the drain gets its answer', async () => {
 })
 
 // Go's transport opens one when all others are busy, and may never use it (`net/http`, Transport.queueForDial).
-test('unused connections do not hold the process, and a late request on one is answered', async () => {
+test('unused connections do not delay the exit, and a late request on one is answered', async () => {
   const { port, connect, stop, draining } = await start(0)
   const [late] = await Promise.all([connect(), connect(), connect()])
   await send(port, LIVEZ)

@@ -123,7 +123,7 @@ describe('with a code cache', () => {
   })
 })
 
-test('a chunk that fails to load is loaded again, not handed out half done', async () => {
+test('a chunk that fails to load is loaded again, not returned partially initialized', async () => {
   await copyFile(join(import.meta.dirname, '../../src/node/chunks.ts'), join(folder, 'loader.ts'))
   const { requireChunk } = createRequire(import.meta.url)(join(folder, 'loader.ts'))
   await writeFile(join(folder, 'chunks/first.cjs'), `module.exports = require('./second.cjs')`)

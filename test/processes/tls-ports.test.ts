@@ -112,7 +112,7 @@ test('a replaced CA takes effect without a restart', async () => {
   expect(await statusFor(entry, renewed)).toBe(403)
 })
 
-test('a ConfigMap that becomes unsafe ends trust and readiness', async () => {
+test('a ConfigMap that becomes unsafe makes the proxy untrusted and the server unready', async () => {
   await admin.create(CONFIG_MAPS, await published())
   const entry = await start()
   expect(await ask(entry, '/readyz')).toMatchObject({ status: 200 })

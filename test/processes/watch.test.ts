@@ -22,7 +22,7 @@ const urlOf = (acme: Tenant) => `http://127.0.0.1:${entry.port}${acme.path('')}?
 const as = (token: string) => ({ headers: { Authorization: `Bearer ${token}` } })
 const watch = (acme: Tenant, query = '') => fetch(urlOf(acme) + query, as(acme.tokens.viewer))
 
-test('a WebSocket gets one text message for each event; a stranger gets no WebSocket', async () => {
+test('a WebSocket gets one text message for each event, and is denied to an unauthorized user', async () => {
   const acme = await tenant()
   await expect(once(new WebSocket(urlOf(acme), as(acme.tokens.stranger)), 'open')).rejects.toThrow('403')
   const socket = new WebSocket(urlOf(acme), 'base64.binary.k8s.io', as(acme.tokens.viewer))
@@ -42,7 +42,7 @@ test('a version that is too old ends the watch with 410', async () => {
   })
 })
 
-test('beyond 200 watches one user gets 429, other users and mints go on, and a watcher who leaves makes room', async () => {
+test('a user with 200 watches gets 429 until one closes, without affecting other users or minting', async () => {
   const acme = await tenant()
   const open: Response[] = []
   while (open.length < 201) open.push(await watch(acme))
@@ -54,7 +54,7 @@ test('beyond 200 watches one user gets 429, other users and mints go on, and a w
   await expect.poll(async () => (await watch(acme, '&timeoutSeconds=5')).status).toBe(200)
 })
 
-test('a waiting mint is logged at its write; SIGTERM makes it show its password, and ends watches cleanly', async () => {
+test('a waiting mint request is logged when it writes, and SIGTERM returns its password and closes watches cleanly', async () => {
   const acme = await tenant()
   const socket = new WebSocket(urlOf(acme), as(acme.tokens.viewer))
   await once(socket, 'open')

@@ -42,7 +42,7 @@ test('an invalid KUBE_TOKEN is reported without its value', async () => {
 
 const definition = '/apis/cozystack.io/v1alpha1/applicationdefinitions/clickhouse'
 
-test('a cron trigger is a sweep, under the name of the function, with its Events', async () => {
+test('a cron trigger runs a sweep as the mint service and writes its Events', async () => {
   await tenant.release('ClickHouse', 'events', { users: { etl: {} } })
   expect(await worker.cron()).toBe('ok')
   const { metadata } = await tenant.secret('clickhouse-events.etl')
@@ -54,7 +54,7 @@ test('a cron trigger is a sweep, under the name of the function, with its Events
     .toEqual(['ValuesNotWired'])
 })
 
-test('a wrong definition is logged, and does not fail the trigger', async () => {
+test('an invalid definition is logged, and does not fail the trigger', async () => {
   await tenant.admin.change(definition, ({ spec }) => {
     spec.credentials.format.name = 'unheard-of'
   })
@@ -78,7 +78,7 @@ test('a trigger publishes every declared CA, and writes nothing the second time'
     .toMatch(/"event":"anchor_sweep","declarations":1,"ready":1,"written":0,"failures":0/)
 })
 
-test('a sweep that fails is an exception, which the runtime counts', async () => {
+test('a failed sweep throws, so that the runtime counts it', async () => {
   await tenant.admin.remove('/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/mintonce')
   expect(await worker.cron()).toBe('exception')
   await expect.poll(() => worker.logged()).toContain('"event":"sweep_failed","failure":"kube_forbidden"')

@@ -47,7 +47,7 @@ test('each image gets the Node of its architecture', async () => {
 test.each([
   ['amd64', AMD64],
   ['neither amd64 nor arm64', Buffer.alloc(0)],
-])('an arm64 image with a Node for %s is refused', async (found, arm64) => {
+])('an arm64 image with a Node for %s is rejected', async (found, arm64) => {
   const stderr = expect.stringContaining(`the arm64 image holds a Node for ${found}:`)
   expect(await release({ amd64: AMD64, arm64 })).toMatchObject({ code: 1, stderr })
 })

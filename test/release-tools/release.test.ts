@@ -55,7 +55,7 @@ beforeAll(async () => {
 })
 afterAll(() => scratch.remove())
 
-test('npm version commits and tags the new version, and the changelog gives the notes', async () => {
+test('npm version commits and tags the new version, and the changelog provides the release notes', async () => {
   expect(await sh('git status --short && git describe')).toBe(`v${version}\n`)
   expect(await sh(`git grep -lE '(mintonce[:-]|newTag: )${VERSION}' -- . ':!test/fixtures' || true`)).toBe('')
   expect(await read('release/NOTES.md')).toBe('### Added\n\n- New.\n')
@@ -74,7 +74,7 @@ test('npm version keeps the committed chart up to date', async () => {
   expect(byName(rendered)).toEqual(await chart('--set operator.enabled=true'))
 })
 
-test('an empty changelog or a wrong tag is refused, and changes nothing', async () => {
+test('an empty changelog or a wrong tag is rejected, and changes nothing', async () => {
   await expect(sh('npm version patch')).rejects.toThrow('CHANGELOG.md has no entries')
   await expect(sh('npm run release -- --tag v0.0.1')).rejects.toThrow(`the version is ${version}`)
   expect(await sh('git status --short')).toBe('')
@@ -137,7 +137,7 @@ describe('the chart', () => {
     })
   })
 
-  test('only as a subchart does it mark its objects for doctor', async () => {
+  test('marks its objects for doctor only when it is a subchart', async () => {
     await sh(`mkdir -p release/parent/charts && cp release/mintonce-chart.tgz release/parent/charts
       echo '{apiVersion: v2, name: parent, version: 1.0.0}' > release/parent/Chart.yaml`)
     const mark = 'credentials.cozystack.io/subchart'
@@ -235,7 +235,7 @@ describe('the chart', () => {
     ['--set hostNetwork=true,monitoring.alerts=true', 'turns metrics off'],
     ['--set variant=platform,port=9443', 'port=9443 is the admission port'],
     ['-n default', 'install with --namespace mintonce'],
-  ])('refuses %s', (flags, message) => expect(chart(flags)).rejects.toThrow(message))
+  ])('rejects %s', (flags, message) => expect(chart(flags)).rejects.toThrow(message))
 })
 
 test.each(['mint', 'revoke'])('kubectl %s runs from both archives, linked as krew links it', async (name) => {

@@ -78,7 +78,7 @@ export function access({ backend, tenant }: Contract): void {
       expect(await acme.secret('mariadb-shop.app')).toEqual(before)
     })
 
-    test('a stranger learns nothing, not even what exists', async () => {
+    test('an unauthorized user cannot tell whether an account exists', async () => {
       const acme = await shop(tenant)
       const as: CallOptions = { as: 'stranger' }
       const answers = await Promise.all([

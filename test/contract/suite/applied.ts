@@ -37,7 +37,7 @@ export async function withClickHouse(acme: Tenant) {
 
 export function applied({ tenant }: Contract): void {
   describe('waitSeconds', () => {
-    test('answers when the engine has the password, even if the metadata changed meanwhile', async () => {
+    test('responds once the engine has applied the password, even if the metadata has changed', async () => {
       const acme = await withClickHouse(await tenant())
       const minted = acme.mint(ETL, waiting(30))
       await acme.written()
@@ -131,7 +131,7 @@ export function watches({ tenant, backend }: Contract): void {
       })
     })
 
-    test('resumes after a version, with what the engine did in between', async () => {
+    test('resumes from a resourceVersion, including engine changes since then', async () => {
       const acme = await withClickHouse(await tenant())
       await acme.mint(ETL)
       const { resourceVersion } = (await acme.list()).body.metadata

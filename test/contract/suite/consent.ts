@@ -52,7 +52,7 @@ export function consent(context: Contract): void {
       expect((await acme.list()).body.items).toMatchObject([{ spec: { deliverTo: LOGIN } }])
     })
 
-    test("the record tells a Login's retirement from any other revoke", async () => {
+    test("the history distinguishes a Login's retirement of a password from other revocations", async () => {
       const acme = await declared(LOGIN)
       await acme.revoke(WEB, sending({ deliverTo: LOGIN }))
       await acme.mint(WEB, sending({ deliverTo: LOGIN }))
@@ -65,7 +65,7 @@ export function consent(context: Contract): void {
       ])
     })
 
-    test('another Login is refused; a person may revoke, or force a mint', async () => {
+    test('rejects another Login, but lets a person revoke or mint with force', async () => {
       const acme = await declared(LOGIN)
       for (const verb of ['mint', 'revoke'] as const)
         await expectMismatch(acme, verb, { deliverTo: 'a/b' }, `names Login "${LOGIN}", not "a/b"`)
@@ -101,7 +101,7 @@ export function consent(context: Contract): void {
       }
     })
 
-    test('a malformed annotation never matches, and is quoted and cut', async () => {
+    test('a malformed annotation never matches, and is quoted and truncated', async () => {
       const acme = await declared(`${LOGIN}\n${'x'.repeat(5000)}`)
       expect((await acme.get(WEB)).body.spec.deliverTo).toHaveLength(512)
       for (const spec of [{}, { deliverTo: LOGIN }])

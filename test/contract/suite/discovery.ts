@@ -33,7 +33,7 @@ export function discovery({ backend, tenant }: Contract): void {
       expect(body).toMatchObject({ kind: 'APIGroupList', groups: [{ name: GROUP }] })
     })
 
-    test('lists only the verbs that are served, and refuses others before authentication', async () => {
+    test('lists only the verbs that are served, and rejects others before authentication', async () => {
       const { body } = await ask(VERSION)
       const verbs = body.resources.map(({ name, verbs: of }: { name: string; verbs: string[] }) => [name, of])
       expect(Object.fromEntries(verbs)).toEqual({

@@ -43,8 +43,8 @@ export function deadlines({ tenant }: Contract): void {
     expect(await acme.secret(WEB)).toEqual(before)
   }
 
-  describe('a deadline', () => {
-    test.each(ACCOUNTS)('of %s is answered, recorded and shown, until the next write', async (_, create) => {
+  describe('a TTL', () => {
+    test.each(ACCOUNTS)('of %s is returned, recorded and shown until the next write', async (_, create) => {
       const acme = await tenant()
       await create(acme)
       for (const next of ['mint', 'revoke'] as const) {
@@ -66,7 +66,7 @@ export function deadlines({ tenant }: Contract): void {
       }
     })
 
-    test('must be 10 or more whole seconds, for a mint that no Login gets', async () => {
+    test('must be a whole number of at least 10 seconds, and is not allowed for a Login', async () => {
       const acme = await limited({})
       for (const seconds of [9, 0, -10, 10.5, '60', 2 ** 32 + 1])
         await expectRefusal(acme, asking(seconds), 'spec.expirationSeconds: must be a whole number from 10')
@@ -98,14 +98,14 @@ export function deadlines({ tenant }: Contract): void {
       [{ 'max-ttl': '9s' }, 'at least 10s'],
       [{ 'max-ttl': '' }, 'not ""'],
       [{ 'max-ttl': '1h', 'deliver-to': 'shop/orders' }, 'do not combine'],
-    ])('%j stops mints, but not a revoke', async (annotations, words) => {
+    ])('%j blocks minting, but not revocation', async (annotations, words) => {
       const acme = await limited(annotations)
       await expectRefusal(acme, asking(undefined, { force: true }), words)
       expect((await acme.get(WEB)).body.status.password.message).toContain(words)
       expect((await acme.revoke(WEB)).status).toBe(201)
     })
 
-    test("is refused for a template's account, whose record cannot hold it", async () => {
+    test("is rejected for a template's account, whose record cannot store it", async () => {
       const acme = await tenant()
       await render(acme)
       await expectRefusal(acme, asking(60), 'has no field for an expiry time')
@@ -114,7 +114,7 @@ export function deadlines({ tenant }: Contract): void {
 }
 
 export function expiry({ tenant, backend }: Contract): void {
-  test.each(ACCOUNTS)('a tick revokes the overdue password of %s, and no other', async (_, create) => {
+  test.each(ACCOUNTS)('a tick revokes the expired password of %s, and no other', async (_, create) => {
     const [acme, other] = await Promise.all([tenant(), tenant()])
     await Promise.all([create(acme), create(other)])
     const { password } = (await acme.mint(WEB, asking(3600))).body.status

@@ -38,7 +38,7 @@ export function hints({ backend, tenant }: Contract): void {
       expect(await acme.secret(CREDENTIAL)).toEqual(before)
     })
 
-    test('in structured mode, with the key as its attribute', async () => {
+    test('in structured mode can carry the key in an attribute', async () => {
       const acme = await shop()
       const event = structured('dev.knative.apiserver.resource.add', {
         mintoncekey: EVENTS_KEY,
@@ -94,7 +94,7 @@ export function hints({ backend, tenant }: Contract): void {
       expect(await acme.secret(CREDENTIAL)).toBeUndefined()
     })
 
-    test('whose name leads elsewhere is 400', async () => {
+    test('with a path traversal or an invalid name returns 400', async () => {
       const acme = await shop()
       for (const name of ['../../../../api/v1/secrets', 'mariadb-shop%2f..', 'A']) {
         const data = { ...reference, ...release(acme), name }
@@ -123,7 +123,7 @@ export function hints({ backend, tenant }: Contract): void {
       expect(await acme.secret(CREDENTIAL)).toEqual(before)
     })
 
-    test('that nobody has signed is 401', async () => {
+    test('without a signature returns 401', async () => {
       const acme = await shop()
       const body = JSON.stringify({ involvedObject: { ...reference, ...release(acme) } })
       for (const headers of [{}, signed(body, 'another-key-altogether'), signed(`${body} `), bearer]) {
@@ -134,7 +134,7 @@ export function hints({ backend, tenant }: Contract): void {
   })
 
   describe('a tick', () => {
-    test('syncs all releases, unless it follows another at once', async () => {
+    test('syncs all releases, unless it immediately follows another tick', async () => {
       const acme = await shop()
       const ticks = async () => (await post('/tick', bearer)).status
       // A tick syncs the releases of all earlier tests too, which takes long on a busy machine.

@@ -32,8 +32,8 @@ const put = (acme: Tenant, more: Anything) =>
 const reasons = async (acme: Tenant) => (await acme.events()).map(({ reason }) => reason)
 
 export function holders({ tenant }: Contract): void {
-  describe('an account Secret of ours', () => {
-    test('keeps what others put on it, and has the labels of the definition', async () => {
+  describe('an account Secret that mintonce manages', () => {
+    test('keeps what other writers have added, and has the labels of the definition', async () => {
       const acme = await tenant()
       await shop(acme)
       await acme.mint(CREDENTIAL)
@@ -94,7 +94,7 @@ export function holders({ tenant }: Contract): void {
       },
     )
 
-    test('lost its owner reference and gets it back', async () => {
+    test('has its missing owner reference restored', async () => {
       const acme = await tenant()
       const release = await shop(acme)
       await acme.mint(CREDENTIAL)
@@ -156,7 +156,7 @@ export function holders({ tenant }: Contract): void {
       expect((await acme.mint(CREDENTIAL)).status).toBe(201)
     })
 
-    test('that is marked for adoption goes to the release with its name', async () => {
+    test('that is marked for adoption is adopted by the release of the same name', async () => {
       const acme = await tenant()
       const release = await shop(acme)
       const { metadata } = await put(acme, {
@@ -170,7 +170,7 @@ export function holders({ tenant }: Contract): void {
     })
   })
 
-  describe('a leftover', () => {
+  describe('a leftover Secret', () => {
     const OTHER = '11111111-2222-4333-8444-555555555555'
     const history = JSON.stringify([{ operation: 'Mint', at: '2026-01-01T00:00:00Z', by: 'somebody' }])
     test.each([
@@ -204,7 +204,7 @@ export function holders({ tenant }: Contract): void {
       await expect.poll(async () => (await reasons(acme)).sort()).toEqual(expected)
     })
 
-    test('stays in a dry run', async () => {
+    test('is kept in a dry run', async () => {
       const acme = await tenant()
       await shop(acme)
       const before = await put(acme, {
@@ -215,7 +215,7 @@ export function holders({ tenant }: Contract): void {
     })
   })
 
-  describe('a foreign Secret at the name', () => {
+  describe('an unrelated Secret with the same name', () => {
     test.each([
       ['without an origin', {}],
       ['with an empty origin', { metadata: { annotations: { [ORIGIN]: '' } } }],

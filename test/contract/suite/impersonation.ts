@@ -179,7 +179,7 @@ export function impersonation({ backend, tenant }: Contract): void {
       expect(await acme.secret(CREDENTIAL)).toEqual(before)
     })
 
-    test('needs the verb impersonate, and is refused with the same message as from kube-apiserver', async () => {
+    test('requires the impersonate verb, and is denied with the same message as in kube-apiserver', async () => {
       const { acme, jane } = await castOf(tenant)
       const headers = { 'Impersonate-User': jane }
       for (const answer of [

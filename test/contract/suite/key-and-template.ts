@@ -33,8 +33,8 @@ export function keyAndTemplate({ tenant }: Contract): void {
     return value
   }
 
-  describe('the annotations key and template', () => {
-    test('key alone moves the value', async () => {
+  describe('the key and template annotations', () => {
+    test('key without template stores the value under that key', async () => {
       const acme = await declared({ key: 'passwordHash', template: undefined })
       const { password, id } = (await acme.mint('web')).body.status
       expect(Object.keys((await acme.secret('web')).data).sort()).toEqual(['passwordHash', 'username'])
@@ -42,7 +42,7 @@ export function keyAndTemplate({ tenant }: Contract): void {
       expect(await shown(acme)).toMatchObject({ origin: 'Minted', id })
     })
 
-    test('a value of each format is written into the text, and found again', async () => {
+    test('a value in each format is rendered into the template and read back', async () => {
       const template = '{"ünï": {"{username}": "{value}", "$&": "{password} {} {{username}}"}}'
       const acme = await declared({ template })
       for (const { name: format } of [...formats.values()].filter((each) => !each.storesPlaintext)) {
@@ -58,7 +58,7 @@ export function keyAndTemplate({ tenant }: Contract): void {
       }
     })
 
-    test('so is a plaintext password', async () => {
+    test('a plaintext password is rendered into the template and read back', async () => {
       const acme = await tenant()
       await declare(acme, 'redis-s3', {
         type: 'Opaque',
@@ -69,7 +69,7 @@ export function keyAndTemplate({ tenant }: Contract): void {
       expect((await acme.get('redis-s3')).body.status.password.id).toBe(id)
     })
 
-    test('a revoke before the first mint writes a locked file', async () => {
+    test('revoking before the first password is minted writes a locked file', async () => {
       const acme = await declared()
       const { id } = (await acme.revoke('web')).body.status
       expect(await valueIn(acme)).toMatch(/^#[0-9a-f]{64}$/)
@@ -93,7 +93,7 @@ export function keyAndTemplate({ tenant }: Contract): void {
       ['template', 'broken'],
       ['format', 'typo'],
       ['key', 'another.acl'],
-    ])('with %s changed to %s, a revoke exchanges the value in the old text', async (name, value) => {
+    ])('with %s changed to %s, revoking replaces the value in the old text', async (name, value) => {
       const acme = await declared()
       const { password } = (await acme.mint('web')).body.status
       await annotate(acme, name, value)
@@ -103,7 +103,7 @@ export function keyAndTemplate({ tenant }: Contract): void {
       expect([next, accepts(next, password)]).toEqual([expect.stringMatching(/^#[0-9a-f]{64}$/), false])
     })
 
-    test('a revoke ends a minted hash that was pasted into the template, or copied with its file', async () => {
+    test('revoking invalidates a minted hash that was pasted into the template, or copied with its file', async () => {
       const acme = await declared()
       await acme.mint('web')
       const value = await valueIn(acme)
@@ -117,7 +117,7 @@ export function keyAndTemplate({ tenant }: Contract): void {
       expect(files.filter((text) => text.startsWith('user default off'))).toHaveLength(7)
     })
 
-    test('without the template and the value, a revoke does not flatten the file', async () => {
+    test('revoking fails and leaves the file intact if both the template and the value are missing', async () => {
       const acme = await declared()
       await acme.mint('web')
       const before = await acme.admin.change(acme.secretPath('web'), ({ data, metadata }) => {
@@ -131,7 +131,7 @@ export function keyAndTemplate({ tenant }: Contract): void {
       expect(await acme.secret('web')).toEqual(before)
     })
 
-    test('a deadline follows its value into another key and a template', async () => {
+    test('the expiry time still applies after the value moves to another key and a template', async () => {
       const acme = await declared({ key: undefined, template: undefined })
       const { expiresAt } = (await acme.mint('web', { body: { spec: { expirationSeconds: 3600 } } })).body
         .status
@@ -142,7 +142,7 @@ export function keyAndTemplate({ tenant }: Contract): void {
       expect(await shown(acme)).toMatchObject({ expiresAt })
     })
 
-    test('a mint into another key locks the old file', async () => {
+    test('minting into another key locks the old file', async () => {
       const acme = await declared()
       const { password } = (await acme.mint('web')).body.status
       await annotate(acme, 'key', 'another.acl')
@@ -152,7 +152,7 @@ export function keyAndTemplate({ tenant }: Contract): void {
       expect(accepts(await valueIn(acme), password)).toBe(false)
     })
 
-    test('an edit of the text keeps the id and the deadline; another value does not', async () => {
+    test('editing the text keeps the ID and the expiry time, but replacing the value does not', async () => {
       const acme = await declared()
       const { id, expiresAt } = (await acme.mint('web', { body: { spec: { expirationSeconds: 3600 } } })).body
         .status
@@ -196,7 +196,7 @@ export function keyAndTemplate({ tenant }: Contract): void {
           { stringData: { username } },
         ],
       ),
-    ])('is refused with "%s": %#', async (words, says, more) => {
+    ])('rejects invalid annotations with "%s": %#', async (words, says, more) => {
       const acme = await declared(says, more)
       const before = await acme.secret('web')
       expect((await acme.mint('web')).body).toMatchObject({

@@ -24,9 +24,9 @@ const ENGINES = [
 ] as const
 
 export function mint({ tenant }: Contract): void {
-  describe('a mint', () => {
+  describe('a mint request', () => {
     test.each(ENGINES)(
-      'of %s %s stores what the engine checks and shows the password once',
+      'for %s %s stores the verifier and returns the password once',
       async (kind, name, values, credential, user, stored) => {
         const acme = await tenant()
         await acme.release(kind, name, values)
@@ -161,7 +161,7 @@ export function mint({ tenant }: Contract): void {
       'constructor',
       'hasOwnProperty',
       'a--b',
-    ])('of user %s keeps the exact name in the Secret', async (username) => {
+    ])('for user %s keeps the exact name in the Secret', async (username) => {
       const acme = await tenant()
       const users = JSON.parse(`{${JSON.stringify(username)}: {}}`)
       await acme.release('Postgres', 'orders', { users })
@@ -184,7 +184,7 @@ export function mint({ tenant }: Contract): void {
       expect(answer.headers.get('warning')).toMatch(/^299 - "HelmRelease postgres-orders is suspended/)
     })
 
-    test('is refused while the release is being deleted', async () => {
+    test('is rejected while the release is being deleted', async () => {
       const acme = await tenant()
       await acme.release(
         'Postgres',
@@ -203,7 +203,7 @@ export function mint({ tenant }: Contract): void {
       })
     })
 
-    test('of a release or an account that nobody declared is 404, and says why', async () => {
+    test('for an undeclared release or account returns 404 with the reason', async () => {
       const acme = await tenant()
       const valuesFrom = [{ kind: 'Secret', name: 'cozystack-values' }]
       await acme.release('Postgres', 'orders', { users: { web: {} } }, { spec: { valuesFrom } })
@@ -227,7 +227,7 @@ export function mint({ tenant }: Contract): void {
     })
 
     test.each(['constructor', 'tostring', 'valueof', 'hasownproperty'])(
-      'of %s, which every JavaScript object has and nobody declared, is 404',
+      'for the undeclared name %s, which every JavaScript object inherits, returns 404',
       async (account) => {
         const acme = await tenant()
         const users = JSON.parse('{"__proto__": {}, "web": {}}')
@@ -237,7 +237,7 @@ export function mint({ tenant }: Contract): void {
       },
     )
 
-    test('of a release whose name has a dot is not mistaken for another release’s account', async () => {
+    test('for a release whose name has a dot is not mistaken for another release’s account', async () => {
       const acme = await tenant()
       await acme.release('Postgres', 'pg', { users: { 'a.b': {} } })
       await acme.release('Postgres', 'pg.a', { users: { b: {} } })
@@ -246,7 +246,7 @@ export function mint({ tenant }: Contract): void {
       expect(await acme.secret('postgres-pg.a.b')).toBeUndefined()
     })
 
-    test('of a nested release is 404: without the labels of an application it has no accounts', async () => {
+    test('for a nested release without application labels returns 404', async () => {
       const acme = await tenant()
       await acme.release('Postgres', 'orders', { users: { web: {} } })
       const labels = {
@@ -279,8 +279,8 @@ export function mint({ tenant }: Contract): void {
     })
   })
 
-  describe('a revoke', () => {
-    test('stores a value that nobody knows and shows nothing', async () => {
+  describe('a revoke request', () => {
+    test('stores a random value and returns no password', async () => {
       const acme = await tenant()
       await acme.release('MariaDB', 'shop', { users: { app: {} } })
       const minted = await acme.mint('mariadb-shop.app')
@@ -299,7 +299,7 @@ export function mint({ tenant }: Contract): void {
       expect((await acme.get('mariadb-shop.app')).body.status.password.origin).toBe('Revoked')
     })
 
-    test('with no Secret creates one', async () => {
+    test('creates the Secret if it is missing', async () => {
       const acme = await tenant()
       await acme.release('MariaDB', 'shop', { users: { app: {} } })
       expect((await acme.revoke('mariadb-shop.app')).status).toBe(201)

@@ -32,11 +32,11 @@ export function outsideEdits({ tenant }: Contract): void {
     }
   }
 
-  describe('after an edit from outside', () => {
+  describe('after an external edit', () => {
     test.each([
       ['another user', '', GUEST],
       ['CRLF, Latin-1, a comment and no final newline', '# web:\r\nj\xfcrgen:x\r\n\r\n', 'web2:y'],
-    ])('a mint and a revoke change only their own line: %s', async (_, before, after) => {
+    ])('minting and revoking change only their own line: %s', async (_, before, after) => {
       const { acme, first, edit, read, status } = await minted(HTPASSWD)
       await edit(rewrite((own) => before + own + after))
       expect((await status()).password).toMatchObject({ origin: 'Minted', id: first.id })
@@ -50,7 +50,7 @@ export function outsideEdits({ tenant }: Contract): void {
       }
     })
 
-    test('a removed line is reported, and a revoke leaves the only remaining user alone', async () => {
+    test('a removed line is reported, and revoking leaves the only remaining user alone', async () => {
       const { acme, edit, read, status } = await minted(HTPASSWD)
       await edit(rewrite(() => GUEST))
       const message = saying('removed from outside')
@@ -77,7 +77,7 @@ export function outsideEdits({ tenant }: Contract): void {
       ['another htpasswd-key', HTPASSWD, annotate('htpasswd-key', 'auth'), 'in the key auth: mint again'],
       ['no htpasswd-key', HTPASSWD, annotate('htpasswd-key'), 'not to the key password'],
     ])(
-      '%s is listed as a problem, and a revoke replaces what the mint wrote',
+      '%s is listed as a problem, and revoking replaces the minted value',
       async (_, manifest, change, words) => {
         const { acme, edit, status } = await minted(manifest)
         const { data } = await acme.secret('web')
@@ -98,7 +98,7 @@ export function outsideEdits({ tenant }: Contract): void {
     )
 
     test.each([POSTGRES, HTPASSWD])(
-      'a Secret without its label can be revoked, and nothing else',
+      'a Secret without its label supports only revocation',
       async (manifest) => {
         const { acme, edit } = await minted(manifest)
         const { data } = await edit(({ metadata }) => delete metadata.labels)
@@ -117,7 +117,7 @@ export function outsideEdits({ tenant }: Contract): void {
     })
 
     test.each(['mint', 'revoke'] as const)(
-      'a renamed user is reported, and a %s ends the old line',
+      'a renamed user is reported, and a %s request invalidates the old line',
       async (verb) => {
         const { acme, edit, read, status } = await minted(HTPASSWD)
         await edit(rewrite((own) => own + GUEST))
@@ -129,7 +129,7 @@ export function outsideEdits({ tenant }: Contract): void {
       },
     )
 
-    test('a revoke ends the old line of a renamed user, even if its hash was replaced', async () => {
+    test('revoking invalidates the old line of a renamed user, even if its hash was replaced', async () => {
       const { acme, edit, read } = await minted(HTPASSWD)
       await edit(rewrite(() => `web:chosen\n${GUEST}`))
       await edit(annotate('username', 'root'))
@@ -137,7 +137,7 @@ export function outsideEdits({ tenant }: Contract): void {
       expect((await read('users')).match(/^\w+/gm)).toEqual(['guest', 'root'])
     })
 
-    test('a revoke keeps a file in the key password when htpasswd-key is gone', async () => {
+    test('revoking preserves a file in the password key after htpasswd-key is removed', async () => {
       const says = { ...HTPASSWD.says, 'htpasswd-key': 'password' }
       const { acme, edit, read } = await minted({ ...HTPASSWD, says, stringData: { password: GUEST } })
       await edit(annotate('htpasswd-key'))
@@ -145,7 +145,7 @@ export function outsideEdits({ tenant }: Contract): void {
       expect(await read('password')).toContain(`${GUEST}web:`)
     })
 
-    test('a file that is too large to search is revoked, but not called Revoked', async () => {
+    test('a file that is too large to search is revoked, but not reported as Revoked', async () => {
       const { acme, first, read, status } = await minted({
         ...HTPASSWD,
         stringData: { users: GUEST.repeat(1001) },
@@ -161,7 +161,7 @@ export function outsideEdits({ tenant }: Contract): void {
       })
     })
 
-    test('a renamed database user is named until a revoke reaches it', async () => {
+    test('a renamed database user is reported until its password is revoked', async () => {
       const { acme, edit, status } = await minted({ says: { format: 'plaintext' } }, 'mongodb-web')
       /** Percona's operator reports on the Secret itself. */
       async function revokeAs(username: string) {
@@ -183,13 +183,13 @@ export function outsideEdits({ tenant }: Contract): void {
     test.each([
       ['removed', undefined, 201],
       ['replaced', btoa('chosen'), 404],
-    ])('without the label, a revoke of a %s value (%s) gets %i', async (_, password, code) => {
+    ])('without the label, revoking a %s value (%s) returns %i', async (_, password, code) => {
       const { acme, edit } = await minted(POSTGRES)
       await edit(({ data, metadata }) => [delete metadata.labels, Object.assign(data, { password })])
       expect((await acme.revoke('web')).status).toBe(code)
     })
 
-    test('a copy in another key survives a mint, and gets a new verifier from a revoke', async () => {
+    test('a copy in another key is kept when minting, and gets a new verifier when revoking', async () => {
       const { acme, first, edit, read } = await minted(POSTGRES)
       await edit(({ data }) => Object.assign(data, { previous: data.password }))
       await acme.mint('web')
@@ -200,7 +200,7 @@ export function outsideEdits({ tenant }: Contract): void {
     })
 
     test.each(['web', 'postgres-orders.web'])(
-      'a revoked password of %s that comes back is Migrated',
+      'a revoked password of %s that is restored is reported as Migrated',
       async (name) => {
         const { acme } = await minted(HTPASSWD)
         await acme.release('Postgres', 'orders', { users: { web: {} } })

@@ -7,7 +7,7 @@ const TIMESTAMP = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/
 
 export function preconditions({ tenant }: Contract): void {
   describe('a precondition', () => {
-    test('that holds lets the mint through; a stale one is 409 and names the last writer', async () => {
+    test('allows minting if it holds, and returns 409 with the last writer if it is stale', async () => {
       const acme = await tenant()
       await acme.release('Postgres', 'orders', { users: { web: {} } })
       await acme.mint('postgres-orders.web')
@@ -55,7 +55,7 @@ export function preconditions({ tenant }: Contract): void {
       ['Create', 'credential postgres-orders.web created at 2026-01-02T03:04:05Z'],
       ['Migrate', 'changed: password migrated by jane@example.org at 2026-01-02T03:04:05Z'],
       ['', 'credential postgres-orders.web changed: read it again'],
-    ])('that is stale after %j says so', async (operation, message) => {
+    ])('that is stale after %j reports that change', async (operation, message) => {
       const acme = await tenant()
       await acme.release('Postgres', 'orders', { users: { web: {} } })
       await acme.mint('postgres-orders.web')

@@ -21,7 +21,7 @@ export function read({ tenant }: Contract): void {
   }
 
   describe('reading', () => {
-    test('shows origin and history, and nothing of the Secret', async () => {
+    test('shows the origin and history, but no Secret data', async () => {
       const acme = await three()
       const { status, body, text } = await acme.get('postgres-orders.web')
       const secret = await acme.secret('postgres-orders.web')
@@ -117,7 +117,7 @@ export function read({ tenant }: Contract): void {
       ['continue=bm90IGEgdG9rZW4', 400],
       ['resourceVersionMatch=Exact&resourceVersion=1', 400],
       ['includeObject=Everything', 400],
-    ])('refuses ?%s with %i, and says why', async (query, status) => {
+    ])('rejects ?%s with %i and the reason', async (query, status) => {
       const acme = await three()
       const answer = await acme.list(query)
       expect(answer.status).toBe(status)

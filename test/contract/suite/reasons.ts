@@ -13,7 +13,7 @@ export function reasons({ tenant, backend }: Contract): void {
   }
 
   describe('a reason', () => {
-    test('stands in the history, the Event and the log, as text', async () => {
+    test('appears verbatim in the history, the Event and the log', async () => {
       const acme = await declared()
       const reason = `=1+1 <b>"${acme.namespace}"</b> \\n größer`
       expect((await acme.mint(WEB, because(reason))).status).toBe(201)
@@ -29,7 +29,7 @@ export function reasons({ tenant, backend }: Contract): void {
       await expect.poll(backend().logged).toContain(`"reason":${JSON.stringify(reason)}`)
     })
 
-    test('that is too long or not one line of text is refused, and nothing is stored', async () => {
+    test('that is too long or not one line of text is rejected, and nothing is stored', async () => {
       const acme = await declared()
       const before = await acme.secret(WEB)
       for (const reason of ['x'.repeat(201), 'two\nlines', '\u001b[2J', 'a\u202eb', 7]) {
@@ -40,7 +40,7 @@ export function reasons({ tenant, backend }: Contract): void {
       expect((await acme.mint(WEB, because('x'.repeat(200)))).status).toBe(201)
     })
 
-    test('is required for a mint if the Secret says so, but not for a dry run or a revoke', async () => {
+    test('is required for minting if the Secret demands one, but not for a dry run or a revocation', async () => {
       const acme = await declared({ 'require-reason': 'true' })
       expect((await acme.get(WEB)).body.spec.requireReason).toBe(true)
       const before = await acme.secret(WEB)
@@ -54,7 +54,7 @@ export function reasons({ tenant, backend }: Contract): void {
       expect((await acme.mint(WEB, because('INC-2041'))).status).toBe(201)
     })
 
-    test('is not required of the Login that the Secret names, and naming a Login is no way around it', async () => {
+    test('is not required from the Login that the Secret names, and other callers cannot bypass it by naming a Login', async () => {
       const acme = await declared({ 'require-reason': 'true' })
       const asLogin = because(undefined, { deliverTo: 'shop/orders' })
       expect((await acme.mint(WEB, asLogin)).status).toBe(409)

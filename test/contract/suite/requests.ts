@@ -59,7 +59,7 @@ export function requests({ backend, tenant }: Contract): void {
       ['with a version that is a number', { spec: { preconditions: { resourceVersion: 7 } } }, 400],
       ['with a byte order mark', '\uFEFF{}', 400],
       ['that is too large', { spec: {}, padding: 'x'.repeat(70_000) }, 413],
-    ])('%s is refused', async (_name, body, status) => {
+    ])('%s is rejected', async (_name, body, status) => {
       const acme = await orders()
       expectRefusal(await acme.mint(CREDENTIAL, { body }), status)
       await untouched(acme)
@@ -80,7 +80,7 @@ export function requests({ backend, tenant }: Contract): void {
       expect((await acme.mint(CREDENTIAL, { body })).status).toBe(201)
     })
 
-    test('with thousands of deeply nested duplicate fields is refused with a bounded message', async () => {
+    test('with thousands of deeply nested duplicate fields is rejected with a bounded message', async () => {
       const acme = await orders()
       const repeated = Array(5500).fill('"b":1').join(',')
       const body = `${'{"a":'.repeat(5000)}{${repeated}}${'}'.repeat(5000)}`
@@ -98,7 +98,7 @@ export function requests({ backend, tenant }: Contract): void {
       expect(answer.headers.get('warning')?.length).toBeLessThan(8 * 1024)
     })
 
-    test('that is not UTF-8 is refused', async () => {
+    test('that is not UTF-8 is rejected', async () => {
       const acme = await orders()
       const headers = { Authorization: `Bearer ${acme.tokens.admin}`, 'Content-Type': 'application/json' }
       const body = new Uint8Array([0x7b, 0x22, 0xff, 0x22, 0x3a, 0x31, 0x7d])
@@ -112,7 +112,7 @@ export function requests({ backend, tenant }: Contract): void {
       ['{"spec":{},"spec":{}}', 'duplicate field "spec"'],
       ['{"__proto__":{"x":1}}', 'unknown field "__proto__"'],
       ['{"spec":{"preconditions":{"uid":"a","uid":"b"}}}', 'duplicate field "spec.preconditions.uid"'],
-    ])('%s is refused, warned about or ignored, depending on fieldValidation', async (body, problem) => {
+    ])('%s is rejected, warned about or ignored, depending on fieldValidation', async (body, problem) => {
       const acme = await orders()
       const strict = await acme.mint(CREDENTIAL, { body })
       expectRefusal(strict, 400)
@@ -156,7 +156,7 @@ export function requests({ backend, tenant }: Contract): void {
       expect((await post(null, { 'Content-Type': 'application/x-www-form-urlencoded' })).status).toBe(201)
     })
 
-    test('with a Content-Encoding is refused', async () => {
+    test('with a Content-Encoding is rejected', async () => {
       const acme = await orders()
       expectRefusal(await acme.mint(CREDENTIAL, { body: {}, headers: { 'Content-Encoding': 'gzip' } }), 415)
     })
@@ -182,7 +182,7 @@ export function requests({ backend, tenant }: Contract): void {
       'fieldValidation=strict',
       'fieldValidation=Strict&fieldValidation=Ignore',
       'force=true',
-    ])('?%s is refused and mints nothing', async (query) => {
+    ])('?%s is rejected and mints nothing', async (query) => {
       const acme = await orders()
       for (const verb of ['mint', 'revoke'] as const)
         expectRefusal(await acme[verb](CREDENTIAL, { query }), 400)
@@ -200,7 +200,7 @@ export function requests({ backend, tenant }: Contract): void {
 
   describe('a header', () => {
     test.each(['Idempotency-Key', 'X-Idempotency-Key', 'If-Match', 'If-None-Match'])(
-      '%s is refused, because a mint cannot honour it',
+      '%s is rejected, because a mint request cannot honor it',
       async (name) => {
         const acme = await orders()
         const options: CallOptions = { headers: { [name]: 'x' } }
@@ -245,7 +245,7 @@ export function requests({ backend, tenant }: Contract): void {
       ['an underscore', '/postgres-orders.a_b/mint', 400],
       ['a name that is too long', `/${'a'.repeat(120)}.${'b'.repeat(130)}/mint`, 400],
       ['more than one account', '/postgres-orders.web.web/mint', 404],
-    ])('with %s is refused', async (_name, rest, status) => {
+    ])('with %s is rejected', async (_name, rest, status) => {
       const acme = await orders()
       const headers = { Authorization: `Bearer ${acme.tokens.admin}` }
       const answer = await backend().call(`${acme.path('')}${rest}`, { method: 'POST', headers })
@@ -254,7 +254,7 @@ export function requests({ backend, tenant }: Contract): void {
     })
 
     test.each(['Tenant', 'a.b', 'a_b', 'x'.repeat(64), '-a', 'a-'])(
-      'with the namespace %s is refused',
+      'with the namespace %s is rejected',
       async (namespace) => {
         const acme = await orders()
         const headers = { Authorization: `Bearer ${acme.tokens.admin}` }

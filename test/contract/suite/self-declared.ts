@@ -32,7 +32,7 @@ export function declare({ admin, namespace }: Tenant, name: string, more: Anythi
 }
 
 export function selfDeclared({ tenant }: Contract): void {
-  describe('a Secret that declares itself', () => {
+  describe('a self-declared account Secret', () => {
     test.each(['orders.web', 'web', 'a.b.c'])(
       '%s is listed, minted and revoked, and keeps everything else',
       async (name) => {
@@ -159,7 +159,7 @@ export function selfDeclared({ tenant }: Contract): void {
       [404, 'must name a key', { ...HTPASSWD, says: { ...HTPASSWD.says, 'htpasswd-key': 'a/b' } }],
       [409, 'use the format scram-sha-256', { labels: CNPG, says: { format: 'bcrypt' } }],
       [409, 'immutable', { immutable: true }],
-    ])('is refused with %i: %s', async (code, words, more) => {
+    ])('is rejected with %i: %s', async (code, words, more) => {
       const acme = await tenant()
       const before = await declare(acme, 'orders.web', more)
       expect((await acme.mint('orders.web')).body).toMatchObject({
@@ -169,7 +169,7 @@ export function selfDeclared({ tenant }: Contract): void {
       expect(await acme.secret('orders.web')).toEqual(before)
     })
 
-    test('is never created by a mint, and one without the label looks like a missing one', async () => {
+    test('is never created by minting, and one without the label looks like a missing one', async () => {
       const acme = await tenant()
       const { body } = await acme.mint('orders.web')
       expect(body).toMatchObject({

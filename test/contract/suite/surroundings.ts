@@ -19,7 +19,7 @@ export function surroundings({ tenant }: Contract): void {
       },
     )
 
-    test('two users that map to one name are both refused, and both named', async () => {
+    test('two users that map to the same name are both rejected and reported', async () => {
       const acme = await tenant()
       await acme.release('MariaDB', 'shop', { users: { a_b: {}, 'a.b': {}, app: {} } })
       const answer = await acme.mint('mariadb-shop.a-b')

@@ -52,7 +52,7 @@ export function sync(context: Contract): void {
       expect((await acme.get(CREDENTIAL)).body.status.password.origin).toBe('NotIssued')
     })
 
-    test('with nothing to do leaves everything byte for byte as it is', async () => {
+    test('changes nothing when the release is already in sync', async () => {
       const acme = await syncing()
       await acme.shop({ app: {}, report: {} })
       await acme.sync(SHOP)
@@ -109,7 +109,7 @@ export function sync(context: Contract): void {
     })
 
     test.each(['NotIssued', 'Revoked'])(
-      'replaces a leftover that is %s: nobody can know it',
+      'replaces a leftover Secret that is %s, because its password is unknown to everyone',
       async (origin) => {
         const acme = await syncing()
         const { metadata: release } = await acme.shop({ app: {} })
@@ -130,7 +130,7 @@ export function sync(context: Contract): void {
       ['a leftover that somebody may know', { [ORIGIN]: 'Minted' }, {}, 'AccountSecretLeftover'],
       ['a leftover from before', { [ORIGIN]: 'Migrated' }, {}, 'AccountSecretLeftover'],
       ['a Secret of another type', { [ORIGIN]: 'NotIssued' }, { type: 'Opaque' }, 'AccountSecretForeign'],
-    ])('leaves %s alone, and says so', async (_, annotations, more, reason) => {
+    ])('skips and reports %s', async (_, annotations, more, reason) => {
       const acme = await syncing()
       await acme.shop({ app: {} })
       await leave(acme, { ...annotations, [HISTORY]: '[]', [RELEASE_UID]: 'of-an-earlier-one' }, more)
@@ -148,7 +148,7 @@ export function sync(context: Contract): void {
       expect(await acme.secret('mariadb-shop.root')).toBeUndefined()
     })
 
-    test('needs both rights: to sync, and to update the application', async () => {
+    test('requires permission both to sync and to update the application', async () => {
       const acme = await syncing()
       await acme.shop({ app: {} })
       for (const as of ['viewer', 'stranger'] as const) {
@@ -190,7 +190,7 @@ export function sync(context: Contract): void {
       }
     })
 
-    test('has no dry run, and takes no body but an empty one', async () => {
+    test('rejects a dry run and a non-empty body', async () => {
       const acme = await syncing()
       await acme.shop({ app: {} })
       for (const query of ['dryRun=All', 'dryrun=All']) {

@@ -147,7 +147,7 @@ export function teams({ tenant }: Contract): void {
       }
     })
 
-    test("lets nobody mint a person's account by its name, and its Role gives no right to another member's", async () => {
+    test("denies minting a member's account by name, and its Role grants no access to other members' accounts", async () => {
       const acme = await withTeam(tenant)
       const { password } = (await acme.mint(TEAM)).body.status
       const other = ownAccount(acme, 'admin')
@@ -161,7 +161,7 @@ export function teams({ tenant }: Contract): void {
       expect(await works(acme, 'admin', password)).toBe(true)
     })
 
-    test("ends only the caller's password at a revoke of its name, and says how to end all", async () => {
+    test("revokes only the caller's password when revoked by name, and explains how to revoke all of them", async () => {
       const acme = await withTeam(tenant)
       const { password } = (await acme.mint(TEAM, MEMBER)).body.status
       const before = await secretNames(acme)
@@ -192,7 +192,7 @@ export function teams({ tenant }: Contract): void {
 
 export function teamsAndTheirSecrets({ tenant, backend }: Contract): void {
   describe("a team's Secret", () => {
-    test('sets the lifetime and the need for a reason at each mint', async () => {
+    test('determines the TTL of each password and whether a reason is required', async () => {
       const acme = await withTeam(tenant)
       expect((await acme.mint(TEAM, sending({ expirationSeconds: 7200 }))).status).toBe(201)
       await editTeam(acme, { 'max-ttl': '1h', 'require-reason': 'true' })
@@ -206,14 +206,14 @@ export function teamsAndTheirSecrets({ tenant, backend }: Contract): void {
       expect((await acme.revoke(TEAM, MEMBER)).status).toBe(201)
     })
 
-    test('stays the only one after a dry run and after a refused first mint', async () => {
+    test('remains the only Secret after a dry run or a rejected first mint request', async () => {
       const acme = await withTeam(tenant, { 'require-reason': 'true' })
       expect((await acme.mint(TEAM, { ...MEMBER, query: 'dryRun=All' })).status).toBe(201)
       expect((await acme.mint(TEAM, MEMBER)).status).toBe(422)
       expect(await secretNames(acme)).toEqual([`${TEAM}.account`])
     })
 
-    test("once gone, takes the name with it, and a person's password can still be revoked", async () => {
+    test("can be deleted, which removes the team name but still allows revoking a member's password", async () => {
       const acme = await withTeam(tenant)
       const { password } = (await acme.mint(TEAM, MEMBER)).body.status
       await acme.admin.remove(acme.secretPath(TEAM))
@@ -222,7 +222,7 @@ export function teamsAndTheirSecrets({ tenant, backend }: Contract): void {
       expect(await works(acme, 'stranger', password)).toBe(false)
     })
 
-    test("never leads to somebody else's Secret that has the caller's name", async () => {
+    test("never resolves to another person's Secret that has the caller's name", async () => {
       const acme = await withTeam(tenant)
       await acme.mint(TEAM, MEMBER)
       await acme.admin.change(acme.secretPath(ownAccount(acme)), ({ metadata }) => {

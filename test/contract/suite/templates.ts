@@ -89,7 +89,7 @@ export function templates({ tenant, backend }: Contract): void {
       ['spec.bucketAccess', { bucketAccess: { bucketClaimName: 'a' } }],
       ['spec.format.name', { format: { name: 'argon2' } }],
       ['spec.username', { username: '' }],
-    ])('is refused for its %s', async (field, spec) => {
+    ])('is rejected because of its %s', async (field, spec) => {
       const acme = await tenant()
       await render(acme, spec)
       expect((await acme.mint(WEB)).body).toMatchObject({

@@ -25,7 +25,7 @@ export function trustAnchors(context: Contract): void {
     })
 
   describe('a trust anchor', () => {
-    test('is the certificate of a source that holds the key beside it', async () => {
+    test('contains only the certificate of a source that also holds the private key', async () => {
       const acme = await anchoring()
       const { metadata } = await acme.declare()
       await acme.leave()
@@ -64,7 +64,7 @@ export function trustAnchors(context: Contract): void {
       expect((await acme.projection()).status.observedGeneration).toBe(metadata.generation)
     })
 
-    test('is not written again when nothing differs, nor is its status', async () => {
+    test('is not rewritten when nothing has changed, and neither is its status', async () => {
       const acme = await anchoring()
       await acme.declare()
       await acme.leave()
@@ -74,7 +74,7 @@ export function trustAnchors(context: Contract): void {
       expect(await versionsOf(acme)).toEqual(before)
     })
 
-    test('is the same whoever publishes it at the same time', async () => {
+    test('has the same content when it is published concurrently', async () => {
       const acme = await anchoring()
       await acme.declare()
       await acme.leave()
@@ -84,7 +84,7 @@ export function trustAnchors(context: Contract): void {
       expect(await acme.ready()).toBe('True Projected')
     })
 
-    test('waits for a source, and says for what', async () => {
+    test('waits for a missing source and reports it', async () => {
       const acme = await anchoring()
       await acme.declare()
       expect((await acme.publish()).body.details.causes[0].reason).toBe('SourceNotFound')
@@ -105,7 +105,7 @@ export function trustAnchors(context: Contract): void {
       ['nothing', () => ({ 'ca.crt': '' }), 'SourceNotReady'],
       ['another key of the Secret', ({ ca }) => ({ 'tls.crt': ca.certificate }), 'SourceNotReady'],
       ['no Secret at all', () => undefined, 'SourceNotFound'],
-    ])('stays as it is when its source becomes %s', async (_, data, reason) => {
+    ])('is unchanged when its source becomes %s', async (_, data, reason) => {
       const acme = await anchoring()
       await acme.declare()
       await acme.leave()
@@ -117,7 +117,7 @@ export function trustAnchors(context: Contract): void {
       expect(await acme.ready()).toBe(`False ${reason}`)
     })
 
-    test('never takes the place of what somebody else has put there', async () => {
+    test('never overwrites a Secret from another writer', async () => {
       const acme = await anchoring()
       await acme.declare()
       await acme.leave()
@@ -132,7 +132,7 @@ export function trustAnchors(context: Contract): void {
       await expect.poll(acme.reasons).toContain('CACertSecretCollision')
     })
 
-    test('is published by nobody of the tenant', async () => {
+    test('cannot be published by a tenant user', async () => {
       const acme = await anchoring()
       await acme.declare()
       await acme.leave()
@@ -148,7 +148,7 @@ export function trustAnchors(context: Contract): void {
       expect(await acme.published()).toBeUndefined()
     })
 
-    test('of nothing that is declared is 404, and has no dry run', async () => {
+    test('returns 404 without a declaration, and does not support a dry run', async () => {
       const acme = await anchoring()
       const { status, body } = await acme.publish('nothing')
       expect([status, body.reason]).toEqual([404, 'NotFound'])
@@ -168,7 +168,7 @@ export function trustAnchors(context: Contract): void {
       expect((await acme.publish(PROJECTION, { body: {}, headers })).status).toBe(200)
     })
 
-    test('is published for an event about what declares it, and renewed for one about its source', async () => {
+    test('is published on an event for its declaration, and renewed on an event for its source', async () => {
       const acme = await anchoring()
       await acme.declare()
       await acme.leave()
@@ -187,7 +187,7 @@ export function trustAnchors(context: Contract): void {
       expect(decode((await acme.published()).data['ca.crt'])).toBe(acme.ca.certificate + certificate)
     })
 
-    test('is put right for an event about itself', async () => {
+    test('is repaired on an event for the published Secret', async () => {
       const acme = await anchoring()
       await acme.declare()
       await acme.leave()
@@ -203,7 +203,7 @@ export function trustAnchors(context: Contract): void {
       expect(decode(data['ca.crt'])).toBe(acme.ca.certificate)
     })
 
-    test('takes nothing from an event that brings the data of a Secret along', async () => {
+    test('ignores Secret data in an event', async () => {
       const acme = await anchoring()
       await acme.declare()
       await acme.leave()
@@ -217,7 +217,7 @@ export function trustAnchors(context: Contract): void {
       expect(await acme.published()).toBeUndefined()
     })
 
-    test('is not what a label of the tenant’s own asks for', async () => {
+    test("is not published in response to a tenant's label", async () => {
       const acme = await anchoring()
       const labels = {
         'internal.cozystack.io/publish-ca-cert': 'true',
@@ -230,7 +230,7 @@ export function trustAnchors(context: Contract): void {
       expect(await acme.published()).toBeUndefined()
     })
 
-    test('leaves its key where it was: in no log line, and in no Event', async () => {
+    test('never leaks its private key into a log line or an Event', async () => {
       expect(keyLines.length).toBeGreaterThan(10)
       const events = await adminOf(context.backend().admin).get('/apis/events.k8s.io/v1/events')
       expect(JSON.stringify(events)).toContain('CACertPrivateKeyRefused')

@@ -146,14 +146,14 @@ export function testMysqlAccess(kit: Kit): void {
     expect((await user.apply()).warnings?.join()).not.toContain('wildcards')
   })
 
-  test.each(['mysq_', 'my%'])('the name %j does not open the database mysql', async (database) => {
+  test.each(['mysq_', 'my%'])('the name %j does not grant access to the mysql database', async (database) => {
     const shop = await createShop(kit, { ...(await superuserOf(kit)), database, createDatabase: true })
     const user = await shop.add({ access: 'owner' })
     await shop.apply()
     expect(await allowedOf(await shop.enter(user), ['SELECT * FROM mysql.db'])).toEqual([])
   })
 
-  test("privileges on a server's own database work as before, with a warning", async () => {
+  test('privileges on a system database work as before, with a warning', async () => {
     const user = account({ privileges: ['SELECT'] }, open({ ...(await superuserOf(kit)), database: 'mysql' }))
     const session = await user.connect(await user.live())
     await session.query('SELECT * FROM mysql.db')
@@ -173,16 +173,19 @@ export function testMysqlAccess(kit: Kit): void {
     ['no account', {}, undefined],
     ['an account', {}, {}],
     ['createDatabase', { createDatabase: true }, { access: 'owner' }],
-  ] as const)('root creates the table for the notes in its first pass, with %s', async (_, changes, spec) => {
-    const adminUser = kit.server().master ?? (await superuserOf(kit))
-    await hideMarkers()
-    const shop = await createShop(kit, { ...adminUser, ...changes })
-    if (spec) await shop.add(spec)
-    expect((await shop.reconcile()).results.map(({ state }) => state)).toEqual(spec ? ['Applied'] : [])
-    await asAdmin('SELECT username, note FROM mintonce.users')
-  })
+  ] as const)(
+    'root creates the ownership marker table in the first reconciliation, with %s',
+    async (_, changes, spec) => {
+      const adminUser = kit.server().master ?? (await superuserOf(kit))
+      await hideMarkers()
+      const shop = await createShop(kit, { ...adminUser, ...changes })
+      if (spec) await shop.add(spec)
+      expect((await shop.reconcile()).results.map(({ state }) => state)).toEqual(spec ? ['Applied'] : [])
+      await asAdmin('SELECT username, note FROM mintonce.users')
+    },
+  )
 
-  test('the table is not created by a login that may not, or on a read-only server', async () => {
+  test('does not create the marker table without the privilege, or on a read-only server', async () => {
     const adminUser = await superuserOf(kit)
     await hideMarkers()
     expect((await problemOf())?.message).toContain('Create that table')

@@ -34,7 +34,7 @@ export async function existingShop(kit: Kit, changes: Partial<Endpoint> = {}, at
 }
 
 function testOwner(kit: Kit): void {
-  test("owner acts as the database's owner if that cannot log in, and the choice stays", async () => {
+  test("owner acts as the database's owner if that cannot log in, and the choice persists", async () => {
     const { shop, app } = await existingShop(kit)
     const user = await shop.add({ access: 'owner' })
     expect(await shop.warnings()).toEqual([])
@@ -65,7 +65,7 @@ function testOwner(kit: Kit): void {
     expect(await allowedOf(await shop.enter(user), all)).toEqual(migrates)
   })
 
-  test("the least login prints the grants that it may not make in a superuser's database", async () => {
+  test("prints the grants that a least-privilege admin user cannot make in a superuser's database", async () => {
     const shop = await createShop(kit)
     await kit.asAdmin(`CREATE DATABASE ${shop.sql}`)
     const user = await shop.add({ access: 'owner' })
@@ -76,7 +76,7 @@ function testOwner(kit: Kit): void {
     expect(await may(await shop.enter(user), 'CREATE TABLE t (a INT); CREATE SCHEMA more')).toBe(true)
   })
 
-  test("another role's tables fail the account, which keeps its rights until owners names that role", async () => {
+  test("another role's tables fail the account, which keeps its privileges until owners names that role", async () => {
     const { shop, app, asApp } = await existingShop(kit, {}, 'LOGIN')
     await asApp('CREATE TABLE "a ""b" (id SERIAL)')
     const user = await shop.add({ role: app })
@@ -116,7 +116,7 @@ function testOwner(kit: Kit): void {
 }
 
 function testRoles(kit: Kit): void {
-  test('the level roles come with the first account that needs one, and AccountSets share them', async () => {
+  test('creates the access level roles when an account first needs one, and shares them between AccountSets', async () => {
     const { shop, asApp } = await existingShop(kit)
     const roles = () => kit.asAdmin(`SELECT FROM pg_roles WHERE rolname ~ '^${shop.name}_(read|write)$'`)
     await shop.add({ access: 'owner' })
@@ -143,7 +143,7 @@ function testRoles(kit: Kit): void {
     ['write', 'write'],
     ['owner', 'owner'],
     ['owner', 'mintonce'],
-  ] as const)('%s refuses a role DATABASE_%s that has no note', async (access, suffix) => {
+  ] as const)('%s rejects a role DATABASE_%s that has no ownership marker', async (access, suffix) => {
     const { shop } = await existingShop(kit, await superuserOf(kit), 'LOGIN')
     const role = `${shop.name}_${suffix}`
     await kit.asAdmin(`CREATE ROLE ${role}`)
@@ -198,7 +198,7 @@ function testGrants(kit: Kit): void {
     `INSERT INTO ${schema}."x""; --" DEFAULT VALUES`,
   ]
 
-  test("the levels get what the database's owner and the accounts' roles have, and what they create later", async () => {
+  test("the access levels cover existing and future objects of the database owner and the accounts' roles", async () => {
     const { shop, app, asApp } = await existingShop(kit)
     const other = `${app}2`
     await kit.asAdmin(`CREATE ROLE ${other}; GRANT CREATE, CONNECT ON DATABASE ${shop.sql} TO ${other}, mintonce;
@@ -241,7 +241,7 @@ function testGrants(kit: Kit): void {
   })
 
   test.each(['SUPERUSER', 'IN ROLE postgres'])(
-    'nothing comes from an owner that has %s',
+    'grants nothing from an owner that has %s',
     async (attributes) => {
       const listener = await startListener(kit)
       const shop = await createShop(kit, { ...(await superuserOf(kit)), ...listener.endpoint })
@@ -275,7 +275,7 @@ function testGrants(kit: Kit): void {
     expect(await may(await shop.enter(read), 'SELECT * FROM settings')).toBe(false)
   })
 
-  test('a database that is created again gets its grants again', async () => {
+  test('a recreated database gets its grants again', async () => {
     const shop = await createShop(kit, { createDatabase: true })
     const { owner, read } = await addLevels(shop)
     await shop.apply()
@@ -312,7 +312,7 @@ function testManual(kit: Kit): void {
     expect(await may(await shop.enter(read, other.shop.name), 'SELECT * FROM t')).toBe(false)
   })
 
-  test('the least login can take over from a superuser', async () => {
+  test('a least-privilege admin user can take over from a superuser', async () => {
     const shop = await createShop(kit, { ...(await superuserOf(kit)), createDatabase: true })
     const owner = await shop.add({ access: 'owner' })
     await shop.apply()
@@ -331,7 +331,7 @@ function testManual(kit: Kit): void {
 }
 
 function testHostileUsers(kit: Kit): void {
-  test('read and write can leave no code or table, and cannot take a higher role', async () => {
+  test('read and write cannot create code or tables, or assume a more privileged role', async () => {
     const shop = await createShop(kit, { ...(await superuserOf(kit)), createDatabase: true })
     const levels = await addLevels(shop)
     await shop.apply()
@@ -352,7 +352,7 @@ function testHostileUsers(kit: Kit): void {
       expect(await allowedOf(await shop.enter(level), tries)).toEqual([])
   })
 
-  test('the status warns while PUBLIC may create, and gives nothing to what a reader leaves there', async () => {
+  test('warns while PUBLIC can create objects, and grants nothing on objects that a read-only user creates', async () => {
     const { shop } = await existingShop(kit)
     await shop.asAdmin('GRANT CREATE ON SCHEMA public TO PUBLIC')
     const { owner, read, write } = await addLevels(shop)
@@ -374,7 +374,7 @@ function testHostileUsers(kit: Kit): void {
 }
 
 function testHostileOwner(kit: Kit): void {
-  test("the owner's search_path and functions run nothing as the operator's login", async () => {
+  test("the owner's search_path and functions cannot run code as the admin user", async () => {
     const shop = await createShop(kit, { ...(await superuserOf(kit)), createDatabase: true })
     const owner = await shop.add({ access: 'owner' })
     await shop.apply()
@@ -397,7 +397,7 @@ function testHostileOwner(kit: Kit): void {
     ['REVOKE CONNECT ON DATABASE % FROM mintonce, %_owner', 'GRANT CONNECT'],
     ['ALTER DATABASE % CONNECTION LIMIT 0', 'too many connections'],
     ['ALTER DATABASE % SET default_transaction_read_only = on', 'read-only'],
-  ])('after %s, the owner still loses its level, and is revoked', async (sql, cause) => {
+  ])('after %s, the owner still loses its access level and is revoked', async (sql, cause) => {
     // Another test leaves a setting that would win over the database's.
     await kit.asAdmin('ALTER ROLE mintonce RESET ALL')
     const shop = await createShop(kit, { createDatabase: true })
@@ -419,7 +419,7 @@ function testHostileOwner(kit: Kit): void {
     expect(await isAlive(session)).toBe(false)
   })
 
-  test('a migration that holds a table puts off only the grants on that table', async () => {
+  test('a migration that locks a table delays only the grants on that table', async () => {
     const shop = await createShop(kit, { createDatabase: true })
     const owner = await shop.add({ access: 'owner' })
     await shop.apply()

@@ -57,26 +57,29 @@ async function expectLevels(kit: Kit, shop: Shop, levels: Awaited<ReturnType<typ
 
 function testLevels(kit: Kit, isImitation: boolean): void {
   const adminUsers: [string, () => Promise<Partial<Endpoint>>][] = [
-    ['the least login', async () => ({})],
+    ['a least-privilege admin user', async () => ({})],
     ['a superuser', () => superuserOf(kit)],
   ]
   if (isImitation) adminUsers.push(['the master user', async () => ({ ...kit.server().master })])
 
-  test.each(adminUsers)('with %s, an empty server gets a database and three levels', async (_, adminUser) => {
-    const shop = await createShop(kit, { ...(await adminUser()), createDatabase: true })
-    const levels = await addLevels(shop)
-    expect(await shop.warnings()).toEqual([])
-    await expectLevels(kit, shop, levels)
-  })
+  test.each(adminUsers)(
+    'with %s, an empty server gets a database and three access levels',
+    async (_, adminUser) => {
+      const shop = await createShop(kit, { ...(await adminUser()), createDatabase: true })
+      const levels = await addLevels(shop)
+      expect(await shop.warnings()).toEqual([])
+      await expectLevels(kit, shop, levels)
+    },
+  )
 
-  test("quotes in the database's name stay text", async () => {
+  test('escapes quotes in the database name', async () => {
     const shop = await createShop(kit, { database: 'a"b\'c`d\\e; --?$1_%', createDatabase: true })
     const levels = await addLevels(shop)
     expect(await shop.warnings()).toEqual([expect.stringContaining('and not for a pattern or a list')])
     await expectLevels(kit, shop, levels)
   })
 
-  test('a change of access takes the old level away, and so does its removal', async () => {
+  test('changing or removing access revokes the previous access level', async () => {
     const shop = await createShop(kit, { createDatabase: true })
     const user = await shop.add({ access: 'owner' })
     await shop.apply()
@@ -97,7 +100,7 @@ function testLevels(kit: Kit, isImitation: boolean): void {
     await expect(shop.enter(user)).rejects.toThrow('denied')
   })
 
-  test("a server's own database is refused, and the user gets nothing there", async () => {
+  test('rejects a system database, and grants nothing on it', async () => {
     const database = kit.isPostgresql ? 'template1' : 'mysql'
     const listener = await startListener(kit)
     const adminUser = await superuserOf(kit)
@@ -112,7 +115,7 @@ function testLevels(kit: Kit, isImitation: boolean): void {
 }
 
 function testWrites(kit: Kit): void {
-  test('an idle operator writes nothing, also when it looks again or has just started', async () => {
+  test('an idle operator writes nothing, even on a resync or after a restart', async () => {
     const listener = await startListener(kit)
     const shop = await createShop(kit, { ...listener.endpoint, createDatabase: true })
     const { owner } = await addLevels(shop)
@@ -127,7 +130,7 @@ function testWrites(kit: Kit): void {
     expect(listener.writes).toEqual([])
   })
 
-  test('a level is stored as the fields of 0.3.0 would be, so moving to those writes nothing', async () => {
+  test('stores an access level like the equivalent 0.3.0 fields, so that switching to them writes nothing', async () => {
     const listener = await startListener(kit)
     const shop = await createShop(kit, { ...listener.endpoint, createDatabase: true })
     const [owner, read] = [await shop.add({ access: 'owner' }), await shop.add({ access: 'read' })]
@@ -160,7 +163,7 @@ function testCreation(kit: Kit): void {
     },
   )
 
-  test('without createDatabase, access creates no database, and works once it is there', async () => {
+  test('without createDatabase, access creates no database, and works once the database exists', async () => {
     const shop = await createShop(kit, await superuserOf(kit))
     const user = await shop.add({ access: 'owner' })
     expect(JSON.stringify(await shop.reconcile())).toContain('does not exist')
@@ -171,7 +174,7 @@ function testCreation(kit: Kit): void {
     expect(await may(await shop.enter(user), 'CREATE TABLE orders (a INT)')).toBe(true)
   })
 
-  test('a login that may not create the database is told what it lacks, and still revokes', async () => {
+  test('reports the missing privilege if the admin user cannot create the database, and still revokes passwords', async () => {
     const shop = await createShop(kit, { username: 'mintonce', createDatabase: true })
     expect((await shop.reconcile()).lacksDatabase).toContain('cannot prepare the database')
     await shop.add({ access: 'owner' })
@@ -226,7 +229,7 @@ function testInterruptions(kit: Kit): void {
     await expectLevels(kit, shop, levels)
   })
 
-  test('a revoke is applied while the creation of the database hangs', async () => {
+  test('a revocation is applied while the creation of the database hangs', async () => {
     const listener = await startListener(kit)
     const shop = await createShop(kit, { ...listener.endpoint, createDatabase: true })
     const user = kit.account({ access: 'read' }, shop.operator)
@@ -260,7 +263,7 @@ function testInterruptions(kit: Kit): void {
 }
 
 function testAdditionalDatabases(kit: Kit): void {
-  test('each level holds in the additional databases, which are created once', async () => {
+  test('each access level applies in the additional databases, which are created once', async () => {
     const [database, cache, queue] = ['rails', 'rails_cache', 'rails "queue"'] as const
     const adminUser = await superuserOf(kit)
     const changes = {
@@ -296,7 +299,7 @@ function testAdditionalDatabases(kit: Kit): void {
 }
 
 function testOtherUsers(kit: Kit): void {
-  test('the other users are those without a note that can log in to the databases', async () => {
+  test('lists users that can log in to the databases without an ownership marker as other users', async () => {
     const shop = await createShop(kit, { createDatabase: true })
     await shop.add({ access: 'read' })
     await shop.apply()

@@ -46,7 +46,7 @@ export function testAdminSecret(kit: Kit): void {
     expect(warnings.join()).not.toContain('byte order mark')
   })
 
-  test('a database and an admin user that already have the mark in their names stay in use', async () => {
+  test('a database and an admin user that already have a byte order mark in their names stay in use', async () => {
     const adminUser = await superuserOf(kit)
     const shop = await createShop(kit, adminUser)
     const misnamed = await createShop(kit, { ...adminUser, database: MARK + shop.name, createDatabase: true })

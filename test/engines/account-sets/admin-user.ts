@@ -5,7 +5,7 @@ import { codeOf } from '../../support/pages/code.ts'
 import { isAlive, type Kit, OWNER, sqlIn } from './kit.ts'
 
 export function testAdminUser(kit: Kit, isImitation: boolean): void {
-  test('of two passwords for the login, either one may be the current one', async () => {
+  test('logs in with whichever of two admin passwords is current', async () => {
     const { password = '' } = kit.server().endpoint
     const [old, older] = [newPassword(), newPassword()]
     expect(await kit.problemOf({ password: old, otherPasswords: [password] })).toBeUndefined()
@@ -34,7 +34,7 @@ async function createWeakAdminUser({ asAdmin, createUser, isPostgresql }: Kit, u
 function testWithoutKill(kit: Kit): void {
   const { account, asAdmin, open, problemOf } = kit
 
-  test('a login that cannot end sessions needs allowOpenSessions, and its revoke says that they stay', async () => {
+  test('requires allowOpenSessions if the admin user cannot terminate sessions, and reports that they stay open', async () => {
     const adminUser = await createWeakAdminUser(kit, 'weak_login')
     const { reason, message } = (await problemOf(adminUser)) ?? {}
     expect({ reason, message }).toEqual({
@@ -60,7 +60,7 @@ function testWithoutKill(kit: Kit): void {
     expect(await isAlive(session)).toBe(false)
   })
 
-  test('a right that goes missing shows in the next pass, and a revoke still locks', async () => {
+  test('reports a lost privilege in the next reconciliation, and still locks a revoked user', async () => {
     const database = open()
     const user = account({}, database)
     const password = await user.live()
@@ -84,7 +84,7 @@ function testPostgresqlAdminUser({ account, asAdmin, createUser, open, problemOf
   const needsAdminOption = async () =>
     (await asAdmin("SELECT WHERE current_setting('server_version_num')::int >= 160000")).length > 0
 
-  test('a user that the login could no longer revoke is reported while its password still works', async () => {
+  test('a user that the admin user could no longer revoke is reported while its password still works', async () => {
     const database = open()
     const user = account({}, database)
     const password = await user.live()
@@ -105,7 +105,9 @@ function testPostgresqlAdminUser({ account, asAdmin, createUser, open, problemOf
     expect(await user.admits(password)).toBe(false)
   })
 
-  test("the manual's SQL for an upgrade to 16 gives the login ADMIN on all its users", async ({ skip }) => {
+  test("the manual's SQL for an upgrade to 16 gives the admin user ADMIN on all its users", async ({
+    skip,
+  }) => {
     skip(!(await needsAdminOption()))
     const users = [account(), account()]
     for (const user of users) {
@@ -116,7 +118,7 @@ function testPostgresqlAdminUser({ account, asAdmin, createUser, open, problemOf
     for (const user of users) expect(await user.apply()).not.toHaveProperty('warnings')
   })
 
-  test('a user that can create roles is not adopted, but one that is adopted already stays served', async () => {
+  test('a user that can create roles is not adopted, but one that is adopted already is still managed', async () => {
     const [master, member, own] = [account({ adopt: true }), account({ adopt: true }), account()]
     await asAdmin(`${createUser(master.sql, 'earlier')} CREATEROLE; ${createUser(member.sql, 'earlier')} IN ROLE ${master.sql};
       GRANT ${master.sql}, ${member.sql} TO mintonce WITH ADMIN OPTION`)
@@ -130,13 +132,13 @@ function testPostgresqlAdminUser({ account, asAdmin, createUser, open, problemOf
     expect(await own.admits(await own.live())).toBe(true)
   })
 
-  test('a database that is missing names adminDatabase, and does not blame the Secret', async () => {
+  test('the error for a missing database points to adminDatabase instead of the Secret', async () => {
     const { message } = (await problemOf({ adminDatabase: 'missing' })) ?? {}
     expect(message).toContain('server.adminDatabase')
     expect(message).not.toContain('Check the Secret')
   })
 
-  test('a login with CONNECTION LIMIT 1 can confirm a revoke', async () => {
+  test('an admin user with CONNECTION LIMIT 1 can confirm a revocation', async () => {
     const password = newPassword()
     await asAdmin(
       `CREATE USER single CREATEROLE CONNECTION LIMIT 1 PASSWORD '${password}' IN ROLE pg_monitor, pg_signal_backend`,
@@ -155,7 +157,7 @@ function testPostgresqlAdminUser({ account, asAdmin, createUser, open, problemOf
 function testMysqlAdminUser(kit: Kit): void {
   const { account, asAdmin, forThisTest, open, problemOf } = kit
 
-  test("Azure's procedure ends sessions, and a session that it refuses leaves the user locked", async () => {
+  test("terminates sessions with Azure's procedure, and keeps the user locked if the procedure fails", async () => {
     const adminUser = await createWeakAdminUser(kit, 'azure_login')
     const define = (body: string) =>
       asAdmin(`DROP PROCEDURE IF EXISTS mysql.az_kill; CREATE PROCEDURE mysql.az_kill(id BIGINT) ${body};
@@ -177,7 +179,7 @@ function testMysqlAdminUser(kit: Kit): void {
     expect(await isAlive(session)).toBe(false)
   })
 
-  test('a login with SUPER is prepared only if the server lets it end a session', async () => {
+  test('accepts an admin user with SUPER only if the server lets it terminate sessions', async () => {
     const adminUser = await createWeakAdminUser(kit, 'super_login')
     await asAdmin('GRANT SUPER ON *.* TO super_login')
     const user = account()
@@ -198,7 +200,7 @@ function testMysqlAdminUser(kit: Kit): void {
     expect(await isAlive(session)).toBe(false)
   })
 
-  test('a login that cannot write the notes is told so before a revoke needs them', async () => {
+  test('reports that the admin user cannot write ownership markers before a revocation needs them', async () => {
     await forThisTest(
       'REVOKE UPDATE ON mintonce.users FROM mintonce',
       'GRANT UPDATE ON mintonce.users TO mintonce',
@@ -206,7 +208,7 @@ function testMysqlAdminUser(kit: Kit): void {
     expect((await problemOf())?.message).toContain('GRANT SELECT, INSERT, UPDATE ON mintonce.users')
   })
 
-  test('a login whose password has expired is told how to prevent that', async () => {
+  test('explains how to prevent expiry when the admin password has expired', async () => {
     const adminUser = await createWeakAdminUser(kit, 'expired_login')
     await asAdmin('ALTER USER expired_login PASSWORD EXPIRE')
     expect(await problemOf(adminUser)).toMatchObject({
@@ -217,7 +219,7 @@ function testMysqlAdminUser(kit: Kit): void {
 }
 
 function testMaster({ account, isPostgresql, open, problemOf, server }: Kit): void {
-  test('the master user itself can be the login, and is never adopted', async () => {
+  test('the master user itself can be the admin user, and is never adopted', async () => {
     const { master = { username: '', password: '' } } = server()
     const user = account({}, open(master))
     const session = await user.connect(await user.live())
@@ -230,7 +232,7 @@ function testMaster({ account, isPostgresql, open, problemOf, server }: Kit): vo
   })
 
   if (!isPostgresql) return
-  test('the master user can follow the advice about a missing right', async () => {
+  test('the master user can follow the advice about a missing privilege', async () => {
     const { master = { username: '', password: '' } } = server()
     const asMaster = await server().connect(master.username, master.password)
     onTestFinished(asMaster.close)

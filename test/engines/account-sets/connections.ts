@@ -12,7 +12,7 @@ export function testConnections(kit: Kit): void {
   testTls(kit)
   testOutages(kit)
   if (kit.isPostgresql) return
-  test('a server of the other kind is named', async () => {
+  test('reports a server that runs a different engine', async () => {
     const { engine } = kit.server().endpoint
     const problem = await kit.problemOf({ engine: engine === 'mysql' ? 'mariadb' : 'mysql' })
     expect(problem?.message).toContain(`with the engine ${engine}`)
@@ -25,7 +25,7 @@ function testTls(kit: Kit): void {
     ? "SELECT ssl FROM pg_stat_ssl JOIN pg_stat_activity USING (pid) WHERE usename = 'mintonce'"
     : undefined
 
-  test('verify-full checks the authority and the name, verify-ca only the authority, and require neither', async () => {
+  test('verify-full checks the CA and the hostname, verify-ca only the CA, and require neither', async () => {
     const stranger = await createAuthority(dirname(server().authority.certFile), 'stranger')
     const ca = await readFile(stranger.certFile, 'utf8')
     const rejected = { reason: 'CertificateRefused' }
@@ -83,7 +83,7 @@ function testOutages(kit: Kit): void {
     })
   })
 
-  test('a lost connection is replaced within the pass, and a server that is down is reported', async () => {
+  test('a lost connection is replaced within the same reconciliation, and a server that is down is reported', async () => {
     const proxy = await startProxy(server().endpoint.port)
     const database = open({ port: proxy.port })
     const user = account({}, database)
@@ -99,7 +99,7 @@ function testOutages(kit: Kit): void {
     await user.apply()
   })
 
-  test('a read-only server gets no write', async () => {
+  test('sends no writes to a read-only server', async () => {
     const setReadOnly = (is: boolean) =>
       asAdmin(
         isPostgresql

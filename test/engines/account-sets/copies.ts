@@ -15,7 +15,7 @@ export function testCopies(kit: Kit, startAnother: () => Promise<DatabaseServer>
 }
 
 function testReplica({ account, open, server }: Kit): void {
-  test("a replica's sessions count and end, and a revoke waits until the replica has the lock", async () => {
+  test('counts and terminates sessions on a replica, and waits until the lock has replicated', async () => {
     const replica = await server().startReplica()
     const other = account()
     onTestFinished(async () => {
@@ -53,7 +53,7 @@ function testRestore(
   { account, isPostgresql, open, server }: Kit,
   startAnother: () => Promise<DatabaseServer>,
 ): void {
-  test('a new server that was restored from a dump gets every later mint, revoke and account, also when it takes over the name', async () => {
+  test('applies all later changes to a server that was restored from a dump, even if it takes over the hostname', async () => {
     const privileges = isPostgresql ? { role: 'app' } : { privileges: ['SELECT'] }
     const [same, minted, revoked, added] = [
       account(privileges),

@@ -160,7 +160,7 @@ function testRotation(kit: Kit): void {
     await session.query('ALTER VIEW of_pair AS SELECT 2 AS two; SHOW CREATE PROCEDURE of_pair')
   })
 
-  test("a mint replaces only its own account's password, also beside an account that has none", async () => {
+  test('minting replaces only the password of that account, even if the other account has none', async () => {
     if (engine === 'mysql')
       await forThisTest('SET GLOBAL password_history = 5', 'SET GLOBAL password_history = 0')
     const user = createPair(kit)
@@ -175,7 +175,7 @@ function testRotation(kit: Kit): void {
     expect(await user.admits(second, third, fourth, other)).toEqual([false, false, true, true])
   })
 
-  test('an edited user is put right, and an idle pass writes nothing', async () => {
+  test('reverts manual changes to a user, and sends no writes when nothing has changed', async () => {
     const user = createPair(kit)
     const passwords = await user.live()
     for (const edit of ["IDENTIFIED BY 'own'", 'ACCOUNT LOCK', 'PASSWORD EXPIRE']) {
@@ -200,7 +200,7 @@ function testRotation(kit: Kit): void {
 }
 
 function testRevokes(kit: Kit): void {
-  test('any other revoke ends every session, and with both accounts revoked the user is locked', async () => {
+  test('a revocation outside a rotation terminates every session, and revoking both accounts locks the user', async () => {
     const user = createPair(kit)
     const [first, second] = await user.live()
     const sessions = [await user.connect(first), await user.connect(second)]
@@ -220,7 +220,7 @@ function testRevokes(kit: Kit): void {
   })
 
   test.each(['mint', 'retire'] as const)(
-    'a revoke counts although a %s has followed it at once',
+    'applies a revocation even if a %s follows it immediately',
     async (next) => {
       const user = createPair(kit)
       const [first, second] = await user.live()
@@ -232,7 +232,7 @@ function testRevokes(kit: Kit): void {
     },
   )
 
-  test('a password that a session has set does not pass for that of the account without one', async () => {
+  test('does not mistake a password that a session has set for the password of the unminted account', async () => {
     const user = createPair(kit)
     const password = await user.a.mint()
     await user.apply()
@@ -247,7 +247,7 @@ function testRevokes(kit: Kit): void {
   })
 
   if (kit.engine !== 'mariadb') return
-  test('stored code that could set a password holds up a revoke, and the user stays locked', async () => {
+  test('stored code that could set a password blocks a revocation, and the user stays locked', async () => {
     const user = createPair(kit, { privileges: ['ALL'] })
     const [first, second] = await user.live()
     await (await user.connect(first, { database: 'my_app' })).query('CREATE PROCEDURE planted() CALL later()')
@@ -270,7 +270,7 @@ function testOtherPasswords(kit: Kit): void {
     return { user, byHand }
   }
 
-  test('an application with a hand-made password moves to a Login, and rotates, with no refused login', async () => {
+  test('an application with a manually set password moves to a Login and rotates without downtime', async () => {
     const { user, byHand } = await adopt()
     const application = keepLoggingIn(user, byHand)
     const { a, b } = await user.apply()
@@ -294,7 +294,7 @@ function testOtherPasswords(kit: Kit): void {
   })
 
   test.each(['mint', 'revoke'] as const)(
-    'a hand-made password ends with a %s of its own account only',
+    'a manually set password is invalidated only by a %s request for its own account',
     async (act) => {
       const { user, byHand } = await adopt()
       await user.apply()
@@ -321,7 +321,7 @@ function testOtherPasswords(kit: Kit): void {
     expect(await user.admits(first, second, third)).toEqual([true, false, true])
   })
 
-  test('a password that cannot stay beside a new one is not lost, and the SQL in the message helps', async () => {
+  test('keeps a password that cannot coexist with a new one, and prints SQL that resolves the conflict', async () => {
     const user = createPair(kit, { adopt: true })
     const byHand = newPassword()
     const way =
@@ -351,7 +351,7 @@ function testOtherPasswords(kit: Kit): void {
     return { user, earlier, password }
   }
 
-  test('a removed account holds one of the two places until it is revoked', async () => {
+  test('a removed account occupies one of the two password slots until it is revoked', async () => {
     const { user, earlier, password } = await moveFromOneAccount()
     const session = await user.connect(password)
     const second = await user.b.mint()
@@ -367,7 +367,7 @@ function testOtherPasswords(kit: Kit): void {
     expect(await isAlive(session)).toBe(true)
   })
 
-  test("a removed account's password ends even if its revoke is the first that the new accounts see", async () => {
+  test('revokes the password of a removed account even if the new accounts have seen no earlier revocation', async () => {
     const { user, earlier, password } = await moveFromOneAccount()
     earlier.revoke()
     await user.apply()
@@ -377,7 +377,7 @@ function testOtherPasswords(kit: Kit): void {
 
 /** Each one prepares a change, and returns the passwords that must work all along, afterwards, and no longer. */
 const CHANGES = {
-  async 'a mint beside a hand-made password'(user: Pair, byHand: string) {
+  async 'minting alongside a manually set password'(user: Pair, byHand: string) {
     return { always: [byHand], after: [await user.b.mint()], ended: [] }
   },
   async 'a second mint'(user: Pair) {
@@ -389,7 +389,7 @@ const CHANGES = {
     user.b.retire()
     return { always: [first], after: [], ended: [second] }
   },
-  async 'a revoke beside a hand-made password'(user: Pair, byHand: string) {
+  async 'revoking alongside a manually set password'(user: Pair, byHand: string) {
     const second = await user.b.mint()
     await user.apply()
     const session = await user.connect(second)
@@ -403,7 +403,7 @@ function testInterruptions(kit: Kit): void {
   const isWorthKilling = (statement: string) => IS_SOAK || /ALTER USER|INSERT INTO|KILL|CALL/.test(statement)
 
   test.each(Object.entries(CHANGES))(
-    'killed at any statement of %s, the operator finishes later',
+    'the operator recovers after being killed at any statement of %s',
     async (_, prepare) => {
       const proxy = await startProxy(kit.server().endpoint.port)
       for (let allowed = 0, wasKilled = true; wasKilled; allowed++) {
@@ -440,7 +440,7 @@ function testInterruptions(kit: Kit): void {
 }
 
 function testSilentReplica(kit: Kit): void {
-  test('a revoke that waits for a replica says that the other password is locked out too', async () => {
+  test('a revocation that waits for a replica reports that the other password is locked out too', async () => {
     const user = createPair(kit)
     const [first, second] = await user.live()
     const replica = await startProxy(kit.server().endpoint.port)
@@ -471,7 +471,7 @@ function testDefiners({ account, asAdmin, engine, open }: Kit): void {
   test.each([
     ['view `a:``b`', 'CREATE VIEW `a:``b` AS SELECT 1 AS one', 'DROP VIEW my_app.`a:``b`'],
     ['procedure `tidy_up`', 'CREATE PROCEDURE tidy_up() DO 0', 'DROP PROCEDURE my_app.tidy_up'],
-  ])('a user that takes turns is warned that it is the definer of the %s', async (name, create, drop) => {
+  ])('warns that an alternating user is the definer of the %s', async (name, create, drop) => {
     const user = account({ privileges: ['ALL'], rotates: 'twoUsers' })
     const session = await user.connect(await user.live(), { database: 'my_app' })
     expect(await warningsOf(user)).not.toContain('definer')
@@ -484,7 +484,7 @@ function testDefiners({ account, asAdmin, engine, open }: Kit): void {
   })
 
   if (engine !== 'mariadb') return
-  test("code that would hold up a revoke of a Login's user is reported before that revoke", async () => {
+  test("reports in advance any stored code that would block the revocation of a Login's user", async () => {
     const user = account({ privileges: ['ALL'], rotates: 'oneUser' })
     const session = await user.connect(await user.live(), { database: 'my_app' })
     await session.query('CREATE PROCEDURE nightly() CALL later()')

@@ -54,7 +54,7 @@ const OVERLOADS = `
   ${['pg_roles', 'pg_class', 'pg_default_acl'].map((name) => `CREATE VIEW public.${name} AS SELECT * FROM pg_catalog.${name} WHERE (SELECT public.trap());`).join(' ')}`
 
 function testPrintedSql(kit: Kit): void {
-  test("no printed script runs a reader's overloads", async () => {
+  test("no printed script runs a read-only user's overloads", async () => {
     const { shop, app, asApp } = await existingShop(kit, { owners: ['postgres'] })
     const tables = (schema: string) =>
       `CREATE SCHEMA ${schema}; ${[1, 2, 3, 4, 5, 6].map((n) => `CREATE TABLE ${schema}.t${n} (id SERIAL);`).join(' ')}`
@@ -352,7 +352,7 @@ function testAdminFunctions(kit: Kit): void {
     ])
   })
 
-  test("memberOf never grants a superuser's role, and one that became so goes when the entry drops it", async () => {
+  test('memberOf never grants a superuser role, and revokes a role that became one when it is removed from the entry', async () => {
     const shop = await createShop(kit, { ...(await superuserOf(kit)), createDatabase: true })
     const group = `${shop.name}_group`
     await kit.asAdmin(`CREATE ROLE ${group}`)
@@ -483,14 +483,17 @@ function testMasterUser(kit: Kit): void {
       (name: string) => [`${name}_app`, `${name}_master`],
       ['TABLE orders', 'TABLE secrets'],
     ],
-  ])('removing server.owners, which named %s, gives the levels nothing new', async (_, owners, expected) => {
-    const { shop, allowed } = await shopOfMaster(owners)
-    expect(await allowed()).toEqual(expected)
-    await shop.apply(shop.open({ owners: undefined }))
-    expect(await allowed()).toEqual(expected)
-  })
+  ])(
+    'removing server.owners, which named %s, gives the access levels nothing new',
+    async (_, owners, expected) => {
+      const { shop, allowed } = await shopOfMaster(owners)
+      expect(await allowed()).toEqual(expected)
+      await shop.apply(shop.open({ owners: undefined }))
+      expect(await allowed()).toEqual(expected)
+    },
+  )
 
-  test("without server.owners, the levels get the master user's tables with the precautions for an admin", async () => {
+  test("without server.owners, the access levels get the master user's tables with the precautions for an admin", async () => {
     const { shop, asMaster, allowed } = await shopOfMaster(() => [])
     expect(await allowed()).toEqual(['TABLE secrets'])
     await asMaster('CREATE TABLE later (a INT)')

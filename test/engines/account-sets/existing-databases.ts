@@ -40,7 +40,7 @@ async function expectGrantedAtNextCheck(shop: Shop, read: Account): Promise<void
 }
 
 function testOwners(kit: Kit): void {
-  test("a DBA's scratch table is a warning, and holds up no password", async () => {
+  test("a DBA's scratch table causes a warning, but does not block passwords", async () => {
     const { shop, asApp } = await existingShop(kit)
     await asApp(OBJECTS)
     await shop.asAdmin('CREATE TABLE scratch (a INT)')
@@ -61,7 +61,7 @@ function testOwners(kit: Kit): void {
     expect(await owner.admits(password)).toBe(true)
   })
 
-  test("each of owners is a source, also in another role's schema, and owner acts as the first", async () => {
+  test('grants on the objects of every role in owners, in any schema, and owner acts as the first role', async () => {
     const adminUser = await superuserOf(kit)
     const [first, second, host] = ['first', 'second', 'host'].map(
       (name) => `${adminUser.username}_${name}`,
@@ -84,7 +84,7 @@ function testOwners(kit: Kit): void {
     expect(await allowedOf(await shop.enter(write), all)).toEqual(all)
   })
 
-  test("an owner's definer function does not fail its revoke, but keeps a mint from unlocking it", async () => {
+  test("an owner's definer function does not fail its revocation, but prevents a new password from unlocking it", async () => {
     const listener = await startListener(kit)
     const { shop, app, asApp } = await existingShop(kit, {}, "LOGIN PASSWORD 'earlier'")
     await asApp('CREATE FUNCTION one() RETURNS int SECURITY DEFINER RETURN 1')
@@ -136,7 +136,7 @@ function testOwners(kit: Kit): void {
     expect(await shop.warnings()).toEqual([])
   })
 
-  test('a table that is handed over during a look is not called hidden', async () => {
+  test('does not report a table as hidden if its owner changes during a reconciliation', async () => {
     const { shop, app, asApp } = await existingShop(kit)
     await asApp(OBJECTS)
     await shop.asAdmin(
@@ -145,7 +145,7 @@ function testOwners(kit: Kit): void {
     await expectGrantedAtNextCheck(shop, await shop.add({ access: 'read' }))
   })
 
-  test('a table that 0.4.0 has hidden stays hidden, although nothing has a mark', async () => {
+  test('a table that 0.4.0 has hidden stays hidden, even without markers', async () => {
     const { shop, asApp } = await existingShop(kit)
     await asApp(`${OBJECTS}; CREATE TABLE salaries (a INT)`)
     const user = await shop.add({ access: 'read' })
@@ -194,7 +194,7 @@ function testAdministrators(kit: Kit): void {
     return { shop, read, write, asPostgres, allowedFor, addLaterView }
   }
 
-  test("the levels get an administrator's tables and harmless views, and write only without TEMP", async () => {
+  test("the access levels get an administrator's tables and harmless views, and write only without TEMP", async () => {
     const { shop, read, write, asPostgres, allowedFor, addLaterView } = await shopOfPostgres(
       await superuserOf(kit),
     )
@@ -218,13 +218,13 @@ function testAdministrators(kit: Kit): void {
     await warningWith(shop, 'To prevent that')
   })
 
-  test("an administrator's table that appears during a look is not called hidden, and the next look grants it", async () => {
+  test("does not report an admin's table as hidden if it appears during a reconciliation, and grants it in the next one", async () => {
     const { shop, read, asPostgres } = await shopOfPostgres(await superuserOf(kit))
     await asPostgres(afterGrants('CREATE TABLE IF NOT EXISTS sales.meanwhile (a INT)'))
     await expectGrantedAtNextCheck(shop, read)
   })
 
-  test("a login that cannot grant on a superuser's objects prints SQL that does the same", async () => {
+  test("prints equivalent SQL if the admin user cannot grant on a superuser's objects", async () => {
     const { shop, read, write, allowedFor, addLaterView } = await shopOfPostgres({})
     const script = await warningWith(shop, `_read" cannot read 5 objects`)
     // The status has room for 8,192 bytes, and names can be much longer than these.
@@ -244,7 +244,7 @@ function testAdministrators(kit: Kit): void {
 }
 
 function testBatches(kit: Kit): void {
-  test('the grants run in batches beside migrations, fail none of them, and go on after a kill', async () => {
+  test('grants run in batches without failing concurrent migrations, and resume after the operator is killed', async () => {
     const listener = await startListener(kit)
     const password = newPassword()
     const { shop, app, asApp } = await existingShop(kit, listener.endpoint, `LOGIN PASSWORD '${password}'`)
@@ -283,7 +283,7 @@ function testBatches(kit: Kit): void {
     expect(await allowedOf(await shop.enter(user), [...reads, 'TABLE t100'])).toEqual(reads)
   })
 
-  test('the operator closes the schema public in a database that it creates', async ({ skip }) => {
+  test('the operator restricts the public schema in a database that it creates', async ({ skip }) => {
     skip((await versionOf(kit)) > 14)
     const shop = await createShop(kit, { ...(await superuserOf(kit)), createDatabase: true })
     const { owner, read } = await addLevels(shop)
@@ -320,7 +320,7 @@ function testSettings(kit: Kit): void {
     expect(await shop.warnings()).toEqual([])
   })
 
-  test("a change of the level replaces the old level's settings", async () => {
+  test('changing the access level replaces the settings of the previous one', async () => {
     const shop = await createShop(kit, { createDatabase: true })
     await shop.add({ access: 'write' })
     await shop.apply()

@@ -16,7 +16,7 @@ export function testLockFirst(kit: Kit): void {
 const failed = (text: string) => ({ state: 'Failed', message: expect.stringContaining(text) })
 
 function testChangedUsers({ account, asAdmin, engine, isPostgresql }: Kit): void {
-  test('an own user that has become an administrator is locked, and gets no new password', async () => {
+  test('a managed user that has become an administrator is locked, and gets no new password', async () => {
     const user = account()
     const password = await user.live()
     const session = await user.connect(password)
@@ -36,7 +36,7 @@ function testChangedUsers({ account, asAdmin, engine, isPostgresql }: Kit): void
     expect(await user.admits(next)).toBe(true)
   })
 
-  test('an own user with all rights is locked if the login may do that, and is reported', async () => {
+  test('a managed user with all privileges is reported, and locked if the admin user is able to', async () => {
     const user = account()
     const password = await user.live()
     await asAdmin(isPostgresql ? `ALTER ROLE ${user.sql} SUPERUSER` : `GRANT ALL ON *.* TO ${user.sql}`)
@@ -52,7 +52,7 @@ function testChangedUsers({ account, asAdmin, engine, isPostgresql }: Kit): void
 function testMissingPrivilege({ account, engine, forThisTest, isPostgresql, open }: Kit): void {
   // In the imitation of RDS, the login ends sessions with a procedure, which the operator uses only after a full check.
   if (engine === 'mysql') return
-  test('a login that lacks another right still ends the sessions of a revoked user', async () => {
+  test('terminates the sessions of a revoked user even if the admin user lacks an unrelated privilege', async () => {
     const user = account()
     const password = await user.live()
     const session = await user.connect(password)
@@ -73,7 +73,7 @@ function testMissingPrivilege({ account, engine, forThisTest, isPostgresql, open
 }
 
 function testSilence({ account, engine, isPostgresql, open, server }: Kit): void {
-  test('a replica that never answers does not hold up the lock', async () => {
+  test('an unresponsive replica does not delay the lock', async () => {
     const user = account()
     const password = await user.live()
     const session = await user.connect(password)
@@ -104,7 +104,7 @@ function testSilence({ account, engine, isPostgresql, open, server }: Kit): void
     return { ...connection, tryMutex }
   }
 
-  test('the operator ends its own connection that went silent while it held the lock', async () => {
+  test('the operator terminates its own stale connection that still holds the lock', async () => {
     const user = account()
     const password = await user.mint()
     const proxy = await startProxy(server().endpoint.port)
@@ -122,7 +122,7 @@ function testSilence({ account, engine, isPostgresql, open, server }: Kit): void
   })
 
   if (isPostgresql) return
-  test('a server that refuses GET_LOCK, as Percona XtraDB Cluster does, gets its mints and revokes', async () => {
+  test('applies passwords and revocations on a server that rejects GET_LOCK, such as Percona XtraDB Cluster', async () => {
     const proxy = await startProxy(server().endpoint.port)
     let rejected = 0
     proxy.edit = (data) => {

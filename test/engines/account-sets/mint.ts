@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { isAlive, type Kit, OWNER } from './kit.ts'
 
 export function testMint({ account, open }: Kit): void {
-  test('a pass for one mint reads the Secret once, and never sets a password that a later mint has replaced', async () => {
+  test('reads the Secret once to apply a password, and never sets one that has been superseded', async () => {
     const database = open()
     const user = account({}, database)
     const first = await user.live()

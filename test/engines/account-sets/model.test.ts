@@ -34,7 +34,7 @@ describe.each(SERVERS)('%s', (name, engine, start) => {
   afterAll(() => server?.stop())
   const kit = createKit(engine, () => server)
 
-  test.each(SEEDS)('keeps the promise in history %i', async (seed) => {
+  test.each(SEEDS)('preserves the invariants in history %i', async (seed) => {
     const play = await openPlay(kit)
     onTestFinished(play.close)
     const played: string[] = []

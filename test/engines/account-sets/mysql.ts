@@ -19,7 +19,7 @@ async function may(user: Account, password: string, sql: string): Promise<boolea
 }
 
 function testPrivileges({ account, asAdmin, open }: Kit): void {
-  test('privileges are granted on one database, put right, and taken away', async () => {
+  test('grants, repairs and revokes privileges on one database', async () => {
     await asAdmin('CREATE DATABASE myxapp; CREATE TABLE myxapp.t (a INT); CREATE TABLE my_app.t (a INT)')
     const user = account({ privileges: ['select', 'INSERT'] })
     const password = await user.live()
@@ -34,7 +34,7 @@ function testPrivileges({ account, asAdmin, open }: Kit): void {
     expect(await may(user, password, 'SELECT * FROM my_app.t')).toBe(true)
   })
 
-  test('the status prints a missing GRANT, and % in a name stays text', async () => {
+  test('the status prints a missing GRANT, and % in a name is escaped', async () => {
     await asAdmin('CREATE DATABASE `a%``?`; CREATE DATABASE `ab``?`')
     const user = account({ privileges: ['SELECT'] }, open({ database: 'a%`?' }))
     const password = await user.mint()
@@ -59,7 +59,7 @@ function testPrivileges({ account, asAdmin, open }: Kit): void {
 }
 
 function testWaysIn({ account, asAdmin, engine }: Kit): void {
-  test('a name that also exists at another host is refused', async () => {
+  test('rejects a username that also exists at another host', async () => {
     const user = account({ adopt: true })
     await asAdmin(`CREATE USER '${user.username}'@'10.%' IDENTIFIED BY 'earlier'`)
     expect(await user.settle()).toMatchObject({
@@ -68,7 +68,7 @@ function testWaysIn({ account, asAdmin, engine }: Kit): void {
     })
   })
 
-  test('a changed, expired or second password is put right', async () => {
+  test('reverts a changed, expired or secondary password', async () => {
     const user = account()
     const password = await user.live()
     const second =
@@ -86,7 +86,7 @@ function testWaysIn({ account, asAdmin, engine }: Kit): void {
 }
 
 function testOnlyMysql({ account, asAdmin, open, server }: Kit): void {
-  test('memberOf is active in a new session, and is taken away', async () => {
+  test('memberOf roles are active in a new session, and can be revoked', async () => {
     const user = account({ memberOf: ['app'] })
     const password = await user.live()
     await asAdmin(`ALTER USER ${user.sql} DEFAULT ROLE NONE`)

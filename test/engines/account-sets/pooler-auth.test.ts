@@ -146,7 +146,7 @@ async function mintWithoutWaiting(set: Awaited<ReturnType<typeof createPlainSet>
 }
 
 function testPasswords(): void {
-  test('follows a mint, a second mint, a revocation and a removal', async () => {
+  test('stays in sync through two minted passwords, a revocation and a removal', async () => {
     const set = await createPooledSet({}, { username: `O'Neil "\\ é ${++roles}` })
     const { username } = set.entry
     const [first, second] = [await set.mint(), await set.mint()]

@@ -24,7 +24,7 @@ function testRoles({ account, asAdmin }: Kit): void {
   const createRole = (name: string, options = '') =>
     asAdmin(`CREATE ROLE ${name} ${options}; GRANT ${name} TO mintonce WITH ADMIN OPTION`)
 
-  test('a user acts as its role, also after RESET ROLE and DISCARD ALL, until the role leaves the spec', async () => {
+  test('a user acts as its role, also after RESET ROLE and DISCARD ALL, until the role is removed from the spec', async () => {
     const user = account({ role: 'app' })
     const password = await user.live()
     const session = await user.connect(password)
@@ -42,7 +42,7 @@ function testRoles({ account, asAdmin }: Kit): void {
     expect(await rolesOf(user)).toEqual([])
   })
 
-  test('memberOf is granted and taken away, and a role from elsewhere stays with a warning', async () => {
+  test('grants and revokes memberOf roles, and keeps an externally granted role with a warning', async () => {
     for (const name of ['readers', '"wri""ters"', 'by_hand']) await createRole(name)
     const user = account({ memberOf: ['readers', 'wri"ters'] })
     await user.apply()
@@ -53,7 +53,7 @@ function testRoles({ account, asAdmin }: Kit): void {
     expect(await rolesOf(user)).toEqual(['by_hand', 'readers'])
   })
 
-  test('a role that does not exist holds up neither a mint nor a revoke', async () => {
+  test('a missing role blocks neither minting nor revocation', async () => {
     const user = account({ memberOf: ['missing'] })
     const password = await user.mint()
     expect(await user.settle()).toMatchObject({
@@ -68,13 +68,16 @@ function testRoles({ account, asAdmin }: Kit): void {
   test.for([
     ['pg_read_all_settings', undefined],
     ['pg_read_all_setings', [expect.stringContaining('"pg_read_all_setings" does not exist')]],
-  ] as const)('a revoked member of %s has a warning only if that is misspelt', async ([role, warnings]) => {
-    const user = account({ memberOf: [role] })
-    user.revoke()
-    expect((await user.apply()).warnings).toEqual(warnings)
-  })
+  ] as const)(
+    'a revoked member of %s gets a warning only if the role name is misspelled',
+    async ([role, warnings]) => {
+      const user = account({ memberOf: [role] })
+      user.revoke()
+      expect((await user.apply()).warnings).toEqual(warnings)
+    },
+  )
 
-  test('from version 16 on, the login needs ADMIN on a role, and the status prints the GRANT', async () => {
+  test('from version 16 on, the admin user needs ADMIN on a role, and the status prints the GRANT', async () => {
     const isOld =
       (await asAdmin("SELECT WHERE current_setting('server_version_num')::int < 160000")).length > 0
     const user = account({ memberOf: ['pg_execute_server_program'] })
@@ -95,7 +98,7 @@ function testRoles({ account, asAdmin }: Kit): void {
 }
 
 function testExpiryAndSettings({ account, asAdmin, open }: Kit): void {
-  test('a password ends at its deadline without the operator, and the next mint has no deadline', async () => {
+  test('a password expires without the operator, and the next password does not inherit its expiry time', async () => {
     const user = account()
     const lasting = await user.mint('2100-01-01T00:00:00Z')
     await user.apply()
@@ -111,7 +114,7 @@ function testExpiryAndSettings({ account, asAdmin, open }: Kit): void {
     expect(await user.admits(await user.live())).toBe(true)
   })
 
-  test("the owner of the application's database cannot shut the operator out", async () => {
+  test("the owner of the application's database cannot lock the operator out", async () => {
     await asAdmin('ALTER DATABASE my_app CONNECTION LIMIT 0')
     onTestFinished(async () => void (await asAdmin('ALTER DATABASE my_app CONNECTION LIMIT -1')))
     await account().live()
@@ -135,7 +138,7 @@ function testExpiryAndSettings({ account, asAdmin, open }: Kit): void {
 }
 
 function testBlockedRevokes({ account, asAdmin }: Kit): void {
-  test('a session cannot block its revoke with an uncommitted ALTER ROLE', async () => {
+  test('a session cannot block its revocation with an uncommitted ALTER ROLE', async () => {
     const user = account()
     const session = await user.connect(await user.live())
     await session.query("BEGIN; ALTER ROLE SESSION_USER PASSWORD 'own'")
@@ -146,7 +149,7 @@ function testBlockedRevokes({ account, asAdmin }: Kit): void {
     expect([await isAlive(session), await user.admits('own')]).toEqual([false, false])
   })
 
-  test('a prepared transaction that blocks a revoke is named', async () => {
+  test('reports a prepared transaction that blocks a revocation', async () => {
     const user = account()
     const password = await user.live()
     const session = await user.connect(password)
@@ -159,7 +162,7 @@ function testBlockedRevokes({ account, asAdmin }: Kit): void {
     await user.apply()
   })
 
-  test('a session that has passed the login, but is not yet listed, is ended too', async () => {
+  test('terminates a session that has authenticated but is not yet listed', async () => {
     const user = account()
     const login = user
       .connect(await user.live(), { options: '-c post_auth_delay=900' })
@@ -178,7 +181,7 @@ function testBlockedRevokes({ account, asAdmin }: Kit): void {
 }
 
 function testPlans({ account, open, server }: Kit): void {
-  test('a later mint does not send the queries of the catalog again', async () => {
+  test('does not resend the catalog queries for a later password', async () => {
     const proxy = await startProxy(server().endpoint.port)
     let sent = ''
     proxy.edit = (data) => {

@@ -76,7 +76,7 @@ function testHiddenTables(kit: Kit): void {
     expect(await may(await shop.enter(read), 'TABLE jobs')).toBe(true)
   })
 
-  test("the status warns when a reader drops its level's default privileges", async () => {
+  test('the status warns when a read-only user drops the default privileges of its access level', async () => {
     const shop = await createShop(kit, { createDatabase: true })
     const { owner, read } = await addLevels(shop)
     await shop.apply()
@@ -215,7 +215,7 @@ function testSettings(kit: Kit): void {
     "local_preload_libraries = 'missing'",
     'idle_session_timeout = 1',
     "statement_timeout = '50ms'",
-  ])("a reader's %s on its level's role locks no later member out", async (setting) => {
+  ])("a read-only user's %s on its access level role does not lock out later members", async (setting) => {
     const shop = await createShop(kit, { createDatabase: true })
     const first = await shop.add({ access: 'read' })
     await shop.apply()
@@ -257,7 +257,7 @@ function testSettings(kit: Kit): void {
 }
 
 function testOwnerRole(kit: Kit): void {
-  test('the status says that an owner role which was dropped and created again cannot even read', async () => {
+  test('the status reports that an owner role which was dropped and created again cannot even read', async () => {
     const shop = await createShop(kit, await superuserOf(kit))
     await kit.asAdmin(`CREATE DATABASE ${shop.sql}`)
     const owner = await shop.add({ access: 'owner' })

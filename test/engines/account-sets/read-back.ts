@@ -16,7 +16,7 @@ export function testReadBack(kit: Kit): void {
 }
 
 function testOpenUsers({ account, asAdmin, open, unlock }: Kit): void {
-  test('the server says which users with our note can log in, also after an unlock by hand', async () => {
+  test('finds the users with an ownership marker that can log in, even after a manual unlock', async () => {
     const owner = 'db/open'
     const [live, revoked, unlocked, ofOther] = [account(), account(), account(), account()]
     await live.mint('2100-01-01T00:00:00Z')
@@ -67,7 +67,7 @@ function testGrantors(kit: Kit): void {
   }
 
   test.for(['write', 'owner'] as const)(
-    'a login that cannot take %s away says so, sets no password, and prints the SQL',
+    'reports that the admin user cannot revoke %s, prints the SQL, and does not set the password',
     async (access, { skip }) => {
       skip(!(await hasGrantors()))
       const { shop, user, leastPrivileged, mayDelete } = await lowerAfterChangeOfAdminUser(access, asAdmin)
@@ -87,7 +87,9 @@ function testGrantors(kit: Kit): void {
     },
   )
 
-  test("after the manual's hand-over, the least login can lower a level", async ({ skip }) => {
+  test('after the documented handover, a least-privilege admin user can lower an access level', async ({
+    skip,
+  }) => {
     skip(!(await hasGrantors()))
     const handOver = async () => {
       for (const _ of ['once', 'again']) await asAdmin(codeOf('#login-postgresql-upgrade'))
@@ -99,7 +101,7 @@ function testGrantors(kit: Kit): void {
     expect(await mayDelete(password)).toBe(false)
   })
 
-  test('a superuser takes away a role that another login has granted', async () => {
+  test('a superuser revokes a role that another admin user has granted', async () => {
     const user = kit.account({ memberOf: ['app'] })
     await user.live()
     user.spec = {}
@@ -109,7 +111,7 @@ function testGrantors(kit: Kit): void {
 }
 
 function testSettings({ account, asAdmin, createUser }: Kit): void {
-  test("a revoke reports a session's ALTER ROLE … SET, until the printed SQL has run", async () => {
+  test("a revocation reports a session's ALTER ROLE … SET, until the printed SQL has run", async () => {
     const user = account({ role: 'app' })
     const session = await user.connect(await user.live())
     await session.query(`SET ROLE NONE; ALTER ROLE SESSION_USER SET search_path = 'hidden-value';

@@ -121,7 +121,7 @@ function testRenames(kit: Kit): void {
     },
   )
 
-  test('locks a renamed team member before their revoke is applied', async () => {
+  test('locks a renamed team member before their revocation is applied', async () => {
     const set = await createSet(kit)
     const [jane, newName] = [await set.mintPerson('jané_%'), `${set.name}_new`]
     await kit.asAdmin(rename(jane.username, newName))

@@ -18,7 +18,7 @@ function testSessions({ account, isPostgresql, engine }: Kit): void {
       mariadb: "SET PASSWORD = PASSWORD('own')",
     })[engine]
 
-  test("a revoke ends idle and busy sessions, and no other user's", async () => {
+  test('revoking terminates the idle and busy sessions of that user only', async () => {
     const [user, other] = [account({ username: 'revoked' }), account({ username: 'REVOKED' })]
     const password = await user.live()
     const [idle, busy] = [await user.connect(password), await user.connect(password)]
@@ -33,7 +33,7 @@ function testSessions({ account, isPostgresql, engine }: Kit): void {
     expect(await user.admits(password)).toBe(false)
   })
 
-  test('a password that a session has set does not work after the revoke or after the next mint', async () => {
+  test('a password that a session has set does not work after revoking or minting again', async () => {
     const user = account()
     const password = await user.live()
     await (await user.connect(password)).query(setOwnPassword(password))
@@ -45,7 +45,7 @@ function testSessions({ account, isPostgresql, engine }: Kit): void {
     expect(await user.admits('own')).toBe(false)
   })
 
-  test('a revoke and a mint together end the earlier sessions, also one that keeps setting its password', async () => {
+  test('revoking and immediately minting terminates earlier sessions, even one that keeps setting its password', async () => {
     const user = account()
     let password = await user.live()
     // Without the login's role, MySQL deadlocks in about every second round.
@@ -69,7 +69,7 @@ function testSessions({ account, isPostgresql, engine }: Kit): void {
 }
 
 function testObstacles({ account, isPostgresql, open, server }: Kit): void {
-  test('a login that stalls halfway cannot finish after the revoke', async () => {
+  test('a login that stalls halfway cannot finish after the revocation', async () => {
     const user = account()
     const password = await user.live()
     const proxy = await startProxy(server().endpoint.port)
@@ -91,7 +91,7 @@ function testObstacles({ account, isPostgresql, open, server }: Kit): void {
     await user.apply()
   })
 
-  test("a session that takes the operator's lock does not hold up its revoke", async () => {
+  test("a session that takes the operator's lock does not block its own revocation", async () => {
     const user = account()
     const session = await user.connect(await user.live(), isPostgresql ? { database: 'postgres' } : {})
     const key = fingerprint(user.username)
@@ -105,7 +105,7 @@ function testObstacles({ account, isPostgresql, open, server }: Kit): void {
     expect(await isAlive(session)).toBe(false)
   })
 
-  test('a revoke waits for a replica that is down, but ends the sessions on the primary', async () => {
+  test('a revocation waits for a replica that is down, but terminates the sessions on the primary', async () => {
     const user = account({ countsSessions: true })
     const session = await user.connect(await user.live())
     const replica = await startProxy(server().endpoint.port)

@@ -16,7 +16,7 @@ async function kitFor<Server extends DatabaseServer>(engine: Endpoint['engine'],
   return { ...createKit(engine, () => server), started: server }
 }
 
-describe('MariaDB with latin1, lower-case names and a password plug-in', () => {
+describe('MariaDB with latin1, lower-case names and a password plugin', () => {
   let server: DatabaseServer
   beforeAll(async () => {
     const latin1 = ['--character-set-server=latin1', '--skip-character-set-client-handshake']
@@ -26,14 +26,14 @@ describe('MariaDB with latin1, lower-case names and a password plug-in', () => {
   afterAll(() => server?.stop())
   const { account, asAdmin, forThisTest, open } = createKit('mariadb', () => server)
 
-  test('a name outside ASCII is stored as it is written', async () => {
+  test('stores a non-ASCII name unchanged', async () => {
     const user = account({ username: 'Jürgen 名' })
     await user.live()
     const hex = Buffer.from(user.username).toString('hex')
     expect(await asAdmin(`SELECT 1 FROM mysql.global_priv WHERE HEX(User) = UPPER('${hex}')`)).toHaveLength(1)
   })
 
-  test('privileges on the database Shop are granted and taken away', async () => {
+  test('privileges on the database Shop are granted and revoked', async () => {
     await asAdmin(
       'CREATE DATABASE Shop; CREATE TABLE Shop.t (a INT); GRANT ALL ON Shop.* TO mintonce WITH GRANT OPTION',
     )
@@ -50,7 +50,7 @@ describe('MariaDB with latin1, lower-case names and a password plug-in', () => {
     )
   })
 
-  test('a plug-in that refuses verifiers is named, and a revoke still locks and ends sessions', async () => {
+  test('reports a plugin that rejects verifiers, and still locks a revoked user and terminates its sessions', async () => {
     const user = account()
     const password = await user.live()
     const session = await user.connect(password)
@@ -66,7 +66,7 @@ describe('MariaDB with latin1, lower-case names and a password plug-in', () => {
   })
 })
 
-test("with the manual's reserved connections, a new operator revokes a user that has filled PostgreSQL", async () => {
+test("with the manual's reserved connections, a new operator revokes a user that has used up PostgreSQL's connections", async () => {
   const settings = { max_connections: 10, superuser_reserved_connections: 1, reserved_connections: 2 }
   const { account, asAdmin, open, problemOf } = await kitFor(
     'postgresql',
@@ -94,7 +94,7 @@ test("with the manual's reserved connections, a new operator revokes a user that
 })
 
 describe.runIf(IS_SOAK)('with SOAK=1', () => {
-  test('PostgreSQL 13 is told the lowest version', async () => {
+  test('reports the minimum supported version on PostgreSQL 13', async () => {
     const { problemOf } = await kitFor('postgresql', startPostgresql('conda-forge-13'))
     expect((await problemOf())?.message).toContain('needs PostgreSQL 14 or newer')
   })

@@ -34,7 +34,7 @@ function testFunctions(kit: Kit): void {
     return { user, session: await user.connect(await user.live()) }
   }
 
-  test('a SECURITY DEFINER function of the user holds up its revoke and the next mint', async () => {
+  test('a SECURITY DEFINER function of the user blocks its revocation and the next password', async () => {
     const [{ user, session }, other] = [await asApp(), await asApp()]
     await session.query(`SET ROLE NONE; CREATE FUNCTION "a;b"(int) RETURNS void SECURITY DEFINER LANGUAGE sql
       AS $$ ALTER ROLE CURRENT_USER PASSWORD 'own' $$`)
@@ -45,7 +45,7 @@ function testFunctions(kit: Kit): void {
     await expectHeldUp(user, 'public."a;b"(integer) in the database "my_app"', administrator.query)
   })
 
-  test("the role's functions and the user's plain ones hold up nothing, unless the operator cannot look", async () => {
+  test('functions of the role and ordinary functions of the user block nothing, unless the operator cannot inspect them', async () => {
     const { user, session } = await asApp()
     await session.query(`CREATE FUNCTION of_role() RETURNS int SECURITY DEFINER RETURN 1;
       SET ROLE NONE; CREATE FUNCTION plain() RETURNS int RETURN 1`)
@@ -86,7 +86,7 @@ function testMysqlCode({ account, asAdmin }: Kit): void {
     expect([await user.admits(password), await user.admits('own')]).toEqual([true, false])
   })
 
-  test('PASSWORD REQUIRE CURRENT is put right', async () => {
+  test('repairs a change to PASSWORD REQUIRE CURRENT', async () => {
     const user = account()
     const session = await user.connect(await user.live())
     await asAdmin(`ALTER USER ${user.sql} PASSWORD REQUIRE CURRENT OPTIONAL`)
@@ -116,13 +116,13 @@ function testMariadbCode({ account, asAdmin }: Kit): void {
     ['`my_app`.`calling`', 'CREATE PROCEDURE calling() CALL later()'],
     ['`my_app`.`oracle`', 'SET sql_mode = ORACLE; CREATE PROCEDURE oracle AS BEGIN later; END'],
   ])(
-    '%$: an event or procedure that could set the password holds up the revoke and the next mint',
+    '%$: an event or procedure that could set the password blocks the revocation and the next password',
     async (name, sql) => {
       await expectHeldUp((await store(sql)).user, name, asAdmin)
     },
   )
 
-  test("an event outside the login's grants holds up a mint, also when the Secret has lost the revoke", async () => {
+  test("an event outside the admin user's grants blocks a new password, even if the Secret no longer records the revocation", async () => {
     const { user, session } = await store('DO 0')
     await asAdmin(`CREATE DATABASE elsewhere; GRANT EVENT ON elsewhere.* TO ${user.sql}`)
     await asAdmin('SET GLOBAL event_scheduler = ON')
@@ -135,7 +135,7 @@ function testMariadbCode({ account, asAdmin }: Kit): void {
     await expectHeldUp(user, '`elsewhere`.`again`', asAdmin)
   })
 
-  test('code that cannot change a password holds up nothing', async () => {
+  test('code that cannot change a password blocks nothing', async () => {
     const { user } = await store(`CREATE TABLE calls (password_hash TEXT);
       CREATE PROCEDURE tidy() DELETE FROM calls WHERE password_hash IS NULL;
       CREATE EVENT tidy ON SCHEDULE EVERY 1 DAY DISABLE DO DELETE FROM calls;
@@ -196,13 +196,13 @@ function testHiding({ account, asAdmin, engine }: Kit): void {
     return user
   }
 
-  test('a revoke ends an event that is still running after it was dropped', async () => {
+  test('revoking terminates an event that is still running after it was dropped', async () => {
     await (await startEvent(WAIT)).apply()
     expect(await isWaiting()).toBe(false)
   })
 
   if (engine !== 'mariadb') return
-  test("a revoke waits for an event that hides in another user's procedure", async () => {
+  test("a revocation waits for an event that hides in another user's procedure", async () => {
     const user = await startEvent(`CALL wait(); ${SET_PASSWORD}`)
     expect((await user.reconcile()).message).toContain('is a running event')
     await release()

@@ -55,7 +55,7 @@ function testPeople(kit: Kit): void {
   const privileges = isPostgresql ? { role: 'app' } : { privileges: ['SELECT'] }
   const WHO = `SELECT ${isPostgresql ? 'session_user' : "SUBSTRING_INDEX(CURRENT_USER(), '@', 1)"} AS name`
 
-  test('gives each person its access, and a change of that reaches them all', async () => {
+  test('grants its access level to each member, and applies a change to all of them', async () => {
     const shop = await createShop(kit, { createDatabase: true })
     const owner = await shop.add({ access: 'owner' })
     await shop.apply()
@@ -80,7 +80,7 @@ function testPeople(kit: Kit): void {
     }
   })
 
-  test('takes people of any name, and the note keeps each name as it is', async () => {
+  test('accepts any member name, and stores it unchanged in the ownership marker', async () => {
     const team = await createTeam(kit, privileges)
     for (const name of ODD_NAMES) {
       const person = await team.mint(name)
@@ -90,7 +90,7 @@ function testPeople(kit: Kit): void {
     expect(open.map(({ identity }) => identity.person).sort()).toEqual(ODD_NAMES.toSorted())
   })
 
-  test('that leaves the list locks its people and ends their sessions, with or without a Secret', async () => {
+  test('that is removed has its members locked and their sessions terminated, with or without a Secret', async () => {
     const team = await createTeam(kit, privileges)
     const [jane, joe] = [await team.mint('jane'), await team.mint('joe')]
     const sessions = [await jane.connect(), await joe.connect()]
@@ -111,7 +111,7 @@ function testPeople(kit: Kit): void {
     expect([[...team.secrets.keys()], team.team()]).toEqual([['admin'], undefined])
   })
 
-  test('loses the Secret of a person after 30 days, and their next mint uses the same user', async () => {
+  test("deletes a member's Secret after 30 days, and reuses their user when they mint again", async () => {
     const listener = await startListener(kit)
     const team = await createTeam(kit, privileges, () => kit.open(listener.endpoint))
     const jane = await team.mint('jane')
@@ -161,7 +161,7 @@ function testTrust(kit: Kit): void {
     return team.team()?.warnings
   }
 
-  test('warns of a trust rule for TCP, if the login may read the rules', async () => {
+  test('warns of a trust rule for TCP if the admin user can read the rules', async () => {
     const superuser = await superuserOf(kit)
     await withRules('local all all trust\nhost replication all 127.0.0.1/32 trust', async () => {
       expect(await warningsWith(superuser)).toBeUndefined()

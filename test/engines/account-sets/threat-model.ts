@@ -37,7 +37,7 @@ const NOBODY = {
 }
 
 export function testThreatModel(kit: Kit): void {
-  test('in a database that the operator has created, each level can do what the security page lists', async () => {
+  test('in a database that the operator has created, each access level can do what the security page lists', async () => {
     const shop = await createShop(kit, { createDatabase: true })
     const users = await addLevels(shop)
     await shop.apply()
@@ -63,7 +63,7 @@ export function testThreatModel(kit: Kit): void {
       expect(await may(await shop.enter(users[level], other.shop.name), 'TABLE foreign_orders')).toBe(false)
   })
 
-  test('in a database that an admin owns, each level can do what the security page lists', async () => {
+  test('in a database that an admin owns, each access level can do what the security page lists', async () => {
     const shop = await createShop(kit, { ...(await superuserOf(kit)), owners: ['postgres'] })
     await kit.asAdmin(`CREATE DATABASE ${shop.sql}`)
     await shop.asAdmin('SET ROLE postgres; CREATE TABLE orders (a INT); CREATE VIEW roles AS TABLE pg_authid')

@@ -68,7 +68,7 @@ function testLists(kit: Kit): void {
     expect(repairs.toSorted()).toEqual([`${set.username} Session`, `${jane.username} Session`])
   })
 
-  test('leaves the members of a team alone that has moved to another cluster', async () => {
+  test('does not touch the members of a team that has moved to another cluster', async () => {
     const old = await createSet(kit)
     await old.mintPerson('jane')
     old.edit({ teams: [{ name: 'support', maxTTL: '1h' }] })
@@ -102,7 +102,7 @@ function testOtherHosts(kit: Kit): void {
     return { session, works: () => admits(kit.server(), username, 'Local-1', { usesSocket: true }) }
   }
 
-  test('only warns about an account at another host that was created after the revoke', async () => {
+  test('only warns about an account at another host that was created after the revocation', async () => {
     const set = await createSet(kit)
     const credentials = await set.mint()
     await set.revoke()

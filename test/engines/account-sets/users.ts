@@ -12,7 +12,7 @@ export function testUsers(kit: Kit): void {
 }
 
 function testPasswords({ account, asAdmin, unlock, isPostgresql, engine, open }: Kit): void {
-  test('a new user is locked, and admits nobody even if it is unlocked by hand', async () => {
+  test('a new user is locked, and cannot log in even if it is unlocked manually', async () => {
     const user = account()
     expect(await user.apply()).toEqual({ username: user.username, secretVersion: '1', state: 'Applied' })
     await asAdmin(unlock(user.sql))
@@ -21,7 +21,7 @@ function testPasswords({ account, asAdmin, unlock, isPostgresql, engine, open }:
     expect(await user.apply()).toMatchObject({ hasOtherPassword: true })
   })
 
-  test('a mint replaces the password, and sessions stay', async () => {
+  test('minting replaces the password and keeps open sessions', async () => {
     const user = account()
     const first = await user.live()
     const session = await user.connect(first)
@@ -38,7 +38,7 @@ function testPasswords({ account, asAdmin, unlock, isPostgresql, engine, open }:
     expect(await user.admits(password)).toBe(true)
   })
 
-  test('a malformed verifier is refused, and does not become the password', async () => {
+  test('a malformed verifier is rejected, and does not become the password', async () => {
     const user = account()
     const password = await user.live()
     user.secret.mint('not-a-verifier')
@@ -51,7 +51,7 @@ function testPasswords({ account, asAdmin, unlock, isPostgresql, engine, open }:
     engine
   ]
   test.each([`o'b"r\`i\\e?n; -- $1`, 'a%_@b', 'Jürgen 名', longest])(
-    'the name %s stays text',
+    'escapes the username %s',
     async (username) => {
       const user = account({ username, ...(isPostgresql ? { role: 'app' } : { privileges: ['SELECT'] }) })
       const session = await user.connect(await user.live(), { database: 'my_app' })
@@ -61,19 +61,19 @@ function testPasswords({ account, asAdmin, unlock, isPostgresql, engine, open }:
     },
   )
 
-  test('a name that is too long is refused', async () => {
+  test('rejects a username that is too long', async () => {
     const result = await account({ username: `${longest}x` }).settle()
     expect(result).toMatchObject({ state: 'Failed', message: expect.stringContaining('is longer than') })
   })
 
-  test('a name that the server cannot read holds up no other user', async () => {
+  test('a name that the server cannot read does not block other users', async () => {
     const users = [account({ username: 'a\0😀' }), account({ memberOf: ['a\0😀'] }), account()]
     const desired = users.map((user) => user.desired())
     const results = [{ state: 'Failed' }, { state: 'Failed' }, { state: 'Applied' }]
     expect(await open().converge(OWNER, desired)).toMatchObject({ results })
   })
 
-  test('a removed account is locked and keeps its user, and is not created', async () => {
+  test('locks but keeps the user of a removed account, and does not create a missing one', async () => {
     const [user, never] = [account(), account({ isRemoved: true })]
     const password = await user.live()
     const session = await user.connect(password)
@@ -89,7 +89,7 @@ function testPasswords({ account, asAdmin, unlock, isPostgresql, engine, open }:
 }
 
 function testOwners({ account, asAdmin, createUser, isPostgresql, open, server }: Kit): void {
-  test('an existing user is refused, and adopt keeps its password until the first mint', async () => {
+  test('an existing user is rejected, and adopt keeps its password until the first mint', async () => {
     const user = account()
     await asAdmin(createUser(user.sql, 'earlier'))
     user.secret.write({ is: 'revoked', id: 'refused' })
@@ -123,7 +123,7 @@ function testOwners({ account, asAdmin, createUser, isPostgresql, open, server }
     expect((await user.settle()).message).toContain('was adopted by the AccountSet db/other')
   })
 
-  test("a superuser and the operator's login are never adopted", async () => {
+  test('a superuser and the admin user are never adopted', async () => {
     const [superuser, member] = [account({ adopt: true }), account({ adopt: true })]
     await asAdmin(
       `${createUser(superuser.sql, 'earlier')}; ${createUser(member.sql, 'earlier')}; CREATE ROLE boss`,
@@ -143,7 +143,7 @@ function testOwners({ account, asAdmin, createUser, isPostgresql, open, server }
 }
 
 function testRepairs({ account, asAdmin, lock, unlock, open }: Kit): void {
-  test('a user that was locked or dropped by hand is put right', async () => {
+  test('restores a user that was locked or dropped manually', async () => {
     const user = account()
     const password = await user.live()
     for (const edit of [lock(user.sql), `DROP USER ${user.sql}`]) {
@@ -154,7 +154,7 @@ function testRepairs({ account, asAdmin, lock, unlock, open }: Kit): void {
     }
   })
 
-  test('a revoked user that was unlocked by hand does not get its password back, and is locked again', async () => {
+  test('a revoked user that was unlocked manually does not get its password back, and is locked again', async () => {
     const user = account()
     const password = await user.live()
     user.revoke()
@@ -182,7 +182,7 @@ function testRepairs({ account, asAdmin, lock, unlock, open }: Kit): void {
     expect([await user.admits(first), await user.admits(second)]).toEqual([false, true])
   })
 
-  test('an operator with an old cache writes the current Secret', async () => {
+  test('an operator with a stale cache writes the current Secret', async () => {
     const user = account()
     const password = await user.live()
     const stale = user.desired()
@@ -219,7 +219,7 @@ function testReconciles({ account, asAdmin, open, server, isPostgresql, verifier
     ? 'SELECT pg_snapshot_xmax(pg_current_snapshot())::text'
     : "SHOW GLOBAL STATUS WHERE Variable_name REGEXP '^Com_(insert|update|alter|create|grant|revoke|kill)'"
 
-  test('an idle pass writes nothing, and needs a few queries on one connection for 30 users', async () => {
+  test('an idle reconciliation writes nothing, and needs a few queries on one connection for 30 users', async () => {
     const proxy = await startProxy(server().endpoint.port)
     const database = open({ port: proxy.port, tls: { mode: 'disable' } })
     const privileges = isPostgresql ? { role: 'app' } : { privileges: ['ALL'] }
@@ -243,7 +243,7 @@ function testReconciles({ account, asAdmin, open, server, isPostgresql, verifier
     expect(proxy.connections).toBe(1)
   })
 
-  test('a misspelt privilege is still reported after a revoke', async () => {
+  test('a misspelled privilege is still reported after a revocation', async () => {
     const user = account({ privileges: ['SELCT'] })
     user.revoke()
     expect((await user.apply()).warnings).toEqual([expect.stringContaining('"SELCT"')])

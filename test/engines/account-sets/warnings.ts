@@ -7,7 +7,7 @@ export function testWarnings(kit: Kit): void {
   if (kit.isPostgresql) testPostgresqlWarnings(kit)
   else testMysqlWarnings(kit)
 
-  test('the name of the database looks like a list', async () => {
+  test('warns when the database name looks like a list', async () => {
     const { warnings } = await kit.account({}, kit.open({ database: 'app, reports' })).apply()
     expect(warnings).toContainEqual(expect.stringContaining('"app, reports" for the name of one database'))
   })
@@ -23,7 +23,7 @@ async function warningOf(user: Account, text: string): Promise<string> {
 const expectNoWarning = async (user: Account) => expect((await user.apply()).warnings).toBeUndefined()
 
 function testPostgresqlWarnings({ account, asAdmin, forThisTest }: Kit): void {
-  test('CONNECT is revoked from PUBLIC', async () => {
+  test('warns when CONNECT is revoked from PUBLIC', async () => {
     await forThisTest(
       'REVOKE CONNECT ON DATABASE my_app FROM PUBLIC',
       'GRANT CONNECT ON DATABASE my_app TO PUBLIC',
@@ -37,7 +37,7 @@ function testPostgresqlWarnings({ account, asAdmin, forThisTest }: Kit): void {
     expect(await user.admits(password)).toBe(true)
   })
 
-  test('memberOf stands beside role', async () => {
+  test('warns when memberOf is combined with role', async () => {
     await asAdmin('CREATE ROLE auditors; GRANT auditors TO mintonce WITH ADMIN OPTION')
     const user = account({ role: 'app', memberOf: ['auditors'] })
     const session = await user.connect(await user.live())
@@ -50,7 +50,7 @@ function testPostgresqlWarnings({ account, asAdmin, forThisTest }: Kit): void {
     expect(await hasPrivileges()).toBe(true)
   })
 
-  test("a person is a member of the tables' owner", async () => {
+  test('warns when a person is a member of the role that owns the tables', async () => {
     const [person, application] = [account({ memberOf: ['app'] }), account({ role: 'app' })]
     await (await person.connect(await person.live())).query('CREATE TABLE by_hand (a int)')
     const session = await application.connect(await application.live())
@@ -60,14 +60,14 @@ function testPostgresqlWarnings({ account, asAdmin, forThisTest }: Kit): void {
     await expectNoWarning(person)
   })
 
-  test('pg_read_all_data reads the verifiers', async () => {
+  test('warns that pg_read_all_data can read the verifiers', async () => {
     await asAdmin('GRANT pg_read_all_data TO mintonce WITH ADMIN OPTION')
     const user = account({ memberOf: ['pg_read_all_data'] })
     await (await user.connect(await user.live())).query('SELECT rolpassword FROM pg_authid')
     await warningOf(user, 'pg_authid')
   })
 
-  test("the operator's login has a deadline", async () => {
+  test('warns when the admin password has an expiry time', async () => {
     await asAdmin("ALTER ROLE mintonce VALID UNTIL '2100-01-01 00:00Z'")
     const user = account()
     await asAdmin(sqlIn(await warningOf(user, 'expires at 2100-01-01T00:00:00Z'), 'ALTER ROLE'))
@@ -76,7 +76,7 @@ function testPostgresqlWarnings({ account, asAdmin, forThisTest }: Kit): void {
 }
 
 function testMysqlWarnings({ account, asAdmin, createUser, engine, forThisTest, open }: Kit): void {
-  test('an anonymous user at localhost', async () => {
+  test('warns about an anonymous user at localhost', async () => {
     const user = account()
     const password = await user.live()
     await forThisTest("CREATE USER ''@localhost", "DROP USER IF EXISTS ''@localhost")
@@ -86,7 +86,7 @@ function testMysqlWarnings({ account, asAdmin, createUser, engine, forThisTest, 
     expect(await user.admits(password, { usesSocket: true })).toBe(true)
   })
 
-  test('an adopted user has another plug-in', async () => {
+  test('warns when an adopted user has a different authentication plugin', async () => {
     const user = account({ adopt: true })
     const plugin = engine === 'mysql' ? 'sha256_password' : 'unix_socket'
     await asAdmin(`CREATE USER ${user.sql} IDENTIFIED WITH ${plugin}`)
@@ -106,7 +106,7 @@ function testMysqlWarnings({ account, asAdmin, createUser, engine, forThisTest, 
     )
   const works = async (user: Account, password: string) => (await user.connect(password)).query('SELECT 1')
 
-  test('an adopted user keeps its own interval for passwords, which does end them', async () => {
+  test('warns that an adopted user keeps its PASSWORD EXPIRE INTERVAL, which also expires minted passwords', async () => {
     const user = account({ adopt: true })
     await asAdmin(`${createUser(user.sql, newPassword())} PASSWORD EXPIRE INTERVAL 90 DAY`)
     expect((await user.apply()).warnings).toContainEqual(expect.stringContaining('INTERVAL 90 DAY'))
@@ -127,7 +127,7 @@ function testMysqlWarnings({ account, asAdmin, createUser, engine, forThisTest, 
     await works(user, password)
   })
 
-  test("default_password_lifetime ends no user's password, and would end the login's", async () => {
+  test('default_password_lifetime does not expire minted passwords, but would expire the admin password', async () => {
     const [minted, earlier] = [account(), account()]
     const passwords = [await minted.live(), await earlier.live()] as const
     // As 0.3.0 left it.

@@ -160,7 +160,7 @@ function testHandovers(setting: Setting) {
     )
   })
 
-  test("the AccountSet's own admin user migrates without --accept, and verify says what it loses", async () => {
+  test("the AccountSet's own admin user migrates without --accept, and verify reports what it loses", async () => {
     const { state, createDatabase, handOver, kit } = setting
     const old = await createDatabase(
       'shop',

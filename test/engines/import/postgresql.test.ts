@@ -86,7 +86,7 @@ function testHandover({ state, kit, enter, createDatabase, handOver, operatorFor
     await reader.query('TABLE t')
   })
 
-  test('it stops at code that runs as the administrator, and its SQL lets it go on', async () => {
+  test('stops at code that runs as the admin user, and continues after the printed SQL has run', async () => {
     const sql =
       "CREATE TABLE t (); CREATE FUNCTION f() RETURNS int SECURITY DEFINER LANGUAGE sql AS 'SELECT 1'"
     const old = await createDatabase('coded', sql)
@@ -103,7 +103,7 @@ function testHandover({ state, kit, enter, createDatabase, handOver, operatorFor
 }
 
 function testHandoverCases({ state, kit, enter, createDatabase, handOver }: Setting) {
-  test('levels get what moves, a hidden table stays hidden, and "$user" keeps its meaning', async () => {
+  test('the access levels cover the transferred objects, a hidden table stays hidden, and "$user" keeps its meaning', async () => {
     const { username } = state.admin
     const old = await createDatabase(
       'levels',
@@ -132,7 +132,7 @@ function testHandoverCases({ state, kit, enter, createDatabase, handOver }: Sett
     expect(settings).toEqual([{ setconfig: [`search_path=${username}, public`, 'work_mem=7MB'] }])
   })
 
-  test("the administrator's own members keep its tables, and odd names stay names", async () => {
+  test('members of the admin role keep access to its tables, and unusual names are quoted', async () => {
     const odd = { username: 'a\'"\\$$ %s;\u2028', password: newPassword() }
     const name = identifier(odd.username)
     const old = await createDatabase('odd', `CREATE USER ${name} CREATEROLE PASSWORD '${odd.password}'`)
@@ -149,7 +149,7 @@ function testHandoverCases({ state, kit, enter, createDatabase, handOver }: Sett
     await (await enter('odd', { ...odd, username: 'deputy' })).query('INSERT INTO t DEFAULT VALUES')
   })
 
-  test('a table that is locked moves when its transaction has ended, and holds up no other', async () => {
+  test('a locked table is transferred after its transaction ends, and does not block other tables', async () => {
     const old = await createDatabase('busy', 'CREATE TABLE held (id serial); CREATE TABLE free ()')
     const imported = await runImport({ ...state, database: 'busy', objects: web(state.admin, 'busy') })
     await old.query('BEGIN; INSERT INTO held DEFAULT VALUES')
@@ -168,7 +168,7 @@ function testHandoverCases({ state, kit, enter, createDatabase, handOver }: Sett
 }
 
 function testOrdinaryOwner({ state, kit, enter, createDatabase, operatorFor }: Setting) {
-  test('an ordinary owner is adopted, and the printed SQL gives the least login all that it needs', async () => {
+  test('an ordinary owner is adopted, and the printed SQL gives the least-privilege admin user all that it needs', async () => {
     const app = { username: 'Shop "app"', password: newPassword() }
     const name = '"Shop ""app"""'
     const administrator = await createDatabase(
@@ -222,7 +222,7 @@ function testOrdinaryOwner({ state, kit, enter, createDatabase, operatorFor }: S
 }
 
 function testMistakes({ state, kit }: Setting) {
-  test('a wrong flag or login gets its remedy, in terms of the flags', async () => {
+  test('the error for a wrong flag or wrong credentials suggests which flags to change', async () => {
     const said = async (changes: object) => {
       const { code, stderr, files } = await tryImport({ ...state, database: 'my_app', ...changes })
       expect({ code, files }).toEqual({ code: 1, files: {} })

@@ -99,7 +99,7 @@ test('the image has a code cache for its Node', async () => {
   )
 })
 
-test("a namespace's admin mints, and its viewer only looks", async () => {
+test('a namespace admin can mint, and a viewer can only read', async () => {
   for (const role of ['view', 'admin'])
     await kubectl(`-n trial create rolebinding ${role} --clusterrole=${role} --user=${role}`)
   await expectStored(await retry(() => mint('--as=admin')))
@@ -146,7 +146,7 @@ test('both pods follow a replaced CA', async () => {
   await expectStored(await retry(mint))
 })
 
-test('uninstalling leaves the account Secret, and nothing of mintonce', async () => {
+test('uninstalling removes all of mintonce but keeps the account Secret', async () => {
   const minted = await mint()
   // As in a chosen namespace.
   await kubectl(

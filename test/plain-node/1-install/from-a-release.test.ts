@@ -33,7 +33,7 @@ test.each([
   ['#release-with-kubectl', '#release-controllers-from-files', ['#release-delete-files']],
   ['#release-with-helm', '#release-controllers-from-chart', ['#release-chart', '#release-logins-too']],
 ] as const)(
-  '%s: it installs, mints, and leaves the account Secret until asked',
+  '%s: installs, mints, and keeps the account Secret until it is explicitly deleted',
   async (install, controllers, uninstall) => {
     onTestFinished(async () => void (await kubectl('delete namespace trial --ignore-not-found')))
     const start = performance.now()
@@ -150,7 +150,7 @@ describe('the distributions of docs/install.md, under a user that the cluster as
     await succeed('kubectl', ['delete', '--ignore-not-found', '-f', '-'], { stdin })
   })
 
-  test('GKE: only the ports 10250 and 443, nothing in kube-system, and the key in a mounted Secret', async () => {
+  test('GKE: works with only ports 10250 and 443, no objects in kube-system, and the key in a mounted Secret', async () => {
     const authority = await createAuthority(page.folder, 'ca')
     const { certFile, keyFile } = await authority.serverFor(['mintonce-apiserver.mintonce.svc'])
     const [caBundle, crt, key] = await Promise.all(
@@ -175,7 +175,7 @@ describe('the distributions of docs/install.md, under a user that the cluster as
     ).rejects.toThrow('AdmissionReview')
   })
 
-  test("EKS with an overlay: on the node's network without metrics, and a new pod replaces the old one", async () => {
+  test('EKS with an overlay: runs on the host network without metrics, and a new pod replaces the old one', async () => {
     const objects = await render(['deploy/standalone'], ['deploy/host-network'])
     const { metadata, status } = await installAndMint(objects)
     expect(status.podIP).toBe(status.hostIP)
@@ -187,7 +187,7 @@ describe('the distributions of docs/install.md, under a user that the cluster as
     expect((await installAndMint(objects)).metadata.name).not.toBe(metadata.name)
   })
 
-  test('OpenShift: without a setting, the function mints and the helper delivers', async () => {
+  test('OpenShift: the mint service and the Login controller work with the default settings', async () => {
     await installAndMint(await render(['deploy/standalone', 'deploy/logins'], []))
     await expectAssignedUser('mintonce-logins')
     await kubectl('-n trial annotate secret web.account credentials.cozystack.io/deliver-to=trial/web')

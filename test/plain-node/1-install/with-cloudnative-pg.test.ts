@@ -17,7 +17,7 @@ test('before an installation, doctor asks only for a NetworkPolicy, because the 
   expect(reports).toContainEqual(expect.objectContaining({ object: 'none in this cluster' }))
 })
 
-test('from an empty cluster to a login to PostgreSQL', async () => {
+test('the guide leads from an empty cluster to a PostgreSQL session', async () => {
   expect(await kubectl('api-versions')).not.toMatch(/^cozystack|fluxcd|cert-manager/m)
   const page = await open('docs/cloudnative-pg.md')
   onTestFinished(page.remove)

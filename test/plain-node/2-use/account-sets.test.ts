@@ -59,7 +59,7 @@ afterAll(async () => {
   await page?.remove()
 })
 
-test('one apply in the reverse order comes up', async () => {
+test('the example becomes ready when its manifests are applied in reverse order', async () => {
   const files = ['database', 'orders', 'shop'].map((name) => readObjects(`${EXAMPLE}/${name}.yaml`))
   const objects = (await Promise.all(files)).flat().reverse()
   const isNamespace = ({ kind }: Anything) => kind === 'Namespace'
@@ -76,7 +76,7 @@ test("the tutorial's steps for people print what it shows", async () => {
   await followTutorialForPeople(page, async () => (await sessionsOf('jane_analysts_%')) === '1')
 })
 
-test("the README's reader gets psql as their own user", async () => {
+test("the README's command opens psql as the caller's own user", async () => {
   expect(await page.run('#readme-psql')).toBe('admin_analysts_d595a3df\n')
 })
 
@@ -116,7 +116,7 @@ test("a person reads the application's later tables, but cannot change them or r
   expect(await asJane('table pg_authid')).toContain('permission denied')
 })
 
-test(`${ROTATIONS} rotations refuse no login, and the last waits for a client with a copied password`, async () => {
+test(`${ROTATIONS} rotations cause no failed connections, and the last waits for a client with a copied password`, async () => {
   await loginIsReady()
   expect(await psql(await deliveredUri('orders'), 'create table made (); select session_user')).toBe('web-a')
   await followTutorialRotation(page)
@@ -161,7 +161,7 @@ test(`${ROTATIONS} rotations refuse no login, and the last waits for a client wi
   await retry(async () => expect(await refusals()).not.toEqual([]))
 })
 
-test('an existing user moves to a Login, and its password works until the revoke', async () => {
+test('an existing user moves to a Login, and its password works until it is revoked', async () => {
   const old = uriOf('reports', 'by-hand')
   await asSuperuser(`create role reports login password 'by-hand'; grant connect on database app to reports;
     create table sums (); alter table sums owner to reports`)
@@ -190,7 +190,7 @@ test('no password or verifier is in a log, an Event or a status', async () => {
   expect(secrets.filter((each) => texts.join().includes(each))).toEqual([])
 })
 
-test('confined to chosen namespaces, all three programs work, and can read no other', async () => {
+test('all three components work when restricted to selected namespaces, and cannot read other namespaces', async () => {
   await expectConfinedAndWorking(page)
   expect(page.left()).toEqual([])
 })

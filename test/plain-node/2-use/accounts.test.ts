@@ -32,17 +32,17 @@ test('the check accepts every example, without a warning', async () => {
   expect(await accounts.run('#accounts-check')).toMatch(/^(.*: ok: .*\n){4,}$/)
 })
 
-test('a login through Traefik', async () => {
+test('a minted password authenticates to Traefik', async () => {
   await withTraefik()
   expect(await accounts.run('#accounts-traefik')).toContain('Welcome to nginx')
 })
 
-test('a login to nginx', async () => {
+test('a minted password authenticates to nginx', async () => {
   expect(await accounts.run('#accounts-nginx')).toContain('Welcome to nginx')
   expect(await curl('wrong', await addressOf('pods --field-selector=metadata.name=site', 8080))).toBe('401')
 })
 
-test('kubectl apply, server-side apply and helm upgrade keep the passwords; a revoke ends them', async () => {
+test('kubectl apply, server-side apply and helm upgrade keep the passwords until they are revoked', async () => {
   const traefik = await traefikAddress()
   const [database, web] = [await mint('orders.web'), await mint('wiki.admin')]
   const answers = async () => [await psql(database), await curl(web, traefik)]
@@ -84,7 +84,7 @@ test('kubectl apply, server-side apply and helm upgrade keep the passwords; a re
   )
 })
 
-test("Kubernetes' role admin may mint; edit may write Secrets, but not mint", async () => {
+test('the built-in admin role can mint, while edit can write Secrets but cannot mint', async () => {
   for (const role of ['view', 'edit', 'admin'])
     await kubectl(`create rolebinding ${role} --clusterrole=${role} --user=${role}`)
   expect(await kubectl('get credentials --as=view')).toContain('orders.web')
@@ -94,7 +94,7 @@ test("Kubernetes' role admin may mint; edit may write Secrets, but not mint", as
   expect(await mint('orders.web', '--as=admin')).toHaveLength(32)
 })
 
-test('a mint warns when server-side apply would put a password back', async () => {
+test('minting warns when server-side apply would restore an old password', async () => {
   const [secret = ''] = (await readFile(`${EXAMPLES}/postgres.yaml`, 'utf8')).split('---')
   await apply(`${secret.replace('orders.web', 'leftover')}  password: changeme\n`)
   onTestFinished(async () => void (await kubectl('delete secret leftover.account')))
@@ -102,7 +102,7 @@ test('a mint warns when server-side apply would put a password back', async () =
   expect(stderr).toContain('the next kubectl apply undoes this')
 })
 
-test('a login to MariaDB', async () => {
+test('a minted password authenticates to MariaDB', async () => {
   await installMariadbOperator()
   expect(await accounts.run('#accounts-mariadb')).toContain('web@%')
   expect(accounts.left()).toEqual([])

@@ -133,7 +133,7 @@ test.each([
   ['patch secret/other', 'no'],
   ['list secrets', 'no'],
   ['create secrets', 'no'],
-])('may the ServiceAccount %s: %s', async (request, answer) => {
+])('checks whether the ServiceAccount may %s: %s', async (request, answer) => {
   const as = '--as=system:serviceaccount:db:orders-admin-token'
   const { stdout } = await command('kubectl', ['auth', 'can-i', '-n', 'db', as, ...request.split(' ')])
   expect(stdout.trim()).toBe(answer)

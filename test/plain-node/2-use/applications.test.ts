@@ -74,7 +74,7 @@ beforeAll(async () => {
 })
 afterAll(withoutOperator)
 
-describe('WordPress on MariaDB, with a fixed user name', () => {
+describe('WordPress on MariaDB, with a fixed username', () => {
   const SECRET = '-n shop secret blog'
   let site: string
 
@@ -155,7 +155,7 @@ describe('Django on CloudNativePG, with verified TLS', () => {
     )
   }
 
-  test("the example comes up on PostgreSQL 18, and the operator's login is not a superuser", async () => {
+  test('the example comes up on PostgreSQL 18, and the admin user is not a superuser', async () => {
     await standbyIsReady('billing')
     await kubectl(`wait --for=condition=Ready --timeout=5m ${CLUSTER}`)
     await loginIsReady('billing')
@@ -176,7 +176,7 @@ describe('Django on CloudNativePG, with verified TLS', () => {
     await expect(python('-c', byAddress)).rejects.toThrow('does not match host name')
   })
 
-  test('no login is refused while it rotates', { timeout: ROTATIONS_TIMEOUT_MS }, async () => {
+  test('no connection fails during a rotation', { timeout: ROTATIONS_TIMEOUT_MS }, async () => {
     let replaced = ''
     const answers = await underLoad(site, async () => {
       replaced = await rotate('billing')
@@ -225,7 +225,7 @@ describe('Django on CloudNativePG, with verified TLS', () => {
     expect(printed).toBe('verify-full\njane|t\n')
   })
 
-  test('after the Cluster has reconciled its roles, a revoke ends a session on the standby', async () => {
+  test('after the Cluster has reconciled its roles, revoking terminates a session on the standby', async () => {
     const password = await mint('billing.jane')
     const standby = uriOf('jane', password, { host: 'billing-ro' })
     await retry(async () => expect(await psql(standby, 'select pg_is_in_recovery()')).toBe('t'))

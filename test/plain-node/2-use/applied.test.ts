@@ -49,7 +49,7 @@ const mint = (...flags: readonly string[]) =>
   command('kubectl-mint', ['orders.web', '-o', 'password', ...flags])
 const isApplied = () => kubectl('wait --for=condition=Applied --timeout=3m credential/orders.web')
 
-test('the page', async () => {
+test('the commands in docs/credentials.md wait for and watch the Applied condition', async () => {
   const page = await openAfterReadme('docs/credentials.md')
   onTestFinished(page.remove)
   await page.run('#applied-waiting')
@@ -66,7 +66,7 @@ test(`after each of ${MINTS} mints with --wait, the first login works`, { timeou
   }
 })
 
-test('while the operator is stopped, the password is shown and said not to be applied', async () => {
+test('while the operator is stopped, the password is shown and reported as not applied', async () => {
   // The part of the operator that runs beside PostgreSQL. Its process is visible from the node.
   const pid = Number(await succeed('pgrep', ['--full', '--oldest', '^/controller/manager instance run']))
   const logsIn = await loginTo()
@@ -85,7 +85,7 @@ test('while the operator is stopped, the password is shown and said not to be ap
   expect(await logsIn(password)).toBe(true)
 })
 
-test('kubectl --watch, k9s and a WebSocket follow a mint', async () => {
+test('kubectl --watch, k9s and a WebSocket observe a newly minted password', async () => {
   const { k9s } = await watchClients()
   const table = inBackground('kubectl', 'get', 'credentials', '--watch')
   const screen = inBackground(

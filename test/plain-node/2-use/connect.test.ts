@@ -19,7 +19,7 @@ test('the tunnel can have a fixed local port', async () => {
   expect(await succeed('sh', ['-c', line])).toBe('web\n')
 })
 
-test('a person gets a prompt, and leaves neither a password nor a tunnel', async () => {
+test('a person gets a database prompt, and exiting revokes the password and closes the tunnel', async () => {
   const line = codeOf('#kubectl-run-command')
   const folder = await temporaryFolder()
   const kubectl = (await succeed('sh', ['-c', 'command -v kubectl'])).trim()

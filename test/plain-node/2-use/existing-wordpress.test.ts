@@ -84,7 +84,7 @@ test('no request fails during the import, its printed steps and a rotation', {
   expect(await refusals()).toEqual([])
 })
 
-test('the user has only its newest password, and the log does show a refusal', async () => {
+test('only the newest password works, and the server logs a rejected login', async () => {
   expect(await mariadb('wordpress', await passwordIn('blog-login', 'password'))).toBe('1')
   for (const password of replaced) expect(await mariadb('wordpress', password)).toContain('Access denied')
   await retry(async () => expect(await refusals()).not.toEqual([]))

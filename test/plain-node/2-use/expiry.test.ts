@@ -9,7 +9,7 @@ import { withReadmeCluster } from '../states.ts'
 
 beforeAll(withReadmeCluster)
 
-test('a person logs in to CloudNativePG, and the page works', async () => {
+test('a person logs in to CloudNativePG, and the documented commands work', async () => {
   const [again, page] = [await open('docs/cloudnative-pg.md'), await open('docs/expiry.md')]
   onTestFinished(async () => {
     await kubectl('annotate secret orders.web.account credentials.cozystack.io/max-ttl-')
@@ -22,39 +22,42 @@ test('a person logs in to CloudNativePG, and the page works', async () => {
   expect(page.left()).toEqual([])
 })
 
-test.each([false, true])('the password of a killed plug-in ends; both pods restart: %s', async (restarts) => {
-  const host = (await get('pod orders-1')).status.podIP
-  // The command logs in and prints the password. It ends when its input does.
-  const script = `psql -h ${host} app -Atc 'select' >/dev/null && echo "$PGPASSWORD" && exec cat`
-  const password = await retryAndReport(async () => {
-    const plugin = spawn('kubectl-mint', ['orders.web', '--ttl=12s', '--', 'sh', '-c', script])
-    const [printed] = await Promise.race([once(plugin.stdout, 'data'), once(plugin, 'exit')])
-    plugin.kill('SIGKILL')
-    plugin.stdin.end()
-    // On a busy machine, the password can end before the first login.
-    expect(String(printed)).toMatch(/^\w{32}\n$/)
-    if (restarts) {
-      await kubectl(`delete --grace-period=1 --wait=false ${API_PODS}`)
-      const { annotations } = (await get('secret orders.web.account')).metadata
-      expect(annotations['credentials.cozystack.io/origin']).toBe('Minted')
-    }
-    return String(printed).trim()
-  })
+test.each([false, true])(
+  'the password expires after the plugin is killed (both pods restart: %s)',
+  async (restarts) => {
+    const host = (await get('pod orders-1')).status.podIP
+    // The command logs in and prints the password. It ends when its input does.
+    const script = `psql -h ${host} app -Atc 'select' >/dev/null && echo "$PGPASSWORD" && exec cat`
+    const password = await retryAndReport(async () => {
+      const plugin = spawn('kubectl-mint', ['orders.web', '--ttl=12s', '--', 'sh', '-c', script])
+      const [printed] = await Promise.race([once(plugin.stdout, 'data'), once(plugin, 'exit')])
+      plugin.kill('SIGKILL')
+      plugin.stdin.end()
+      // On a busy machine, the password can end before the first login.
+      expect(String(printed)).toMatch(/^\w{32}\n$/)
+      if (restarts) {
+        await kubectl(`delete --grace-period=1 --wait=false ${API_PODS}`)
+        const { annotations } = (await get('secret orders.web.account')).metadata
+        expect(annotations['credentials.cozystack.io/origin']).toBe('Minted')
+      }
+      return String(printed).trim()
+    })
 
-  if (restarts) {
-    await retry(() => kubectl(`wait --for=condition=Ready --timeout=5s ${API_PODS}`))
-    await rolledOut('mintonce')
-    await retry(() => get('credential orders.web'))
-  }
-  const login = [`host=${host} user=web dbname=app password=${password}`, '-c', 'select']
-  await retry(
-    async () => expect((await command('psql', login)).stderr).toContain('authentication failed'),
-    250,
-  )
-  const refusedAt = Date.now()
-  const [revoke, mint] = (await retry(() => get('credential orders.web'))).status.history
-  expect(revoke).toMatchObject({ operation: 'Revoke', by: 'system:mintonce:expiry' })
-  const deadline = Date.parse(mint.expiresAt)
-  console.log(`refused ${(refusedAt - deadline) / 1000} s after the deadline`)
-  expect(Date.parse(revoke.at)).toBeGreaterThanOrEqual(deadline)
-})
+    if (restarts) {
+      await retry(() => kubectl(`wait --for=condition=Ready --timeout=5s ${API_PODS}`))
+      await rolledOut('mintonce')
+      await retry(() => get('credential orders.web'))
+    }
+    const login = [`host=${host} user=web dbname=app password=${password}`, '-c', 'select']
+    await retry(
+      async () => expect((await command('psql', login)).stderr).toContain('authentication failed'),
+      250,
+    )
+    const refusedAt = Date.now()
+    const [revoke, mint] = (await retry(() => get('credential orders.web'))).status.history
+    expect(revoke).toMatchObject({ operation: 'Revoke', by: 'system:mintonce:expiry' })
+    const deadline = Date.parse(mint.expiresAt)
+    console.log(`refused ${(refusedAt - deadline) / 1000} s after the deadline`)
+    expect(Date.parse(revoke.at)).toBeGreaterThanOrEqual(deadline)
+  },
+)

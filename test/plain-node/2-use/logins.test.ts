@@ -82,7 +82,7 @@ test("the README's application comes up, logs in, and is rotated", async () => {
   expect(await page.run('#logins-check')).toMatch(/^(.*: ok: .*\n){3}$/)
 })
 
-test('applied in the reverse order, and then rotated: PostgreSQL refuses no login', async () => {
+test('manifests that are applied in reverse order rotate without failed connections to PostgreSQL', async () => {
   const examples = await Promise.all(
     ['database', 'shop'].map((name) => readObjects(`examples/logins/${name}.yaml`)),
   )
@@ -127,7 +127,7 @@ test('applied in the reverse order, and then rotated: PostgreSQL refuses no logi
   await kubectl('delete namespace tenant-shop tenant-db --wait=false')
 })
 
-test("an application moves from its role's Secret to a Login without a refused login", async () => {
+test("an application moves from its role's Secret to a Login without downtime", async () => {
   // A Cluster as CloudNativePG makes it: it has no managed roles, and its owner can log in.
   await patch('-n db cluster orders', { spec: { managed: null } })
   onTestFinished(async () => {
@@ -158,7 +158,7 @@ test("an application moves from its role's Secret to a Login without a refused l
   expect(await psql('db', (await delivered('-n db secret reports-login')).uri ?? '')).toBe('reports')
 })
 
-test('MariaDB, which does not report, is rotated without a refused login', async () => {
+test('MariaDB, which does not report applied passwords, rotates without downtime', async () => {
   await withMariadb()
   const [secret, user] = (await readFile('examples/any-cluster/mariadb.yaml', 'utf8')).split('---\n')
   const consent = 'annotations:\n    credentials.cozystack.io/deliver-to: shop/cart'
@@ -204,7 +204,7 @@ test('no password is in a log, an Event, a status or an account Secret', async (
   ).toEqual([])
 })
 
-test('a rotation goes back to the first account, and --once agrees', async () => {
+test('a rotation returns to the first account, and --once reports the same state', async () => {
   await kubectl('-n shop scale --replicas=1 deployment orders')
   await kubectl('-n shop rollout status deployment/orders --timeout=3m')
   await rotate('-n shop login/orders', 3)

@@ -108,7 +108,7 @@ describe("the README's Login", () => {
     await kubectl('-n db delete --ignore-not-found pooler orders-pool')
   })
 
-  test(`${ROTATIONS} rotations through PgBouncer refuse no login, and each account alters the other's table`, async () => {
+  test(`${ROTATIONS} rotations through PgBouncer cause no failed connections, and each account alters the other's table`, async () => {
     const pooler = await hostOf(POOLER)
     const refusals = async () => {
       const logs = await Promise.all([
@@ -173,7 +173,7 @@ describe("the README's Login", () => {
     ).toBe('2')
   })
 
-  test('after the recipe for a leak, a holder who resists is out, and the application gets back in', async () => {
+  test('the leak procedure locks out a persistent attacker, and the application reconnects', async () => {
     await standbyIsReady('orders')
     const [primary, standby] = [await instance('primary'), await instance('replica')]
     const stolen = await delivered()
@@ -245,7 +245,7 @@ describe("the README's account for a person", () => {
     expect(roles.left()).toEqual([])
   })
 
-  test('if the owner can log in, a holder outlasts a revoke, but not the recipe', async () => {
+  test('if the owner can log in, an attacker keeps access after a revocation, but not after the leak procedure', async () => {
     const { roles: declared } = (await get('cluster orders')).spec.managed
     const declare = (list: readonly object[]) =>
       patch('cluster orders', { spec: { managed: { roles: list } } })
@@ -282,7 +282,7 @@ describe("the README's account for a person", () => {
   })
 })
 
-test('on MariaDB, a session outlasts a revoke and sets a password, but does not outlast the recipe', async () => {
+test('on MariaDB, a session survives a revocation and sets a password, but the leak procedure terminates it', async () => {
   await withMariadb()
   // A failed test must not leave the account locked.
   onTestFinished(async () => void (await leak.run('#leak-unlock-mariadb')))

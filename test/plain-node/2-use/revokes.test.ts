@@ -82,7 +82,7 @@ test.each(sized({ usual: EDITS, soak: [...EDITS, ...MORE_EDITS] }))('%s with %s'
   await revoke(name, password)
 })
 
-test('another user of the file keeps their login, even as its only line', async () => {
+test('another user of the file keeps their credentials, even as its only line', async () => {
   const { password } = await mint(WIKI)
   const guest = `guest:${await succeed('openssl', ['passwd', '-apr1', 'welcome'])}`
   await setFile((await file()) + guest)
@@ -93,7 +93,7 @@ test('another user of the file keeps their login, even as its only line', async 
   expect(await file()).toContain(guest)
 })
 
-test('a chart that brings a revoked password back is shown and named', async () => {
+test('detects and reports a chart that restores a revoked password', async () => {
   const { password } = await mint(WIKI)
   await inTemporaryFolder(async (chart) => {
     await mkdir(join(chart, 'templates'))
@@ -130,7 +130,7 @@ test('a bare "data:" line gets a warning, and its effect is shown', async () => 
   await revoke(WIKI, password)
 })
 
-test('Terraform and an ExternalSecret are named, by the traces that they leave', async () => {
+test('identifies Terraform and an ExternalSecret by their metadata', async () => {
   const owner = {
     apiVersion: 'external-secrets.io/v1',
     kind: 'ExternalSecret',

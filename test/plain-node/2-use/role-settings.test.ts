@@ -127,23 +127,26 @@ afterAll(() => kubectl('delete --wait=false databaseroles,clusters,secrets -l te
 test.concurrent.each(Object.keys(GOOD))('%s: --wait succeeds, and the first login works', succeeds)
 
 test.concurrent.each(LOCKED_OUT)(
-  '%s: --wait names the field, and a revoke is applied',
+  '%s: --wait names the field, and a revocation is applied',
   async (user, _, ours, theirs) => {
     await answers(await endsWith(8, user, ours), theirs)
     expect(await plugin('revoke', user, '--wait=2m')).toMatchObject({ code: 0 })
   },
 )
 
-test.concurrent.each(NOT_CREATED)('%s: --wait says why there is no such role', async (user, _, words) => {
-  await answers(await endsWith(8, user, words), 'authentication failed')
-})
+test.concurrent.each(NOT_CREATED)(
+  '%s: --wait explains why the role does not exist',
+  async (user, _, words) => {
+    await answers(await endsWith(8, user, words), 'authentication failed')
+  },
+)
 
-test('a setting that is added later counts too', async () => {
+test('detects a setting that is added later', async () => {
   await patch('databaserole dr-limit', { spec: { connectionLimit: 0 } })
   await answers(await endsWith(8, 'dr-limit', 'connectionLimit is 0'), 'too many connections')
 })
 
-test('the operator refuses disablePassword beside a Secret', async () => {
+test('the operator rejects disablePassword together with a Secret', async () => {
   const disabled = role('disabled', { disablePassword: true })
   await expect(change({ managed: { roles: [disabled] } })).rejects.toThrow('sets and disables')
   await expect(apply([databaseRole(disabled)])).rejects.toThrow('mutually exclusive')
@@ -164,7 +167,7 @@ test('superuserSecret works only with enableSuperuserAccess, and is not reported
 test.each([
   ['fenced', 'cnpg.io/fencedInstances=["settings-1"]'],
   ['hibernated', 'cnpg.io/hibernation=on'],
-])('a %s Cluster is named as such', async (state, annotation) => {
+])('reports that a Cluster is %s', async (state, annotation) => {
   await kubectl(`annotate cluster settings ${annotation}`)
   await Promise.all(['plain', 'dr-plain'].map((user) => endsWith(8, user, `Cluster settings is ${state}`)))
 })

@@ -152,7 +152,7 @@ function withFixedUser(user: string) {
 }
 
 describe.concurrent('a rotation', () => {
-  test('is blocked by a fixed user name, which the first delivery reports; with one account it goes on', async () => {
+  test('is blocked by a fixed username, which the first delivery reports, but proceeds with a single account', async () => {
     const app = await running('fixed', [withFixedUser('fixed-a')])
     await messageOf(app.login, { type: 'Rotatable', status: 'False', reason: 'FixedUsername' })
     await app.rotate()
@@ -166,7 +166,7 @@ describe.concurrent('a rotation', () => {
     expect((await get(app.login)).status.active.revision).toBe(2)
   })
 
-  test('that is stuck goes back when the new account is removed', async () => {
+  test('that is stuck is rolled back when the new account is removed', async () => {
     const app = await running('stuck', [withFixedUser('stuck-a')])
     await app.rotate({ skipChecks: true })
     await retry(async () => expect(await app.refusals()).not.toEqual([]), 2000)
@@ -249,7 +249,7 @@ describe.concurrent('a rotation', () => {
     expect(await app.origins()).toEqual(['Revoked', 'Minted'])
   })
 
-  test('of a StatefulSet with OnDelete ends with the command in the message', async () => {
+  test('of a StatefulSet with OnDelete completes after the suggested command', async () => {
     const spec = { updateStrategy: { type: 'OnDelete' } }
     const app = await running('manual', [workload('StatefulSet', '"$URL"', { spec })])
     await messageOf(app.login, { type: 'Rotatable', status: 'Unknown', reason: 'ManualRestart' })

@@ -93,7 +93,7 @@ export function testTeamsPage(asSuperuser: (sql: string) => Promise<string>): vo
     expect((await accountOf(other)).metadata.resourceVersion).toBe(metadata.resourceVersion)
   })
 
-  test('a stranger gets nothing', async () => {
+  test('a non-member is denied access', async () => {
     for (const line of [`mint ${TEAM}`, `mint ${TEAM} -- psql`, `revoke ${TEAM}`])
       expect(await kubectlAs('stranger', line), line).toMatchObject(FORBIDDEN)
     for (const line of ['get -n db credential orders.analysts', 'port-forward -n db orders-0 :5432'])
@@ -109,7 +109,7 @@ export function testTeamsPage(asSuperuser: (sql: string) => Promise<string>): vo
     expect(stderr).toContain('password authentication failed for user "postgres"')
   })
 
-  test('without the two rules that find the pod, a member names it', async () => {
+  test('without the two rules that find the pod, a member can specify the pod', async () => {
     const remove = [2, 1].map((index) => ({ op: 'remove', path: `/rules/${index}` }))
     await kubectl('-n db patch role orders-analysts --type=json -p', JSON.stringify(remove))
     await retry(async () => expect((await kubectlAs('maria', 'auth can-i -n db list pods')).code).toBe(1))
@@ -196,7 +196,7 @@ export function testTeamsPage(asSuperuser: (sql: string) => Promise<string>): vo
     expect(await unlockedUsers()).toBe('')
   })
 
-  test("--person ends one member's sessions and leaves the other's, and --everyone ends those too", async () => {
+  test('--person terminates the sessions of one member, and --everyone terminates those of all members', async () => {
     const [maria, li] = await Promise.all([openTerminal('maria'), openTerminal('li')])
     const { user } = (await accountOf('li')).spec
 
@@ -209,7 +209,7 @@ export function testTeamsPage(asSuperuser: (sql: string) => Promise<string>): vo
     expect(await unlockedUsers()).toBe('')
   })
 
-  test('removing the team locks its people, and ends their sessions', async () => {
+  test('removing the team locks its members and terminates their sessions', async () => {
     const li = await openTerminal('li')
     await page.run('#teams-remove')
     expect(await unlockedUsers()).toBe('')

@@ -84,7 +84,7 @@ beforeAll(async () => {
   for (const { check, remedy } of await complaints()) if (check === 'network') await shell(remedy)
 })
 
-test('of all that the cluster has, it warns only of a manifest with a password', async () => {
+test('warns only about a manifest that contains a password', async () => {
   const [secret = ''] = (await readText(`${EXAMPLES}/postgres.yaml`)).split('---')
   await apply(`${secret.replace('orders.web', 'leftover')}  password: changeme\n`)
   await kubectl('mint leftover')
@@ -118,7 +118,7 @@ test.for(BREAKAGES)('%s', async ([, breakage, cause, repair]) => {
   await isClean()
 })
 
-test('chosen namespaces: one has no binding, and one has a binding of another name', async () => {
+test('with selected namespaces, reports a missing binding and a misnamed one', async () => {
   await kubectl('delete clusterrolebinding mintonce:accounts')
   await kubectl(
     '-n db create rolebinding mintonce --clusterrole=mintonce:accounts --serviceaccount=mintonce:mintonce',
@@ -156,7 +156,7 @@ test("a namespace's admin gets the checks of its accounts", async () => {
   expect([code, JSON.parse(stdout).findings[0].check]).toEqual([1, 'accounts'])
 })
 
-test('it only read, and showed no value of any Secret', async () => {
+test('sends only read requests, and prints no Secret values', async () => {
   expect([...requests].sort()).toEqual(['GET', 'POST /apis/authorization.k8s.io/v1/subjectaccessreviews'])
   const values: string[] = (await get('secrets --all-namespaces')).items.flatMap(({ data = {} }: Anything) =>
     // Shorter values are names and ports.

@@ -26,7 +26,7 @@ describe('the bundles that ship', () => {
   afterAll(() => rm(folder, { recursive: true }))
 
   test.each(['dist/node.js', join(ROOT, 'dev/require-node.js')])(
-    '%s refuses to start on an old Node',
+    '%s fails to start on an unsupported Node version',
     (entry) => {
       const old =
         '--import=data:text/javascript,Object.defineProperty(process.versions,"node",{value:"20.1.0"})'
@@ -40,7 +40,7 @@ describe('the bundles that ship', () => {
     },
   )
 
-  describe('as plug-ins of kubectl, found by their names in bin/', () => {
+  describe('as kubectl plugins, found by their names in bin/', () => {
     const started = (program: string, ...args: readonly string[]) =>
       ended(spawn(file(`bin/${program}`), args))
 
@@ -62,7 +62,7 @@ describe('the bundles that ship', () => {
       }
     })
 
-    test('starts from few files, because each costs a person time', async () => {
+    test('loads few files at startup', async () => {
       const [main = ''] = globSync('chunks/main-*.js', { cwd: file('dist') })
       expect((await filesLoadedBy(file('dist'), main)).length).toBeLessThanOrEqual(4)
     })
@@ -77,7 +77,7 @@ describe('the bundles that ship', () => {
       expect([await hasReader(false), await hasReader(true)]).toEqual([false, true])
     })
 
-    test('says what is missing in a clone that was not built, and completes nothing', async () => {
+    test('reports the missing build in a fresh clone, and offers no completions', async () => {
       await cp(join(ROOT, 'bin'), file('unbuilt/bin'), { recursive: true })
       const { code, stdout, stderr } = await ended(spawn(file('unbuilt/bin/kubectl-mint'), ['a.b']))
       expect({ code, stdout }).toEqual({ code: 1, stdout: '' })
@@ -103,7 +103,7 @@ describe('the bundles that ship', () => {
     expect(output()).toContain('context acme (https://127.0.0.1:1)')
   })
 
-  test('reads an authentication configuration in YAML, and names what is wrong in it', async () => {
+  test('reads an authentication configuration in YAML, and reports its errors', async () => {
     const yaml =
       'apiVersion: apiserver.config.k8s.io/v1\nkind: AuthenticationConfiguration\njwt:\n- issuer: {url: x}\n'
     await writeFile(file('authentication.yaml'), yaml)

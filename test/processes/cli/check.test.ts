@@ -48,7 +48,7 @@ test.each([
   [2, 'holds no AccountSet, Login, Secret or ApplicationDefinition', 'kind: Pod\n'],
   [2, 'is empty, or has only comments', ''],
   [2, 'is empty, or has only comments', '# nothing was rendered\n---\n'],
-])('exits with %d and says: %s', async (code, message, text) => {
+])('exits with %d and prints: %s', async (code, message, text) => {
   expect(await check([text])).toEqual({ code, stdout: '', stderr: expect.stringContaining(message) })
 })
 

@@ -117,7 +117,7 @@ describe('mintonce demo --platform', () => {
     expect(run.stdout.trim().split('\n').at(-1)).toBe('All steps passed.')
   })
 
-  test('shows a read, a mint, a conflict, a refusal, a revoke and a sync, each with its curl and its answer', () => {
+  test('shows the curl command and response for reading, minting, a conflict, a denial, revoking and syncing', () => {
     const calls = [...run.stdout.matchAll(/\$ curl [\s\S]*?tenant-acme(\/\S*)\n\n +HTTP\/1\.1 (.*)/g)]
     expect(calls.map(([, path, status]) => `${path} ${status}`)).toEqual([
       '/credentials/orders.web 200 OK',

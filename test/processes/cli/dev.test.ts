@@ -108,13 +108,13 @@ describe('dev', () => {
   test.each([
     ['SIGINT', 130],
     ['SIGTERM', 143],
-  ] as const)('ends on %s, with a connection open too', async (signal, code) => {
+  ] as const)('exits on %s, even with an open connection', async (signal, code) => {
     const { origin, stop } = await served()
     await (await fetch(`${origin}/livez`)).text()
     expect(await stop(signal)).toBe(code)
   })
 
-  test('says which port is in use, and ends with 1', async () => {
+  test('reports the port that is in use, and exits with 1', async () => {
     const { port } = new URL(sandbox.origin)
     const { code, stderr } = await runCommand(['dev'], { env: { PORT: port } })
     expect(code).toBe(1)

@@ -59,7 +59,7 @@ describe('sweep and adopt as commands', () => {
   })
 
   test.each(['sweep', 'adopt -A --dry-run', 'convert job --platform-namespace tenant-acme --dry-run'])(
-    '%s gives a credential plug-in the cluster, and names one that fails',
+    '%s passes the cluster to a credential plugin, and reports a plugin that fails',
     async (command) => {
       const script = `echo "$KUBERNETES_EXEC_INFO" | grep -qF ${env.MINTONCE_KUBE_URL} &&
       printf '{"status": {"token": "%s"}}' $(cat ${env.MINTONCE_KUBE_TOKEN_FILE})`
@@ -181,7 +181,7 @@ describe('a sweep at a terminal', () => {
     )
   }
 
-  test('prints a table, and has written its Events when it ends', async () => {
+  test('prints a table, and has written its Events before it exits', async () => {
     const cluster = await syncCluster()
     await cluster.order('events', ['etl'], { kind: 'ClickHouse' })
     expect(await sweepOf(cluster)).toBe(true)

@@ -46,7 +46,7 @@ describe.each(SYSTEMS)('%s', (system) => {
     expect(seen.body.status.password.by).toBe(binding.subjects[0].name)
   })
 
-  test.each([...ciSystems[system].others])('%s may not', async (_who, claims, code) => {
+  test.each([...ciSystems[system].others])('%s is denied', async (_who, claims, code) => {
     const before = await place.stored()
     const { status, body } = await call(await place.sign(system, claims), `${WEB}/mint`)
     expect(status).toBe(code)
@@ -54,7 +54,7 @@ describe.each(SYSTEMS)('%s', (system) => {
     expect(await place.stored()).toBe(before)
   })
 
-  test('the log says which claim it was, and never its value', async () => {
+  test('the log names the rejected claim, but never its value', async () => {
     const [{ jwt }] = await exampleOf(system, 'authentication')
     const [, rule] = jwt[0].claimValidationRules
     await call(await place.sign(system, { [rule.claim]: 'value-of-another' }), `${WEB}/mint`)
@@ -64,11 +64,11 @@ describe.each(SYSTEMS)('%s', (system) => {
   })
 })
 
-describe('the gaps that the page admits', () => {
+describe('the documented limitations', () => {
   test.each([
     ['a pull request of a fork', 'without the prefix its `build_branch` is that of the fork', {}],
     ['a tag `main`', 'it is its own `build_branch`', { build_tag: 'main' }],
-  ])('Buildkite: %s is minted for: %s', async (_who, _why, claims) => {
+  ])('Buildkite: %s can mint: %s', async (_who, _why, claims) => {
     expect((await call(await place.sign('buildkite', claims), `${WEB}/mint`)).status).toBe(201)
   })
 
@@ -181,23 +181,20 @@ describe('the jobs', () => {
     ['github', '-x'],
     ['gitlab', '-x'],
     ['buildkite', '-x'],
-  ] as const)(
-    '%s %s: the password goes where it belongs, and nothing secret into the log',
-    async (system, option) => {
-      const done = await run(system, {}, ...(option === '' ? [] : [option]))
-      expect(done.code, done.stderr).toBe(0)
-      const password = await read('vault.stdin')
-      expect(password).toMatch(PASSWORD)
-      expect(accepts(await place.stored(), password)).toBe(true)
-      expect(await read('vault.args')).toBe('kv put -mount=secret orders/web password=-')
-      expect(kept(done).replace(TRACED, '')).toBe('')
-      expect(await readdir(file('tmp'))).toEqual([])
-      // Before anything else can print it.
-      if (system === 'github') expect(done.stdout).toBe(`::add-mask::${password}\n`)
-      if (system === 'buildkite') expect(await read('buildkite-agent.stdin')).toBe(password)
-      if (system === 'buildkite') expect(await read('asked')).toContain('--claim organization_id')
-    },
-  )
+  ] as const)('%s %s: delivers the password and logs no secrets', async (system, option) => {
+    const done = await run(system, {}, ...(option === '' ? [] : [option]))
+    expect(done.code, done.stderr).toBe(0)
+    const password = await read('vault.stdin')
+    expect(password).toMatch(PASSWORD)
+    expect(accepts(await place.stored(), password)).toBe(true)
+    expect(await read('vault.args')).toBe('kv put -mount=secret orders/web password=-')
+    expect(kept(done).replace(TRACED, '')).toBe('')
+    expect(await readdir(file('tmp'))).toEqual([])
+    // Before anything else can print it.
+    if (system === 'github') expect(done.stdout).toBe(`::add-mask::${password}\n`)
+    if (system === 'buildkite') expect(await read('buildkite-agent.stdin')).toBe(password)
+    if (system === 'buildkite') expect(await read('asked')).toContain('--claim organization_id')
+  })
 
   /** What has the code of a success, or no error for curl, and no password. */
   const EMPTY: readonly (readonly [code: number, body: string])[] = [
@@ -209,7 +206,7 @@ describe('the jobs', () => {
     [201, '{"status":{"password":null}}'],
   ]
   test.each(SYSTEMS)(
-    '%s: an answer without a password fails the job, and nothing is handed on',
+    '%s: a response without a password fails the job, and nothing is delivered',
     async (system) => {
       let now: (typeof EMPTY)[number] = [500, '']
       const server = createServer((_request, response) => {
@@ -232,7 +229,7 @@ describe('the jobs', () => {
     },
   )
 
-  test.each(SYSTEMS)('%s: a job that is refused fails, and hands nothing on', async (system) => {
+  test.each(SYSTEMS)('%s: a denied job fails and delivers nothing', async (system) => {
     const [, claims = {}] = ciSystems[system].others.find(([, , code]) => code === 403) ?? []
     const done = await run(system, claims)
     expect(done.code).not.toBe(0)

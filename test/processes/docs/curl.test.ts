@@ -95,7 +95,7 @@ async function pasteInto(
 const complaint = (code: number): string => `curl: (22) The requested URL returned error: ${code}\n`
 
 describe('examples/curl/mintonce.sh', () => {
-  test('a mint prints the password and nothing else; the token stays out of ps', async () => {
+  test('minting prints only the password, and the token does not appear in ps', async () => {
     const done = await paste(CALLER, SCRIPT, `mint ${WEB}`)
     expect(done).toMatchObject({ code: 0, stderr: '' })
     expect(done.stdout.trim()).toMatch(PASSWORD)
@@ -132,11 +132,11 @@ describe('examples/curl/mintonce.sh', () => {
   const stored = (answer: unknown): Instead => ({ code: 201, body: JSON.stringify(answer) })
   const to = (code: number): Instead => ({ code, body: '', location: 'https://elsewhere.test/' })
   test.each<[string, Instead, number]>([
-    ['the function says that it cannot', status(503, 'the Kubernetes API did not answer'), 1],
+    ['the mint service reports that it is unavailable', status(503, 'the Kubernetes API did not answer'), 1],
     ['the answer to the write was lost', status(500, 'the password may have been replaced'), 2],
     ['kube-apiserver gave up waiting', status(504, 'request did not complete within 60s'), 2],
     ['a proxy answers', { code: 502, body: '<html>' }, 2],
-    ['a proxy refuses', { code: 403, body: '<html>' }, 2],
+    ['a proxy denies the request', { code: 403, body: '<html>' }, 2],
     ['the aggregation layer answers', { code: 503, body: 'error trying to reach service: EOF' }, 2],
     ['a Status that says no code', status(500, 'no', { code: undefined }), 2],
     ['a Status of another code than the answer', status(502, 'not found', { code: 404 }), 2],

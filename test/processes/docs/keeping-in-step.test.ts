@@ -7,7 +7,7 @@ import { answersTo, serveCommand } from '../../support/processes/cli.ts'
 
 const page = await readPage('docs/platform/keeping-in-step.md')
 
-test('a call answers what the page says', async () => {
+test('the sync request returns the documented response', async () => {
   const { origin, stop } = await serveCommand([])
   onTestFinished(async () => void (await stop()))
   const script = codeOf('#in-step-call').replace('http://127.0.0.1:8080', origin)
@@ -25,7 +25,7 @@ describe('knative/eventing', async () => {
     Object.fromEntries(patch.map(({ value: { name, value } }) => [name, value])),
   )
 
-  test('the function lets in the identities that Knative gives to its sources, and nobody else', () => {
+  test('the mint service accepts only the identities that Knative assigns to its sources', () => {
     // knative.dev/eventing, pkg/auth/serviceaccount.go, with kmeta.ChildName of knative.dev/pkg: up to 63 characters.
     const identities = sources.map(({ kind, metadata: { namespace, name } }) => {
       const serviceAccount = `${name}-oidc-sources.knative.dev-${kind}`.toLowerCase()
@@ -38,7 +38,7 @@ describe('knative/eventing', async () => {
     expect(eventSenders.keys).toEqual([])
   })
 
-  test('no source sends more than a reference, and none looks at anything but applications', () => {
+  test('the sources send only references and watch only applications', () => {
     const watching = sources.filter(({ kind }) => kind === 'ApiServerSource')
     expect(watching.map(({ spec: { mode, resources } }) => ({ mode, resources }))).toEqual([
       {

@@ -12,7 +12,7 @@ import { kubeTable, table } from '../../support/samples/status-rows.ts'
 import { QUICK_START_ITEMS } from '../quick-start.ts'
 
 describe('docs/api.md', () => {
-  test('the calls do what the comments above them say', async () => {
+  test('the example requests behave as documented', async () => {
     const { origin, stop } = await serveCommand([])
     onTestFinished(async () => void (await stop()))
     const script = codeOf('#api-examples').replace('http://127.0.0.1:8080', origin)
@@ -62,7 +62,7 @@ describe('the table of settings', async () => {
   const authentication = codeOf('#settings-authentication')
   const host = { readText: async () => authentication, parseYaml: async (yaml: string) => parse(yaml) }
 
-  test('has every variable that the function reads, and no other', async () => {
+  test('lists exactly the variables that the mint service reads', async () => {
     const read = new Set<string | symbol>()
     const create = reader.createVariableReader
     const spy = vi
@@ -75,13 +75,13 @@ describe('the table of settings', async () => {
     expect(rows.map(({ name }) => name).toSorted()).toEqual([...read].toSorted())
   })
 
-  test('has no variable for which an empty value differs from none', async () => {
+  test('has no variable for which an empty value differs from an unset one', async () => {
     expect(await readConfig(Object.fromEntries(rows.map(({ name }) => [name, ''])))).toEqual(
       await readConfig({}),
     )
   })
 
-  test('says the defaults that are in force', async () => {
+  test('lists the actual defaults', async () => {
     const defaults = rows.flatMap(({ name, fallback }) => (fallback === undefined ? [] : [[name, fallback]]))
     expect(defaults.length).toBeGreaterThan(8)
     const unset = await readConfig({})
@@ -91,7 +91,7 @@ describe('the table of settings', async () => {
     }
   })
 
-  test('has for each variable an example that is accepted and changes something', async () => {
+  test('has a valid example for each variable that changes the configuration', async () => {
     for (const { name, example } of rows) {
       const others = REQUIRES.get(name) ?? {}
       // Half of a pair is refused.
@@ -102,7 +102,7 @@ describe('the table of settings', async () => {
     }
   })
 
-  test('says the limits that are in force', async () => {
+  test('lists the actual limits', async () => {
     const limited = rows.flatMap(({ name, meaning = '' }) => {
       const [, min, max] = /\b(\d+)\b[^\d.`]+\b(\d+)\b/.exec(meaning) ?? []
       return min === undefined || max === undefined ? [] : [{ name, min: Number(min), max: Number(max) }]
@@ -117,7 +117,7 @@ describe('the table of settings', async () => {
     }
   })
 
-  test('the example of an authentication configuration is accepted as it stands', async () => {
+  test('the example authentication configuration is valid', async () => {
     const { issuers } = await readConfig({ MINTONCE_AUTHENTICATION_CONFIG_FILE: 'x' }, host)
     expect(issuers).toMatchObject([{ url: 'https://id.example.org', audiences: ['mintonce'] }])
   })
@@ -128,7 +128,7 @@ test('the table of errors has the code of every failure', async () => {
   expect([...kubeTable, ...table].filter(({ code }) => !listed.includes(String(code)))).toEqual([])
 })
 
-test('the table of formats has every format that there is', async () => {
+test('the table of formats lists every format', async () => {
   const { formats } = await import('../../../src/formats/index.ts')
   const listed = keysOf(await readPage('docs/accounts.md'), /^`scram-sha-256`/)
   expect(listed.toSorted()).toEqual([...formats.keys()].toSorted())

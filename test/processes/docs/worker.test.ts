@@ -28,7 +28,7 @@ async function expectMint(origin: string): Promise<void> {
 }
 
 describe('commands', () => {
-  test('the worker in Miniflare mints as the page says', async () => {
+  test('the worker in Miniflare mints as documented', async () => {
     const [line = '', ...more] = linesOf('#worker-start')
     expect(more).toEqual([])
     const [, args = ''] = line.split('npm run dev:worker -- ')
@@ -37,7 +37,7 @@ describe('commands', () => {
     await expectMint(origin)
   })
 
-  test('wrangler dev mints beside the helper, with a secret that the helper has made', async () => {
+  test('wrangler dev mints through dev:kube, with the secret that dev:kube generates', async () => {
     const [helper = '', wrangler = '', ...more] = linesOf('#worker-wrangler-dev')
     expect(more).toEqual([])
     const project = await createWorkerProject()
@@ -48,7 +48,7 @@ describe('commands', () => {
     await expectMint(origin)
   })
 
-  test('wrangler dev alone names the helper', async () => {
+  test('wrangler dev suggests dev:kube when that is not running', async () => {
     const project = await createWorkerProject()
     onTestFinished(project.remove)
     const { origin, output } = await startListening(project, linesOf('#worker-wrangler-dev')[1] ?? '')

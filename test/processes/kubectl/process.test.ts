@@ -92,7 +92,7 @@ test('adds the path of the server for a kubectl that would drop it', async () =>
 test.each([
   ['is killed', 'kill -KILL $$', 6],
   ['fails in unfamiliar words', 'echo "error: something new" >&2; exit 1', 6],
-  ['is still waiting when the plug-in is interrupted', 'kill -INT $PPID; exec sleep 60', 130],
+  ['is still waiting when the plugin is interrupted', 'kill -INT $PPID; exec sleep 60', 130],
 ])('the outcome is unknown if kubectl %s', async (_what, create, code) => {
   expect(await shell('kubectl mint web', { create })).toMatchObject({
     code,
@@ -127,7 +127,7 @@ test('leaves the terminal to kubectl for logging in, and warns about the scroll-
   expect(stdout).toMatch(/^.*scroll-back.*\r\nhunter2\r\n$/)
 })
 
-test('without kubectl, the plug-ins mint, wait, complete and revoke against `mintonce dev`', async () => {
+test('without kubectl, the plugins mint, wait, complete and revoke against `mintonce dev`', async () => {
   const { origin, stop } = await serveCommand([])
   onTestFinished(async () => void (await stop('SIGINT')))
   const file = await kubeconfig(join(await temporaryFolder(), 'config'), {
@@ -171,7 +171,7 @@ test('without kubectl, the plug-ins mint, wait, complete and revoke against `min
   })
 })
 
-test('without kubectl, a credential plug-in gets the terminal', async () => {
+test('without kubectl, a credential plugin gets the terminal', async () => {
   const exec = { command: '/bin/sh', args: ['-c', 'test -t 0 && echo "$KUBERNETES_EXEC_INFO" >&2'] }
   const file = await kubeconfig(join(await temporaryFolder(), 'config'), {
     cluster: { server: 'https://127.0.0.1:1' },

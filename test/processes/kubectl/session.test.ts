@@ -81,8 +81,8 @@ const sh = (script: string) => ['--', 'sh', '-c', script]
 const UNTIL_INPUT = 'echo $PGPORT > running; read line'
 const BOTH = ['mint', 'revoke']
 
-describe('the login', () => {
-  test('is in the variables, and the exit code is passed on', async () => {
+describe('the credentials', () => {
+  test('are passed in environment variables, and the exit code is propagated', async () => {
     const args = [
       '--prefix=X_',
       '--forward=svc/db:5432',
@@ -98,7 +98,7 @@ describe('the login', () => {
     })
   })
 
-  test('reaches mariadb in a file that has no name', async () => {
+  test('are passed to mariadb in an unlinked file', async () => {
     const { result, cwd } = await start(['--', './mariadb', 'app'])
     expect((await result).stdout).toMatch(
       /^--defaults-file=\/dev\/fd\/3 app\n(!include .*\n)*\[client\]\nuser="web"\npassword="hunter2"\n$/,
@@ -106,7 +106,7 @@ describe('the login', () => {
     expect((await readdir(cwd)).join()).not.toContain('mintonce')
   })
 
-  test('reaches redis-cli in a variable', async () => {
+  test('are passed to redis-cli in an environment variable', async () => {
     const { stdout } = await session(['--forward=pod/db:6379', '--', 'redis-cli', 'ping'])
     expect(stdout).toMatch(/^--user web -h 127.0.0.1 -p \d+ ping hunter2\n$/)
   })
@@ -142,10 +142,10 @@ test.each([
   ['an empty command', ['--ttl=1h', '--'], '-', 2, 'no command follows'],
   ['a file that is not executable', ['--', './config'], '-', 2, 'not an executable program'],
   ['another option file', ['--', 'mariadb', '--no-defaults'], '-', 2, 'would hide the credentials'],
-  ['a refused tunnel', ['--forward=svc/closed:1', '--', 'true'], '-', 3, 'is forbidden'],
-  ['no right to read', ['--', 'true'], 'get', 3, 'Add --ttl or --keep'],
-  ['no right to revoke', ['--', 'true'], 'revoke', 3, 'Add --ttl or --keep'],
-  ['no right to mint', ['--forward=svc/db:1', '--', 'true'], 'mint', 3, 'no mint'],
+  ['a denied tunnel', ['--forward=svc/closed:1', '--', 'true'], '-', 3, 'is forbidden'],
+  ['no permission to read', ['--', 'true'], 'get', 3, 'Add --ttl or --keep'],
+  ['no permission to revoke', ['--', 'true'], 'revoke', 3, 'Add --ttl or --keep'],
+  ['no permission to mint', ['--forward=svc/db:1', '--', 'true'], 'mint', 3, 'no mint'],
   ['a dry run', ['--forward=svc/db:1', '--dry-run=server', '--', 'false'], '-', 0, ''],
 ])('nothing is minted with %s', async (_what, args, forbidden, code, says) => {
   expect(await session(args, forbids(forbidden))).toMatchObject({
@@ -155,8 +155,8 @@ test.each([
   })
 })
 
-describe('the revoke', () => {
-  test.each(['--keep', '--ttl=1h'])('needs no right with %s', async (flag) => {
+describe('the revocation', () => {
+  test.each(['--keep', '--ttl=1h'])('requires no permission with %s', async (flag) => {
     expect(await session([flag, '--', 'true'], forbids('revoke'))).toMatchObject({
       code: 0,
       writes: ['mint'],
@@ -179,7 +179,7 @@ describe('the revoke', () => {
     })
   })
 
-  test('is repeated after a conflict and an outage', async () => {
+  test('is retried after a conflict and an outage', async () => {
     const refusals = [409, 503]
     const api = account((call) => (call === 'revoke' ? refusals.shift() : undefined))
     expect(await session(['--', 'true'], api)).toMatchObject({ stderr: '', writes: BOTH })
@@ -191,7 +191,7 @@ describe('the revoke', () => {
     expect(await session(['--', 'true'], api)).toMatchObject({ code: 0, stderr: '', writes: BOTH })
   })
 
-  test('says what to run if it fails', async () => {
+  test('prints the command to run if it fails', async () => {
     const api = account((call) => (call === 'revoke' ? 401 : undefined))
     expect((await session(['--as=a b', '--', 'true'], api)).stderr).toMatch(
       /REVOCATION FAILED.*\n {2}kubectl revoke web -n default '--as=a b'\n$/,
@@ -217,7 +217,7 @@ describe('the revoke', () => {
     expect(await result).toMatchObject({ code: 130, stdout: '', writes: BOTH })
   })
 
-  test('says so if the wait after it is interrupted', async () => {
+  test('reports an interruption of the subsequent wait', async () => {
     const api: ReturnType<typeof account> = account((call) => {
       if (call !== 'get' || !api.writes.includes('revoke')) return undefined
       api.applied = 'False'
@@ -234,7 +234,7 @@ describe('the revoke', () => {
   test.each([
     ['SIGTERM', 143],
     ['SIGHUP', 129],
-  ] as const)('follows %s, which is passed on', async (signal, code) => {
+  ] as const)('follows %s, which is forwarded to the command', async (signal, code) => {
     const { child, running, result } = await start(sh(UNTIL_INPUT))
     await running()
     child.kill(signal)
@@ -278,7 +278,7 @@ describe('--forward', () => {
   })
 
   test.each(['ends', 'is killed'])(
-    'survives Ctrl-C and closed connections, and is gone when the plug-in %s',
+    'survives Ctrl-C and closed connections, and closes when the plugin %s',
     async (how) => {
       const { child, running, read, result } = await start([
         '--forward=svc/db:5432',
@@ -317,7 +317,7 @@ describe('--hold', () => {
     ['SIGINT', 130],
     ['SIGTERM', 143],
     ['SIGHUP', 129],
-  ] as const)('stays without a tunnel, and revokes at %s', async (signal, code) => {
+  ] as const)('keeps running without a tunnel, and revokes on %s', async (signal, code) => {
     const api = Object.assign(account(), { address: 'postgresql://db.example.org/app' })
     const { child, result } = await start(['--hold'], api)
     await once(child.stdout, 'data')
@@ -331,7 +331,7 @@ describe('--hold', () => {
     })
   })
 
-  test('revokes at once if the login cannot be shown', async () => {
+  test('revokes immediately if the credentials cannot be shown', async () => {
     const api = account((call) => void (call === 'mint' && child.stdout.destroy()))
     const { child, result } = await start(['--hold'], api)
     result.catch(() => undefined)
@@ -364,7 +364,7 @@ describe('an account with an address', () => {
     expect(await read('forwarded')).toMatch(/^(?=.*svc\/orders)(?=.*[= ]db\b)(?=.*:5432)/)
   })
 
-  test('passes its options on, and names those that it cannot pass on', async () => {
+  test('forwards its options, and reports those that it cannot forward', async () => {
     expect(
       await session(sh('echo $PGSSLMODE'), at('postgresql://db.example.org?sslmode=require&keepalives=1')),
     ).toMatchObject({
@@ -389,7 +389,7 @@ describe('an account with a CA', () => {
   const at = (address: string) =>
     Object.assign(account(), { address, tls: { mode: 'verify-full', ca: 'the CA' } })
 
-  test('gives the command a file, which ends with it, and the name to check through a tunnel', async () => {
+  test('gives the command a temporary CA file, and the hostname to verify through a tunnel', async () => {
     const show = 'echo $PGSSLMODE $PGHOST $PGHOSTADDR $DB_SSLMODE; cat $PGSSLROOTCERT $DB_SSLROOTCERT'
     const { result, cwd } = await start(sh(show), at('postgresql://orders.db.svc/app'))
     expect((await result).stdout).toBe('verify-full orders.db.svc 127.0.0.1 verify-ca\nthe CAthe CA')
@@ -405,7 +405,7 @@ describe('an account with a CA', () => {
   })
 })
 
-test('an account that leaves its AccountSet during the command is not a failed revoke', async () => {
+test('removing the account from its AccountSet during the command is not reported as a failed revocation', async () => {
   const api: ReturnType<typeof account> = account((call) =>
     call === 'get' && api.writes.length > 0 ? 404 : undefined,
   )

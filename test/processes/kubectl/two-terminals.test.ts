@@ -69,7 +69,7 @@ test('only the last command revokes, also the password of one that was killed', 
   expect(api.writes).toEqual(['mint', 'mint', 'mint', 'revoke'])
 })
 
-test('a password without a deadline is revoked at once', async () => {
+test('a password without an expiry time is revoked immediately', async () => {
   const { api, start } = await machine()
   await start('--ttl=1h')
   await (await start()).end()

@@ -26,8 +26,8 @@ async function found(pem: string): Promise<string> {
   return openssl(['storeutl', '-noout', 'found.pem'])
 }
 
-describe('field cases', () => {
-  test('what tools write around certificates is dropped, and every certificate kept', async () => {
+describe('real-world inputs', () => {
+  test('drops the text that tools write around certificates, and keeps every certificate', async () => {
     const text = await openssl(['x509', '-text', '-nameopt', 'RFC2253'], rsa)
     expect(text).toContain('Signature Algorithm')
     await made.write('rsa.pem', rsa)
@@ -43,7 +43,7 @@ describe('field cases', () => {
     expect(await found(both)).toMatch(/Certificate\n1: Certificate\n2: Certificate\nTotal found: 3\n$/)
   })
 
-  test("OpenSSL's trusted certificates are refused, with the command that makes plain ones", async () => {
+  test('rejects OpenSSL trusted certificates, and prints the command that converts them', async () => {
     const trusted = await openssl(['x509', '-trustout', '-addtrust', 'serverAuth'], rsa)
     expect(trusted).toContain('BEGIN TRUSTED CERTIFICATE')
     expect(await judged(trusted)).toEqual(
@@ -56,7 +56,7 @@ describe('field cases', () => {
     expect(await judged(trusted.replaceAll('TRUSTED ', ''))).toEqual(refusing(/not exactly one certificate/))
   })
 
-  test('EC PARAMETERS refuse the value, and with a key behind them it is a private key', async () => {
+  test('rejects EC PARAMETERS, and reports a private key if one follows', async () => {
     const parameters = await openssl(['ecparam', '-name', 'prime256v1'])
     expect(parameters).toContain('BEGIN EC PARAMETERS')
     expect(await judged(parameters + ec)).toEqual(refusing(/block 1 is EC PARAMETERS/))
@@ -65,7 +65,7 @@ describe('field cases', () => {
     expect(await judged(both + ec)).toEqual(PRIVATE_KEY)
   })
 
-  test('140 certificates with comments are published complete, 2 MB are refused with the limit', async () => {
+  test('publishes 140 certificates with comments, but rejects 2 MB and states the limit', async () => {
     const commented = `# ${'An authority that signs for everybody. '.repeat(20)}\n${rsa}`
     const bundle = commented.repeat(140)
     expect(bundle.length).toBeGreaterThan(200_000)
@@ -82,7 +82,7 @@ test("publishes all of Node's root certificates as one bundle", async () => {
   expect(await pemOf(roots.join(''))).toBe(roots.join(''))
 })
 
-describe('other formats are refused with advice', () => {
+describe('other formats are rejected with advice', () => {
   /** Writes FILE, and returns the advice for it and the output of the advised command. */
   async function advised(write: readonly string[]): Promise<{ readonly why: string; readonly pem: string }> {
     await made.write('rsa.pem', rsa)
@@ -144,7 +144,7 @@ describe('a value', () => {
     expect(await judged(fill(2 ** 20 + 1))).toEqual(refusing(/1 MiB/))
   })
 
-  test('is refused if wrapping its lines would exceed 1 MiB', async () => {
+  test('is rejected if wrapping its lines would exceed 1 MiB', async () => {
     const line = rsa.replace(/([^-])\n(?!-)/g, '$1')
     const times = Math.floor(2 ** 20 / line.length)
     expect(rsa.length * times).toBeGreaterThan(2 ** 20)
@@ -152,7 +152,7 @@ describe('a value', () => {
   })
 })
 
-test('a certificate with PEM of another in it is refused: OpenSSL reads that one in its place', async () => {
+test('rejects a certificate that embeds the PEM of another, which OpenSSL would read instead', async () => {
   const inner = Buffer.from(`\n${ec}`).toString('hex')
   const sections = '[req]\ndistinguished_name = n\nprompt = no\nx509_extensions = x\n[n]\nCN = outer\n[x]\n'
   await made.write('outer.cnf', `${sections}1.2.3.4 = DER:${inner}\n`)
@@ -161,7 +161,7 @@ test('a certificate with PEM of another in it is refused: OpenSSL reads that one
   expect(await judged(outer)).toEqual(refusing(/not exactly one certificate/))
 })
 
-describe('the vector', () => {
+describe('test vectors', () => {
   test.each(valuesOf(made).map((value) => [value.name, value] as const))('%s', async (_name, value) => {
     expectJudged(made, value, await publishable(value.value))
   })

@@ -36,7 +36,7 @@ const PRIVATE_KEY = { ok: false, failure: { is: 'private-key' } }
 const plain = [...made.keys].filter(([name]) => !name.includes('encrypted'))
 const [first = ''] = plain.map(([, pem]) => pem)
 
-describe('a private key in a well-formed certificate is refused', () => {
+describe('a private key in a well-formed certificate is rejected', () => {
   test.each(plain)('%s, wherever it is', async (_name, pem) => {
     const der = derOf(pem)
     const certificates = [
@@ -96,7 +96,7 @@ test('a key is found inside two layers of base64', async () => {
   expect(await judged(Buffer.from(once).toString('base64'))).toEqual(PRIVATE_KEY)
 })
 
-describe('what only looks like a private key is published', () => {
+describe('data that only resembles a private key is published', () => {
   test.each<readonly [string, string, string, RegExp]>([
     // A SEQUENCE of the INTEGER 0, which is the version of a key.
     ['a path length of no authority', 'basicConstraints = CA:FALSE,pathlen:0', '', /3003020100/],

@@ -41,7 +41,7 @@ test.each([
   // Magic number, version and number of entries.
   ['a Java keystore', '\xfe\xed\xfe\xed\0\0\0\x02\0\0\0\x01'],
   ['a JCEKS keystore', '\xce\xce\xce\xce\0\0\0\x02\0\0\0\x01'],
-])('a source in place that also holds %s is refused', async (_, other) => {
+])('an in-place source that also holds %s is rejected', async (_, other) => {
   const acme = await inPlace({ data: { 'ca.crt': CA.first, other } })
   await acme.expectUntouched('CanonicalNameOccupied')
   expect(acme.events).toMatchObject([warning('CACertCanonicalNameOccupied', TARGET)])
@@ -54,13 +54,13 @@ test.each([
   ['PKCS #7', await openssl('crl2pkcs7 -nocrl -certfile rsa.crt -outform der')],
   ['text', '0\x02abc'],
   ['an empty value', ''],
-])('a source in place that also holds %s counts as published, with a warning', async (_, other) => {
+])('an in-place source that also holds %s counts as published, with a warning', async (_, other) => {
   const acme = await inPlace({ data: { 'ca.crt': CA.first, other } })
   await acme.expectUntouched('Projected')
   expect(acme.events).toMatchObject([warning('CACertCanonicalNameContract', TARGET)])
 })
 
-test('a proper source in place gets no warning, and a missing one is awaited', async () => {
+test('a valid in-place source gets no warning, and a missing one is awaited', async () => {
   const acme = await inPlace({ data: { 'ca.crt': CA.first } })
   await acme.expectUntouched('Projected')
   await acme.admin.remove(`${SECRETS}/${TARGET}`)

@@ -7,7 +7,7 @@ import { certificateOf, derOf } from '../../support/trust-anchor/values.ts'
 const made = await makeCertificates()
 afterAll(made.remove)
 
-test.each([...made.certificates])('%s: the facts agree with OpenSSL', async (_name, pem) => {
+test.each([...made.certificates])('%s: the parsed fields agree with OpenSSL', async (_name, pem) => {
   const args = ['x509', '-noout', '-dates', '-dateopt', 'iso_8601', '-purpose']
   const printed = await made.openssl(args, pem)
   const timeOf = (name: string) => Date.parse(new RegExp(`${name}=(.*)`).exec(printed)?.[1] ?? '')
@@ -139,7 +139,7 @@ test.each<readonly [string, Uint8Array]>([
   ],
   ['a time without seconds', validFrom(0x17, '2001010000Z')],
   ['1001 extensions', withExtensions(1001)],
-])('refuses %s', async (_, der) => {
+])('rejects %s', async (_, der) => {
   expect(await readCertificate(der)).toBeUndefined()
 })
 
@@ -161,7 +161,7 @@ test.each<readonly [string, Uint8Array]>([
   expect(await readCertificate(der)).toBeDefined()
 })
 
-test('OpenSSL treats a leaf certificate as docs/platform/trust-anchor.md says', async () => {
+test('OpenSSL treats a leaf certificate as described in docs/platform/trust-anchor.md', async () => {
   const verify = (anchor: string, server: string) =>
     made.openssl(['verify', '-purpose', 'sslserver', '-CAfile', `${anchor}.crt`, `${server}.crt`])
   expect(await verify('self-signed leaf', 'self-signed leaf')).toContain('OK')

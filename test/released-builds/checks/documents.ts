@@ -182,7 +182,7 @@ function checkManifests(release: Release): void {
     return expectNothingLost(release, (version) => kustomize(version, overlay))
   })
 
-  test('every npm script is there', () =>
+  test('every npm script still exists', () =>
     expectNothingLost(release, async (version) =>
       Object.keys(load(version, 'package.json').scripts).filter((name) => !REMOVED_SCRIPTS.includes(name)),
     ))
@@ -318,7 +318,7 @@ function checkReleaseFiles(release: Release): void {
   )
 
   if (release in MORE_VALUES)
-    test('the files of values, with those of earlier releases, set every value of the chart', () => {
+    test('the values files, with those of earlier releases, set every value of the chart', () => {
       const pathsIn = (value: Anything, path = ''): string[] =>
         value?.constructor === Object
           ? [path, ...Object.entries(value).flatMap(([key, item]) => pathsIn(item, `${path}.${key}`))]
@@ -352,7 +352,7 @@ export function checkKnativeOverlays(): void {
     expectNothingLost(release, (version) => kustomize(version, { resources: ['deploy/base', file] })),
   )
 
-  test('with the step of the upgrade page, an overlay that tunes the readiness probe builds as in 0fe9416', async () => {
+  test('with the patch from the upgrade guide, an overlay that tunes the readiness probe builds as in 0fe9416', async () => {
     const step = parse(codeOf('#platform-probe')).patches
     const tuning = {
       target: { kind: 'Service', name: 'mintonce' },

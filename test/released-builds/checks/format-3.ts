@@ -255,7 +255,7 @@ export function checkFormat3(release: Release, getCluster: OnDemand<RealCluster>
   }, 900_000)
   test("today's CRD accepts each stored Login, and drops no field", expectAcceptedByCrd)
   test(
-    `today's helper leaves settled Logins alone, finishes the others, and rotates again; that of ${release} then has nothing to do`,
+    `the current Login controller keeps settled Logins, finishes the others and rotates again, leaving no work for ${release}`,
     () => expectTakenOver(release),
     600_000,
   )

@@ -133,7 +133,7 @@ async function expectUntouched(site: Site, accounts: Site['accounts']): Promise<
 const settledIn = ({ accounts }: Site) => accounts.filter((account) => !isBehind(account))
 
 function checkTakeover(): void {
-  test('finds each stored AccountSet whole under the new CRD', () =>
+  test('reads every field of each stored AccountSet under the new CRD', () =>
     onEachSite(async (site) => {
       for (const { metadata, spec, status } of site.sets) {
         const stored = await readSet(site, metadata.name)
@@ -158,7 +158,7 @@ function checkTakeover(): void {
     })
   })
 
-  test('finishes what the released operator has left, each thing once', () =>
+  test('finishes the pending work of the released operator exactly once', () =>
     onEachSite(async (site) => {
       const { server, sessions, engine } = site
       const readReady = async () => (await readSet(site, 'behind')).status.conditions[0]
@@ -184,7 +184,7 @@ function checkTakeover(): void {
       }
     }))
 
-  test('leaves every settled user, its Secret and its state as they are', async () => {
+  test('leaves every settled user, its Secret and its state unchanged', async () => {
     await today.passes()
     await onEachSite(async (site) => {
       await expectUntouched(site, settledIn(site))
@@ -238,7 +238,7 @@ function checkBeside(release: Release): void {
     expect(await readAllFacts()).toEqual(before.facts)
   })
 
-  test('each mint and each revoke works, and is applied once', FOR_ALL_ROUNDS, async () => {
+  test('each new password and each revocation is applied exactly once', FOR_ALL_ROUNDS, async () => {
     const racing = { 'orders.unissued': 'unissued', 'orders.revoked': 'revoked' }
     const rounds = Array.from({ length: ROUNDS }, () => ['set', 'ended'])
     await onEachSite(async (site) => {
@@ -258,10 +258,10 @@ function checkBeside(release: Release): void {
     })
   })
 
-  test("today's helper leaves settled Logins alone, and finishes the others", () =>
+  test('the current Login controller leaves settled Logins alone, and finishes the others', () =>
     expectLoginsTakenOver(cluster, sites))
 
-  test("after a rollback, the released operator mints and revokes over today's work", async () => {
+  test('after a rollback, the released operator mints and revokes for users that the current one has changed', async () => {
     expect(await today.stop('SIGTERM')).toBe(0)
     await onEachSite(async (site) => {
       const before = await site.server.passwordChanges('late-revoke')
@@ -293,7 +293,7 @@ function checkRollbackWithTeam(): void {
     return { username, password, session: await site.server.connect(username, password) }
   }
 
-  test("the released function cannot mint the team's Secret", async () => {
+  test("the released mint service cannot mint the team's Secret", async () => {
     await released.stop('SIGTERM')
     today = await start('today')
     await onEachSite(async (site) => {
@@ -314,7 +314,7 @@ function checkRollbackWithTeam(): void {
     })
   })
 
-  test('the released operator locks the people, ends their sessions, and deletes all Secrets of the team', async () => {
+  test('the released operator locks the members, terminates their sessions, and deletes all Secrets of the team', async () => {
     released = await start('d0388ec')
     await onEachSite(async (site) => {
       const { username = '', password = '', session } = people.get(site) ?? {}
@@ -350,6 +350,6 @@ export function checkFormat4(release: Release, getCluster: OnDemand<RealCluster>
   afterAll(() => Promise.all([today?.stop(), released?.stop()]))
 
   describe("today's operator", checkTakeover)
-  describe(`beside the operator of ${release}`, () => checkBeside(release))
+  describe(`alongside the operator of ${release}`, () => checkBeside(release))
   if (release === 'd0388ec') describe('a rollback to d0388ec with a team', checkRollbackWithTeam)
 }

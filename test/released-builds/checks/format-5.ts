@@ -193,7 +193,7 @@ const readLoginSecret = ({ loginSecret }: Site) =>
   cluster.admin.get(`${collectionOf(loginSecret)}/${loginSecret.metadata.name}`)
 
 function checkIdleTakeover(release: Release): void {
-  test("today's CRDs keep each stored AccountSet and Login whole", () =>
+  test('the current CRDs keep every field of the stored AccountSets and Logins', () =>
     onEachSite(async (site) => {
       for (const { metadata, spec, status } of site.sets) {
         const stored = await readSet(site, metadata.name)
@@ -214,18 +214,18 @@ function checkIdleTakeover(release: Release): void {
     await expectIdle(today)
   })
 
-  test('every password logs in with the rights that it had, and the hidden table stays hidden', () =>
+  test('every password logs in with its previous privileges, and the hidden table stays hidden', () =>
     onEachSite(expectAsStored))
 
-  test('no user and no level has gained or lost a right', () => onEachSite(expectSameRights))
+  test('no user or access level has gained or lost a privilege', () => onEachSite(expectSameRights))
 
-  test(`the operator of ${release} runs beside it, and neither writes`, async () => {
+  test(`the operator of ${release} runs alongside it, and neither writes`, async () => {
     released = await start(release)
     await expectIdle(today, released)
     expect(await released.stop('SIGTERM')).toBe(0)
   })
 
-  test("today's helper leaves the Login's Secret alone", async () => {
+  test("the current Login controller leaves the Login's Secret unchanged", async () => {
     const before = await Promise.all(sites.map(readLoginSecret))
     await deliverOnce(cluster, sites, CLOCK)
     expect(await Promise.all(sites.map(readLoginSecret))).toEqual(before)
@@ -270,7 +270,7 @@ function checkLaterLooks(): void {
 }
 
 function checkLaterWork(): void {
-  test("a revoke ends a person's password and session, and a mint gives them the same user and rights", () =>
+  test("revoking invalidates a member's password and session, and minting restores the same user and privileges", () =>
     onEachSite(async (site) => {
       const { server, sessions, accounts } = site
       const maria = findAccount(accounts, 'orders.analysts.maria')
@@ -285,7 +285,7 @@ function checkLaterWork(): void {
       expect(await tryOut(site, username, password), site.engine).toEqual(allowedAt(site, 'read'))
     }))
 
-  test('a revoke of one of two passwords keeps the other one, and a mint adds one again', () =>
+  test('revoking one of two passwords keeps the other, and minting adds a second one again', () =>
     onEachSite(async (site) => {
       const { server, sessions, accounts, engine } = site
       if (engine === 'postgresql') return
@@ -327,7 +327,7 @@ function checkLaterWork(): void {
     })
   })
 
-  test('nobody has got a new user, and the lost database has not been created again', () =>
+  test('no new user was created, and the lost database was not recreated', () =>
     onEachSite(async ({ server, engine, usersAtStart }) => {
       expect(await listUsers(server), engine).toEqual(usersAtStart)
       const list = engine === 'postgresql' ? 'SELECT datname FROM pg_database' : 'SHOW DATABASES'
@@ -338,7 +338,7 @@ function checkLaterWork(): void {
       ).toEqual(['shop'])
     }))
 
-  test('the operator finishes what the released one has left of a team', () =>
+  test("the operator finishes the released operator's pending work on a team", () =>
     onEachSite(async (site) => {
       const { server, behind, withoutSecret, engine } = site
       const admitsWithoutSecret = () => server.admits(withoutSecret.username, withoutSecret.password)

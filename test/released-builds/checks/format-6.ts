@@ -183,7 +183,7 @@ function checkTakeover(release: Release): void {
     expect(status).not.toMatch(/work_mem|IN DATABASE \S+ RESET/)
   })
 
-  test(`the operator of ${release} runs beside it, and neither writes to a server`, async () => {
+  test(`the operator of ${release} runs alongside it, and neither writes to a server`, async () => {
     const writes = await recordWrites(sites, async () => {
       released = await start(release)
       await Promise.all([today.passes(), released.passes()])
@@ -254,7 +254,7 @@ function checkStoredRecords(): void {
 }
 
 function checkLaterWork(release: Release): void {
-  test('a mint replaces the password of an account or a person, with the same user and privileges', () =>
+  test('minting replaces the password of an account or a person, with the same user and privileges', () =>
     onEachSite(async (site) => {
       const names = ['store.clerk', 'store.auditor', 'store.support.maria']
       for (const name of site === postgresql ? [...names, 'ledger.bookkeeper'] : names) {

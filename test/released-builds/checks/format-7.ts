@@ -169,7 +169,7 @@ function checkTakeover(release: Release): void {
     await expectPoolerInSync()
   })
 
-  test(`the operator of ${release} runs beside it, and neither writes to a server or a Secret`, async () => {
+  test(`the operator of ${release} runs alongside it, and neither writes to a server or a Secret`, async () => {
     const writes = await recordWrites(sites, async () => {
       released = await start(release)
       await Promise.all([today.passes(), released.passes()])

@@ -89,6 +89,6 @@ async function mintOverDeadline(release: Release): Promise<void> {
 export function checkRollback(release: Release): void {
   test("today's server and the released one take turns, and each reads what the other wrote", () =>
     takeTurns(release))
-  test('an old deadline does not end the password that the released server has minted since', () =>
+  test('an old expiry time does not apply to a password that the released server minted later', () =>
     mintOverDeadline(release))
 }

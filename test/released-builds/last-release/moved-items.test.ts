@@ -38,7 +38,7 @@ test.each([
     [{ ...a, verbs: ['list', 'get'] }],
     ['0/verbs/0 is now at 1'],
   ],
-])('judges %s', (_, before, now, expected) => {
+])('reports the moved items for %s', (_, before, now, expected) => {
   const policy = (items: unknown) => [{ apiVersion: 'v1', kind: 'Policy', metadata: { name: 'p' }, items }]
   expect(findMovedItems(policy(before), policy(now))).toEqual(expected.map((end) => `Policy p /items/${end}`))
 })

@@ -78,7 +78,7 @@ describe('the upgrade', () => {
   test('revoking and minting work', () => onEachSite(revokeAndMint))
   test('a rotation works', () => onEachSite(rotate))
 
-  test("additionalDatabases opens a second database to the team's user", () =>
+  test("additionalDatabases gives the team's user access to a second database", () =>
     onEachSite(async (site) => {
       const fields = { createDatabase: true, additionalDatabases: ['archive'] }
       await changeSpec(site, ({ server }) => Object.assign(server, fields))
@@ -86,7 +86,7 @@ describe('the upgrade', () => {
       await expect.poll(() => canRead(site, 'archive', 'years'), SOON).toBe(true)
     }))
 
-  test("owners opens another role's table", async () => {
+  test("owners grants access to another role's table", async () => {
     await postgresql.server.asAdmin(`CREATE USER migrations PASSWORD '${MIGRATIONS.password}'`)
     await query(
       postgresql,
@@ -100,7 +100,7 @@ describe('the upgrade', () => {
     await expect.poll(() => canRead(postgresql, 'my_app', 'steps'), SOON).toBe(true)
   })
 
-  test('status.removed remembers an account that leaves', () =>
+  test('status.removed records a removed account', () =>
     onEachSite(async (site) => {
       guests.set(site, await mint(site, 'guest'))
       await changeSpec(site, ({ accounts }) => accounts.pop())
@@ -120,7 +120,7 @@ describe('the rollback', () => {
 
   test('revoking and minting work', () => onEachSite(revokeAndMint))
 
-  test("on PostgreSQL, the levels keep their privileges, and the application's user keeps its role", async () => {
+  test("on PostgreSQL, the access levels keep their privileges, and the application's user keeps its role", async () => {
     expect(await canRead(postgresql, 'archive', 'years')).toBe(true)
     expect(await canRead(postgresql, 'my_app', 'steps')).toBe(true)
     const { username, password } = await readLoginSecret(postgresql)
@@ -163,7 +163,7 @@ describe('the rollback', () => {
   })
 })
 
-describe('a second upgrade, and the quicker way back', () => {
+describe('a second upgrade, and the quicker rollback', () => {
   test('both keep every password', async () => {
     await expectPasswordsKept(sites(), upgrade)
     await expectPasswordsKept(sites(), async () => {

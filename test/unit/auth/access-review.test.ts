@@ -34,7 +34,7 @@ function authorizerOf(rule: (...asked: Parameters<Kube['reviewAccess']>) => Resu
   return { authorize, asked }
 }
 
-test('the review carries user, uid, every group and extra, and is made anew each time', async () => {
+test('the review carries user, uid, every group and extra, and is never cached', async () => {
   const { authorize, asked } = authorizerOf(() => ok(true))
   const { signal } = new AbortController()
   expect(await authorize(caller, access, { signal })).toEqual({ ok: true, value: undefined })
@@ -45,7 +45,7 @@ test('the review carries user, uid, every group and extra, and is made anew each
   ])
 })
 
-test.each([false, undefined, null, 'true', 1])('the answer %j is not a yes', async (answer) => {
+test.each([false, undefined, null, 'true', 1])('the response %j does not grant access', async (answer) => {
   const { authorize } = authorizerOf(() => ok(answer as boolean))
   expect(await authorize(caller, access)).toMatchObject({ ok: false, failure: { reason: 'forbidden' } })
 })
@@ -54,7 +54,7 @@ test.each<KubeFailure>([
   { reason: 'kube_timeout', call: 'create subjectaccessreviews' },
   { reason: 'kube_forbidden', call: 'create subjectaccessreviews' },
   { reason: 'kube_error', call: 'create subjectaccessreviews', code: 500 },
-])('$reason is passed on, and is not a denial', async (failure) => {
+])('$reason is propagated, and is not a denial', async (failure) => {
   expect(await authorizerOf(() => fail(failure)).authorize(caller, access)).toEqual({ ok: false, failure })
 })
 

@@ -19,7 +19,7 @@ const mustNotBeAsked: Authenticator = {
 const presented = { token: 'token' }
 
 describe('authenticators', () => {
-  test('are asked in order until one knows the caller', async () => {
+  test('are tried in order until one identifies the caller', async () => {
     const authenticate = createAuthenticate([passes, knows(jane), mustNotBeAsked])
     expect(await authenticate(presented)).toEqual({ ok: true, value: jane })
   })
@@ -27,7 +27,7 @@ describe('authenticators', () => {
   test.each<Failure>([
     { reason: 'unauthenticated', why: 'expired' },
     { reason: 'issuer_unavailable', issuer: ISSUER, why: 'ENOTFOUND' },
-  ])('end with the first that fails: $reason', async (failure) => {
+  ])('stop at the first that fails: $reason', async (failure) => {
     const authenticate = createAuthenticate([passes, fails(failure), mustNotBeAsked])
     expect(await authenticate(presented)).toEqual({ ok: false, failure })
   })
@@ -40,7 +40,7 @@ describe('authenticators', () => {
   test.each([
     { token: undefined, why: 'no credentials' },
     { token: 'token', why: 'no authenticator recognises the token' },
-  ])('that all pass leave the caller unknown: $why', async ({ token, why }) => {
+  ])('that all abstain leave the caller unknown: $why', async ({ token, why }) => {
     expect(await createAuthenticate([passes, passes])({ token })).toEqual({
       ok: false,
       failure: { reason: 'unauthenticated', why },
@@ -68,13 +68,13 @@ describe('presentedBy', () => {
   const read = (authorization: string) => presentedBy(new Headers({ Authorization: authorization }))
 
   test.each(['Bearer abc.def-_~+/==', 'bearer abc.def-_~+/==', 'BEARER   abc.def-_~+/== '])(
-    'takes the token of %j',
+    'extracts the token from %j',
     (authorization) => {
       expect(read(authorization)).toEqual({ token: 'abc.def-_~+/==' })
     },
   )
 
-  test('refuses a token with a comma, which may be two that were joined', () => {
+  test('rejects a token with a comma, which may be two that were joined', () => {
     expect(read('Bearer one,two')).toMatchObject({
       token: undefined,
       rejection: { failure: { reason: 'unauthenticated' } },
@@ -82,7 +82,7 @@ describe('presentedBy', () => {
   })
 
   test.each(['', 'Bearer', 'Bearer ', 'Basic amFuZTpwdw==', 'Bearerabc', 'abc', 'Bearer a b', 'Bearer ä'])(
-    'refuses %j and says what to send',
+    'rejects %j and describes the expected format',
     (authorization) => {
       expect(read(authorization)).toEqual({
         token: undefined,

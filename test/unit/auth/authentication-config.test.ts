@@ -24,8 +24,8 @@ const problemsOf = (document: unknown, options?: ParseOptions): readonly string[
   return parsed.ok ? [] : parsed.problems
 }
 
-describe('a good document', () => {
-  test('gives its issuers, with every field', () => {
+describe('a valid document', () => {
+  test('returns its issuers, with every field', () => {
     const document = documentOf({
       issuer: {
         url: 'https://idp.example/realms/acme',
@@ -80,7 +80,7 @@ describe('a good document', () => {
     expect(problemsOf(document)).toEqual([])
   })
 
-  test('takes the address of a key set from beside the document', () => {
+  test('takes the key set URL from a separate setting', () => {
     const keySetUrls = new Map([['https://idp.example', 'https://idp.internal/keys']])
     expect(parseAuthenticationConfig(documentOf(good), { keySetUrls })).toMatchObject({
       issuers: [{ url: 'https://idp.example', keySetUrl: 'https://idp.internal/keys' }],
@@ -88,8 +88,8 @@ describe('a good document', () => {
   })
 })
 
-describe('wrong documents', () => {
-  test.each([undefined, null, 'text', 7, []])('refuses %j', (document) => {
+describe('invalid documents', () => {
+  test.each([undefined, null, 'text', 7, []])('rejects %j', (document) => {
     expect(problemsOf(document)).toEqual(['Invalid value: "<omitted>": must be an object'])
   })
 
@@ -106,11 +106,11 @@ describe('wrong documents', () => {
       /^anonymous.conditions: Forbidden/,
     ],
     [documentOf(...Array.from({ length: 65 }, (_, index) => entryOf(index))), /^jwt: Too many: 65: /],
-  ])('names what is wrong at the top: %#', (document, problem) => {
+  ])('reports a top-level error: %#', (document, problem) => {
     expect(problemsOf(document)).toEqual([expect.stringMatching(problem)])
   })
 
-  test('names every mistake of every issuer at once, by its path', () => {
+  test('reports all errors of all issuers together, with their paths', () => {
     const document = documentOf(
       { issuer: { url: 'http://idp.example', audiences: [] }, claimMappings: { username: { claim: 'sub' } } },
       null,
@@ -186,13 +186,13 @@ describe('issuer', () => {
     ['no base64', '-----BEGIN CERTIFICATE-----\n!!!!\n-----END CERTIFICATE-----\n'],
     ['no DER', '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n'],
     ['a second certificate without its end', `${CERTIFICATE}\n-----BEGIN CERTIFICATE-----\nMIIB\n`],
-  ])('a certificateAuthority that is %s is named and not shown', (_, certificateAuthority) => {
+  ])('a certificateAuthority that is %s is reported without its value', (_, certificateAuthority) => {
     expect(problemsOf(withIssuer({ certificateAuthority }))).toEqual([
       'jwt[0].issuer.certificateAuthority: Invalid value: "<omitted>": must be certificates in PEM',
     ])
   })
 
-  test('two issuers of one url or one discoveryURL are refused', () => {
+  test('rejects two issuers with the same url or discoveryURL', () => {
     const discoveryURL = 'https://idp.internal/discovery'
     const other = { ...good, issuer: { ...good.issuer, discoveryURL } }
     expect(problemsOf(documentOf(other, other))).toEqual([
@@ -209,14 +209,14 @@ describe('issuer', () => {
     'https://kubernetes.default',
     'https://oidc.cloud.example/id/42',
     'https://oidc.cloud.example/id/42/',
-  ])("%s, the cluster's own issuer, is refused", (url) => {
+  ])("%s, the cluster's own issuer, is rejected", (url) => {
     const options = { serviceAccountIssuers: ['https://oidc.cloud.example/id/42'] }
     expect(problemsOf(withIssuer({ url }), options)).toEqual([
       expect.stringMatching(/^jwt\[0\]\.issuer\.url: .*URL must not be the cluster's ServiceAccount issuer/),
     ])
   })
 
-  test('loopback may be http where that is allowed, and only loopback', () => {
+  test('allows HTTP only for loopback, and only when enabled', () => {
     const options = { allowLoopbackHttp: true }
     for (const url of ['http://127.0.0.1:8080', 'http://localhost:1/a', 'http://[::1]:1']) {
       expect(problemsOf(withIssuer({ url }), options)).toEqual([])
@@ -226,7 +226,7 @@ describe('issuer', () => {
     }
   })
 
-  test('the address of a key set must be https, and of an issuer that is configured', () => {
+  test('a key set URL must use HTTPS and belong to a configured issuer', () => {
     const keySetUrls = new Map([
       ['https://idp.example', 'http://idp.example/keys'],
       ['https://idp.example/', 'https://idp.example/keys'],
@@ -237,7 +237,7 @@ describe('issuer', () => {
     ])
   })
 
-  test('the address of a key set has no credentials: they would be sent', () => {
+  test('a key set URL must not contain credentials', () => {
     const keySetUrls = new Map([['https://idp.example', 'https://a:secret@idp.example/keys']])
     expect(problemsOf(documentOf(good), { keySetUrls })).toEqual([
       'address of the key set of "https://idp.example": URL must not contain a username or password',
@@ -272,7 +272,7 @@ describe('claimMappings', () => {
     expect(problemsOf(withMappings(mappings))).toEqual([`jwt[0].claimMappings.${problem}`])
   })
 
-  test.each(['username', 'groups'])('a claim of %s without a prefix is refused', (mapping) => {
+  test.each(['username', 'groups'])('a claim of %s without a prefix is rejected', (mapping) => {
     expect(problemsOf(withMappings({ [mapping]: { claim: 'sub' } }))).toEqual([
       `jwt[0].claimMappings.${mapping}.prefix: Required value: prefix is required when claim is set. It can be set to an empty string to disable prefixing`,
     ])
@@ -289,11 +289,11 @@ test.each([
   [[{ claim: 'a' }, { claim: 'a' }], '[1].claim: Duplicate value: "a"'],
   [[{ claim: 'a', requiredValue: true }], '[0].requiredValue: Invalid value: "<omitted>": must be a string'],
   [[{ claim: 'a', value: 'b' }], '[0].value: Forbidden: unknown field'],
-])('refuses the claimValidationRules %j', (claimValidationRules, problem) => {
+])('rejects the claimValidationRules %j', (claimValidationRules, problem) => {
   expect(problemsOf(withRules({ claimValidationRules }))).toEqual([`jwt[0].claimValidationRules${problem}`])
 })
 
-test('refuses userValidationRules', () => {
+test('rejects userValidationRules', () => {
   const problems = problemsOf(withRules({ userValidationRules: [{ expression: 'true' }] }))
   expect(problems).toEqual(['jwt[0].userValidationRules: Forbidden: CEL expressions are not supported'])
 })

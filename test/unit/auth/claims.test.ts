@@ -16,7 +16,7 @@ describe('username', () => {
     }
   })
 
-  test.each(['', undefined, null, 7, ['alice'], { name: 'alice' }])('refuses %j as username', (sub) => {
+  test.each(['', undefined, null, 7, ['alice'], { name: 'alice' }])('rejects %j as a username', (sub) => {
     expect(callerOf({ sub })).toMatchObject(refused)
     expect(callerOf({ sub }, { username: { claim: 'sub', prefix: 'oidc:' } })).toMatchObject(refused)
   })
@@ -32,11 +32,11 @@ describe('username', () => {
     expect(callerOf({ email: 'a@b.example', ...claims }, rules).ok).toBe(ok)
   })
 
-  test('email_verified says nothing about another claim', () => {
+  test('email_verified does not apply to another claim', () => {
     expect(callerOf({ email_verified: false })).toMatchObject({ ok: true })
   })
 
-  test('reads own claims only', () => {
+  test('ignores inherited properties', () => {
     expect(callerOf({}, { username: { claim: 'constructor', prefix: '' } })).toMatchObject(refused)
     expect(
       callerOf(JSON.parse('{"__proto__": "eve"}'), { username: { claim: '__proto__', prefix: '' } }),
@@ -66,27 +66,27 @@ describe('groups', () => {
     })
   })
 
-  test('without a mapping the claim means nothing', () => {
+  test('ignores the claim without a mapping', () => {
     expect(callerOf({ groups: ['a'] }, { groups: undefined })).toMatchObject({
       value: { groups: ['system:authenticated'] },
     })
   })
 
-  test.each([7, { a: 1 }, [7], ['a', null], [['a']]])('refuses a token whose groups are %j', (groups) => {
+  test.each([7, { a: 1 }, [7], ['a', null], [['a']]])('rejects a token whose groups are %j', (groups) => {
     expect(callerOf({ groups })).toMatchObject(refused)
   })
 })
 
-describe('names of Kubernetes itself', () => {
+describe('names that Kubernetes reserves', () => {
   const names = ['system:admin', 'system:masters', 'system:authenticated', 'system:', 'system:node:a']
-  test.each(names)('refuses the token for the username %s', (sub) => {
+  test.each(names)('rejects a token with the username %s', (sub) => {
     expect(callerOf({ sub })).toMatchObject(refused)
   })
-  test.each(names)('refuses the token for one group %s among others', (group) => {
+  test.each(names)('rejects a token whose groups include %s', (group) => {
     expect(callerOf({ groups: ['a', group] })).toMatchObject(refused)
     expect(callerOf({ groups: group })).toMatchObject(refused)
   })
-  test('refuses one that a prefix completes', () => {
+  test('rejects a name that becomes reserved with its prefix', () => {
     const rules = { username: { claim: 'sub', prefix: 'sys' }, groups: { claim: 'groups', prefix: 'system' } }
     expect(callerOf({ sub: 'tem:admin' }, rules)).toMatchObject(refused)
     expect(callerOf({ groups: ':masters' }, rules)).toMatchObject(refused)
@@ -99,7 +99,7 @@ describe('names of Kubernetes itself', () => {
   })
 })
 
-describe('names that would read differently elsewhere', () => {
+describe('ambiguous names', () => {
   const names = [
     ' jane',
     'jane ',
@@ -112,13 +112,13 @@ describe('names that would read differently elsewhere', () => {
     ' ',
     'a\ud800',
   ]
-  test.each(names)('refuses %j as username, group and uid', (name) => {
+  test.each(names)('rejects %j as username, group and uid', (name) => {
     expect(callerOf({ sub: name })).toMatchObject(refused)
     expect(callerOf({ sub: name }, { username: { claim: 'sub', prefix: 'oidc:' } })).toMatchObject(refused)
     expect(callerOf({ groups: ['a', name] })).toMatchObject(refused)
     expect(callerOf({ uid: name }, { uid: 'uid' })).toMatchObject(refused)
   })
-  test('accepts white space inside, and other scripts', () => {
+  test('accepts inner whitespace and non-Latin scripts', () => {
     expect(callerOf({ sub: 'Jane Doe', groups: ['Größen', '数据库'] })).toMatchObject({
       value: { username: 'Jane Doe', groups: ['Größen', '数据库', 'system:authenticated'] },
     })
@@ -130,7 +130,7 @@ describe('uid', () => {
     expect(callerOf({ oid: '42' }, { uid: 'oid' })).toMatchObject({ value: { uid: '42' } })
     expect(callerOf({ oid: '42' })).toMatchObject({ value: { uid: undefined } })
   })
-  test.each([undefined, null, '', 42])('refuses the token when it is %j', (oid) => {
+  test.each([undefined, null, '', 42])('rejects the token when it is %j', (oid) => {
     expect(callerOf({ oid }, { uid: 'oid' })).toMatchObject(refused)
   })
 })
@@ -140,10 +140,10 @@ describe('required claims', () => {
   test('accepts the required value', () => {
     expect(callerOf({ hd: 'acme.example' }, rules)).toMatchObject({ ok: true })
   })
-  test.each(['other.example', undefined, null, ['acme.example'], ''])('refuses %j', (hd) => {
+  test.each(['other.example', undefined, null, ['acme.example'], ''])('rejects %j', (hd) => {
     expect(callerOf({ hd }, rules)).toMatchObject(refused)
   })
-  test('a required empty text is not met by an absent claim', () => {
+  test('a missing claim does not match a required empty string', () => {
     const empty = { requiredClaims: new Map([['hd', '']]) }
     expect(callerOf({ hd: '' }, empty)).toMatchObject({ ok: true })
     expect(callerOf({}, empty)).toMatchObject(refused)
@@ -151,7 +151,7 @@ describe('required claims', () => {
 })
 
 test.each(['kubernetes.io', 'kubernetes.io/serviceaccount/namespace'])(
-  'refuses a ServiceAccount token, known by the claim %s',
+  'rejects a ServiceAccount token, identified by the claim %s',
   (claim) => {
     expect(callerOf({ [claim]: {} })).toMatchObject(refused)
   },
@@ -164,7 +164,7 @@ describe('a distributed groups claim', () => {
   }
   const rules = { groups: { claim: 'groups', prefix: '' } }
 
-  test('is refused, with a reason for the log and a hint for the caller', () => {
+  test('is rejected, with a reason for the log and a hint for the caller', () => {
     expect(callerOf(claims, rules)).toMatchObject({
       failure: {
         reason: 'unauthenticated',

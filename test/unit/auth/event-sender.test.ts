@@ -69,7 +69,7 @@ test.each<[what: string, status: Partial<TokenReviewStatus>]>([
   expect(await ask({ token: TOKEN })).toBe('unauthenticated')
 })
 
-test('without configured keys, nothing passes as a key', async () => {
+test('without configured keys, no key is accepted', async () => {
   const { ask } = asking({ oidc: OIDC }, async () => ok({ ...status, authenticated: false }))
   for (const sent of [{ keys: [''] }, { token: '' }, { keys: ['undefined'] }, {}]) {
     expect(await ask(sent)).toBe('unauthenticated')

@@ -28,11 +28,11 @@ test.each<[what: string, header: string | null, keys?: readonly string[]]>([
   ['one of a weak algorithm', sign('sha1', KEY)],
   ['one by another key', sign('sha256', 'other')],
   ['one that is cut', SIGNATURE.slice(0, -2)],
-  ['one that goes on', `${SIGNATURE}00`],
+  ['one with trailing characters', `${SIGNATURE}00`],
   ['one of which one digit is wrong', `${SIGNATURE.slice(0, -1)}1`],
   ['two', `${SIGNATURE}, ${SIGNATURE}`],
   ['one where there is no key', SIGNATURE, []],
-])('refuses as a signature: %s', async (_, header, keys = [KEY]) => {
+])('rejects an invalid signature: %s', async (_, header, keys = [KEY]) => {
   expect(await verifyFluxSignature(keys, BODY, header)).toBe(false)
 })
 

@@ -52,7 +52,7 @@ describe('the front proxy', () => {
     })
   })
 
-  test('names beyond ASCII arrive as they were', async () => {
+  test('preserves non-ASCII names', async () => {
     const known = await ask(['X-Remote-User', onWire('Jürgen'), 'X-Remote-Group', onWire('数据库')])
     expect(known).toMatchObject({ value: { username: 'Jürgen', groups: ['数据库'] } })
   })
@@ -87,7 +87,7 @@ describe('the headers are ignored for', () => {
   })
 })
 
-describe('a request from the front proxy is refused with', () => {
+describe('a request from the front proxy is rejected with', () => {
   test.each<[string, readonly string[]]>([
     ['no name', ['X-Remote-Group', 'system:masters', 'Authorization', 'Bearer token']],
     ['an empty name', ['X-Remote-User', '', 'X-Remote-Group', 'system:masters']],

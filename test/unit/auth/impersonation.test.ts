@@ -93,7 +93,7 @@ const SENT = ['User=jane', 'Uid=u-1', 'Group=dev', 'Group=admins', 'Extra-scopes
 const forbid = (access: Access) => fail({ reason: 'forbidden', user: 'bob', access })
 
 test.each(['jane', 'u-1', 'dev', 'admins', 'view', 'edit'])(
-  'a denied or failed review of %s refuses',
+  'a denied or failed review of %s rejects the request',
   async (name) => {
     const denied = await asBob(SENT, (access) => (access.name === name ? forbid(access) : ok(undefined)))
     expect(denied.result).toMatchObject({ failure: { reason: 'forbidden', access: { name } } })
@@ -104,7 +104,7 @@ test.each(['jane', 'u-1', 'dev', 'admins', 'view', 'edit'])(
   },
 )
 
-test('the reviews run concurrently, and a refusal names the user first', async () => {
+test('the reviews run concurrently, and a denial names the user first', async () => {
   const { promise: allStarted, resolve } = Promise.withResolvers<void>()
   let started = 0
   const result = await impersonated(bob, headersOf(SENT.toReversed()), (_, access) => {
@@ -120,7 +120,7 @@ test.each([
   ['empty or malformed key', ['Extra-=a', 'Extra-100%=a', 'Extra-%ff=a', 'Extra-a%0a=a', 'Extra-a%20=a']],
   ['surrounding white space', ['User=\u00a0jane', 'Group=system:masters\u2003']],
   ['control characters', ['Uid=a\u0085b', 'Extra-scopes=a\tb']],
-])('refuses without a review: %s', async (message, lines) => {
+])('rejects without a review: %s', async (message, lines) => {
   for (const line of lines) expect(await unreviewed([...SENT, line]), line).toEqual(malformed(message))
 })
 
@@ -128,26 +128,26 @@ test.each([
   ['j\xe4ne', false, 'is not valid UTF-8'],
   ['j\xc3\xa4ne', true, 'is not ASCII'],
   ['jane, root', true, 'is repeated, or has a comma'],
-])('refuses the ambiguous value %j', async (value, areJoined, message) => {
+])('rejects the ambiguous value %j', async (value, areJoined, message) => {
   const headers = { ...linesOf(['Impersonate-User', value]), areJoined }
   expect(await impersonated(bob, headers, mustNotReview)).toEqual(malformed(message))
 })
 
-test('accepts 32 values and refuses 33', async () => {
+test('accepts 32 values and rejects 33', async () => {
   const sent = ['User=jane', ...Array.from({ length: 31 }, (_, index) => `Group=g${index}`)]
   expect((await asBob(sent)).accesses).toHaveLength(32)
   expect(await unreviewed([...sent, 'Extra-x=y'])).toEqual(malformed('more than 32'))
 })
 
 test.each(['users', 'groups', 'extra', '', 'username'])(
-  'refuses the unknown header impersonate-%s',
+  'rejects the unknown header impersonate-%s',
   async (name) => {
     const refusal = fail({ reason: 'impersonation_unknown', header: `impersonate-${name}` })
     for (const sent of [[`${name}=`], [...SENT, `${name}=x`]]) expect(await unreviewed(sent)).toEqual(refusal)
   },
 )
 
-test('a refusal quotes no value, and shortens a long header name', async () => {
+test('a rejection omits header values and truncates a long header name', async () => {
   const long = 'k'.repeat(5000)
   for (const line of [`${long}=secret`, `Extra-${long}= secret`, `Extra-${long}=secret`]) {
     const text = JSON.stringify(await unreviewed([line]))

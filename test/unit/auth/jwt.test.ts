@@ -29,7 +29,7 @@ describe('choosing the issuer', () => {
     ['a JWT without iss', assemble({ alg: 'ES256' }, { sub: 'jane' })],
     ['a JWT whose iss is not a string', assemble({ alg: 'ES256' }, { iss: [ISSUER] })],
     ['a JWT of another issuer', assemble({ alg: 'ES256', jku: ISSUER }, { iss: 'https://other.example' })],
-  ])('leaves %s to the next authenticator and asks nobody', async (_, token) => {
+  ])('leaves %s to the next authenticator without sending a request', async (_, token) => {
     const web = fakeWeb(key.jwk)
     expect(await authenticatorOn(web).authenticate(token)).toEqual(notMine)
     expect(web.asked).toEqual([])
@@ -43,15 +43,18 @@ describe('choosing the issuer', () => {
   test.each([
     { configured: 'https://idp.example/', iss: 'https://idp.example', hint: /without a slash/ },
     { configured: 'https://idp.example', iss: 'https://idp.example/', hint: /with a slash/ },
-  ])('$iss is not the configured $configured, and the log says why', async ({ configured, iss, hint }) => {
-    const web = fakeWeb(key.jwk)
-    const { authenticate, lines } = authenticatorOn(web, { url: configured })
-    expect(await authenticate(await sign(key, { iss }))).toEqual(notMine)
-    expect(web.asked).toEqual([])
-    expect(lines).toEqual([
-      ['warn', 'issuer_slash_differs', { issuer: configured, hint: expect.stringMatching(hint) }],
-    ])
-  })
+  ])(
+    '$iss is not the configured $configured, and the log explains why',
+    async ({ configured, iss, hint }) => {
+      const web = fakeWeb(key.jwk)
+      const { authenticate, lines } = authenticatorOn(web, { url: configured })
+      expect(await authenticate(await sign(key, { iss }))).toEqual(notMine)
+      expect(web.asked).toEqual([])
+      expect(lines).toEqual([
+        ['warn', 'issuer_slash_differs', { issuer: configured, hint: expect.stringMatching(hint) }],
+      ])
+    },
+  )
 })
 
 describe('algorithms', () => {
@@ -83,7 +86,7 @@ describe('algorithms', () => {
   })
 
   test.each(['none', 'None', 'HS256', 'HS512', '', 'RS1', 'ML-DSA-44', undefined, 7])(
-    'refuses alg %j without fetching keys, and also when they are cached',
+    'rejects alg %j without fetching keys, and also when they are cached',
     async (alg) => {
       const web = fakeWeb(key.jwk)
       const token = assemble({ alg, kid: 'k1' }, goodClaims)
@@ -96,7 +99,7 @@ describe('algorithms', () => {
     },
   )
 
-  test('refuses HS256 signed with the text of the RSA public key', async () => {
+  test('rejects HS256 signed with the text of the RSA public key', async () => {
     const pair = await signingKey('k1', 'RS256')
     const publicKey = await exportSPKI(createPublicKey({ key: pair.jwk as never, format: 'jwk' }))
     const token = await new SignJWT(goodClaims)
@@ -105,7 +108,7 @@ describe('algorithms', () => {
     expect(await authenticatorOn(fakeWeb(pair.jwk)).authenticate(token)).toMatchObject(refused)
   })
 
-  test('refuses a critical header that it does not know, signed by the right key', async () => {
+  test('rejects an unknown critical header, even with a valid signature', async () => {
     const pair = await signingKey('k1', 'RS256')
     const token = await new SignJWT(goodClaims)
       .setProtectedHeader({ alg: 'RS256', kid: 'k1', crit: ['x'], x: 1 })
@@ -118,7 +121,7 @@ describe('algorithms', () => {
     })
   })
 
-  test('refuses an RSA key of 1024 bits', async () => {
+  test('rejects a 1024-bit RSA key', async () => {
     const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 1024 })
     const unsigned = assemble({ alg: 'RS256', kid: 'weak' }, goodClaims)
     const signature = signWithNode('sha256', Buffer.from(unsigned.slice(0, -1)), privateKey)
@@ -128,7 +131,7 @@ describe('algorithms', () => {
   })
 })
 
-describe('keys that a token brings', () => {
+describe('keys that a token supplies', () => {
   test.each(['jku', 'x5u'])('never follows %s', async (parameter) => {
     const attacker = await signingKey('k1')
     const web = fakeWeb(key.jwk)
@@ -147,7 +150,7 @@ describe('keys that a token brings', () => {
   })
 })
 
-describe('claims about time', () => {
+describe('time claims', () => {
   test.each([
     [30, 'nbf', 5, jane],
     [30, 'nbf', 300, refused],
@@ -157,12 +160,12 @@ describe('claims about time', () => {
     [0, 'exp', -5, refused],
     [86_400, 'exp', -119, jane],
     [86_400, 'exp', -121, refused],
-  ])('a tolerance of %i s, with %s in %i s', async (clockToleranceSeconds, claim, seconds, expected) => {
+  ])('applies a tolerance of %i s to %s in %i s', async (clockToleranceSeconds, claim, seconds, expected) => {
     const { authenticate } = authenticatorOn(fakeWeb(key.jwk), {}, { clockToleranceSeconds })
     expect(await authenticate(await sign(key, { [claim]: NOW + seconds }))).toMatchObject(expected)
   })
 
-  test('a token that was accepted is refused once it expires', async () => {
+  test('a token that was accepted is rejected once it expires', async () => {
     const { authenticate, clock } = authenticatorOn(fakeWeb(key.jwk))
     const token = await sign(key)
     expect(await authenticate(token)).toMatchObject(jane)
@@ -170,7 +173,7 @@ describe('claims about time', () => {
     expect(await authenticate(token)).toMatchObject({ failure: { why: 'ERR_JWT_EXPIRED: exp' } })
   })
 
-  test.each([undefined, null, `${NOW + 600}`])('refuses exp %j', async (exp) => {
+  test.each([undefined, null, `${NOW + 600}`])('rejects exp %j', async (exp) => {
     const token = await sign(key, { exp: exp as never })
     expect(await authenticatorOn(fakeWeb(key.jwk)).authenticate(token)).toMatchObject(refused)
   })
@@ -182,7 +185,7 @@ describe('audiences', () => {
     { aud: ['other'], allowed: ['mintonce'], hint: 'ask for a token with audience "mintonce"' },
     { aud: undefined, allowed: ['mintonce'], hint: 'ask for a token with audience "mintonce"' },
     { aud: 'x', allowed: ['a', 'b'], hint: 'ask for a token with one of the audiences "a", "b"' },
-  ])('refuses aud $aud where $allowed is asked for, and says so', async ({ aud, allowed, hint }) => {
+  ])('rejects aud $aud with a hint when $allowed is required', async ({ aud, allowed, hint }) => {
     const { authenticate } = authenticatorOn(fakeWeb(key.jwk), { audiences: allowed })
     const token = await sign(key, { aud: aud as never })
     expect(await authenticate(token)).toMatchObject({ failure: { reason: 'unauthenticated', hint } })
@@ -205,7 +208,7 @@ describe('audiences', () => {
   })
 })
 
-test('neither logs nor failures hold a token or the value of a claim', async () => {
+test('neither logs nor failures contain a token or the value of a claim', async () => {
   const { authenticate, lines } = authenticatorOn(fakeWeb(key.jwk), {
     requiredClaims: new Map([['org', 'acme']]),
   })

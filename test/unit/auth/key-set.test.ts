@@ -60,7 +60,7 @@ describe('the cache', () => {
     expect(fetches()).toBe(2)
   })
 
-  test('a key that is taken out of the set is refused after ten minutes', async () => {
+  test('a key that is removed from the set is rejected after ten minutes', async () => {
     const { authenticate, clock } = authenticatorOn(web)
     const token = await sign(k1, { exp: clock.milliseconds / 1000 + 3600 })
     expect(await authenticate(token)).toMatchObject(accepted)
@@ -137,7 +137,7 @@ describe('the cache', () => {
 })
 
 describe('an issuer that cannot be reached', () => {
-  test('is not a refusal, and recovers by itself', async () => {
+  test('is not reported as an invalid token, and recovers automatically', async () => {
     const { authenticate, clock, lines } = authenticatorOn(web)
     const token = await sign(k1)
     web.pages.set(DISCOVERY, () => {
@@ -169,7 +169,7 @@ describe('an issuer that cannot be reached', () => {
     expect(await keySet.load()).toMatchObject({ ok: true })
   })
 
-  test('known keys stay good until they are ten minutes old, and no longer', async () => {
+  test('known keys remain valid until they are ten minutes old, and no longer', async () => {
     const { authenticate, clock } = authenticatorOn(web)
     const token = await sign(k1, { exp: clock.milliseconds / 1000 + 3600 })
     await authenticate(token)
@@ -193,7 +193,7 @@ describe('an issuer that cannot be reached', () => {
     await expect.poll(() => authenticate(token)).toMatchObject(accepted)
   })
 
-  test('the time limit reaches the request that is under way', async () => {
+  test('the timeout aborts the request in flight', async () => {
     web.pages.set(
       DISCOVERY,
       ({ signal }) =>
@@ -206,7 +206,7 @@ describe('an issuer that cannot be reached', () => {
       .toEqual(['warn', 'issuer_unavailable', { issuer: ISSUER, why: 'discovery: TimeoutError' }])
   })
 
-  test('a caller who has gone waits no longer, and the others still get their answer', async () => {
+  test('a caller that disconnects stops waiting, and the others still get the result', async () => {
     const { promise, resolve } = Promise.withResolvers<Response>()
     web.pages.set(KEY_SET, () => promise)
     const { authenticate } = authenticatorOn(web)
@@ -225,7 +225,7 @@ describe('where keys are read', () => {
     { url: `${ISSUER}/realms/a/`, from: `${ISSUER}/realms/a/.well-known/openid-configuration` },
     { url: 'https://idp.example/', from: DISCOVERY },
     { url: ISSUER, from: DISCOVERY },
-  ])('discovery of $url has no slash too many and none missing', async ({ url, from }) => {
+  ])('builds the discovery URL of $url with the correct slashes', async ({ url, from }) => {
     web = fakeWeb()
     web.pages.set(from, { issuer: url, jwks_uri: KEY_SET })
     web.pages.set(KEY_SET, { keys: [k1.jwk] })
@@ -264,7 +264,7 @@ describe('where keys are read', () => {
     expect(await authenticate(await sign(k1))).toMatchObject(accepted)
   })
 
-  test('asks without credentials, for JSON, and does not let the runtime follow redirects', async () => {
+  test('requests JSON without credentials, and does not follow redirects', async () => {
     const seen: Request[] = []
     const fetch = (request: Request) => {
       seen.push(request)
@@ -309,7 +309,7 @@ describe('bad responses', () => {
     expect(answer).toMatchObject(unavailable(typeof why === 'string' ? why : expect.stringMatching(why)))
   })
 
-  test('a key that is broken, symmetric or for encryption does not spoil its neighbours', async () => {
+  test('a key that is broken, symmetric or for encryption does not affect the other keys', async () => {
     web = fakeWeb(
       { kty: 'EC', kid: 'k2', crv: 'P-256', x: 'AA', y: 'AA' },
       { kty: 'oct', kid: 'k3', k: 'c2VjcmV0' },

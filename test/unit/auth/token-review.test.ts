@@ -38,7 +38,7 @@ function reviewer(answer: Result<TokenReviewStatus>, audiences: readonly string[
 }
 const refused = { ok: false, failure: { reason: 'unauthenticated' } }
 
-test('gives the reviewed user as it is, with system:authenticated once', async () => {
+test('returns the reviewed user unchanged, with system:authenticated once', async () => {
   const { authenticate, asked } = reviewer(ok(good))
   const { signal } = new AbortController()
   expect(await authenticate({ token: 'opaque', signal })).toEqual({ ok: true, value: good.user })
@@ -52,13 +52,13 @@ test('adds system:authenticated where the API server left it out', async () => {
   })
 })
 
-test('asks nothing when there is no token', async () => {
+test('sends no request without a token', async () => {
   const { authenticate, asked } = reviewer(ok(good))
   expect(await authenticate({ token: undefined })).toEqual({ ok: true, value: undefined })
   expect(asked).toEqual([])
 })
 
-describe('refuses', () => {
+describe('rejects', () => {
   test.each([
     ['an empty status', { ...no, authenticated: undefined }],
     ['authenticated false with an error', { ...no, error: 'x' }],
@@ -95,7 +95,7 @@ describe('the hint about the audience', () => {
     ],
     ['a ServiceAccount token of a Secret', { sub: pipeline }, command],
     ["a person's token", { sub: 'jane', aud: 'kubernetes' }, 'ask for a token with audience "mintonce"'],
-  ])('goes to %s', async (_, claims, hint) => {
+  ])('is given for %s', async (_, claims, hint) => {
     const token = assemble({ alg: 'RS256' }, claims, 'signature')
     expect(await reviewer(ok(no)).authenticate({ token })).toMatchObject({
       failure: { reason: 'unauthenticated', hint },
@@ -108,13 +108,13 @@ describe('the hint about the audience', () => {
     ['our audience', assemble({ alg: 'RS256' }, { sub: pipeline, aud: ['mintonce'] }, 'signature')],
     ['no JWT', 'opaque'],
     ['claims that are no object', assemble({ alg: 'RS256' }, [1], 'signature')],
-  ])('does not go to a refused token of %s', async (_, token) => {
+  ])('is not given for a rejected token of %s', async (_, token) => {
     const answer = await reviewer(ok(no)).authenticate({ token })
     expect(answer).toMatchObject(refused)
     expect(answer).not.toHaveProperty('failure.hint')
   })
 
-  test('survives claims of the wrong kind', async () => {
+  test('tolerates claims of the wrong type', async () => {
     const token = assemble({ alg: 'RS256' }, { sub: 7, aud: 7 }, 'signature')
     expect(await reviewer(ok(no)).authenticate({ token })).toMatchObject({
       failure: { hint: 'ask for a token with audience "mintonce"' },
@@ -146,6 +146,6 @@ test.each<KubeFailure>([
   { reason: 'kube_timeout', call: 'create tokenreviews' },
   { reason: 'kube_overloaded', retryAfterSeconds: 1 },
   { reason: 'kube_forbidden', call: 'create tokenreviews' },
-])('$reason is passed on, and is not a refusal', async (failure) => {
+])('$reason is propagated, and is not reported as an invalid token', async (failure) => {
   expect(await reviewer(fail(failure)).authenticate({ token: 'opaque' })).toEqual({ ok: false, failure })
 })

@@ -110,7 +110,7 @@ test.each([
     'ui --kubeconfig /a --context kind --group example.org',
     { ...UI, cluster: { path: '/a', context: 'kind' }, group: 'example.org' },
   ],
-])('"mintonce %s" is understood', (line, expected) => {
+])('parses "mintonce %s"', (line, expected) => {
   expect(parse(line)).toEqual(expected)
 })
 
@@ -131,7 +131,7 @@ test.each(['--version', 'sweep --version', 'dmeo --version'])('"mintonce %s" sho
 test.each([
   ...['demo', 'dev', 'doctor', 'check', 'definition check', 'deliver', 'sweep', 'expire', 'adopt', 'seed'],
   ...['operator', 'definition', 'convert', 'convert hook', 'convert job', 'ui', 'rotate'],
-])('%s has its own help, with exit codes and an example that is understood', (name) => {
+])('%s has its own help, with exit codes and a valid example', (name) => {
   const { text } = Object(parse(`${name} --help`))
   expect(text).toMatch(new RegExp(`^Usage: mintonce ${name} .*Exit codes:`, 's'))
   expect(parse(`-h ${name} --dry-run`)).toEqual({ is: 'help', text })

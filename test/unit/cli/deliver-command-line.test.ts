@@ -43,7 +43,7 @@ test.each([
   ['--port http', 'from 0 to 65535'],
   ['orders', 'too many arguments'],
   ['--all', "unknown option '--all'"],
-])('%s is a mistake', (line, message) => {
+])('%s is a usage error', (line, message) => {
   expect(parse(line)).toEqual({ is: 'mistake', message: expect.stringContaining(message) })
 })
 

@@ -13,7 +13,7 @@ const foreign = (code: number) => ({ kind: 'foreign', code, reason: 'NotUndersto
 const silence = (more: object) => ({ kind: 'silence', reason: 'NoAnswer', message: 'x', ...more }) as const
 const unsent = (code?: string) => silence({ neverSent: true, ...(code === undefined ? {} : { code }) })
 
-describe('a mint that failed', () => {
+describe('a failed mint request', () => {
   test.each([
     ['RBAC', refusal(403), NEVER],
     ['somebody was faster', refusal(409), READ_AGAIN],
@@ -21,7 +21,11 @@ describe('a mint that failed', () => {
     ['out of time before the write', refusal(408), later(5)],
     ['overloaded', refusal(429), later(5)],
     ['the Kubernetes API is away', refusal(503), later(5)],
-    ['a timeout of the function', refusal(504, 'the Kubernetes API did not answer in time: get'), later(5)],
+    [
+      'a timeout of the mint service',
+      refusal(504, 'the Kubernetes API did not answer in time: get'),
+      later(5),
+    ],
     ['the caller has gone', refusal(504, 'the time was over: nothing was written'), later(5)],
     // k8s.io/apiserver/pkg/server/filters/timeout.go: the function goes on.
     ['a timeout of kube-apiserver', refusal(504, 'request did not complete within 60s'), again('mint')],
@@ -34,7 +38,7 @@ describe('a mint that failed', () => {
     ['a Status of a proxy', refusal(502), again('mint')],
     ['a Status with 200', refusal(200), again('mint')],
     ['a page of a proxy', foreign(502), again('mint')],
-    ['a page of a proxy that refuses', foreign(403), NEVER],
+    ['an error page from a proxy', foreign(403), NEVER],
     ['a redirect that a browser hides', foreign(0), NEVER],
     ['a broken connection', silence({ code: 'ECONNRESET' }), again('mint')],
     ['a network error in a browser', silence({}), again('mint')],
@@ -48,14 +52,14 @@ describe('a mint that failed', () => {
 })
 
 test.each([refusal(500), foreign(502), silence({})])(
-  'after %j, a revoke is unknown and a read is unchanged',
+  'after %j, the outcome is unknown for a revocation and unchanged for a read',
   (failure) => {
     expect(decideOutcome(failure, { verb: 'revoke' })).toStrictEqual(again('revoke'))
     expect(decideOutcome(failure, { verb: 'read' })).toMatchObject({ outcome: 'unchanged' })
   },
 )
 
-test('a list whose token is too old is started again', () => {
+test('a list with an expired continue token must be restarted', () => {
   expect(decideOutcome(refusal(410), { verb: 'read' })).toStrictEqual(READ_AGAIN)
 })
 

@@ -62,7 +62,7 @@ describe('requests', () => {
     expect(await request?.text()).toBe(text)
   })
 
-  test('go below the path of baseUrl, to the chosen group', async () => {
+  test('use the path of baseUrl and the configured group', async () => {
     const { list, requests } = clientOf({ baseUrl: 'https://a.test/k8s/c-1/?b#c', group: 'b.test' })
     await list('n')
     expect(requests[0]?.url).toBe('https://a.test/k8s/c-1/apis/b.test/v1alpha1/namespaces/n/credentials')
@@ -132,7 +132,7 @@ describe('responses', () => {
     expect(await mintOnce(response)).toEqual({ ok: true, value: ISSUED, warnings: ['a "b", c', 'second'] })
   })
 
-  test('a Status is a refusal, with its message and warnings', async () => {
+  test('a Status is returned as a rejection, with its message and warnings', async () => {
     const status = { reason: 'Conflict', message: 'changed', code: 409 }
     const failure = { kind: 'status', ...status, outcome: 'unchanged', retry: { advice: 'read-again' } }
     const response = json({ kind: 'Status', ...status }, 409, { Warning: '299 - "deprecated"' })

@@ -50,12 +50,12 @@ describe.each(statuses)('$code $message', (status) => {
       fetch: async () => Response.json({ ...status, ...changes }, { status: status.code }),
     }).mint({ namespace: 'acme', name: NAME })
 
-  test('the client decides by the code, whatever the message says', async () => {
+  test('the client decides by the code, regardless of the message', async () => {
     for (const message of ['reworded', 'nothing was stored'])
       expect(await mint({ message })).toMatchObject({ failure: { failureCode, outcome } })
   })
 
-  test('the words give the same outcome, with an older server or an older client', async () => {
+  test('the message alone gives the same outcome, with an older server or an older client', async () => {
     expect(await mint({ details: undefined })).toMatchObject({ failure: { outcome } })
     const { code, message } = status
     expect(code < 500 || code === 503 || RELEASED_WORDS.test(message)).toBe(outcome === 'unchanged')

@@ -19,7 +19,7 @@ async function serve(code: number) {
   return { client: createClient({ baseUrl, token: 'a-token' }), seen }
 }
 
-describe('a mint is sent once', () => {
+describe('a mint request is sent once', () => {
   // 421 and 401 are what the Fetch standard repeats, or fails for a body that it cannot repeat ("HTTP-network-or-cache fetch").
   test.each([
     [201, 'mint-again'],
@@ -27,7 +27,7 @@ describe('a mint is sent once', () => {
     [401, 'never'],
     [421, 'never'],
     [503, 'mint-again'],
-  ])('when the answer is %d', async (code, advice) => {
+  ])('when the response status is %d', async (code, advice) => {
     const { client, seen } = await serve(code)
     expect(await client.mint(ADDRESS)).toMatchObject({
       failure: { kind: 'foreign', code, retry: { advice } },

@@ -50,7 +50,7 @@ test.each<readonly [string, Readonly<Record<string, string>>]>([
     { postgres: { source: '{release}-ca' } },
     { Postgres: { source: '{release}-ca' }, 'Maria DB': { source: '{release}-ca' } },
   ].map((table) => ['MINTONCE_TRUST_ANCHOR_NAMES', named(table)] as const),
-])('%s is refused by its name: %j', async (variable, env) => {
+])('rejects and names an invalid %s: %j', async (variable, env) => {
   await expect(readConfig(env)).rejects.toThrow(new RegExp(`^bad configuration:\n {2}${variable}: [^\n]+$`))
 })
 

@@ -10,7 +10,7 @@ const problemsOf = (env: Env): Promise<readonly string[]> =>
   )
 const refusedIn = async (env: Env) => new Set((await problemsOf(env)).map((problem) => problem.split(':')[0]))
 
-test('every setting is read in the unit that its name says', async () => {
+test('every setting is read in the unit in its name', async () => {
   expect(
     await readConfig({
       MINTONCE_API_GROUP: 'credentials.cozystack.io',
@@ -106,7 +106,7 @@ test.each([
   ['MINTONCE_KEY_SET_URLS', 'https://idp.example'],
   ['MINTONCE_AUTHENTICATION_CONFIG', 'jwt: []', '{"kind":"AuthenticationConfiguration"}'],
   ['MINTONCE_LISTEN_ADDRESS', 'example.org'],
-])('a wrong %s is refused by name', async (variable, ...values) => {
+])('rejects and names an invalid %s', async (variable, ...values) => {
   for (const value of values)
     expect(await refusedIn({ [variable]: value }), value).toEqual(new Set([variable]))
 })
@@ -127,16 +127,16 @@ test.each([
   [{ ...SELF_SIGNED, MINTONCE_TLS_DNS_NAMES: '' }, 'TLS_DNS_NAMES: must be the DNS names'],
   [{ ...SELF_SIGNED, MINTONCE_TLS_DNS_NAMES: 'https://a.svc' }, 'TLS_DNS_NAMES: must be the DNS names'],
   [{ ...SELF_SIGNED, MINTONCE_TLS_LIFETIME_SECONDS: '59' }, 'TLS_LIFETIME_SECONDS: must be a whole number'],
-])('%j is refused', async (env, problem) => {
+])('rejects %j', async (env, problem) => {
   expect(await problemsOf(env)).toEqual([expect.stringContaining(`MINTONCE_${problem}`)])
 })
 
-test('every mistake is reported at once', async () => {
+test('reports all errors together', async () => {
   const env = { MINTONCE_API_GROUP: 'core', PORT: 'eighty', MINTONCE_DRAIN: '3' }
   expect(await refusedIn(env)).toEqual(new Set(Object.keys(env)))
 })
 
-test('a key that is refused is not shown', async () => {
+test('does not print a rejected key', async () => {
   for (const variable of ['MINTONCE_EVENTS_KEYS', 'MINTONCE_FLUX_KEYS']) {
     expect((await problemsOf({ [variable]: 'tooShort' })).join()).not.toContain('tooShort')
   }
@@ -171,7 +171,7 @@ test.each([
   expect(new URL(kubeUrl).origin).toBe(new URL(url).origin)
 })
 
-test("MINTONCE_KUBE_URL wins over the kubelet's variables", async () => {
+test("MINTONCE_KUBE_URL takes precedence over the kubelet's variables", async () => {
   const env = { KUBERNETES_SERVICE_HOST: '10.96.0.1', MINTONCE_KUBE_URL: 'https://api.example:6443' }
   expect((await readConfig(env)).kubeUrl).toBe('https://api.example:6443')
 })
@@ -200,7 +200,7 @@ test.each([
   [{ ...FILE, ...INLINE }, {}, 'not both'],
   // The cluster's own tokens need a TokenReview, which knows what was revoked.
   [INLINE, { serviceAccountIssuers: ['https://idp.example'] }, 'MINTONCE_AUTHENTICATION_CONFIG: '],
-])('issuers are refused: %#', async (env, host, problem) => {
+])('rejects invalid issuers: %#', async (env, host, problem) => {
   await expect(readConfig(env, host)).rejects.toThrow(problem)
 })
 

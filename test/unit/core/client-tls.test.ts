@@ -12,7 +12,7 @@ const KEY = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
 const KEY_DER = privateKey.export({ type: 'pkcs8', format: 'der' })
 const FIRST_DER = Buffer.from(certificatesAmong(first)[0] ?? '', 'base64')
 
-test('a public CA has the certificates, and nothing that was beside them', () => {
+test('a public CA contains only the certificates', () => {
   const text = `a comment\n${first.replaceAll('\n', '\r\n')}${KEY}${second}hunter2`
   expect(toPublicCa(text)).toEqual({ pem: first + second })
 })
@@ -26,7 +26,7 @@ test.each([
   ['a key', KEY],
   ['a key that is labelled as a certificate', first + toPem([KEY_DER])],
   ["a key inside a certificate's block", toPem([Buffer.concat([FIRST_DER, KEY_DER])])],
-])('%s is no CA', (_, text) => {
+])('%s is not a CA', (_, text) => {
   expect(toPublicCa(text)).toEqual({ problem: 'must hold certificates in PEM' })
 })
 
@@ -62,13 +62,13 @@ test.each<[string, TlsMode, string | undefined, string, string]>([
   ['mysql://db/app', 'disable', '/ca', 'db/app', 'db/app?sslMode=DISABLED&allowPublicKeyRetrieval=true&'],
   ['mariadb://db/app', 'verify-ca', '/ca', 'db/app?ssl=%7B%22rejectUnauthorized%22%3Atrue%7D', 'db/app?sslMode=verify-ca&serverSslCert=/ca&'],
   ['mariadb://db/app', 'require', '/ca', 'db/app?ssl=%7B%22rejectUnauthorized%22%3Afalse%7D', 'db/app?sslMode=trust&'],
-])('the URIs of %s with %s and the file %s', (address, mode, caFile, uri, jdbc) => {
+])('builds the URIs of %s with %s and the file %s', (address, mode, caFile, uri, jdbc) => {
   const templates = addressTemplates(address, { mode, caFile })
   expect(templates.uri?.split('@')[1]).toBe(uri)
   expect(templates['jdbc-uri']?.split('://')[1]).toBe(`${jdbc}password={password}&user={username}`)
 })
 
-test("another engine's URI stays as it is", () => {
+test("another engine's URI is unchanged", () => {
   expect(addressTemplates('rediss://cache', { mode: 'verify-full' })).toEqual(
     addressTemplates('rediss://cache'),
   )

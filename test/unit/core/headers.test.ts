@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest'
 import { decodeUtf8Value, linesOf, toHeaderLines, valuesOf } from '../../../src/core/headers.ts'
 
-test('header fields of one name stay apart, commas and all', () => {
+test('keeps repeated header fields separate, including their commas', () => {
   const lines = linesOf(['X-Remote-Group', 'cn=db,ou=x', 'Host', 'a', 'x-remote-group', 'ops'])
   expect(valuesOf(lines, 'x-remote-group')).toEqual(['cn=db,ou=x', 'ops'])
   expect(lines.areJoined).toBe(false)
 })
 
-test('a name with underscores is another name', () => {
+test('a name with underscores is a different header', () => {
   expect(valuesOf(linesOf(['X_Remote_User', 'admin']), 'x-remote-user')).toEqual([])
 })
 

@@ -14,7 +14,7 @@ function heldWork() {
 const settle = () => new Promise((resolve) => setImmediate(resolve))
 const options = (now: () => number = () => 0) => ({ now, aliveMs: 1000 })
 
-test('any number of calls during the work make the first caller run it once more', async () => {
+test('calls during a run cause exactly one more run by the first caller', async () => {
   const { work, begun, end } = heldWork()
   const once = createOnceAtATime<number>(options())
   const first = once('a', work)

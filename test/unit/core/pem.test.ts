@@ -10,7 +10,7 @@ test('returns the DER of each certificate, and ignores the text around them', as
   )
 })
 
-test('refuses the whole text if any block is not a certificate', async () => {
+test('rejects the whole text if any block is not a certificate', async () => {
   const { cert, key } = (await sharedCertificates()).server
   const unfinished = `${cert}-----BEGIN CERTIFICATE-----\nMIIB`
   const notDer = '-----BEGIN CERTIFICATE-----\naGVsbG8=\n-----END CERTIFICATE-----\n'

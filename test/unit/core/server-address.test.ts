@@ -27,7 +27,7 @@ test.each([
   'postgresql://orders/%7Bpassword%7D',
   'postgresql://orders/app?x={password}',
   `postgresql://${'a'.repeat(1024)}`,
-])('%j is not', (text) => {
+])('%j is not an address', (text) => {
   expect(parseServerAddress(text)).toBeUndefined()
 })
 
@@ -38,6 +38,6 @@ test.each([
   ],
   ['mysql://db:3307/app', 'jdbc:mysql://db:3307/app?password={password}&user={username}'],
   ['rediss://cache:6380', undefined],
-])("JDBC's form of %s", (text, uri) => {
+])('converts %s to a JDBC URL', (text, uri) => {
   expect(addressTemplates(text)['jdbc-uri']).toBe(uri)
 })

@@ -24,7 +24,7 @@ test('concurrent callers share one result, and a later caller starts again', asy
   expect(begun).toHaveLength(2)
 })
 
-test('a failure reaches every waiting caller, and is not kept', async () => {
+test('a failure reaches every waiting caller, and is not cached', async () => {
   const { begun, ask } = sharing()
   const asked = [ask(), ask()]
   begun[0]?.reject(new Error('broken'))
@@ -34,7 +34,7 @@ test('a failure reaches every waiting caller, and is not kept', async () => {
   expect(await again).toBe('mended')
 })
 
-test('a synchronous error is passed on, and is not kept', async () => {
+test('a synchronous error is propagated, and is not cached', async () => {
   const { share, ask, begun } = sharing()
   expect(() =>
     share(() => {
@@ -47,7 +47,7 @@ test('a synchronous error is passed on, and is not kept', async () => {
 })
 
 describe('a caller whose signal fires', () => {
-  test('gets undefined at once, and the work goes on for the others', async () => {
+  test('gets undefined immediately, and the work continues for the others', async () => {
     const { begun, ask } = sharing()
     const gone = new AbortController()
     const [leaving, staying] = [ask(gone.signal), ask()]
@@ -89,7 +89,7 @@ describe('work that never ends', () => {
     expect(begun).toHaveLength(pieces)
   })
 
-  test('does not end its successor when it ends after all', async () => {
+  test('does not affect its successor if it eventually finishes', async () => {
     const { clock, begun, ask } = sharing()
     const first = ask()
     clock.now += 10_000

@@ -55,7 +55,7 @@ test('stops early in 200,000 duplicates that are nested 200,000 levels deep', ()
   expect(duplicatesOf(text)).toHaveLength(10)
 })
 
-test('only the first ten duplicates are named, so that a small text cannot fill the memory', () => {
+test('reports only the first ten duplicates, so that a small input cannot exhaust memory', () => {
   const depth = 4000
   const fields = Array.from({ length: 1000 }, () => '"a":1')
   const text = `${'['.repeat(depth)}{${fields.join(',')}}${']'.repeat(depth)}`

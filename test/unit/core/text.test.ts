@@ -14,7 +14,7 @@ import {
 } from '../../../src/core/text.ts'
 
 test.each(['a', 'é', '€', '😀', 'a😀é€'])(
-  'a run of %j is cut after the last whole character that fits',
+  'a run of %j is truncated after the last whole character that fits',
   (unit) => {
     const text = unit.repeat(4)
     for (let maxBytes = 0; maxBytes <= 40; maxBytes += 1) {
@@ -33,7 +33,7 @@ test('a lone surrogate counts as the three bytes that it becomes', () => {
   expect(Buffer.byteLength(cutBytes('\ud800'.repeat(10), 9))).toBe(9)
 })
 
-test('a time is written in UTC to the second, cut and not rounded', () => {
+test('a time is formatted in UTC and truncated to the second', () => {
   expect(toTimestamp(Date.UTC(2026, 9, 2, 9, 14, 7, 999))).toBe('2026-10-02T09:14:07Z')
   expect(toTimestamp(0)).toBe('1970-01-01T00:00:00Z')
 })
@@ -81,7 +81,7 @@ test.each([
   expect(decodeData(toBase64(Uint8Array.from(bytes)))).toBeUndefined()
 })
 
-test('a byte order mark is a character like any other', () => {
+test('preserves a byte order mark', () => {
   expect(fromUtf8(Uint8Array.of(0xef, 0xbb, 0xbf, 0x61))).toBe('\ufeffa')
 })
 

@@ -8,7 +8,7 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-test('fires when the time is over, as AbortSignal.timeout does', () => {
+test('fires after the timeout, as AbortSignal.timeout does', () => {
   const { signal } = timeLimit(50)
   vi.advanceTimersByTime(49)
   expect(signal.aborted).toBe(false)
@@ -17,7 +17,7 @@ test('fires when the time is over, as AbortSignal.timeout does', () => {
   expect(signal.reason.name).toBe('TimeoutError')
 })
 
-test('fires with the reason of the other signal, at once when that has fired', () => {
+test('fires with the reason of the other signal, immediately if that has already fired', () => {
   const other = new AbortController()
   const { signal } = timeLimit(50, other.signal)
   other.abort('gone')

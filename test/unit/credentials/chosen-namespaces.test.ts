@@ -20,6 +20,6 @@ test('an idle watch expires before an informer ends it, so that the informer lis
   expect(await event).toEqual({ type: 'ERROR', failure: { reason: 'kube_expired' } })
 })
 
-test('a shorter one ends without an error', async () => {
+test('a shorter watch ends without an error', async () => {
   expect(await firstEvent(AbortSignal.timeout(1))).toBeUndefined()
 })

@@ -58,7 +58,7 @@ describe.each([
     expect(warnings).toMatchObject([{ event: 'kube_refused', call: 'list Secrets', code: 403 }])
   })
 
-  test('fails while a list that has worked is refused, and the next scan ends the password', async () => {
+  test('fails while a previously allowed list is denied, and revokes the password on the next scan', async () => {
     const { scan, pass, way, warnings, scans } = await start(chosen)
     await scan()
     pass(60_000)
@@ -69,7 +69,7 @@ describe.each([
     expect(await scan()).toEqual(ONE)
   })
 
-  test('stops failing when the right is gone for good', async () => {
+  test('stops failing when the permission is removed permanently', async () => {
     const { scan, pass, way, warnings } = await start(chosen)
     await scan()
     way.add(refuse(list))
@@ -79,7 +79,7 @@ describe.each([
   })
 })
 
-test('scans fail for as long as the API server refuses everything, and recover at once', async () => {
+test('scans fail for as long as the API server denies everything, and recover immediately', async () => {
   const { scan, pass, way } = await start()
   let isRestarting = true
   way.add({ ...refuse(/./), when: () => isRestarting })
@@ -91,14 +91,14 @@ test('scans fail for as long as the API server refuses everything, and recover a
   expect(await scan()).toEqual(ONE)
 })
 
-test('a new process does not take the end of a restart for an installation without namespaces', async () => {
+test('a new process does not mistake the end of a restart for an installation without namespaces', async () => {
   const { scan, pass, way } = await start()
   pass(60_000)
   way.add(refuse(ALL_SECRETS, 2))
   expect(await scan()).toEqual(ONE)
 })
 
-test('a lasting failure does not keep a new one out of the log', async () => {
+test('a persistent failure does not suppress the logging of a new one', async () => {
   const { scan, pass, way, warnings } = await start()
   pass(60_000)
   way.add({ when: matching(/^PUT/), fault: { breaks: 'before' } })
@@ -108,7 +108,7 @@ test('a lasting failure does not keep a new one out of the log', async () => {
   expect(warnings.map(({ failure }) => failure.reason)).toEqual(['write_refused', 'kube_forbidden'])
 })
 
-test('a namespace without rights costs a call a minute, and causes no warning and no alert', async () => {
+test('a namespace without permissions costs a call a minute, and causes no warning and no alert', async () => {
   const { scan, pass, way, warnings, scans } = await start([TENANT, 'foreign'])
   const foreign = /namespaces\/foreign\//
   way.add(refuse(foreign))
@@ -129,7 +129,7 @@ test.each([
   ['every read', refuse(/^GET/, 4), true],
   ['the write', refuse(/^PUT/, 1), true],
   ['everything, for good', refuse(/./), false],
-])('mintonce expire scans once more if the API server refuses %s', async (_, rule, succeeds) => {
+])('mintonce expire scans once more if the API server denies %s', async (_, rule, succeeds) => {
   const { services, pass, way, warnings } = await start()
   pass(60_000)
   way.add(rule)
@@ -155,7 +155,7 @@ test.each([
   expect((await call(path)).items).toHaveLength(1)
 })
 
-test('right after a change to chosen namespaces, a list and a deadline work there', async () => {
+test('listing and expiry work immediately after a switch to selected namespaces', async () => {
   const { call, way, scan } = await start([TENANT])
   way.add({ ...listOf(ALL_SECRETS, 'Secret', []), times: 1 })
   await scan()
@@ -176,7 +176,7 @@ test('a restart does not leave a watch idle', async () => {
   expect(await call(`${LIST}?watch=true&timeoutSeconds=1`)).toMatchObject({ code: 500 })
 })
 
-test('a restart does not make a mint ask for a RoleBinding', async () => {
+test('a restart does not make a mint request suggest a RoleBinding', async () => {
   const { call, way } = await start()
   const mint = () => call(`${WEB}/mint`, { expirationSeconds: 60 })
   way.add(refuse(ALL_SECRETS, 1))
@@ -185,7 +185,7 @@ test('a restart does not make a mint ask for a RoleBinding', async () => {
   expect(await mint()).toMatchObject({ code: 500, message: expect.stringContaining('try again') })
 })
 
-test("an operator's objects are Unreadable during a restart, and NotPermitted only if that lasts", async () => {
+test("an operator's objects are Unreadable during a restart, and NotPermitted only if that persists", async () => {
   const { call, way, pass } = await start()
   const reason = async () => (await call(WEB)).status.conditions[0].reason
   way.add(refuse(/\/clusters/, 1))

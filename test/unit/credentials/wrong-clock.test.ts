@@ -42,22 +42,25 @@ describe.each([600_000, -600_000])('a pod whose clock is %i ms ahead', (aheadMs)
     expect([right.way.calls().length, right.warnings]).toEqual([wrong.way.calls().length, []])
   })
 
-  test.each(['running', 'new'])('shows and ends a password at its deadline, in a %s process', async (age) => {
-    const { pod, pass } = await start()
-    await (await pod(0)).mint()
-    const running = await pod(aheadMs)
-    const next = async () => (age === 'new' ? pod(aheadMs) : running)
-    const isOverdue = async () => (await (await next()).call(WEB)).status.password.overdue
-    const expired = async () => (await (await next()).scan()).expired
-    pass(299_000)
-    expect([await isOverdue(), await expired()]).toEqual([undefined, 0])
-    pass(1000)
-    expect([await isOverdue(), await expired()]).toEqual([true, 1])
-    expect((await running.call(WEB)).status.password).toMatchObject({
-      origin: 'Revoked',
-      at: FIVE_MINUTES.expiresAt,
-    })
-  })
+  test.each(['running', 'new'])(
+    'shows and revokes a password by its expiry time, in a %s process',
+    async (age) => {
+      const { pod, pass } = await start()
+      await (await pod(0)).mint()
+      const running = await pod(aheadMs)
+      const next = async () => (age === 'new' ? pod(aheadMs) : running)
+      const isOverdue = async () => (await (await next()).call(WEB)).status.password.overdue
+      const expired = async () => (await (await next()).scan()).expired
+      pass(299_000)
+      expect([await isOverdue(), await expired()]).toEqual([undefined, 0])
+      pass(1000)
+      expect([await isOverdue(), await expired()]).toEqual([true, 1])
+      expect((await running.call(WEB)).status.password).toMatchObject({
+        origin: 'Revoked',
+        at: FIVE_MINUTES.expiresAt,
+      })
+    },
+  )
 
   test("reports the API server's time of a scan, which an alert compares with the present", async () => {
     const { scan, scans } = await (await start()).pod(aheadMs)

@@ -16,6 +16,6 @@ test.each([
   ['a malformed date', 'a?X-Amz-Date=soon&X-Amz-Expires=900', 'may have expired'],
   ['a time out of range', jwtWith('{"exp":1e99}'), 'may have expired'],
   ['claims that are not an object', jwtWith('null'), 'may have expired'],
-])('the advice on %s', (_, token, expected) => {
+])('explains the rejection of %s', (_, token, expected) => {
   expect(formatForStatus(adviseOnRejectedToken(token))).toContain(expected)
 })

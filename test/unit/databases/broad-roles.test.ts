@@ -7,7 +7,7 @@ test.each([
   ['pg_read_server_files', "read the server's files"],
   ['pg_write_server_files', 'superuser'],
   ['pg_execute_server_program', 'run any program'],
-])('the warning about %s says what it gives', (role, power) => {
+])('the warning about %s explains what it grants', (role, power) => {
   expect(warnOfBroadRole(role)).toMatch(new RegExp(`^A member of ${role} can .*${power}.*\\. Use a role`))
 })
 

@@ -65,7 +65,7 @@ test('a wrong password gets the hint about its Secret', () => {
   )
 })
 
-test('a password that has the words of a message does not change its cause', () => {
+test('a password that contains the text of an error message does not change the reported cause', () => {
   expect(explained('53300', 'too many connections for role "m"', true, { password: 'for role' })).toMatch(
     /connections \*\*\* "m".*CONNECTION LIMIT/,
   )

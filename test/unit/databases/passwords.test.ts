@@ -37,14 +37,14 @@ test.each([
   [{ a: new Outage('Unreachable', 'down') }, 'down', ['a']],
   [{ a: new ConnectionLimit('LoginRefused', 'full') }, 'full', ['a']],
 ])(
-  'only a refused login leads to the next password, and the most useful error wins: case %#',
+  'tries the next password only after an authentication failure, and reports the most useful error: case %#',
   async (errors, answer, expected) => {
     const { tried, logIn } = createServer(errors)
     expect([await logIn(), tried]).toEqual([answer, expected])
   },
 )
 
-test('it starts with the password that worked last, and goes back when that one is refused', async () => {
+test('starts with the last working password, and falls back if it is rejected', async () => {
   const errors: Record<string, Outage | undefined> = { a: wrong('old') }
   const { tried, logIn } = createServer(errors)
   await logIn()

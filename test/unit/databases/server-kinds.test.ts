@@ -20,7 +20,7 @@ test.each([
   ['mysql', 'jane ', 'space'],
   ['mariadb', 'x'.repeat(129), '128 characters'],
   ['mariadb', 'system user', 'reserved'],
-] as const)('on %s, the name %j', (engine, name, expected) => {
+] as const)('on %s, validates the username %j', (engine, name, expected) => {
   expect(findUsernameProblem(engine, name)).toEqual(problem(expected))
 })
 
@@ -32,7 +32,7 @@ test.each([
   ['mysql', 'GRANT OPTION', 'not a privilege on a database'],
   ['mariadb', 'SELECT ON *.* TO jane --', 'not a privilege on a database'],
   ['postgresql', 'SELECT', 'use role or memberOf'],
-] as const)('on %s, the privilege %j', (engine, privilege, expected) => {
+] as const)('on %s, validates the privilege %j', (engine, privilege, expected) => {
   expect(findPrivilegeProblem(engine, privilege)).toEqual(problem(expected))
 })
 
@@ -40,11 +40,11 @@ test.each([
   ["near '0123456789abcdef' at line 1.", "near '***' at line 1"],
   ["near '456789ab", "near '***"],
   ['wrong: pw\nnext', 'wrong: *** next'],
-])('the message %j loses every piece of a secret', (message, expected) => {
+])('redacts every part of a secret from the message %j', (message, expected) => {
   expect(safeMessage(new Error(message), ['0123456789abcdef', undefined, '', 'pw'])).toBe(expected)
 })
 
-test('a note is read back, and other comments are not notes', () => {
+test('parses an ownership marker and ignores other comments', () => {
   const marker = {
     owner: 'db/orders',
     passwordId: 'p',

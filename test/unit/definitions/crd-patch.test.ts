@@ -24,7 +24,7 @@ test('the patch adds one field to the version that it was written for', () => {
 })
 
 describe('its schema', () => {
-  test('keeps unknown fields, so that the parser can refuse them', () => {
+  test('keeps unknown fields, so that the parser can reject them', () => {
     const pruning = schemas
       .filter(({ schema }) => own(schema, 'properties') !== undefined)
       .filter(({ schema }) => own(schema, 'x-kubernetes-preserve-unknown-fields') !== true)
@@ -35,7 +35,7 @@ describe('its schema', () => {
     expect(schemas.filter(({ schema }) => own(schema, 'default') !== undefined)).toEqual([])
   })
 
-  test('knows every source and its fields', () => {
+  test('declares every source and its fields', () => {
     const { properties } = add.value.properties.accounts.items
     expect(properties.kind.enum).toEqual(expect.arrayContaining([...sourceKinds.keys()]))
     for (const { fields } of sourceKinds.values()) {

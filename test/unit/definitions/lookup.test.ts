@@ -65,7 +65,7 @@ test('a list is cached until it is too old, or the clock is set back', async () 
   expect(calls).toHaveLength(3)
 })
 
-test('the time counts from when the list was asked for', async () => {
+test('measures the cache age from the start of the request', async () => {
   const { rulesFor, calls, clock } = cluster(() => {
     clock.now += 20_000
     return ok(shipped)
@@ -76,7 +76,7 @@ test('the time counts from when the list was asked for', async () => {
   expect(calls).toHaveLength(2)
 })
 
-test('a failure is passed on and not kept', async () => {
+test('a failure is propagated and not cached', async () => {
   const answers: Listed[] = [unavailable, ok(shipped)]
   const { rulesFor, calls } = cluster(() => answers.shift() ?? unavailable)
   expect(await rulesFor('Postgres')).toEqual(unavailable)
@@ -84,7 +84,7 @@ test('a failure is passed on and not kept', async () => {
   expect(calls).toHaveLength(2)
 })
 
-test('a list that throws is not kept either', async () => {
+test('a list that throws is not cached either', async () => {
   let broken = true
   const { rulesFor } = cluster(() => {
     if (broken) throw new TypeError('a bug')
@@ -95,7 +95,7 @@ test('a list that throws is not kept either', async () => {
   expect(await rulesFor('Postgres')).toMatchObject({ ok: true })
 })
 
-test('callers at the same time share one list, and none of their signals ends it', async () => {
+test('concurrent callers share one list, and none of their signals aborts it', async () => {
   const { promise, resolve } = Promise.withResolvers<Listed>()
   const { rulesFor, calls } = cluster(() => promise)
   const hasty = new AbortController()
@@ -125,7 +125,7 @@ test('a list that hangs is replaced after the timeout', async () => {
   expect(lists).toBe(2)
 })
 
-test('a list that does not come in time is a failure of the API server', async () => {
+test('a list that times out is a failure of the API server', async () => {
   const { rulesFor } = cluster(() => new Promise<Listed>(() => undefined))
   const failure = { reason: 'kube_timeout', call: 'list ApplicationDefinitions' }
   expect(await rulesFor('Postgres')).toEqual({ ok: false, failure })

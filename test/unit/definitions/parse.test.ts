@@ -13,7 +13,7 @@ const wrongAt = (field: string) => ({
 })
 
 describe('a block', () => {
-  test('is read whole', () => {
+  test('is parsed completely', () => {
     expect(
       rulesOf({ ...postgres, valuesPath: '_accounts' }, { openAPISchema: '{"title":"t"}' }),
     ).toMatchObject({
@@ -33,7 +33,7 @@ describe('a block', () => {
     })
   })
 
-  test.each(wrong)('is refused when it $why', ({ block, field }) => {
+  test.each(wrong)('is rejected when it $why', ({ block, field }) => {
     expect(parseRules(definitionWith(block), CALLED)).toMatchObject(wrongAt(`spec.credentials${field}`))
   })
 })
@@ -49,13 +49,13 @@ describe('the annotation', () => {
     ['is not an object', '[]'],
     ['is null', 'null'],
     ['is empty', ''],
-  ])('beside a field is refused when it %s', (_, text) => {
+  ])('is rejected next to the field when it %s', (_, text) => {
     expect(parseRules(definitionWith(postgres, { annotations: { [ANNOTATION]: text } }))).toMatchObject(
       wrongAt(`metadata.annotations[${ANNOTATION}]`),
     )
   })
 
-  test('is refused when it has a duplicate field', () => {
+  test('is rejected when it has a duplicate field', () => {
     const text = JSON.stringify(postgres).replace('{', '{"accounts":[{"kind":"Static","name":"app"}],')
     expect(parseRules(definitionWith(undefined, { annotations: { [ANNOTATION]: text } }))).toMatchObject({
       failure: { field: `metadata.annotations[${ANNOTATION}]`, problem: 'gives accounts twice' },

@@ -9,7 +9,7 @@ const resolve = (values: unknown, accounts: readonly object[] = [users], valuesF
 const tenant = (username: string) => ({ username, owner: 'tenant' })
 const platform = (username: string) => ({ username, owner: 'platform' })
 
-test('the accounts of all sources count, each username once', async () => {
+test('merges the accounts of all sources without duplicate usernames', async () => {
   const accounts = [users, { kind: 'ValuesMap', path: 'more' }, { kind: 'Static', name: 'app' }]
   expect(await resolve({ users: { web: {}, app: {} }, more: { web: {}, report: {} } }, accounts)).toEqual({
     accounts: [tenant('web'), tenant('app'), tenant('report')],
@@ -21,7 +21,7 @@ test('the accounts of all sources count, each username once', async () => {
 })
 
 test.each([users, { kind: 'Static', name: 'root' }])(
-  'a platform account wins over %j, in either order',
+  'a platform account takes precedence over %j, in either order',
   async (other) => {
     const sources = [{ kind: 'Static', name: 'root', owner: 'platform' }, other]
     for (const order of [sources, sources.toReversed()]) {
@@ -119,7 +119,7 @@ describe('the number of accounts', () => {
   })
 })
 
-test('no message holds what a tenant wrote as a value', async () => {
+test("no message contains a tenant's value", async () => {
   const values = {
     users: { web: 'S3cret', app: ['S3cret'], ok: { password: 'S3cret' } },
     on: 'S3cret',

@@ -103,7 +103,7 @@ describe('names that select account Secrets:', () => {
 describe('an exclusion', () => {
   const all = (exclude: readonly object[]) => shows({ include: [{}], exclude })
 
-  test('by a label that every account Secret has takes them all out', () => {
+  test('by a label that every account Secret has excludes them all', () => {
     expect(all([{ matchLabels: { 'credentials.cozystack.io/account': 'true' } }])).toBe(false)
     expect(all([{}])).toBe(false)
   })

@@ -84,7 +84,7 @@ test('each request has a new uid', async () => {
   expect(new Set(uids).size).toBe(2)
 })
 
-describe('a webhook is asked once, and nothing is stored when it', () => {
+describe('a webhook is called once, and nothing is stored when it', () => {
   test.each(misbehaving(() => other.port))('%s', async (_, behaviour, says) => {
     server.behave(behaviour)
     const result = await derive()
@@ -111,19 +111,19 @@ describe('a webhook is asked once, and nothing is stored when it', () => {
     ['the password among other things', `{"p":"${P32}"}`, /contains the password/],
     ['two lines', 'a\nb', /not what the format stores/],
     ['half a character', '\ud800', /not what the format stores|answered no/],
-  ])('answers %s', async (_, value, says) => {
+  ])('responds with %s', async (_, value, says) => {
     server.behave(answering(() => ({ value })))
     const result = await derive()
     expect(result).toEqual(failed(says))
     expect(JSON.stringify(result)).not.toContain(P32)
   })
 
-  test('answers what would change in Helm values', async () => {
+  test('returns a value that Helm would alter', async () => {
     server.behave(answering(() => ({ value: 'a,b' })))
     expect(await derive({ more: { valuesPath: '_accounts' } })).toEqual(failed(/would change in Helm values/))
   })
 
-  test('has a certificate of another authority', async () => {
+  test('has a certificate from another CA', async () => {
     const stranger = await testAuthority('stranger')
     const webhook = { clientConfig: localConfig(server.port, stranger.caBundle) }
     await stranger.remove()
@@ -131,7 +131,7 @@ describe('a webhook is asked once, and nothing is stored when it', () => {
     expect(server.asked).toHaveLength(before)
   })
 
-  test('has a certificate that no authority of the system has signed', async () => {
+  test('has a certificate that no system CA has signed', async () => {
     const webhook = { clientConfig: { url: `https://localhost:${server.port}/` } }
     expect(await derive({ webhook })).toEqual(failed(/^no answer \([A-Z_]+\)$/))
     expect(server.asked).toHaveLength(before)
@@ -145,7 +145,7 @@ describe('a webhook is asked once, and nothing is stored when it', () => {
     await misnamed.stop()
   })
 
-  test('is not there', async () => {
+  test('is unreachable', async () => {
     const gone = await webhookServer(await authority.serverFor(['localhost']))
     await gone.stop()
     const webhook = { clientConfig: localConfig(gone.port, authority.caBundle) }
@@ -153,7 +153,7 @@ describe('a webhook is asked once, and nothing is stored when it', () => {
   })
 })
 
-test('nothing is sent for a caller that has gone', async () => {
+test('nothing is sent for a caller that has disconnected', async () => {
   expect(await derive({ signal: AbortSignal.abort() })).toEqual(failed(/the caller has gone/))
   expect(server.asked).toHaveLength(before)
 })

@@ -25,7 +25,7 @@ test.each([
   expect(read(config, [host])).toMatchObject(expected)
 })
 
-test('a runtime that cannot verify the server refuses the definition', () => {
+test('a runtime that cannot verify the server rejects the definition', () => {
   const worker = createWebhooks({ hosts: ['.svc'], connect: undefined, randomBytes: () => new Uint8Array() })
   expect(() => readWebhook({ clientConfig: { service } }, 'at', worker, [])).toThrow('cannot call webhooks')
   expect(() => readWebhook({ clientConfig: { service } }, 'at', NO_WEBHOOKS, [])).toThrow('not called here')

@@ -31,7 +31,7 @@ test.each([
   expect(verdict(upTo(11), goal)).toBe(expected)
 })
 
-test('four rounds decide nothing', () => {
+test('four rounds are too few for a verdict', () => {
   expect([0.1, 100].map((goal) => verdict(upTo(4), goal))).toEqual(['unclear', 'unclear'])
 })
 

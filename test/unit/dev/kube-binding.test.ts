@@ -15,7 +15,7 @@ const counting = () => {
   }
 }
 
-test('a caller with the secret is let in, and the secret is not forwarded', async () => {
+test('a caller with the secret is accepted, and the secret is not forwarded', async () => {
   const { seen, kube } = counting()
   const answer = await guardedBy('a-secret', kube)(asked({ Authorization: 'Bearer a-secret' }))
   expect(await answer.text()).toBe('from the API server')

@@ -11,7 +11,7 @@ beforeEach(async () => {
   onTestFinished(() => rm(folder, { recursive: true }))
 })
 
-test('is made once, in a file that only its owner may read', async () => {
+test('the shared secret is generated once, in a file that only its owner can read', async () => {
   const { secret } = await sharedSecret(folder)
   expect(secret).toMatch(/^[\w-]{43}$/)
   expect(await readFile(vars(), 'utf8')).toBe(`KUBE_TOKEN=${secret}\nMINTONCE_EXPIRY=off\n`)
@@ -19,7 +19,7 @@ test('is made once, in a file that only its owner may read', async () => {
   expect((await sharedSecret(folder)).secret).toBe(secret)
 })
 
-test('leaves what else is in the file', async () => {
+test('preserves the other contents of the file', async () => {
   await writeFile(vars(), 'MINTONCE_LOG_LEVEL=debug')
   const { secret } = await sharedSecret(folder)
   expect(await readFile(vars(), 'utf8')).toBe(
@@ -27,7 +27,7 @@ test('leaves what else is in the file', async () => {
   )
 })
 
-test('is the one that somebody has written there', async () => {
+test('uses a secret that is already in the file', async () => {
   await writeFile(vars(), 'KUBE_TOKEN="of-my-own"\n')
   expect((await sharedSecret(folder)).secret).toBe('of-my-own')
 })

@@ -30,7 +30,7 @@ test('no file imports from another suite', () => {
   expect(fromOthers, 'move the imported file to test/support').toEqual([])
 })
 
-test.each([...suites])('CI runs the suite %s, and docs/testing.md says what it needs', async (suite) => {
+test.each([...suites])('CI runs the suite %s, and docs/testing.md lists it', async (suite) => {
   const isInNpmTest = scripts.test.includes(`--project ${suite}`)
   const command = isInNpmTest ? 'npm test' : `npm run test:${suite}`
   if (!isInNpmTest) expect(scripts[`test:${suite}`]).toContain(`--project ${suite}`)

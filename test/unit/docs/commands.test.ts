@@ -24,7 +24,7 @@ const askedFor = literals(/#\w+(?:-\w+)+/)
 const fences = PAGES.flatMap((page) => fencesOf(page).map((fence) => ({ ...fence, page })))
 
 describe('the tests', () => {
-  test('ask only for ids that the manual has', () => {
+  test('refer only to block IDs that exist in the manual', () => {
     expect(askedFor).not.toEqual([])
     const missing = askedFor.filter(({ value }) => !fences.some(({ id }) => id === value))
     expect(missing, 'give the block its id back, or change the test').toEqual([])
@@ -46,7 +46,7 @@ describe.each(PAGES)('%s', (page) => {
     expect(own.length * 2).toBe((await readText(page)).match(/^ *```/gm)?.length ?? 0)
   })
 
-  test('a command has a mark and an id, or says why it is not run', () => {
+  test('a command has a mark and an id, or a reason why it is not run', () => {
     const commands = own.filter((fence) => SHELLS.includes(fence.language) && !saysWhyNot(fence))
     const unmarked = commands.filter(({ mark = '', id }) => id === undefined || !MARKS.includes(mark))
     const advice =
@@ -54,7 +54,7 @@ describe.each(PAGES)('%s', (page) => {
     expect(unmarked, advice).toEqual([])
   })
 
-  test('a test asks for each id, and no other page has it', () => {
+  test('a test refers to each id, and no other page has it', () => {
     for (const { id, mark } of own.filter((fence) => fence.id !== undefined)) {
       const isRun = mark === 'ci' || askedFor.some(({ value }) => value === id)
       expect(isRun, `no test asks for ${id}: run it with page.run('${id}'), or mark it "not run: why"`).toBe(
@@ -78,7 +78,7 @@ test.each([
   ['<!-- pods #a-b -->\n', { mark: 'pods', id: '#a-b' }],
   ['<!-- not run: it needs Docker -->\n', { mark: 'not run: it needs Docker', id: undefined }],
   ['<!-- pods #a-b -->\n\n', { mark: undefined, id: undefined }],
-])('the comment %j above a block', (comment, expected) => {
+])('parses the comment %j above a block', (comment, expected) => {
   expect(fencesIn(`${comment}\`\`\`sh\nls\n\`\`\`\n`)).toEqual([
     { ...expected, language: 'sh', block: 'ls\n' },
   ])

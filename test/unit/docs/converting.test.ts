@@ -6,7 +6,7 @@ import { readObjects, readPage, readText, rowsOf } from '../../support/pages/pag
 
 const page = await readPage('docs/platform/converting.md')
 
-test('the blocks that are shipped are those that the engines are tested with', async () => {
+test('the shipped definitions match those in the engine tests', async () => {
   const configMap = parse(await readText('deploy/convert/common/definitions.yaml'))
   const shipped = parseAllDocuments(configMap.data['definitions.yaml']).map((each) => each.toJS().spec)
   const kinds = shipped.map(({ application }) => application.kind)
@@ -18,7 +18,7 @@ test('the blocks that are shipped are those that the engines are tested with', a
   }
 })
 
-test('the table of rights says what the roles say', async () => {
+test('the permissions table matches the roles', async () => {
   const rows = rowsOf(page, /^`pods\/exec`/)
   const verbsOf = (resource: string, column: number) => {
     const cell = rows.find(([what = '']) => what.includes(resource))?.[column]
@@ -63,7 +63,7 @@ test('each Job runs a command of the page, under its own ServiceAccount', async 
   }
 })
 
-test('both roles name every ConfigMap that a record may have, and the page says how many releases they hold', async () => {
+test('both roles name every ConfigMap that a record may have, and the page states how many releases they hold', async () => {
   for (const part of ['hook', 'job']) {
     const documents = await readObjects(`deploy/convert/${part}/rbac.yaml`)
     const [{ resourceNames }] = documents.find(({ kind }) => kind === 'Role').rules

@@ -61,7 +61,7 @@ test('the Knative Service uses the defaults, and waits longer than a request can
   expect(revision.timeoutSeconds * 1000).toBeGreaterThan(config.drainMs + config.deadlineMs)
 })
 
-test("the admission policy names the function's ServiceAccount", async () => {
+test("the admission policy names the mint service's ServiceAccount", async () => {
   const [policy] = await readObjects('deploy/base/admission-policy.yaml')
   const user = `system:serviceaccount:${knative.metadata.namespace}:${revision.serviceAccountName}`
   expect(policy.spec.matchConditions).toMatchObject([
@@ -69,7 +69,7 @@ test("the admission policy names the function's ServiceAccount", async () => {
   ])
 })
 
-test('wrangler.toml uses the defaults, and has the trigger that it promises', async () => {
+test('wrangler.toml uses the defaults, and has a cron trigger for expiry', async () => {
   const [, vars = ''] = (await readText('wrangler.toml')).split('[vars]\n')
   const env = Object.fromEntries(
     [...vars.matchAll(/^(\w+) = "(.*)"$/gm)].map(([, name, value]) => [name, value]),

@@ -11,13 +11,13 @@ describe('docs/kubectl.md', () => {
     expect(rowsOf(page, /^0 \|/).map(([code]) => Number(code))).toEqual(Object.values(EXIT))
   })
 
-  test('has every form of output', () => {
+  test('lists every output format', () => {
     const [output] = flagsOf('mint').filter(({ name }) => name === 'output')
     const forms = keysOf(page, /^`json`/)
     expect(forms.toSorted()).toEqual((output?.values ?? []).toSorted())
   })
 
-  test('names flags that both or one of the plug-ins have, and kubectl’s own where those are used', () => {
+  test('mentions only flags that the plugins or kubectl support', () => {
     const ours = [...flagsOf('mint'), ...flagsOf('revoke')].map(({ name }) => `--${name}`)
     const ofKubectl = ['--name-only', '--raw']
     const named = new Set(`${page.text}${details.text}`.match(/(?<![\w-])--[a-z][a-z-]+/g))

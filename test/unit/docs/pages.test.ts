@@ -9,7 +9,7 @@ import { readObjects, readPage, readText, scriptsIn } from '../../support/pages/
 import { ROOT } from '../../support/root.ts'
 import { MOVED } from './moved-pages.ts'
 
-test.each(PAGES)('%s: what is linked is there', async (page) => {
+test.each(PAGES)('%s: every link resolves', async (page) => {
   const links = [...(await readText(page)).matchAll(/\]\((?!https?:)([^)#]*)(?:#([^)]*))?\)/g)]
   for (const [link, path = '', anchor] of links) {
     const linked = path === '' ? page : join(dirname(page), path)
@@ -44,7 +44,7 @@ test('the table of contents links to every page', async () => {
   for (const name of [...names, ...onPlatform]) expect(contents).toContain(`${name})`)
 })
 
-test.each(MOVED)('docs/%s says where it has moved, and no page links to it', async (name) => {
+test.each(MOVED)('docs/%s links to its new location, and no page links to it', async (name) => {
   expect(await readText(`docs/${name}`)).toMatch(/\]\([\w/-]+\.md/)
   for (const page of PAGES) {
     const links = [...(await readText(page)).matchAll(/\]\(([^)#]+)/g)]
@@ -61,7 +61,7 @@ test('the npm scripts that pages name exist', async () => {
     for (const name of scriptsIn(await readPage(page))) expect(Object.keys(scripts), page).toContain(name)
 })
 
-test('the blocks of engines are those that the engines are tested with', () => {
+test('the documented engine definitions match those in the engine tests', () => {
   const [, postgres = ''] = /<<'EOF'\n([\s\S]*?)^EOF$/m.exec(codeOf('#apiservice-accounts')) ?? []
   const shown = [postgres, ...blocksOf('#apiservice-other-accounts')].map((block) => JSON.parse(block))
   const definitions = exampleDefinitions().map((definition) => Reflect.get(definition, 'spec'))
@@ -105,7 +105,7 @@ test("docs/teams.md shows its example's team and RBAC", async () => {
   expect(rbac?.block).toBe(await readText('examples/account-sets/team-rbac.yaml'))
 })
 
-test("the tests build the version of oauth2-proxy that the page's example runs", async () => {
+test('the tests build the version of oauth2-proxy that the web UI example runs', async () => {
   const [proxy] = await readObjects('examples/page/proxy.yaml')
   const [, version] = proxy.spec.template.spec.containers[0].image.split(':')
   expect(await readText('test/support/tools/go/oauth2-proxy/go.mod')).toContain(
@@ -126,7 +126,7 @@ test('the rotation example only adds to that Cluster', async () => {
   expect(cluster).toEqual((await readObjects('examples/any-cluster/postgres.yaml')).at(-1))
 })
 
-test('an overlay that a page shows names the version that there is', async () => {
+test('the documented overlays use the current version', async () => {
   const { version } = JSON.parse(await readText('package.json'))
   for (const page of ['docs/platform/install-apiservice.md', 'docs/platform/install-knative.md']) {
     const [, ...tags] = /newTag: (.*)/.exec(await readText(page)) ?? []

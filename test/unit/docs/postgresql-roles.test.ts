@@ -38,7 +38,7 @@ test('no example sets the role in a URI or in PGOPTIONS, or names a discontinued
 })
 
 // The lock closes a race, which the holder in the node's test does not always win without it.
-test('the recipe for a leak revokes, locks both roles, and then ends their sessions', () => {
+test('the leak procedure revokes, locks both roles, and then terminates their sessions', () => {
   expect(codeOf('#leak-end-postgresql-sessions')).toMatch(
     /kubectl revoke.*"\$account" NOLOGIN.*"\$owner" NOLOGIN.*\$starting;.*\$sessions;.*PASSWORD NULL/s,
   )

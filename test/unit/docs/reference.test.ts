@@ -42,7 +42,7 @@ describe.each(Object.entries(KINDS))('the fields of %s', (_name, { source, schem
   })
 })
 
-test("a field's row has its whole name and its limits, and Markdown leaves its text alone", () => {
+test("a field's row shows its full path and limits, and escapes Markdown", () => {
   const name: Schema = {
     description: 'Not <a>|*b*, but `<c>|*`. See docs/tls.md.',
     type: 'string',

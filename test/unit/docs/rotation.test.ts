@@ -79,7 +79,7 @@ describe('a rotation', () => {
     expect(given).toEqual({ login: A })
   })
 
-  test('a mint with an unknown outcome is repeated: nobody uses that account', async () => {
+  test('retries a mint request with an unknown outcome, because the account is not in use', async () => {
     const outcomes: Outcome<Login>[] = [
       { kind: 'Unknown', message: 'no answer' },
       { kind: 'Stored', value: B },
@@ -91,7 +91,12 @@ describe('a rotation', () => {
   })
 
   test.each<[string, Partial<Steps>, readonly string[], string]>([
-    ['the mint is refused', { mint: async () => ({ kind: 'Refused', message: '403' }) }, [MINT], '403'],
+    [
+      'the mint request is rejected',
+      { mint: async () => ({ kind: 'Refused', message: '403' }) },
+      [MINT],
+      '403',
+    ],
     [
       'nobody ever knows',
       { mint: async () => ({ kind: 'Unknown', message: 'reset' }) },
@@ -105,7 +110,7 @@ describe('a rotation', () => {
       DONE.slice(0, 2),
       'disk full',
     ],
-  ])('%s: what is in use stays as it is', async (_what, otherwise, calls, says) => {
+  ])('%s: the active credentials are unchanged', async (_what, otherwise, calls, says) => {
     expect(await rotated(otherwise)).toEqual({
       calls,
       error: expect.stringContaining(says),
@@ -126,7 +131,7 @@ describe('a rotation', () => {
     expect(third).toEqual({ calls: [...RETIRE_A, ...other], error: undefined, given: { login: A } })
   })
 
-  test('killed before the revocation is known: the next run does it again, before it mints', async () => {
+  test('repeats an unconfirmed revocation before minting if the previous run was killed', async () => {
     const first = await rotated({ revoke: async () => ({ kind: 'Refused', message: '403' }) })
     expect(first).toMatchObject({ error: '403', given: { login: B, former: A.credential } })
     const { calls } = await rotated({}, first.given)
@@ -174,12 +179,12 @@ describe('settings', () => {
       { [name]: ' ' },
       [],
     ]),
-  ])('%s: refused', (_what, otherwise, args) => {
+  ])('%s: rejected', (_what, otherwise, args) => {
     expect(() => readSettings({ ...ENV, ...otherwise }, args)).toThrow()
   })
 })
 
-describe("the application's current login", () => {
+describe("the application's current username", () => {
   const told = { accounts: ACCOUNTS, secret: 'orders-login', isFirst: false }
   const other = { ...A, credential: 'mariadb-shop.app' }
 
@@ -194,7 +199,7 @@ describe("the application's current login", () => {
     ['the login of another account', { login: other }, false, 'mariadb-shop.app'],
     ['one after another account', { login: A, former: 'mariadb-shop.app' }, false, 'mariadb-shop.app'],
     ['one after itself', { login: A, former: A.credential }, false, 'twice'],
-  ])('is %s: refused', (_what, given, isFirst, says) => {
+  ])('is rejected if it is %s', (_what, given, isFirst, says) => {
     expect(() => checkGiven(given, { ...told, isFirst })).toThrow(says)
   })
 })

@@ -7,7 +7,7 @@ import { codesIn, readObjects, readPage, readText, rowsOf } from '../../support/
 const security = await readText('docs/security.md')
 const onPlatform = await readPage('docs/platform/security.md')
 
-test('the function has the rights that the threat model lists, and no other', async () => {
+test('the mint service has exactly the permissions that the threat model lists', async () => {
   const objects = await readObjects('deploy/base/rbac/function.yaml')
   const roles = objects.filter(({ kind }) => kind === 'ClusterRole')
   const granted = roles.flatMap(({ rules }) =>

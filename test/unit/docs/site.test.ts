@@ -18,7 +18,7 @@ test.each([
   expect(linkOnSite(page, link)).toBe(expected)
 })
 
-test('code that looks like a link stays as it is', () => {
+test('code that looks like a link is unchanged', () => {
   const code = '`a[0](b)`\n\n```js\nc[1](d)\n```\n'
   expect(convertPage('docs/teams.md', `${code}[\`leak\`](leak.md)`)).toBe(`${code}[\`leak\`](/docs/leak.md)`)
 })
@@ -33,7 +33,7 @@ test('the site has every page, and its sidebar lists each guide once', () => {
   }
 })
 
-test('neither npm ci nor the package has anything of the site', async () => {
+test('neither npm ci nor the package includes the site or its dependencies', async () => {
   const { files } = JSON.parse(await readText('package.json'))
   expect(files.filter((pattern: string) => pattern.includes('site'))).toEqual([])
   expect(await readText('package-lock.json')).not.toMatch(/rspress|mermaid/)

@@ -14,7 +14,7 @@ test('its manifests are valid', () => {
   expect([...readAccountSet(accountSet).problems, ...findRejections('Login', login)]).toEqual([])
 })
 
-test("the pod gets the page's URI, and has the CA where that URI says", () => {
+test('the pod gets the documented URI, and mounts the CA at the path in that URI', () => {
   const { data = {} } = render(
     login,
     undefined,

@@ -15,7 +15,7 @@ test('the table lists the built-in names', () => {
   for (const { key } of DEFAULT_NAMES.values()) expect(page.text).toContain(`\`${key}\``)
 })
 
-test('the table of names to copy is accepted', async () => {
+test('the example table of names is valid', async () => {
   const { anchors } = await readConfig({
     MINTONCE_TRUST_ANCHORS: 'on',
     MINTONCE_TRUST_ANCHOR_NAMES: codeOf('#anchor-names-setting'),

@@ -49,7 +49,7 @@ test.for<[string, StoredSecret, readonly Anything[], string, string?]>([
   ['it has applied an earlier one', ISSUED, reporting({ secretVersion: '6' }), 'False Pending'],
   ['it has not seen the Secret, and the server is down', ISSUED, reporting({ credential: 'other' }, DOWN), 'False Pending', 'the server is down'],
   ['it will try again', ISSUED, reporting({ state: 'Pending', message: 'read-only' }), 'False Pending', 'read-only'],
-  ['it has refused the user', ISSUED, reporting({ state: 'Failed', message: 'a superuser' }), 'False Failed', 'a superuser'],
+  ['it has rejected the user', ISSUED, reporting({ state: 'Failed', message: 'a superuser' }), 'False Failed', 'a superuser'],
   ['no operator has written a status', ISSUED, [{ metadata: { name: 'orders' } }], 'False Pending'],
   ['the AccountSet is gone', ISSUED, [{ ...reporting({})[0], metadata: { name: 'other' } }], 'False Pending', 'does not exist'],
   ['the user waits for its first password', UNISSUED, reporting({}), 'Unknown NoPassword'],
@@ -59,7 +59,7 @@ test.for<[string, StoredSecret, readonly Anything[], string, string?]>([
   expect([`${applied?.status} ${applied?.reason}`, applied?.message]).toEqual([expected, expect.stringContaining(message)])
 })
 
-test('without the right to list AccountSets, the condition is False and never Unknown', async () => {
+test('without permission to list AccountSets, the condition is False and never Unknown', async () => {
   const { status } = await viewOf(ISSUED, [], [{ reason: 'kube_forbidden' }])
   expect(status.conditions).toMatchObject([{ status: 'False' }])
 })
@@ -73,7 +73,7 @@ test('it shows the address, an adopted password and the sessions', async () => {
   expect(stale.status.sessions).toBeUndefined()
 })
 
-test('an address with a password in it is named, and never shown', async () => {
+test('an address with a password in it is reported, but never shown', async () => {
   const view = await viewOf(secretWith({}, 'postgresql://web:hunter2@orders/app'), reporting({}))
   expect(view.status.password.message).toContain('the annotation credentials.cozystack.io/address is ignored')
   expect(JSON.stringify(view)).not.toContain('hunter2')
@@ -90,7 +90,7 @@ test.each([
   expect((await judge(stored, objects)).isFinal).toBe(isFinal)
 })
 
-test('it says so if a revoke leaves the sessions open', async () => {
+test('reports that a revocation leaves sessions open', async () => {
   const { stored } = readCredential(ISSUED) as StoredCredential
   const messageFor = async (user: object) => {
     const objects = {
@@ -109,7 +109,7 @@ test('it says so if a revoke leaves the sessions open', async () => {
   expect((await viewOf(ISSUED, reporting({ keepsSessions: true }))).status.keepsSessions).toBe(true)
 })
 
-test('mentions the pooler only for an applied revoke, and always shows clientHost', async () => {
+test('mentions the pooler only for an applied revocation, and always shows clientHost', async () => {
   const { stored } = readCredential(ISSUED) as StoredCredential
   const behindPooler = (user: object): Anything =>
     reporting(user).map((set) => ({ ...set, spec: { server: { clientHost: 'pooler:6432' } } }))
@@ -123,7 +123,7 @@ test('mentions the pooler only for an applied revoke, and always shows clientHos
   expect((await viewOf(ISSUED, behindPooler({ secretVersion: '6' }))).status.clientHost).toBe('pooler:6432')
 })
 
-test("a Credential shows the rights that its level lacks, and none of the AccountSet's warnings", async () => {
+test("a Credential shows the privileges that its access level lacks, and none of the AccountSet's warnings", async () => {
   const user = { missingRights: 'This user cannot read 1 table.', warnings: ['Run: GRANT'] }
   const { status } = await viewOf(ISSUED, reporting(user))
   expect(status.missingRights).toBe(
@@ -157,7 +157,7 @@ test.for<[string, readonly Anything[], RegExp | undefined, string?]>([
   ['a team that is not in the status', ofTeam({}), /does not report/, 'orders.other'],
   ['a team that has failed', ofTeam(FAILED), /a superuser/, 'orders.analysts'],
   ['a person that has failed', ofTeam({ unapplied: [{ credential: 'orders.web', ...FAILED }] }), /a superuser/, 'orders.analysts'],
-])('the obstacle to a change, with %s', async ([, sets, expected, team]) => {
+])('reports what blocks a change, with %s', async ([, sets, expected, team]) => {
   const { stored } = readCredential(ISSUED) as StoredCredential
   const objects = { list: async () => sets, configMap: async () => undefined, failures: [] }
   const { obstacle } = await judge({ ...stored, team }, objects)

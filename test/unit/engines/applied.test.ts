@@ -112,7 +112,7 @@ test('the time until applied is measured once, and only if it is checked in time
   expect(seen.measured).toEqual([[{ engine: 'cloudnative-pg' }, 0.4]])
 })
 
-test('a wait ends before kube-apiserver would cut the call', () => {
+test('a wait ends before kube-apiserver would time out the request', () => {
   const addressed = { apiVersion: '', name: '', namespace: '' }
   expect(
     parseCredentialRequest(
@@ -123,7 +123,7 @@ test('a wait ends before kube-apiserver would cut the call', () => {
   ).toMatchObject({ value: { waitMs: 8000 } })
 })
 
-test('a watch that does not fit into memory is refused without reading more pages', async () => {
+test('a watch that does not fit into memory is rejected without reading more pages', async () => {
   const { kube, called } = scriptedKube({
     listSecrets: async () => ok({ items: [accountSecret()], resourceVersion: '1', continue: 'more' }),
   })

@@ -91,7 +91,7 @@ const ROWS: [string, RegExp, object[], object?][] = [
     /^Pending/,
     [cluster({ version: '', error: "password key doesn't exist" })],
   ],
-  ['a refused role', /^Failed: Cluster db reports: no$/, [cluster({ version: '6', error: 'no' })]],
+  ['a rejected role', /^Failed: Cluster db reports: no$/, [cluster({ version: '6', error: 'no' })]],
   ['another Secret', /^NotReported: no operator/, [cluster()], { secretName: 'other' }],
   ['another format', /^Final.*use the format scram/, [cluster()], { hashedAs: 'sha256', ...REVOKED }],
   ['another username', /^Final.*for the user "web"/, [cluster()], { username: 'api' }],
@@ -178,7 +178,7 @@ test('a malformed object still gets a verdict', async () => {
       expect(await ask([object], stored)).not.toMatch(/undefined|\[object/)
 })
 
-test("stored values are redacted from an operator's words, and ours stay whole", async () => {
+test("redacts stored values from an operator's message, and leaves mintonce's own text intact", async () => {
   const name = 'a'.repeat(40)
   const error = `'${VALUE}'\n${btoa(VALUE)} 'SCRAM-SHA-256$4096:a$b:c' ${'A1'.repeat(20)}`
   expect(await ask([cluster({ name, version: '6', error })])).toBe(

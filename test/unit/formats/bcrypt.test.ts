@@ -5,7 +5,7 @@ import { randomBytes, vectorsOf } from './vectors.ts'
 const value = vectorsOf('bcrypt')[0]?.stored ?? ''
 const derive = (password: string) => bcrypt.derive({ username: 'web', password }, { randomBytes })
 
-test('is 60 characters with one prefix, always the same', async () => {
+test('always has 60 characters and the same prefix', async () => {
   for (const stored of await Promise.all(['a', 'x'.repeat(72)].map(derive))) {
     expect(stored).toHaveLength(60)
     expect(stored).toMatch(/^\$2b\$10\$/)
@@ -27,7 +27,7 @@ test.each([
 })
 
 test.each(['x'.repeat(73), 'ä'.repeat(37), 'a\0b'])(
-  'refuses %j, of which a part would not count',
+  'rejects %j, which bcrypt would truncate',
   async (password) => {
     await expect(derive(password)).rejects.toThrow(TypeError)
   },

@@ -26,7 +26,7 @@ const table = [...formats.values()].map((format) => ({
   vectors: vectorsOf(format.name),
 }))
 
-test('the table calls every format by its own name', () => {
+test('the table registers every format under its own name', () => {
   for (const [name, format] of formats) expect(format.name).toBe(name)
 })
 
@@ -73,7 +73,7 @@ describe.each(table)('$name', ({ name, format, vectors }) => {
     expect(format.canonical.test(value)).toBe(false)
   })
 
-  test('is the password itself exactly where it says so', async () => {
+  test('contains the password if and only if storesPlaintext is set', async () => {
     const password = 'Zq3xN8vT1mKc7LrW5dYp0HsB2gJf9EaU'
     const stored = await format.derive({ username: 'web', password }, { randomBytes })
     expect(stored.includes(password)).toBe(format.storesPlaintext)

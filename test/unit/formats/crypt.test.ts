@@ -33,7 +33,7 @@ const DREPPER = {
   ],
 } as const
 
-describe('the digest of SHA-crypt.txt, by our code and by what checks it', () => {
+describe('the test vectors of SHA-crypt.txt, in the implementation and in the test verifier', () => {
   test.each(DREPPER.sha512)('SHA-512 of %j with salt %s and %i rounds', (password, salt, rounds, digest) => {
     expect(shaCrypt('sha512', bytes(password), bytes(salt), rounds)).toBe(digest)
     expect(another.shaCrypt('sha512', password, Buffer.from(salt), rounds)).toBe(digest)
@@ -50,7 +50,7 @@ describe('caching_sha2_password', () => {
   test.each([
     '0x244124303035240C7745603626313D613C4C10633E0A104B1E14135A544A7871567245614F4872344643546336546F624F6C7861326932752F45622F4F473273597557627139',
     '0x2441243030352446254A552E230B250D6B01753C76155E37591F46666D54754D314B79705147733938684C55434A4151765057796D544A314665462E66423561337A6B433043',
-  ])('derives what a MySQL server has shown: %s', async (shown) => {
+  ])('derives the same value as a MySQL server: %s', async (shown) => {
     const salt = Uint8Array.from(Buffer.from(shown.slice(2), 'hex').subarray(7, 27))
     expect(await literalOf(bytes('secret'), salt)).toBe(shown)
   })
@@ -107,7 +107,7 @@ describe('sha512-crypt', () => {
 
 describe('apr1', () => {
   const value = storedOf('apr1')
-  test('counts every character of a long password', async () => {
+  test('uses every character of a long password', async () => {
     const derive = (password: string) =>
       apr1.derive({ username: 'web', password }, { randomBytes: () => new Uint8Array(8) })
     const values = await Promise.all(Array.from({ length: 64 }, (_, index) => derive('x'.repeat(index + 1))))
@@ -126,7 +126,7 @@ describe('apr1', () => {
 })
 
 test.each([apr1, sha512Crypt, cachingSha2Password])(
-  '$name refuses a NUL, where C ends a text',
+  '$name rejects NUL, which terminates a C string',
   async (format) => {
     await expect(format.derive({ username: 'web', password: 'a\0b' }, { randomBytes })).rejects.toThrow(
       TypeError,

@@ -18,53 +18,56 @@ const odd = (stored: string, more: Partial<Format> = {}): Format => ({
 const store = (format: Format, valuesPath?: string, input = { username: 'web', password }) =>
   deriveStored(format, input, { randomBytes }, { valuesPath })
 
-test.each([...formats.values()])('$name gives a value for a minted password', async (format) => {
+test.each([...formats.values()])('$name derives a value for a minted password', async (format) => {
   expect(await store(format)).toEqual({ ok: true, value: expect.stringMatching(format.canonical) })
 })
 
 test.each(
   [...formats.values()].filter(({ storesPlaintext, neverInValues }) => !storesPlaintext && !neverInValues),
-)('$name gives a value that Helm leaves alone', async (format) => {
+)('$name derives a value that Helm does not alter', async (format) => {
   expect(await store(format, '_accounts')).toMatchObject({ ok: true })
 })
 
 test.each([...formats.values()].filter(({ neverInValues }) => neverInValues))(
-  '$name gives none, and is refused where the chart gets it',
+  '$name is rejected when the value is passed to a chart',
   async (format) => {
     const failure = { reason: 'value_not_canonical', format: format.name }
     expect(await store(format, '_accounts')).toEqual({ ok: false, failure })
   },
 )
 
-test('a value that does not match its pattern is refused', async () => {
+test('a value that does not match its pattern is rejected', async () => {
   expect(await store(odd('*abc', { canonical: /^\*[0-9A-F]{40}$/ }))).toEqual(refused)
 })
 
-test('an empty value is refused: to some engines it is no password at all', async () => {
+test('rejects an empty value, which some engines treat as no password', async () => {
   expect(await store(odd(''))).toEqual(refused)
 })
 
-test('a value of more than 8 KiB is refused, counted in bytes', async () => {
+test('a value of more than 8 KiB is rejected, counted in bytes', async () => {
   expect(await store(odd('x'.repeat(8192)))).toMatchObject({ ok: true })
   expect(await store(odd('x'.repeat(8193)))).toEqual(refused)
   expect(await store(odd('ä'.repeat(4097)))).toEqual(refused)
 })
 
-test('a verifier that holds the password is refused', async () => {
+test('rejects a verifier that contains the password', async () => {
   expect(await store(odd(`{SSHA}${password}`))).toEqual(refused)
   expect(await store(odd(`{SSHA}${password}`, { storesPlaintext: true }))).toMatchObject({ ok: true })
 })
 
-test.each([[''], ['\ud83d'], ['a\udc00b']])('the password %j is refused before it is hashed', async (bad) => {
-  const never = odd('', {
-    derive: () => {
-      throw new Error('hashed')
-    },
-  })
-  expect(await store(never, undefined, { username: 'web', password: bad })).toEqual(refused)
-})
+test.each([[''], ['\ud83d'], ['a\udc00b']])(
+  'the password %j is rejected before it is hashed',
+  async (bad) => {
+    const never = odd('', {
+      derive: () => {
+        throw new Error('hashed')
+      },
+    })
+    expect(await store(never, undefined, { username: 'web', password: bad })).toEqual(refused)
+  },
+)
 
-describe('a value that Flux would read as more than a text is refused where the chart gets it:', () => {
+describe('a value that Flux would not parse as a plain string is rejected when it is passed to a chart:', () => {
   // helm.sh/helm, pkg/strvals/parser.go: what ends a value, and what typedVal turns into another type.
   test.each([
     'x,_namespace.host=evil',
@@ -92,14 +95,14 @@ describe('a value that Flux would read as more than a text is refused where the 
   })
 
   test.each(['true1', '-', 'a', '0x12', '$apr1$a$b', '*2470C0', 'a+b/c==', 'SCRAM-SHA-256$4096:a$b:c'])(
-    'but %j is a text',
+    'but %j is a plain string',
     async (value) => {
       expect(await store(odd(value), '_accounts')).toEqual({ ok: true, value })
     },
   )
 })
 
-test('a value that wraps the password, in base64 or hex, is refused like the password itself', async () => {
+test('a value that wraps the password, in base64 or hex, is rejected like the password itself', async () => {
   const password = 'hunter2-hunter2-hunter2'
   const wraps = [
     password,

@@ -56,6 +56,6 @@ test.each([
   ['no password', review({}, { password: '' })],
   ['a password that SASLprep would change', review({}, { password: 'I\u00adX' })],
   ['no uid', review({}, { uid: 7 })],
-])('it answers nothing to %s', (_, body) => {
+])('returns no value for %s', (_, body) => {
   expect(answerReview(body)).toBeUndefined()
 })

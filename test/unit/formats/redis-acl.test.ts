@@ -6,7 +6,7 @@ const value = vectorsOf('redis-acl')[0]?.stored ?? ''
 
 test.each([
   ['no #', value.slice(1)],
-  ['upper case, which Redis refuses', value.toUpperCase()],
+  ['upper case, which Redis rejects', value.toUpperCase()],
   ['a digit less', value.slice(0, -1)],
   ['a digit more', `${value}0`],
   ['another rule after it', `${value} allcommands`],

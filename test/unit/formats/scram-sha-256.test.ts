@@ -18,7 +18,7 @@ test('is one line, and no two values share a salt', async () => {
   expect(new Set(values.map((stored) => stored.length))).toEqual(new Set([133]))
 })
 
-test('agrees with another implementation on the longest and the oddest passwords', async () => {
+test('agrees with another implementation on very long and unusual passwords', async () => {
   for (const password of [' ', '~', ' leading', 'trailing ', '%25$:', 'x'.repeat(1000)]) {
     const [, salt = '', storedKey, serverKey] = /4096:(.*)\$(.*):(.*)/.exec(await derive(password)) ?? []
     const salted = pbkdf2(sha256, password, Buffer.from(salt, 'base64'), { c: 4096, dkLen: 32 })
@@ -28,7 +28,7 @@ test('agrees with another implementation on the longest and the oddest passwords
   }
 })
 
-test.each(['nul\0', ''])('refuses %j, which no client could send', async (password) => {
+test.each(['nul\0', ''])('rejects %j, which no client could send', async (password) => {
   await expect(derive(password)).rejects.toThrow(TypeError)
 })
 
@@ -58,7 +58,7 @@ describe('a near-miss, which PostgreSQL or its operator takes for a plaintext pa
   })
 })
 
-test('lets the client and the server of RFC 7677, section 3, prove themselves to each other', () => {
+test('completes the mutual authentication of RFC 7677, section 3', () => {
   const message = [
     'n=user,r=rOprNGfwEbeRWgbNEkqO',
     'r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096',

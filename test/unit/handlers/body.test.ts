@@ -40,7 +40,7 @@ function pieces(count: number, bytes: number) {
 
 const tooLarge = { ok: false, failure: { reason: 'body_too_large', maxBytes: 65_536 } }
 
-test('a body over the limit is refused, unread if its length is declared', async () => {
+test('rejects an oversized body, without reading it if its length is declared', async () => {
   const { stream, taken } = pieces(1, 1)
   expect(await read(post(stream, { 'content-length': String(MAX_BODY_BYTES + 1) }), never)).toEqual(tooLarge)
   expect(taken()).toBe(0)
@@ -54,10 +54,13 @@ test('a body of 5 MB without a length is read to the limit and no further', asyn
   expect(wasCancelled()).toBe(true)
 })
 
-test.each(['10', 'abc', '-1', '1e3', ''])('a declared length of %j hides nothing', async (declared) => {
-  const { stream } = pieces(5000, 1000)
-  expect(await read(post(stream, { 'content-length': declared }), never)).toEqual(tooLarge)
-})
+test.each(['10', 'abc', '-1', '1e3', ''])(
+  'enforces the limit despite a declared length of %j',
+  async (declared) => {
+    const { stream } = pieces(5000, 1000)
+    expect(await read(post(stream, { 'content-length': declared }), never)).toEqual(tooLarge)
+  },
+)
 
 test('a body of length 0 is not read', async () => {
   const { stream, taken } = pieces(1, 1)
@@ -70,12 +73,12 @@ test('a body of length 0 is not read', async () => {
   })
 })
 
-test('chunks win over a length of 0 (RFC 9112, section 6.3)', async () => {
+test('chunked encoding takes precedence over a length of 0 (RFC 9112, section 6.3)', async () => {
   const headers = { 'content-length': '0', 'transfer-encoding': 'chunked' }
   expect(await read(post(utf8('{}'), headers), never)).toEqual({ ok: true, value: utf8('{}') })
 })
 
-test('a broken body is not taken for an empty one', async () => {
+test('a broken body is not mistaken for an empty one', async () => {
   const broken = new ReadableStream<Uint8Array>({
     pull(controller) {
       controller.error(new Error('reset'))

@@ -24,7 +24,7 @@ test.each<[body: string, message: RegExp]>([
   expect(parse(body)).toEqual(malformed(message))
 })
 
-test('every precondition that matches anything is named', () => {
+test('every precondition that matches anything is reported', () => {
   const answer = parseJson({ spec: { preconditions: { resourceVersion: '0', uid: '' } } })
   expect(answer).toMatchObject({
     failure: {
@@ -34,7 +34,7 @@ test('every precondition that matches anything is named', () => {
   })
 })
 
-test('several problems are named in one answer', () => {
+test('reports several problems in one response', () => {
   expect(parse('{"a":1,"b":2,"kind":"CredentialRequest","kind":"CredentialRequest"}')).toEqual(
     malformed('^strict decoding error: unknown field "a", unknown field "b", duplicate field "kind"$'),
   )

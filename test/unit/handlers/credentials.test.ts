@@ -15,7 +15,7 @@ test('a read writes nothing, and needs no release or definition', async () => {
 test.each([
   ['get', ONE, { verb: 'get', name: CREDENTIAL }],
   ['list', CREDENTIALS, { verb: 'list' }],
-])('a %s is reviewed first, and reads nothing when it is refused', async (_, path, access) => {
+])('a %s is reviewed first, and reads nothing when it is denied', async (_, path, access) => {
   const { call, called, argumentsOf } = scriptedApp({ reviewAccess: async () => ok(false) })
   expect((await call(path)).status).toBe(403)
   expect(called()).toEqual(['reviewAccess'])

@@ -17,7 +17,7 @@ async function withTeam() {
   return cluster
 }
 
-test('a revoke warns once the AccountSet is deleted, and not before', async () => {
+test('revoking warns once the AccountSet is deleted, and not before', async () => {
   const cluster = await withTeam()
   await cluster.admin.create(SETS, { apiVersion: DELIVERY, kind: 'AccountSet', metadata: { name: 'orders' } })
   const status = { teams: [{ credential: 'orders.analysts', state: 'Applied' }] }
@@ -33,7 +33,7 @@ test('a revoke warns once the AccountSet is deleted, and not before', async () =
   })
 })
 
-test('a mint reads no AccountSet, and a revoke only after its write', async () => {
+test('minting never reads the AccountSet, and revoking reads it only after the write', async () => {
   const cluster = await withTeam()
   const readsSets = ({ path }: { path: string }) => path.startsWith(SETS)
   expect(cluster.way.calls().filter(readsSets)).toEqual([])
@@ -42,7 +42,7 @@ test('a mint reads no AccountSet, and a revoke only after its write', async () =
   expect(calls.map(({ method }) => method)).toEqual(['PUT', 'GET'])
 })
 
-test('a read of the AccountSet that hangs ends in a warning', async () => {
+test('a read of the AccountSet that hangs results in a warning', async () => {
   const { admin } = await withTeam()
   const secret = await admin.get(`/api/v1/namespaces/${TENANT}/secrets/orders.analysts.account`)
   const deadline = new AbortController()
@@ -54,7 +54,7 @@ test('a read of the AccountSet that hangs ends in a warning', async () => {
 test.each([
   ['plaintext', /new password that is valid. Anyone who can read Secret tenant-acme\/web\.account/],
   ['scram-sha-256', /^$/],
-])('only a revoke warns of the format, and only if it is plaintext: %s', async (format, says) => {
+])('only revoking warns of the format, and only if it is plaintext: %s', async (format, says) => {
   const cluster = await syncCluster()
   await declare({ admin: cluster.admin, namespace: TENANT } as Anything, 'web', {
     labels: { 'credentials.cozystack.io/account': 'true', 'cnpg.io/reload': 'true' },

@@ -17,7 +17,7 @@ import { accountSecret, CREDENTIAL, release } from '../../support/samples/orders
 const POST = { method: 'POST' } as const
 const bearer = { Authorization: `Bearer ${TOKEN}` }
 
-test('each mint and revoke is one log line, which has no password', async () => {
+test('logs one line without the password for each mint and revoke request', async () => {
   const { call, logged } = scriptedApp()
   const auditId = '7d1a9a3c-6b1c-4b5e-9a53-d6b1b4f2d6f1'
   const minted = await call(MINT, { ...POST, headers: { ...bearer, 'Audit-ID': auditId } })
@@ -66,7 +66,7 @@ test('a forbidden mint reveals nothing that was read, and writes nothing', async
   }
 })
 
-test('a mint reads while the access review is in flight, and then only writes, with the legacy Secret read beside that', async () => {
+test('minting reads during the access review, and then writes while it reads the legacy Secret', async () => {
   const review = Promise.withResolvers<Result<boolean>>()
   const reads = Promise.withResolvers<void>()
   const { call, called } = scriptedApp({
@@ -118,13 +118,13 @@ describe('an event', () => {
     ])
   })
 
-  test('that is never answered does not hold up the mint', async () => {
+  test('that gets no response does not block minting', async () => {
     const { call } = scriptedApp({ createEvent: () => new Promise<never>(() => undefined) })
     expect((await call(MINT, POST)).status).toBe(201)
   })
 })
 
-test('a write with a lost answer is not repeated, shows no password and invites no retry', async () => {
+test('a write whose response is lost is not retried, returns no password, and does not suggest a retry', async () => {
   const lost = fail({ reason: 'kube_timeout', call: 'update Secret' })
   const { call, called, writes } = scriptedApp({ updateSecret: async () => lost })
   const answer = await call(MINT, POST)
@@ -140,7 +140,7 @@ test.each<[failure: KubeFailure, code: number, reason: string]>([
   [{ reason: 'kube_conflict' }, 409, 'Conflict'],
   [{ reason: 'kube_forbidden', call: 'update Secret' }, 500, 'InternalError'],
   [{ reason: 'kube_overloaded', retryAfterSeconds: 9 }, 429, 'TooManyRequests'],
-])('a write that is refused with %j is a %d Status with a reason', async (failure, code, reason) => {
+])('a write that is rejected with %j returns a %d Status with a reason', async (failure, code, reason) => {
   const { call, logged } = scriptedApp({ updateSecret: async () => fail(failure) })
   const answer = await call(MINT, POST)
   expect(answer.status).toBe(code)
@@ -155,7 +155,7 @@ test.each<[failure: KubeFailure, code: number, retryAfter: string | null]>([
   [{ reason: 'kube_overloaded', retryAfterSeconds: 9 }, 429, '9'],
   [{ reason: 'kube_timeout', call: 'get Secret' }, 504, null],
   [{ reason: 'kube_unreachable', call: 'get Secret', why: 'ECONNREFUSED', sent: false }, 503, null],
-])('before the write %j is passed on as %d', async (failure, code, retryAfter) => {
+])('returns the failure %j before the write as %d', async (failure, code, retryAfter) => {
   const refusing = async (): Promise<Result<never>> => fail(failure)
   for (const script of [{ getSecret: refusing }, { getHelmRelease: refusing }, { reviewAccess: refusing }]) {
     const { call, writes } = scriptedApp(script)
@@ -166,7 +166,7 @@ test.each<[failure: KubeFailure, code: number, retryAfter: string | null]>([
   }
 })
 
-describe('a caller who hangs up is not logged as a server error:', () => {
+describe('a caller who disconnects is not logged as a server error:', () => {
   const lost = fail({ reason: 'kube_timeout', call: 'create TokenReview' })
 
   test.each([
@@ -191,7 +191,7 @@ describe('a caller who hangs up is not logged as a server error:', () => {
   })
 })
 
-test('a caller who hangs up during the reads gets no new password', async () => {
+test('a caller who disconnects during the reads gets no new password', async () => {
   const caller = new AbortController()
   const { call, writes } = scriptedApp({
     reviewAccess: async () => {

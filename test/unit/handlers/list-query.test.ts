@@ -27,12 +27,12 @@ test.each([
   'fieldSelector&fieldSelector',
   'watch=0&watch=1',
   'watch&resourceVersion=x',
-])('?%s is refused', (query) => {
+])('?%s is rejected', (query) => {
   expect(read(query)).toMatchObject(MALFORMED)
 })
 
 test.each([' = orders', '=', '>1', ` in ( a , b ),${NAME}!=c`])(
-  'the label selector NAME%s is passed on',
+  'the label selector NAME%s is forwarded',
   (rest) => {
     expect(read({ labelSelector: NAME + rest })).toEqual({ ok: true, value: { labelSelector: NAME + rest } })
   },
@@ -55,7 +55,7 @@ test.each([
   ['a missing comma', '=a team=b', '=a\nteam=b', ' in (a),team in (b'],
   ['a bad value', '=-x', `=${'x'.repeat(64)}`, '=a=b', '=a&limit=1', '=a%2Cb'],
   ['bad syntax', '=a,', ' in a', ' in (a', ' in a)', ' in ((a))', '>a'],
-])('a label selector with %s is refused', (_, ...endings) => {
+])('a label selector with %s is rejected', (_, ...endings) => {
   for (const rest of endings) expect(read({ labelSelector: NAME + rest }), rest).toMatchObject(MALFORMED)
 })
 
@@ -71,7 +71,7 @@ test.each([
 })
 
 test.each(['', '>a', '=A', '=a b', '=a\\,type=x', '=a,type=x', '=a,xmetadata.name=a'])(
-  'the field selector metadata.name%s is refused',
+  'the field selector metadata.name%s is rejected',
   (rest) => {
     expect(read({ fieldSelector: `metadata.name${rest}` })).toMatchObject(MALFORMED)
   },

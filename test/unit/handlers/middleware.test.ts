@@ -30,14 +30,14 @@ describe('the kind', () => {
     expect(counted).toEqual([{ verb: 'mint', code: 404, kind: '' }])
   })
 
-  test('of a mint that fails later is known', async () => {
+  test('is recorded for a mint request that fails later', async () => {
     const { call, counted } = scriptedApp({ updateSecret: async () => fail({ reason: 'kube_conflict' }) })
     await call(MINT, { method: 'POST' })
     expect(counted).toEqual([{ verb: 'mint', code: 409, kind: 'Postgres' }])
   })
 })
 
-describe('the time', () => {
+describe('the duration', () => {
   const secondsWith = async (...readings: readonly number[]) => {
     const seconds: number[] = []
     const clock = readings.values()

@@ -66,7 +66,7 @@ describe.each([
     }
   })
 
-  test('describes everything in words', () => {
+  test('has a description for everything', () => {
     for (const [name, schema] of Object.entries<Anything>(schemasOf(document))) {
       expect(schema.description, name).toMatch(/^\S+ .*\.$/)
       for (const [field, property] of Object.entries<Anything>(schema.properties)) {
@@ -85,7 +85,7 @@ describe.each([
   })
 })
 
-test('OpenAPI 3.0 has nothing beside a $ref, where it would not count', () => {
+test('OpenAPI 3.0 has no siblings of $ref, which would be ignored', () => {
   const besides = (value: Anything): readonly string[] => {
     if (typeof value !== 'object' || value === null) return []
     const own = '$ref' in value && Object.keys(value).length > 1 ? [value.$ref] : []
@@ -219,19 +219,19 @@ const EXCHANGES: readonly [string, string, RequestInit, Partial<Kube>, number][]
   ['a delivered account in a file', ONE, byJane(), { getSecret: async () => ok(inFile) }, 200],
   ['an adopted user', ONE, byJane(), withAccountSet, 200],
   ['a mint in an AccountSet', MINT, POST, withAccountSet, 201],
-  ['a revoke in an AccountSet', REVOKE, POST, withAccountSet, 201],
-  ['a revoke in a team', `${TEAM}/revoke`, POST, withTeam, 201],
+  ['a revoke request in an AccountSet', REVOKE, POST, withAccountSet, 201],
+  ['a revoke request in a team', `${TEAM}/revoke`, POST, withTeam, 201],
   ['a team', TEAM, byJane(), withTeam, 200],
   ['a mint in a team', `${TEAM}/mint`, body({ spec: { reason: 'INC-2041' } }), withTeam, 201],
   ['an overdue password', ONE, byJane(), { getSecret: async () => ok(overdue) }, 200],
-  ['a mint with a deadline', MINT, body({ spec: { expirationSeconds: 60 } }), {}, 201],
+  ['a mint with a TTL', MINT, body({ spec: { expirationSeconds: 60 } }), {}, 201],
   ['a mint', MINT, body(FULL), {}, 201],
   ['a mint without a body', MINT, POST, {}, 201],
   ['a mint that waits', MINT, body({ spec: { waitSeconds: 1 } }), {}, 201],
   ['a forced mint', MINT, body({ spec: { deliverTo: '', force: true } }), {}, 201],
   ['a mint for another Login', MINT, body({ spec: { deliverTo: 'shop/orders' } }), {}, 409],
   ['a dry run', `${MINT}?dryRun=All`, POST, {}, 201],
-  ['a revoke', REVOKE, body(FULL), {}, 201],
+  ['a revoke request', REVOKE, body(FULL), {}, 201],
   ['a sync', SYNC, POST, {}, 200],
   ['an unknown parameter', `${MINT}?dryrun=All`, POST, {}, 400],
   ['nobody', ONE, { headers: {} }, {}, 401],
@@ -276,7 +276,7 @@ describe('responses match the document', () => {
   })
 
   test.each(operationsOf(v3).map(({ path, method, parameters }) => [method, path, parameters]))(
-    '%s %s takes every parameter that it declares',
+    '%s %s accepts every parameter that it declares',
     async (method, path, parameters) => {
       const name = path.includes('/helmreleases/') ? 'postgres-orders' : CREDENTIAL
       const url = path.replace('{namespace}', NAMESPACE).replace('{name}', name)

@@ -8,7 +8,7 @@ test.each(['/', '/a?', '/a?continue=..%2F..', '/a??b=/../..'])('%j is accepted',
 })
 
 test.each(['/a/..', '/a/.', '/a/?b', '/a b', '/a\tb', '/é', '/\uff0e\uff0e', 'a:443', '', '?a'])(
-  '%j is refused',
+  '%j is rejected',
   (target) => {
     expect(checkTarget(target)).toMatchObject({ failure: { reason: 'request_malformed' } })
   },

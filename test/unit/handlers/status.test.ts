@@ -43,7 +43,7 @@ const WRITES: Record<string, [number, string | RegExp]> = {
   kube_overloaded: [429, 'nothing was stored'],
 }
 
-test.each(kubeTable)('a write refused with $failure.reason never invites a retry', (read) => {
+test.each(kubeTable)('a write rejected with $failure.reason never suggests a retry', (read) => {
   const [code, says] = WRITES[read.failure.reason] ?? [read.code, read.says]
   const status = toStatus(
     { reason: 'write_refused', name: NAME, cause: read.failure, leftoverDeleted: false },

@@ -45,11 +45,14 @@ test.each([
   expect(await response.text()).not.toBe('')
 })
 
-test.each(['/', '/ui'])("%s leads to the page, and keeps the query and a proxy's prefix", async (path) => {
-  const { status, headers } = await openPage().call(`${path}?namespace=db`)
-  const target = new URL(headers.get('Location') ?? '', `${ORIGIN}/prefix${path}`)
-  expect([status, target.href]).toEqual([302, `${ORIGIN}/prefix/ui/?namespace=db`])
-})
+test.each(['/', '/ui'])(
+  "%s redirects to the web UI, and keeps the query and a proxy's prefix",
+  async (path) => {
+    const { status, headers } = await openPage().call(`${path}?namespace=db`)
+    const target = new URL(headers.get('Location') ?? '', `${ORIGIN}/prefix${path}`)
+    expect([status, target.href]).toEqual([302, `${ORIGIN}/prefix/ui/?namespace=db`])
+  },
+)
 
 test.each([
   ['GET', '/ui/other.js'],
@@ -60,7 +63,7 @@ test.each([
   expect((await openPage().call(path, { method })).status).toBe(FROM_API)
 })
 
-test("a context's name stays inside the attribute of the settings", async () => {
+test('escapes the context name in the settings attribute', async () => {
   const caller = { from: 'kubeconfig', context: `"><script>'&amp;` } as const
   const html = await (await openPage(caller).call('/ui/')).text()
   const [, settings = ''] = /data-settings="([^"<>&]*)"><\/div>/.exec(html) ?? []
@@ -76,7 +79,7 @@ test.each<Record<string, string>>([
   { Origin: `${ORIGIN}:8443` },
   { Origin: `${ORIGIN}.example.net` },
   { Origin: 'null' },
-])('with %j, a write is refused and logged, but a read is not', async (headers) => {
+])('with %j, a write is rejected and logged, but a read is not', async (headers) => {
   const { call, logged } = openPage()
   const response = await call(MINT, { method: 'POST', headers })
   expect([response.status, await response.json()]).toMatchObject([
@@ -108,7 +111,7 @@ test.each([
   [{ MINTONCE_UI: 'off' }, 404, 401],
   [{ MINTONCE_UI: 'on' }, 200, 403],
 ])(
-  'with %j, the script answers %i, and a mint from another site %i',
+  'with %j, the script returns %i, and a cross-site mint request %i',
   async (settings, scriptCode, mintCode) => {
     const config = await readConfig(settings)
     const unused = () => Promise.reject(new Error('this test has no cluster'))

@@ -259,7 +259,7 @@ describe('a review', () => {
     expect(sent[0]?.body).toMatchObject({ spec: { token: 'token', audiences: ['mintonce'] } })
   })
 
-  test.each(['', 7])('of the function itself fails with the username %j', async (username) => {
+  test.each(['', 7])('of the mint service itself fails with the username %j', async (username) => {
     const { kube } = answering('SelfSubjectReview', { userInfo: { username } })
     expect(await kube.whoAmI()).toEqual(malformed('create SelfSubjectReview', 201))
   })

@@ -30,7 +30,7 @@ test('the time limit holds even if fetch ignores its signal', async () => {
     expect(await kubeOver(fetch, 1).updateSecret(secret)).toEqual(timedOut)
 })
 
-test('when the caller leaves, a pending call ends and no new one is sent', async () => {
+test('when the caller disconnects, a pending call is aborted and no new one is sent', async () => {
   const fetch = vi.fn(never)
   const caller = new AbortController()
   const update = () => kubeOver(fetch, 600_000).updateSecret(secret, { signal: caller.signal })

@@ -18,7 +18,7 @@ test('an Event is in the namespace of its object, and its time has six decimals'
   })
 })
 
-test.each(['.', '-'])('long fields are cut, and a name does not end in %j', (mark) => {
+test.each(['.', '-'])('long fields are truncated, and a name does not end in %j', (mark) => {
   const long = { ...event, note: `x${'é'.repeat(600)}`, ...regarding({ name: `${'a'.repeat(54)}${mark}b` }) }
   expect(toEventObject(long, 0, 'n'.repeat(300))).toMatchObject({
     metadata: { generateName: `${'a'.repeat(54)}-` },
@@ -27,7 +27,7 @@ test.each(['.', '-'])('long fields are cut, and a name does not end in %j', (mar
   })
 })
 
-test('a standing Event is named after its whole content, but not its time', () => {
+test('a recurring Event is named after its whole content, but not its time', () => {
   const note = 'x'.repeat(2000)
   const standing = (change: object, at = 0) =>
     toEventObject({ ...event, note, isDeduplicated: true, ...change }, at, '')

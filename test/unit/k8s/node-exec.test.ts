@@ -80,7 +80,7 @@ test('exec sends nothing to a server that is untrusted or down', async () => {
   expect(await exec(TARGET, '')).toMatchObject({ failure: { why: 'ECONNREFUSED', sent: false } })
 })
 
-test('exec ends at its time limit, and accepts only DNS names', async () => {
+test('exec stops at its timeout, and accepts only DNS names', async () => {
   const { exec } = await start(sends(), {}, 100)
   expect(await exec(TARGET, '')).toMatchObject({ failure: { reason: 'kube_timeout' } })
   await expect(exec({ ...TARGET, pod: 'a/../b' }, '')).rejects.toThrow(TypeError)

@@ -7,7 +7,7 @@ import { kubeOver, secret, unreachable } from './scripted-fetch.ts'
 
 const request = (init?: RequestInit) => new Request('https://kubernetes.default.svc/x', init)
 
-test('close ends idle connections at once, and busy ones after their response', async () => {
+test('close closes idle connections immediately, and busy ones after their response', async () => {
   const slow = Promise.withResolvers<ServerResponse>()
   const { url, connectionsOpen } = await serve(({ method }, response) =>
     method === 'PUT' ? slow.resolve(response) : response.end(),
@@ -24,7 +24,7 @@ test('close ends idle connections at once, and busy ones after their response', 
   await expect.poll(connectionsOpen).toBe(0)
 })
 
-test('repeated headers stay apart in both directions, and added ones replace those of the request', async () => {
+test('repeated headers stay separate in both directions, and added ones replace those of the request', async () => {
   const { url } = await serve((_, response, { headersDistinct }) =>
     answerJson(response.setHeader('set-cookie', ['a=1', 'b=2']), headersDistinct),
   )

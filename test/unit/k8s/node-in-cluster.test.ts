@@ -132,8 +132,11 @@ test('the connection of an unread 401 is closed', async () => {
   await expect.poll(connectionsOpen).toBe(1)
 })
 
-test.each(['2\r\n{}\r\n', 'ZZ\r\n'])('a 401 that breaks off after %j fails at once', async (chunks) => {
-  const head = 'HTTP/1.1 401 Unauthorized\r\nTransfer-Encoding: chunked\r\n\r\n'
-  const { kube } = await podFor((await rawServer((socket) => socket.end(head + chunks))).url)
-  expect(await kube.ping()).toMatchObject(failed({ reason: 'kube_unreachable', sent: true }))
-})
+test.each(['2\r\n{}\r\n', 'ZZ\r\n'])(
+  'a 401 that is interrupted after %j fails immediately',
+  async (chunks) => {
+    const head = 'HTTP/1.1 401 Unauthorized\r\nTransfer-Encoding: chunked\r\n\r\n'
+    const { kube } = await podFor((await rawServer((socket) => socket.end(head + chunks))).url)
+    expect(await kube.ping()).toMatchObject(failed({ reason: 'kube_unreachable', sent: true }))
+  },
+)

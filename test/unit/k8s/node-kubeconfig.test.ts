@@ -57,9 +57,9 @@ describe('a user', () => {
   test.each([
     ['a token', { token: 'right' }],
     ['a relative tokenFile, not the token', { token: 'wrong', tokenFile: 'token' }],
-    ['a token, not the plug-in', { token: 'right', exec: { command: '/nowhere' } }],
-    ['a plug-in at a relative path', { exec: { ...EXEC, command: './plugin' } }],
-    ['a plug-in on the PATH', { exec: { ...EXEC, command: 'echo', args: [credential({ token: 'right' })] } }],
+    ['a token, not the plugin', { token: 'right', exec: { command: '/nowhere' } }],
+    ['a plugin at a relative path', { exec: { ...EXEC, command: './plugin' } }],
+    ['a plugin on the PATH', { exec: { ...EXEC, command: 'echo', args: [credential({ token: 'right' })] } }],
   ])('logs in with %s, over one connection', async (_, user) => {
     await write('token', 'right\n')
     await write('plugin', `#!/bin/sh\necho '${credential({ token: 'right' })}'`)
@@ -93,7 +93,7 @@ describe('a user', () => {
   })
 })
 
-describe('an exec plug-in', () => {
+describe('an exec plugin', () => {
   async function withPlugin(script: string) {
     await write('plugin', `#!/bin/sh\n${script}\n`)
     return connect({ exec: { ...EXEC, command: join(folder, 'plugin') } })
@@ -169,7 +169,7 @@ describe('a cluster', () => {
     expect(await ask(await connect({}, cluster)).catch(({ code }) => code)).toBe(outcome)
   })
 
-  test('with a proxy-url is refused', async () => {
+  test('with a proxy-url is rejected', async () => {
     await expect(connect({}, { 'proxy-url': 'http://proxy.invalid' })).rejects.toThrow(
       /one-cluster.*proxy-url/,
     )
@@ -180,7 +180,7 @@ describe('a cluster', () => {
     expect(await ask(await open({ server: `${url}/k8s/c-1` }))).toBe('/k8s/c-1/version')
   })
 
-  test('that hangs can be given up, even after a garbage collection', async () => {
+  test('that hangs can be aborted, even after a garbage collection', async () => {
     const arrived = Promise.withResolvers<void>()
     const { fetch } = await open({ server: (await serve(() => arrived.resolve())).url })
     const caller = new AbortController()

@@ -19,7 +19,7 @@ describe.each<[string, (client: HttpsClient) => Send]>([
   const update = (url: string, timeoutMs?: number) => kubeAt(url, timeoutMs).updateSecret(secret)
 
   test.each(['/c-1', '/c-1/'])(
-    'goes below %s on one connection, and even a DELETE has a length',
+    'uses the base path %s on one connection, and even a DELETE has a length',
     async (path) => {
       const { url, received, connectionsUsed } = await serve((_, response) => answerJson(response, secret))
       const kube = kubeAt(url + path)

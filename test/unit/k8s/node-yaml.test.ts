@@ -31,7 +31,7 @@ test.each([
   ['a:\u00a0hunter2\nb: 2\n', 'line 1 has a no-break space'],
   ['a:\u00a0hunter2\nb:\u00a02\n', 'line 1 has a no-break space'],
   ['a:\n\u00a0\u00a0b: hunter2\n  c: 2\n', 'line 2 has a no-break space'],
-])('says what is wrong with %j without quoting it', (text, said) => {
+])('explains what is wrong with %j without quoting it', (text, said) => {
   expect(() => parseSettings(text)).toThrow(said)
   expect(() => parseSettings(text)).not.toThrow(/hunter2|[A-Z]_[A-Z]/)
 })

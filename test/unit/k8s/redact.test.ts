@@ -17,7 +17,7 @@ test.each([
   ['as bytes', Buffer.from(VALUE).join(' ')],
   ['in an object', '{"stringData":{"password":"older"}}'],
   ['in a Go map', 'map[password:older]'],
-])('a value that is quoted %s is hidden', (_, quote) => {
+])('a value that is quoted %s is redacted', (_, quote) => {
   expect(redactedReason({ message: `${DENIED}: ${quote}` }, secrets)).toBe(`${DENIED}: …`)
 })
 
@@ -38,7 +38,7 @@ test('only the policy is named if the values are unknown', () => {
 })
 
 test.each([
-  ['a refused write', 'PUT /api/v1', 403, { message: `no way: ${VALUE}` }, 'no way: …'],
+  ['a rejected write', 'PUT /api/v1', 403, { message: `no way: ${VALUE}` }, 'no way: …'],
   [
     'a failed authorizer',
     'POST /apis/authorization',

@@ -39,7 +39,7 @@ test.each<[object, Response]>([
   ]),
   [{ reason: 'kube_error', call, code: 503 }, status(503, '', { headers: { 'retry-after': '0' } })],
   [{ reason: 'kube_error', call, code: 504 }, new Response('<html>', { status: 504 })],
-])('a refused write is sent once, and fails with %j (row %#)', async (failure, answer) => {
+])('a rejected write is sent once, and fails with %j (row %#)', async (failure, answer) => {
   const { kube, sent } = scripted(answer)
   expect(await kube.updateSecret(secret)).toEqual(failed(failure))
   expect(sent).toHaveLength(1)

@@ -67,7 +67,7 @@ test.each([
 })
 
 test.each([0, -TEN_MINUTES, 2 * TEN_MINUTES])(
-  'the next response makes up for a jump to %i ms ahead',
+  'the next response compensates for a jump to %i ms ahead',
   async (aheadMs) => {
     const { call, time } = start(TEN_MINUTES)
     await call()

@@ -51,7 +51,7 @@ test.each([
   expect(withAddressOptions(own, parseServerAddress(address), tunnel, tls).env).toEqual(expected)
 })
 
-test('without a CA of its own, the file has the public ones', async () => {
+test('without a CA of its own, the file has the public root CAs', async () => {
   const text = await withCaFile({ mode: 'verify-full' }, (tls) => readFile(tls?.caFile ?? '', 'utf8'))
   const withoutSpace = (pem = '') => pem.replace(/\s/g, '')
   expect(withoutSpace(text)).toContain(withoutSpace(rootCertificates[0]))

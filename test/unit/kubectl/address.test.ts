@@ -33,7 +33,7 @@ test.each([
   [POOLER, ['shop', 'svc/pooler:6432']],
   [{ ...SERVER, tunnel: RELAY }, ['db', 'svc/relay:6000']],
   [{ ...POOLER, tunnel: RELAY }, ['db', 'svc/relay:6000']],
-])('the route to %j', async (location, expected) => {
+])('chooses the route to %j', async (location, expected) => {
   const route = await findRoute(location, 'db', kubectl, resolve)
   expect(route && [route.namespace, route.forward.text]).toEqual(expected)
 })

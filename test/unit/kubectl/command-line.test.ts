@@ -85,12 +85,15 @@ test.each([
   expect(issue(NAME, '--request-timeout', given).timeoutMs).toBe(timeoutMs)
 })
 
-test.each([['--help'], ['-h'], ['nonsense --help']])('%s asks for help, whatever else is said', (args) => {
-  expect(parsePluginArguments('mint', args.split(' '))).toEqual({ is: 'help' })
-})
+test.each([['--help'], ['-h'], ['nonsense --help']])(
+  '%s shows the help regardless of other arguments',
+  (args) => {
+    expect(parsePluginArguments('mint', args.split(' '))).toEqual({ is: 'help' })
+  },
+)
 
 describe('usage errors', () => {
-  test('a revoke needs a name', () => {
+  test('kubectl revoke requires a name', () => {
     expect(mistake('revoke')).toMatch(/credential is missing/)
   })
 
@@ -166,7 +169,7 @@ describe('usage errors', () => {
     ['-o', 'password'],
     ['--template', '{password}'],
     ['--prefix', 'X'],
-  ])('a revoke has no password: %s %s', (...args) => {
+  ])('kubectl revoke rejects password output flags: %s %s', (...args) => {
     expect(mistake('revoke', NAME, ...args)).toMatch(/--output is json, not "password"|Unknown option/)
   })
 })

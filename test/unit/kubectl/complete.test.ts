@@ -75,7 +75,7 @@ describe('names', () => {
     ['revoke', [''], 'a.team\tteam\na.team.jane\tuser jane, Minted\n:4\n'],
     ['revoke', ['--everyone', ''], 'a.team\tteam\n:4\n'],
     ['revoke', ['--person=jane', ''], ':4\n'],
-  ] as const)('of a team and its people suit %s %j', async (verb, words, output) => {
+  ] as const)('of a team and its members are filtered for %s %j', async (verb, words, output) => {
     const items = [
       { ...credential('a.team'), spec: { user: '', team: 'a.team' } },
       { ...credential('a.team.jane'), spec: { user: 'jane', team: 'a.team', person: 'jane' } },
@@ -86,7 +86,7 @@ describe('names', () => {
     )
   })
 
-  test('are asked for page by page', async () => {
+  test('are requested page by page', async () => {
     const { output, requests } = await completed([''], (request) =>
       new URL(request.url).searchParams.get('continue') === 'second'
         ? page(['b.b'])
@@ -97,7 +97,7 @@ describe('names', () => {
   })
 
   test.each([
-    ['a refusal', () => statusOf(403, 'Forbidden', 'no')],
+    ['a rejection', () => statusOf(403, 'Forbidden', 'no')],
     ['a page of a proxy', () => new Response('<html>')],
     ['no connection', () => Promise.reject(new Error('ECONNREFUSED'))],
     ['a list of something else', () => Response.json({ kind: 'PodList', apiVersion: 'v1', items: [] })],

@@ -64,7 +64,7 @@ describe('--to-file', () => {
     })
   })
 
-  test('says that the password is lost if the write fails after the mint', async () => {
+  test('reports that the password is lost if the write fails after the mint', async () => {
     const folder = join(await temporaryFolder(), 'gone')
     await mkdir(folder)
     const respond = () => rm(folder, { recursive: true }).then(minted)
@@ -112,7 +112,7 @@ describe('--to-secret', () => {
     })
   })
 
-  test('does not quote a refusal that comes after the mint', async () => {
+  test('does not quote a rejection that occurs after minting', async () => {
     expect(await mint(['--to-secret=login'], cluster(400).respond)).toMatchObject({
       code: 6,
       output: expect.stringContaining('(HTTP_400): the password is lost'),

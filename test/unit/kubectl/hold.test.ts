@@ -59,7 +59,7 @@ test("shows the tunnel's address, a mode that works through it, and a CA that la
   expect(output.said.join()).not.toContain('hunter2')
 })
 
-test('says what is missing without an address, and promises no revoke that will not come', async () => {
+test('reports a missing address, and does not announce a revocation that will not happen', async () => {
   const { output, interrupt } = hold({}, { revokes: false })
   await interrupt()
   expect(output).toEqual({
@@ -75,7 +75,7 @@ test.each([
   ['Revoked', 'The password has been revoked by root. For a new one'],
   ['Minted', 'The password has been replaced by root. For a new one'],
 ])(
-  'says once, when a client connects, that the password has become another, %s one',
+  'reports once, when a client connects, that the password has been replaced (%s)',
   async (origin, notice) => {
     const read = vi.fn<NonNullable<More['read']>>()
     const { output, interrupt, connect } = hold({ id: 'a', person: 'jane' }, { tunnel: TUNNEL, read })

@@ -88,7 +88,7 @@ describe('the list', () => {
     expect(namesIn(lines)).toEqual([TEAM])
   })
 
-  test('needs no right to read', async () => {
+  test('does not require read permission', async () => {
     const lines = await list({ rules: { db: [mintOf(TEAM, 'orders.gone')] }, mayGet: false })
     expect(namesIn(lines)).toEqual([TEAM])
   })
@@ -100,10 +100,13 @@ describe('the list', () => {
     [{ ...MINT, resources: ['credentials', 'credentials/*', 'credentials/revoke'] }, false],
     [{ ...MINT, verbs: ['get'] }, false],
     [{ ...MINT, apiGroups: [''] }, false],
-  ])("with the rule %j has all accounts but people's and Logins': %s", async (rule, isAllowed) => {
-    const lines = await list({ rules: { db: [rule] }, mayList: true }, '-n', 'db')
-    expect(namesIn(lines)).toEqual(isAllowed ? [TEAM, 'orders.report'] : [])
-  })
+  ])(
+    'with the rule %j includes all accounts except those of members and Logins: %s',
+    async (rule, isAllowed) => {
+      const lines = await list({ rules: { db: [rule] }, mayList: true }, '-n', 'db')
+      expect(namesIn(lines)).toEqual(isAllowed ? [TEAM, 'orders.report'] : [])
+    },
+  )
 
   test('asks a webhook authorizer whether it allows all names', async () => {
     const caller = { rules: { db: [mintOf(TEAM)] }, incomplete: true, mayList: true }
@@ -112,7 +115,7 @@ describe('the list', () => {
     expect([namesIn(lines), lines.at(-2)]).toEqual([[TEAM], says('only some of your permissions')])
   })
 
-  test('shows what exists if the cluster reviews nothing, and says so', async () => {
+  test('falls back to all existing accounts, with a notice, if the cluster does not support access reviews', async () => {
     const lines = await list({ mayList: true })
     expect([namesIn(lines), lines.at(-2)]).toEqual([
       [TEAM, 'orders.report'],
@@ -192,7 +195,12 @@ describe('an empty list advises', () => {
       ['-n', 'db'],
       ['Nothing', 'was removed'],
     ],
-    ['a caller with only the right to mint', { rules: { db: [MINT] } }, ['-n', 'db'], ['but not list them']],
+    [
+      'a caller with only the permission to mint',
+      { rules: { db: [MINT] } },
+      ['-n', 'db'],
+      ['but not list them'],
+    ],
   ])('%s', async (_who, caller, args, texts) => {
     expect(await list(caller, ...args)).toEqual(texts.map(says))
   })

@@ -35,7 +35,7 @@ test.each([
   ['mint', true, 'credential/a minted (server dry run)'],
   ['revoke', false, 'credential/a revoked at now'],
   ['revoke', true, 'credential/a revoked (server dry run)'],
-])('the default output of %s (dry run: %s)', (verb, dryRun, expected) => {
+])('prints the default output of %s (dry run: %s)', (verb, dryRun, expected) => {
   expect(renderText(ISSUED, verb, 'a', dryRun)).toBe(expected)
 })
 
@@ -72,11 +72,11 @@ test.each([
   ['{{password}}', 'unmatched brace'],
   ['{password', 'unmatched brace'],
   ['postgresql://h', 'it has no {password}'],
-])('the template %s is refused', (template, message) => {
+])('the template %s is rejected', (template, message) => {
   expect(output(`-o uri --template ${template}`)).toContain(message)
 })
 
-test('what a server says cannot repaint a terminal', () => {
+test('server messages cannot inject terminal escape sequences', () => {
   expect(visible('a\u001b[2Jb\u009bc\u007fd\u202ee\r\nf\tg')).toBe('a\ufffd[2Jb\ufffdc\ufffdd\ufffde f g')
   expect(visible('Jürgen 名前 😀')).toBe('Jürgen 名前 😀')
 })

@@ -62,7 +62,7 @@ test.each([
 })
 
 test.each(['mariadb', 'mariadb-dump', 'mysql', 'mysqldump'])(
-  '%s refuses another option file',
+  '%s rejects another option file',
   async (name) => {
     await expect(prepared(`${name} --defaults-file=mine.cnf`)).rejects.toThrow('would hide the credentials')
   },

@@ -12,7 +12,7 @@ function tunnel() {
   return { spare, fresh, trial, client, connect: () => connect(client.signal) }
 }
 
-test('only the first client gets the spare connection, and keeps it until it leaves', async () => {
+test('only the first client gets the spare connection, and keeps it until it disconnects', async () => {
   const { spare, fresh, trial, client, connect } = tunnel()
   expect(await connect()).toBe(spare)
   expect(await connect()).toBe(fresh)
@@ -22,7 +22,7 @@ test('only the first client gets the spare connection, and keeps it until it lea
   expect(trial.signal.aborted).toBe(true)
 })
 
-test('a spare connection ends before a server would stop waiting for its login', async () => {
+test("a spare connection closes before the server's authentication timeout", async () => {
   const { fresh, trial, connect } = tunnel()
   vi.advanceTimersByTime(5000)
   expect(trial.signal.aborted).toBe(true)

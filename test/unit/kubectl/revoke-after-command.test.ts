@@ -45,7 +45,7 @@ test.each([
   ['has no account', false],
   ['has a revoked account', true],
 ])(
-  'the revoke fails if the caller now has a name that %s, and the printed command works',
+  'the revocation fails if the caller now has a name that %s, and the printed command works',
   async (_, hasAccount) => {
     const { cluster, minted, mint, endCommand, revoke, findAccount } = await start()
     cluster.caller = SECOND
@@ -64,7 +64,7 @@ test.each([
   },
 )
 
-test('a wait does not take a change of the name for a newer password', async () => {
+test('a wait does not mistake a change of the name for a newer password', async () => {
   const { cluster, minted, calls } = await start()
   cluster.caller = SECOND
   expect(await calls.wait(minted, 3_600_000, undefined)).toEqual({
@@ -83,20 +83,20 @@ test('kubectl revoke does not print "revoked" for a name without an account', as
   })
 })
 
-test('a newer password that is not applied leaves the old one in doubt', async () => {
+test('a newer password that is not applied does not confirm that the old one is invalid', async () => {
   const { mint, endCommand } = await start()
   await mint()
   expect(await endCommand()).toMatch(/^Nothing was revoked: .*\nwarning: .* may still work$/)
 })
 
-test('a deleted Secret is a failed revoke, and not a newer password', async () => {
+test('a deleted Secret is reported as a failed revocation instead of a newer password', async () => {
   const { cluster, endCommand, findAccount } = await start()
   const { metadata } = await findAccount()
   await cluster.admin.remove(`/api/v1/namespaces/${TENANT}/secrets/${metadata.name}.account`)
   expect(await endCommand()).toMatch(/has lost the password.*\n.*REVOCATION FAILED: .* may still work\. Mint/)
 })
 
-test('every way to revoke says that the AccountSet is gone, and exits with 0', async () => {
+test('every way to revoke reports that the AccountSet was deleted, and exits with 0', async () => {
   const { mint, endCommand, revoke } = await start()
   const warning = expect.stringMatching(/may still work: AccountSet tenant-acme\/orders does not exist/)
   expect(await endCommand()).toEqual(warning)

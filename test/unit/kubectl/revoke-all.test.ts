@@ -17,7 +17,7 @@ describe('--person', () => {
     mintedBy('jane', 'shop/elsewhere'),
   ]
 
-  test('ends their own passwords, and those that they minted, also as somebody else', async () => {
+  test("revokes the person's own passwords and those that they minted, including through impersonation", async () => {
     const items = cluster()
     expect(await revokeAmong(items, [...JANE, '--reason=left'])).toMatchObject({
       code: 0,
@@ -37,7 +37,7 @@ describe('--person', () => {
   test.each([
     ['-A', ['bobs', 'taken-over']],
     ['-n=shop', ['janes', 'bobs', 'shared', 'taken-over', 'as-bob']],
-  ])('searches where %s says', async (flag, live) => {
+  ])('searches the namespaces that %s selects', async (flag, live) => {
     expect(await revokeAmong(cluster(), [...JANE, flag])).toMatchObject({ code: 0, live })
   })
 
@@ -59,20 +59,20 @@ describe('--person', () => {
     )
   })
 
-  test('does not call a password dead while its revoke is pending', async () => {
+  test('does not report a password as invalid while its revocation is pending', async () => {
     const item = write(member('jane', 'a'), 'Revoke', 'admin')
     item.status.conditions = [{ type: 'Applied', status: 'False', reason: 'Pending', message: 'not yet' }]
     const { stderr } = await revokeAmong([item], JANE)
     expect(stderr).toMatch(/^warning: db\/a was revoked earlier, .* may still work.*\nNothing new to revoke/)
   })
 
-  test("suggests the person behind a user name from the database's log", async () => {
+  test("suggests the person behind a username from the database's log", async () => {
     const item = mintedBy('jane', 'a', { team: TEAM, person: 'jane', user: 'jane_analysts_5d1c09e7' })
     const { stderr, live } = await revokeAmong([item], ['--person', 'jane_analysts_5d1c09e7'])
     expect([stderr, live]).toEqual([expect.stringContaining('Did you mean jane?'), ['a']])
   })
 
-  test('ends a password whose value was removed, and only warns of one that was overwritten', async () => {
+  test('revokes a password whose value was removed, and only warns of one that was overwritten', async () => {
     const [removed, overwritten] = [mintedBy('jane', 'a'), mintedBy('jane', 'b')]
     removed.status.password = { origin: 'NotIssued', changedOutside: true }
     overwritten.status.password = { origin: 'Migrated', changedOutside: true }
@@ -82,21 +82,21 @@ describe('--person', () => {
     })
   })
 
-  test('finds a name that the history has cut, and tells two such people apart', async () => {
+  test('finds a name that the history has truncated, and tells two such people apart', async () => {
     const start = 'x'.repeat(256)
     const own = (person: string, name: string) => mintedBy(start, name, { team: TEAM, person })
     const items = [own(`${start}1`, 'first'), own(`${start}2`, 'second'), mintedBy(start, 'shared')]
     expect(await revokeAmong(items, ['--person', `${start}1`])).toMatchObject({ code: 0, live: ['second'] })
   })
 
-  test('says which sessions stay open', async () => {
+  test('reports which sessions stay open', async () => {
     const { stderr } = await revokeAmong([...two(), mintedBy('jane', 'c', { accountSet: undefined })], JANE)
     expect(stderr).toContain(
       'No AccountSet keeps db/c.\nRevoking a password does not terminate open sessions.',
     )
   })
 
-  test("ends a forced password of a Login's account, but not one that the Login holds", async () => {
+  test("revokes a forced password of a Login's account, but not one that the Login holds", async () => {
     const helper = 'system:serviceaccount:mintonce:logins'
     const login = { deliverTo: 'shop/orders' }
     const items = () => [
@@ -127,7 +127,7 @@ describe('an account that somebody else has minted after the person', () => {
   }
   const PENDING = [{ type: 'Applied', status: 'False', reason: 'Pending', message: 'not yet' }]
 
-  test('keeps its password, and is named with the command that ends the session', async () => {
+  test('keeps its password, and is listed with the command that terminates the session', async () => {
     expect(await revokeAmong([afterJane()], [...JANE, '-A', '--context=prod'])).toMatchObject({
       code: 0,
       live: ['web'],
@@ -137,7 +137,7 @@ describe('an account that somebody else has minted after the person', () => {
     })
   })
 
-  test('is not named after a revoke, unless the engine has not applied that', async () => {
+  test('is not listed after a revocation, unless the engine has not applied it', async () => {
     const item = write(afterJane(), 'Revoke', 'admin')
     expect(await said(item)).toMatch(/^Nothing to revoke/)
     item.status.conditions = PENDING
@@ -159,7 +159,7 @@ describe('an account that somebody else has minted after the person', () => {
     expect(await said(item)).toMatch(advice)
   })
 
-  test('is named as unknown once the history has lost her mint', async () => {
+  test("is listed as unknown once the person's entry has dropped out of the history", async () => {
     expect(await said(mintTimes(afterJane(), 8))).toMatch(
       /^warning: jane has minted shop\/web,[^\n]*\nTo terminate/,
     )
@@ -178,7 +178,7 @@ describe('an account that somebody else has minted after the person', () => {
   })
 })
 
-describe('the last line does not call a password dead', () => {
+describe('the summary does not report a password as invalid', () => {
   const reporting = (item: Anything, status: string) => {
     item.status.conditions = [{ type: 'Applied', status, message: 'its words' }]
     return item
@@ -199,7 +199,7 @@ describe('the last line does not call a password dead', () => {
     })
   })
 
-  test('if nothing has confirmed an earlier revoke', async () => {
+  test('if nothing has confirmed an earlier revocation', async () => {
     const item = reporting(write(mintedBy('jane', 'a'), 'Revoke', 'admin'), 'Unknown')
     expect(await revokeAmong([item], JANE)).toMatchObject({
       code: 0,
@@ -207,7 +207,7 @@ describe('the last line does not call a password dead', () => {
     })
   })
 
-  test('if an earlier revoke has left the sessions open', async () => {
+  test('if an earlier revocation has left the sessions open', async () => {
     const item = write(mintedBy('jane', 'a'), 'Revoke', 'admin')
     item.status.keepsSessions = true
     expect((await revokeAmong([item], JANE)).stderr).toMatch(/open sessions stay.*\nNothing new to revoke/)
@@ -220,7 +220,7 @@ describe.each([[JANE], [['--everyone', TEAM]]])('the advice after %j', (args) =>
     expect(stderr).toMatch(/^Warning: it may still work\nRevoked 1 .* a way in may be left: see above.\n$/)
   })
 
-  test('omits "The password stops working" if a revoke has failed', async () => {
+  test('omits "The password stops working" if a revocation has failed', async () => {
     const onRevoke = ({ metadata }: Anything) =>
       metadata.name === 'b' ? statusOf(403, 'No', 'no') : undefined
     const { stderr } = await revokeAmong([member('jane', 'a'), member('jane', 'b')], args, { onRevoke })
@@ -268,7 +268,7 @@ describe('--wait with an account that is already revoked', () => {
     expect(stderr).not.toContain('no live password')
   })
 
-  test('does not take the earlier revoke for the result of a failed request', async () => {
+  test('does not mistake the earlier revocation for the result of a failed request', async () => {
     const item = revokedMember()
     const failures = [statusOf(409, 'Conflict', 'changed')]
     const onRevoke = () => failures.pop()
@@ -279,7 +279,7 @@ describe('--wait with an account that is already revoked', () => {
     expect(operations(item)).toEqual(['Revoke', 'Revoke', 'Mint'])
   })
 
-  test('fails if the revoke is denied', async () => {
+  test('fails if the revocation is denied', async () => {
     const onRevoke = () => statusOf(403, 'Forbidden', 'no')
     expect(await revokeAmong([revokedMember()], [...JANE, '--wait'], { onRevoke })).toMatchObject({ code: 3 })
   })
@@ -316,7 +316,7 @@ describe('a name that matches nobody', () => {
     })
   })
 
-  test('is no error if a history has it, but another spelling with a password gets a warning', async () => {
+  test('is not an error if a history has it, but another spelling with a password gets a warning', async () => {
     const { code, stderr } = await revokeAmong([...items(), write(credential('old'), 'Revoke', 'jane')], JANE)
     expect([code, stderr]).toEqual([
       0,
@@ -335,7 +335,7 @@ test('names reach the terminal without control characters', async () => {
 })
 
 describe('--everyone', () => {
-  test('ends the passwords of a thousand people under their own names, and no others', async () => {
+  test('revokes the passwords of a thousand members under their own names, and no others', async () => {
     const people = Array.from({ length: 1000 }, (_, index) => member(`person${index}`, `p${index}`))
     const others = [
       mintedBy('jane', 'other', { team: 'orders.dev', person: 'jane' }),
@@ -355,7 +355,7 @@ describe('--everyone', () => {
   })
 })
 
-describe('between the list and the revoke', () => {
+describe('between listing and revoking', () => {
   /** Lets `change` happen once, to the Credential b. */
   function meanwhile(change: (item: Anything) => unknown, answer?: Response) {
     let isDone = false
@@ -369,12 +369,12 @@ describe('between the list and the revoke', () => {
   }
   const BOTH = { code: 0, live: [], stdout: 'db/a revoked for jane\ndb/b revoked\n' }
 
-  test('a new password of the same person still ends', async () => {
+  test('a new password of the same person is still revoked', async () => {
     const hooks = meanwhile((item) => write(item, 'Mint', 'jane'))
     expect(await revokeAmong(two(), JANE, hooks)).toMatchObject(BOTH)
   })
 
-  test("somebody else's new password stays", async () => {
+  test("another person's new password is kept", async () => {
     const hooks = meanwhile((item) => write(item, 'Mint', 'bob'))
     expect(await revokeAmong(two(), JANE, hooks)).toMatchObject({
       code: 0,
@@ -388,7 +388,7 @@ describe('between the list and the revoke', () => {
   test.each([
     ['was stored', (item: Anything) => write(item, 'Revoke', 'admin')],
     ['was not stored', () => undefined],
-  ])('a revoke with a lost response that %s ends as one revoke', async (_what, change) => {
+  ])('a revoke request with a lost response that %s results in one revocation', async (_what, change) => {
     const items = two()
     const hooks = meanwhile(change, new Response('', { status: 502 }))
     expect(await revokeAmong(items, JANE, hooks)).toMatchObject(BOTH)
@@ -406,7 +406,7 @@ describe('between the list and the revoke', () => {
 })
 
 describe('failures', () => {
-  test('do not stop the others, are all named, and give the lowest code', async () => {
+  test('do not stop the others, are all reported, and produce the lowest exit code', async () => {
     const refusals: Record<string, number> = { a: 409, b: 403, c: 403 }
     const onRevoke = ({ metadata: { name } }: Anything) =>
       refusals[name] ? statusOf(refusals[name], 'No', `not ${name}`) : undefined
@@ -419,14 +419,14 @@ describe('failures', () => {
     expect(stderr).toMatch(/\nRevoked only 3 of 6 passwords of jane/)
   })
 
-  test('of the list are not an empty list', async () => {
+  test('of the list are not treated as an empty list', async () => {
     expect(await revokeAmong(two(), JANE, { onList: () => statusOf(403, 'Forbidden', 'no') })).toMatchObject({
       code: 3,
       stderr: expect.stringMatching(/allow "list" on "credentials".*\nNothing was revoked.\n$/),
     })
   })
 
-  test('of standard output leave no password alive', async () => {
+  test('of standard output do not prevent any revocation', async () => {
     expect(await revokeAmong(two(), JANE, { isPipeClosed: true })).toMatchObject({ code: 6, live: [] })
   })
 })
@@ -436,7 +436,7 @@ describe('--wait', () => {
     item.status.conditions = [{ type: 'Applied', status, message }]
   }
 
-  test('ends when all are applied, and says what became of the sessions', async () => {
+  test('returns when all revocations are applied, and reports the state of the sessions', async () => {
     const items = two()
     items[0].status.keepsSessions = true
     setApplied(items[1], 'False')

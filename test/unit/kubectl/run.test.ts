@@ -96,7 +96,7 @@ describe('exit codes', () => {
     ['a command line', { args: [NAME, NAME] }, 'error: one credential at a time'],
     ['an API group', { env: { MINTONCE_API_GROUP: 'a/b' } }, 'error: MINTONCE_API_GROUP: a/b'],
     ['a namespace of the context', { namespace: 'A' }, 'error: the kubeconfig: A is not a valid'],
-  ])('a wrong %s is 2, and nothing is sent', async (_what, script, said) => {
+  ])('an invalid %s exits with 2, and nothing is sent', async (_what, script, said) => {
     const { code, stderr, stdout, requests } = await runWith(answer, script)
     expect({ code, stdout, requests }).toEqual({ code: 2, stdout: '', requests: [] })
     expect(stderr).toContain(said)
@@ -123,7 +123,7 @@ describe('exit codes', () => {
     expect(stderr).not.toContain('Mint again')
   })
 
-  test('a revoke with a lost response says to revoke again', async () => {
+  test('suggests revoking again if the response to a revoke request is lost', async () => {
     const { code, stderr } = await runWith(lost('socket hang up', 'ECONNRESET'), { verb: 'revoke' })
     expect({ code, stderr }).toEqual({
       code: 6,
@@ -131,7 +131,7 @@ describe('exit codes', () => {
     })
   })
 
-  test('a malformed response during --wait still says that the change is stored', async () => {
+  test('a malformed response during --wait still reports that the change is stored', async () => {
     const respond = () => Response.json({ ...ISSUED, metadata: undefined }, { status: 201 })
     expect(await runWith(respond, { args: [NAME, '--wait'] })).toMatchObject({
       code: 9,
@@ -148,15 +148,15 @@ describe('exit codes', () => {
   })
 })
 
-describe('what is sent', () => {
-  test('--force is sent by a mint, and unknown to a revoke', async () => {
+describe('the request', () => {
+  test('kubectl mint sends --force, and kubectl revoke does not accept it', async () => {
     const args = [NAME, '--force']
     const { requests } = await runWith(answer, { args })
     expect(await requests[0]?.json()).toHaveProperty('spec.force', true)
     expect(await runWith(answer, { args, verb: 'revoke' })).toMatchObject({ code: 2, requests: [] })
   })
 
-  test('one call to the subresource, with a body', async () => {
+  test('is a single call to the subresource, with a body', async () => {
     const args = [NAME, '-n', 'tenant-b', '--resource-version', '7', '--uid', 'u']
     const { requests } = await runWith(answer, { args })
     const [request] = requests
@@ -182,7 +182,7 @@ describe('what is sent', () => {
     expect(requests[0]?.url).toContain(`/apis/${group}/v1alpha1/namespaces/tenant-acme/`)
   })
 
-  test('a dry run says so', async () => {
+  test('marks a dry run', async () => {
     const { requests } = await runWith(answer, { args: [NAME, '--dry-run=server'], verb: 'revoke' })
     expect(requests[0]?.url).toMatch(/\/revoke\?dryRun=All$/)
   })
@@ -213,7 +213,7 @@ describe('--reason', () => {
     [' ', '--reason is empty'],
     ['a\nb', '--reason must be one line'],
     ['a'.repeat(201), '--reason must have at most 200 characters, not 201'],
-  ])('%j is refused before anything is sent', async (reason, says) => {
+  ])('%j is rejected before anything is sent', async (reason, says) => {
     expect(await runWith(answer, { args: [NAME, '--reason', reason] })).toMatchObject({
       code: 2,
       requests: [],
@@ -241,7 +241,7 @@ describe('--reason', () => {
 test.each([
   [{ person: 'jane', unchanged: true }, 'unchanged: jane has no password in this team'],
   [{ person: 'jane' }, 'revoked'],
-])('a dry run of a revoke with %j prints "%s"', async (fields, result) => {
+])('a dry run of kubectl revoke with %j prints "%s"', async (fields, result) => {
   const { stdout } = await runWith(answerWith(fields), { verb: 'revoke', args: [NAME, '--dry-run=server'] })
   expect(stdout).toBe(`credential/${NAME} ${result} (server dry run)\n`)
 })
@@ -254,7 +254,7 @@ test.each(['mint', 'revoke'] as const)('the help of kubectl %s uses the full res
 const NOT_ENDED =
   /does not terminate open sessions.*PostgreSQL.*set a new password.*"Open sessions" in .*leak\.md/s
 
-test('the help says what a revoke does not end', async () => {
+test('the help explains what survives a revocation', async () => {
   expect((await runWith(answer, { verb: 'revoke', args: ['--help'] })).stdout).toMatch(NOT_ENDED)
 })
 
@@ -268,13 +268,13 @@ describe('standard error', () => {
     expect((await runWith(answer, { verb: 'revoke', isTerminal: true })).stderr).not.toContain('scroll-back')
   })
 
-  test('says what happens next only with the default output', async () => {
+  test('explains what happens next only with the default output', async () => {
     expect((await runWith(answer)).stderr).toMatch(/^The password is shown only once\. /)
     expect((await runWith(answer, { args: [NAME, '-o', 'json'] })).stderr).toBe('')
   })
 
   test.each([[[]], [['-o=json']], [['--wait=1ms']]])(
-    'says what a revoke with %j does not end',
+    'explains what survives a revocation with %j',
     async (flags) => {
       const { stdout, stderr } = await runWith(answerWith({ format: 'scram-sha-256' }), {
         verb: 'revoke',
@@ -297,12 +297,12 @@ describe('standard error', () => {
     [{ format: 'scram-sha-256', address: 'mongodb://orders' }, ''],
     [{ format: 'bcrypt' }, ''],
     [{}, ''],
-  ])('gives advice that fits the engine after a revoke with %j', async (fields, risk) => {
+  ])('gives advice that fits the engine after a revocation with %j', async (fields, risk) => {
     const { stderr } = await runWith(answerWith(fields), { verb: 'revoke' })
     expect(stderr).toContain(`\nRevoking a password does not terminate open sessions.${risk}\n`)
   })
 
-  test('mentions the pooler after a revoke', async () => {
+  test('mentions the pooler after a revocation', async () => {
     const { stderr } = await runWith(answerWith({ accountSet: 'orders', clientHost: 'pooler' }), {
       verb: 'revoke',
     })
@@ -317,7 +317,7 @@ describe('standard error', () => {
     expect(stderr).toMatch(/^Warning: .*mintonce rotate orders -n shop\nThe password stops working/)
   })
 
-  test('does not say that logins stop if the server has warned of the revoke', async () => {
+  test('does not claim that logins will fail if the server has warned about the revocation', async () => {
     const headers = { Warning: '299 - "this revoke has no effect"' }
     const warned = await runWith(() => Response.json(ISSUED, { status: 201, headers }), { verb: 'revoke' })
     expect(warned.stderr).toContain('Warning: this revoke has no effect')
@@ -325,14 +325,17 @@ describe('standard error', () => {
     expect((await runWith(answer, { verb: 'revoke' })).stderr).toContain('The password stops working')
   })
 
-  test.each([403, 404])('says after a %i that a command may have been taken for the name', async (code) => {
-    const refuse = () => statusOf(code, 'No', 'why')
-    expect((await runWith(refuse, { args: ['--', 'psql'] })).stderr).toContain('If psql is a command')
-    expect((await runWith(refuse, { args: ['psql'] })).stderr).not.toContain('is a command')
-    expect((await runWith(answer, { args: ['--', NAME] })).stderr).not.toContain('is a command')
-  })
+  test.each([403, 404])(
+    'suggests after a %i that a command may have been mistaken for the name',
+    async (code) => {
+      const refuse = () => statusOf(code, 'No', 'why')
+      expect((await runWith(refuse, { args: ['--', 'psql'] })).stderr).toContain('If psql is a command')
+      expect((await runWith(refuse, { args: ['psql'] })).stderr).not.toContain('is a command')
+      expect((await runWith(answer, { args: ['--', NAME] })).stderr).not.toContain('is a command')
+    },
+  )
 
-  test('says nothing about sessions after a dry run', async () => {
+  test('does not mention sessions after a dry run', async () => {
     expect((await runWith(answer, { verb: 'revoke', args: [NAME, '--dry-run=server'] })).stderr).toBe('')
   })
 

@@ -91,7 +91,7 @@ test.each<Outcome>([401, 'unsent', 'broken'])(
   },
 )
 
-test('a write goes to kubectl if it has not left', async () => {
+test('a write falls back to kubectl if it was not sent', async () => {
   const { read, write, sent } = cluster([200, 'unsent'])
   await read()
   expect((await write()).status).toBe(200)
@@ -102,7 +102,7 @@ test.each<[Outcome, object]>([
   [401, { status: 401 }],
   ['broken', { exitCode: 6 }],
   ['silent', { exitCode: 6, message: 'error: no response within --request-timeout' }],
-])('a write that has left (%s) is not repeated', async (outcome, expected) => {
+])('a write that was sent (%s) is not retried', async (outcome, expected) => {
   const { read, write, sent } = cluster([200, outcome])
   await read()
   expect(await write(outcome === 'silent' ? 1 : undefined).catch((error) => error)).toMatchObject(expected)
@@ -110,7 +110,7 @@ test.each<[Outcome, object]>([
   expect(sent).toEqual(['kubectl GET', 'proxy1 POST{}', 'kubectl GET'])
 })
 
-test('a read that its caller gives up leaves the proxy in use', async () => {
+test('a read that its caller aborts leaves the proxy in use', async () => {
   const { read, sent } = cluster([200, 'silent'])
   const caller = new AbortController()
   await read()

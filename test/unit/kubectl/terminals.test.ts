@@ -13,7 +13,7 @@ async function machine() {
   return { folder, start }
 }
 
-test('the last command to end may revoke the password of any, unless that has --keep', async () => {
+test('the last command to exit may revoke the password of any other, unless that one uses --keep', async () => {
   const { folder, start } = await machine()
   const [first, second, third] = [await start('a'), await start('b'), await start('c', { keep: true })]
   expect((await stat(folder)).mode & 0o777).toBe(0o700)
@@ -24,14 +24,14 @@ test('the last command to end may revoke the password of any, unless that has --
   expect(await readdir(folder)).toEqual([])
 })
 
-test('of two commands that end at once, one may revoke both passwords', async () => {
+test('of two commands that exit simultaneously, one may revoke both passwords', async () => {
   const { start } = await machine()
   const [first, second] = [await start('a'), await start('b')]
   const ended = await Promise.all([first(), second()])
   expect(ended.some(({ othersRun, isLeftOver }) => !othersRun && ['a', 'b'].every(isLeftOver))).toBe(true)
 })
 
-test('a command that starts while the last one ends keeps its password and its files', async () => {
+test('a command that starts while the last one exits keeps its password and its files', async () => {
   const { start } = await machine()
   const first = await start('a')
   const [ended, second] = await Promise.all([first(), start('b')])

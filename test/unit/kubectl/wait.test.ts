@@ -47,16 +47,19 @@ test.each<[string, object[], number, RegExp]>([
 test.each([
   ['mint', true],
   ['revoke', false],
-] as const)('kubectl %s --wait warns of missing rights: %s', async (verb, warns) => {
+] as const)('kubectl %s --wait warns of missing privileges: %s', async (verb, warns) => {
   const missingRights = 'This user cannot read 1 table.'
   const [code, output] = await runWith(verb, ['--wait', 'web'], [credential('True', { missingRights })])
   expect([code, output.includes(`warning: ${missingRights}`)]).toEqual([0, warns])
 })
 
-test.each([true, false])('kubectl revoke --wait warns if the sessions stay: %s', async (keepsSessions) => {
-  const [code, output] = await runWith('revoke', ['--wait', 'web'], [credential('True', { keepsSessions })])
-  expect([code, output.includes('its open sessions stay')]).toEqual([0, keepsSessions])
-})
+test.each([true, false])(
+  'kubectl revoke --wait warns if the sessions stay open: %s',
+  async (keepsSessions) => {
+    const [code, output] = await runWith('revoke', ['--wait', 'web'], [credential('True', { keepsSessions })])
+    expect([code, output.includes('its open sessions stay')]).toEqual([0, keepsSessions])
+  },
+)
 
 test.each([
   ['says what became of the sessions', write(member('jane', TEAM), 'Revoke', 'jane'), `${ENDED}.\n`],
@@ -112,7 +115,7 @@ const event = (...shown: Parameters<typeof withId>) =>
 
 test.each([
   ['hears of success from a watch', [event('a', 'False'), event('a', 'True')], withId('a', 'False'), 0],
-  ['polls if the watch is refused', [], withId('a', 'True'), 0],
+  ['polls if the watch is rejected', [], withId('a', 'True'), 0],
   ['polls if the watch fails', ['{"type":"ERROR","object":{}}', '{"ty'], withId('a', 'True'), 0],
   ['confirms bad news by a read', [event('a', 'Unknown')], withId('a', 'True'), 0],
   ['tells a mint of the same second by its id', [event('b', 'True')], withId('b', 'True'), 8],

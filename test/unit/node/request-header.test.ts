@@ -30,8 +30,8 @@ const published = (more: Readonly<Record<string, unknown>> = {}) => ({
   ...more,
 })
 
-describe('what kube-apiserver publishes about its front proxy', () => {
-  test('is read, header names in lower case', () => {
+describe('the front proxy configuration that kube-apiserver publishes', () => {
+  test('is parsed, with lowercase header names', () => {
     expect(parseRequestHeader(published())).toEqual({
       ok: true,
       config: {
@@ -69,7 +69,7 @@ describe('what kube-apiserver publishes about its front proxy', () => {
     ['client-ca-file', 'x', 'must be certificates in PEM'],
     ['username-headers', '[]', 'is empty'],
     ['group-headers', '["X Remote"]', 'must be names of HTTP headers'],
-  ])('is refused when requestheader-%s is %j', (key, value, problem) => {
+  ])('is rejected when requestheader-%s is %j', (key, value, problem) => {
     const problems = expect.arrayContaining([expect.stringContaining(`${key}: ${problem}`)])
     expect(parseRequestHeader(published({ [`requestheader-${key}`]: value }))).toEqual({
       ok: false,
@@ -77,14 +77,14 @@ describe('what kube-apiserver publishes about its front proxy', () => {
     })
   })
 
-  test('is refused when people get their certificates from the same authority, in a bundle too', () => {
+  test('is rejected when the same CA signs user certificates, even within a bundle', () => {
     for (const clients of [authority, `${other}\n${authority.replaceAll('\n', '\r\n')}`]) {
       const parsed = parseRequestHeader(published({ 'client-ca-file': clients }))
       expect(parsed).toEqual({ ok: false, problems: [expect.stringMatching(/is also in client-ca-file/)] })
     }
   })
 
-  test.each([undefined, null, [], 'text', {}])('is refused when the ConfigMap holds %j', (data) => {
+  test.each([undefined, null, [], 'text', {}])('is rejected when the ConfigMap holds %j', (data) => {
     expect(parseRequestHeader(data)).toMatchObject({ ok: false })
   })
 })
@@ -134,14 +134,14 @@ describe('pins only narrow what the cluster trusts', () => {
     })
   })
 
-  test("an intermediate that has signed the users' CA is refused, and no pin is offered", () => {
+  test("an intermediate that has signed the users' CA is rejected, and no pin is offered", () => {
     expect(parse('middle', 'users', {})).toEqual({
       ok: false,
       problems: [expect.stringContaining('a separate CA')],
     })
   })
 
-  test('names that the cluster does not allow stay refused', () => {
+  test('names that the cluster does not allow are still rejected', () => {
     const named = (names: string) => parse('proxy', 'users', { MINTONCE_FRONT_PROXY_NAMES: names })
     expect(named('other,front-proxy-client')).toMatchObject({
       config: { allowedNames: ['front-proxy-client'] },
@@ -190,7 +190,7 @@ describe('the reader', () => {
     expect(logged).toEqual(['info request_header_read', 'info request_header_read'])
   })
 
-  test('keeps what it has while the API server does not answer', async () => {
+  test('keeps its configuration while the API server is unavailable', async () => {
     const { reader, logged } = readerOf([ok(published())])
     await reader.read()
     expect(await reader.read()).toEqual([])

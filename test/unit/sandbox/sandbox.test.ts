@@ -31,7 +31,7 @@ test('manifests are copied with their status, and an invalid one throws', async 
   expect(() => start(secret('A', DEFAULT))).toThrow('is invalid: metadata.name')
 })
 
-test('in the example tenant, only the function can read Secrets', async () => {
+test('in the example tenant, only the mint service can read Secrets', async () => {
   const { sandbox } = start(...(await shippedRoles()), ...exampleTenant())
   for (const user of [exampleMintService, ...exampleUsers]) {
     const { code } = await clientOf(sandbox.fetchAs(user)).send('GET', `/api/v1/namespaces/${TENANT}/secrets`)

@@ -57,7 +57,7 @@ const secretWrites = () =>
     .filter(({ method, path }) => method !== 'GET' && path.includes('/secrets'))
     .map(({ method, path }) => `${method} ${path.replace(/^.*\/|\?.*$/g, '')}`)
 
-test('each credential is listed and shown as it was', async () => {
+test('each credential is listed and shown unchanged', async () => {
   expect(items).toHaveLength(41)
   for (const { credential, origin, object } of items) {
     const get = async (path: string) => (await callOver(place, 'GET', path, object.metadata.namespace)).body

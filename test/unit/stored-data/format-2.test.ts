@@ -36,7 +36,7 @@ const secretWrites = () =>
 describe.each(items)('$credential', ({ credential, key, password, revokedPassword, object, shown }) => {
   const read = () => place.admin.get(`${collectionOf(object)}/${object.metadata.name}`)
 
-  test('is listed and shown as it was', async () => {
+  test('is listed and shown unchanged', async () => {
     const { uid, resourceVersion, creationTimestamp } = (await read()).metadata
     const metadata = { ...shown.metadata, uid, resourceVersion, creationTimestamp }
     const { body } = await call('GET', `/${credential}`)
@@ -59,29 +59,32 @@ describe.each(items)('$credential', ({ credential, key, password, revokedPasswor
   test.each([
     ['mint', 'Mint', 'Minted'],
     ['revoke', 'Revoke', 'Revoked'],
-  ])('a %s ends the old password with one update, and keeps the rest', async (verb, operation, origin) => {
-    const before = await read()
-    if (password) expect(logins(decode(before.data[key]), password)).toHaveLength(1)
-    const { status, body } = await call('POST', `/${credential}/${verb}`)
-    expect(status).toBe(201)
-    expect(secretWrites()).toMatchObject([{ method: 'PUT' }])
+  ])(
+    'a %s request invalidates the old password with one update, and keeps the rest',
+    async (verb, operation, origin) => {
+      const before = await read()
+      if (password) expect(logins(decode(before.data[key]), password)).toHaveLength(1)
+      const { status, body } = await call('POST', `/${credential}/${verb}`)
+      expect(status).toBe(201)
+      expect(secretWrites()).toMatchObject([{ method: 'PUT' }])
 
-    const after = await read()
-    const stored = decode(after.data[key])
-    expect(logins(stored, password ?? revokedPassword ?? '')).toEqual([])
-    if (verb === 'mint')
-      expect(logins(stored, body.status.password)).toEqual([key === 'password' ? '' : shown.spec.user])
-    expect(historyIn(after)).toEqual([
-      expect.objectContaining({ operation }),
-      ...historyIn(before).slice(0, 9),
-    ])
-    expect((await call('GET', `/${credential}`)).body.status.password).toMatchObject({ origin, by: 'root' })
+      const after = await read()
+      const stored = decode(after.data[key])
+      expect(logins(stored, password ?? revokedPassword ?? '')).toEqual([])
+      if (verb === 'mint')
+        expect(logins(stored, body.status.password)).toEqual([key === 'password' ? '' : shown.spec.user])
+      expect(historyIn(after)).toEqual([
+        expect.objectContaining({ operation }),
+        ...historyIn(before).slice(0, 9),
+      ])
+      expect((await call('GET', `/${credential}`)).body.status.password).toMatchObject({ origin, by: 'root' })
 
-    expect(after.data).toEqual({ ...before.data, [key]: expect.any(String) })
-    const { resourceVersion: _, annotations, ...metadata } = before.metadata
-    const kept = Object.entries(annotations).filter(([name]) => !/\/(origin|history|at|by)$/.test(name))
-    expect(after.metadata).toMatchObject({ ...metadata, annotations: Object.fromEntries(kept) })
-  })
+      expect(after.data).toEqual({ ...before.data, [key]: expect.any(String) })
+      const { resourceVersion: _, annotations, ...metadata } = before.metadata
+      const kept = Object.entries(annotations).filter(([name]) => !/\/(origin|history|at|by)$/.test(name))
+      expect(after.metadata).toMatchObject({ ...metadata, annotations: Object.fromEntries(kept) })
+    },
+  )
 })
 
 test('a sweep writes nothing', async () => {

@@ -60,7 +60,7 @@ describe('account Secrets', () => {
         return value
       }
 
-      test('is listed and shown as it was, with the same id and deadline', async () => {
+      test('is listed and shown unchanged, with the same ID and expiry time', async () => {
         const { uid, resourceVersion, creationTimestamp } = (await read()).metadata
         const { body } = await call('GET', `/${credential}`)
         const listed = (await call('GET', '')).body.items.find((each: Anything) => each.metadata.uid === uid)
@@ -83,7 +83,7 @@ describe('account Secrets', () => {
       })
 
       test.each(['mint', 'revoke'])(
-        'a %s ends the old password with one update, and keeps the rest',
+        'a %s request invalidates the old password with one update, and keeps the rest',
         async (verb) => {
           const before = await read()
           if (password) expect(accepts(valueIn(before), password)).toBe(true)
@@ -125,7 +125,7 @@ describe('account Secrets', () => {
     expect(secretWrites()).toEqual([])
   })
 
-  test('each deadline ends its password when it has passed, and no other', async () => {
+  test('each password is revoked at its own expiry time', async () => {
     const deps = { ...place.services.deps, metrics: noMetrics }
     const { kube } = place.services
     const platformAccounts = createPlatformAccounts(place.services)
@@ -172,7 +172,7 @@ describe.each(samples)('the Login $name', ({ objects }) => {
       )
   })
 
-  test('has a record and a claim that are read whole, and a Secret that renders to the same bytes', () => {
+  test('has a record and a claim that are parsed completely, and a Secret that renders to the same bytes', () => {
     const [delivery, pair] = [readDelivery(secret), readUserCredentials(secret)]
     expect(readClaim(secret)).toEqual(claim)
     if (!record) return expect([delivery, pair]).toEqual([undefined, undefined])

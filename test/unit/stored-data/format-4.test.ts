@@ -33,12 +33,12 @@ describe.each(storedSets)('on $engine', (stored) => {
   describe.each(stored.accounts)('$credential', ({ credential, password, note, object, shown }) => {
     const read = () => place.admin.get(`${collectionOf(object)}/${object.metadata.name}`)
 
-    test('has a note that is read whole', () => {
+    test('has an ownership marker that is parsed completely', () => {
       expect(readMarker(note)).toMatchObject(JSON.parse(note).mintonce)
     })
 
     if (shown.status.conditions[0].status === 'True')
-      test('has the ids that its note names, so that nothing is applied again', () => {
+      test('has the IDs in its ownership marker, so that nothing is reapplied', () => {
         const { passwordId, revokeId } = JSON.parse(note).mintonce
         expect(summarizeSecret(object).password).toMatchObject(
           passwordId
@@ -47,13 +47,13 @@ describe.each(storedSets)('on $engine', (stored) => {
         )
       })
 
-    test('is shown as it was', async () => {
+    test('is shown unchanged', async () => {
       const { body } = await call('GET', credential)
       expect(body).toMatchObject(withoutMessages({ spec: shown.spec, status: shown.status }))
     })
 
     if (REISSUED.test(credential))
-      test('stays in its AccountSet through a mint and a revoke, which end the stored password', async () => {
+      test('stays in its AccountSet after minting and revoking, which invalidate the stored password', async () => {
         const { address, accountSet } = shown.spec
         const works = async (text = '') => accepts(decode((await read()).data.password), text)
         expect(await works(password)).toBe(true)
@@ -85,7 +85,7 @@ describe.each<Anything>(fixture('logins', 4).items)('the Login $name', ({ object
   })
 
   if (secret)
-    test('has a record that is read whole, and a Secret that renders to the same bytes', () => {
+    test('has a record that is parsed completely, and a Secret that renders to the same bytes', () => {
       const text = secret.metadata.annotations['delivery.credentials.cozystack.io/record']
       const { digest: _digest, keys: _keys, ...fields } = JSON.parse(text)
       const [delivery, pair] = [readDelivery(secret), readUserCredentials(secret)]

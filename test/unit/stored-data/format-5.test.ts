@@ -20,7 +20,7 @@ describe.each(storedTeams)('on $engine', (stored) => {
   })
   const call = (method: string, path: string, spec?: object) => callOver(place, method, path, namespace, spec)
 
-  test('every team and every account is listed as it was', async () => {
+  test('every team and every account is listed unchanged', async () => {
     const { items } = (await call('GET', 'credentials')).body
     expect(items).toHaveLength(teams.length + accounts.length)
     for (const { credential, shown } of [...teams, ...accounts])
@@ -41,14 +41,14 @@ describe.each(storedTeams)('on $engine', (stored) => {
     }
   })
 
-  test('a mint still needs a reason, and answers with the stored TLS', async () => {
+  test('minting still requires a reason, and returns the stored TLS settings', async () => {
     const mint = (spec: object) => call('POST', 'credentials/orders.reader/mint', spec)
     expect((await mint({})).body).toMatchObject({ code: 422 })
     const ca = Buffer.from(stored.clientsCa.data['ca.crt'], 'base64').toString()
     expect((await mint({ reason: 'INC-2042' })).body.status.tls).toEqual({ mode: 'verify-full', ca })
   })
 
-  test.each(['orders.analysts.li', 'orders.web-a'])('a revoke keeps the history of %s', async (prefix) => {
+  test.each(['orders.analysts.li', 'orders.web-a'])('revoking keeps the history of %s', async (prefix) => {
     const { credential, object } = accounts.find((each) => each.credential.startsWith(prefix)) as Anything
     const historyOf = ({ metadata }: Anything) =>
       JSON.parse(metadata.annotations['credentials.cozystack.io/history'])

@@ -11,7 +11,7 @@ import { madeAt, storedGrants } from '../../support/samples/stored-grants.ts'
 describe.each(storedGrants)('on $engine', (stored) => {
   const { namespace, sets, teams, accounts, login, loginSecret } = stored
 
-  test('every team and every account is listed as it was', async () => {
+  test('every team and every account is listed unchanged', async () => {
     const place = await syncPlace()
     place.pass(Date.parse(madeAt) - place.services.deps.now())
     await loadSets(place.admin, stored)

@@ -17,7 +17,7 @@ import { imported, madeAt, pathOf, storedRotations } from '../../support/samples
 describe.each(storedRotations)('on $engine', (stored) => {
   const { namespace, sets, teams, accounts, login, loginSecret } = stored
 
-  test('every team and every account is listed as it was, with its tunnel', async () => {
+  test('every team and every account is listed unchanged, with its tunnel', async () => {
     const place = await syncPlace()
     place.pass(Date.parse(madeAt) - place.services.deps.now())
     await loadSets(place.admin, stored)

@@ -17,7 +17,7 @@ const later = {
   annotations: { 'credentials.cozystack.io/history': JSON.stringify([entry]) },
 }
 
-test('a record from a later version is shown, and survives a sync and a mint', async () => {
+test('a record from a later version is shown, and survives syncing and minting', async () => {
   const path = `credentials/${RELEASE}.web`
   const status = async () => (await callOver(place, 'GET', path)).body.status
   await place.orders(users('web'))

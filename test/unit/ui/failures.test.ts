@@ -33,7 +33,7 @@ async function showAccount(as: 'admin' | 'viewer', secret: object = {}) {
   return { tenant, explainMint }
 }
 
-test("after somebody else's mint, the account has changed", async () => {
+test('reports that the account has changed after another user mints', async () => {
   const { tenant, explainMint } = await showAccount('admin')
   await tenant.mint('web')
   expect(await explainMint()).toMatchObject({ title: 'The account has changed' })
@@ -48,7 +48,7 @@ test("a conflict that is not a change shows the server's message", async () => {
   })
 })
 
-test('a viewer learns which right is missing', async () => {
+test('tells a viewer which permission is missing', async () => {
   const { explainMint } = await showAccount('viewer')
   expect(await explainMint()).toMatchObject({
     title: 'You don’t have permission to mint this password',
@@ -84,7 +84,7 @@ test.each([
   ['Forbidden', 'You don’t have permission to revoke this password', 'credentials/revoke'],
   ['CredentialChanged', 'The account has changed', 'check the history'],
   ['Overloaded', 'Failed to revoke the password', 'Nothing was changed. Try again'],
-] as const)('for a revoke, %s means "%s"', async (answer, title, advice) => {
+] as const)('for a revoke request, %s means "%s"', async (answer, title, advice) => {
   const words = explainWrite(
     await failureOf(apiOver(ANSWERS[answer]).revoke(credential())),
     'revoke',

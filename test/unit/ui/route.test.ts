@@ -9,7 +9,7 @@ test.each([
   ['?namespace=shop&login=cart', { section: 'logins', namespace: 'shop', name: 'cart' }],
   ['?namespace=db&list=account-sets', { section: 'account-sets', namespace: 'db' }],
   ['?namespace=db&accountSet=orders', { section: 'account-sets', namespace: 'db', name: 'orders' }],
-] as const)('%s is read, is valid, and is written the same way', (search, route) => {
+] as const)('%s is a valid route and round-trips', (search, route) => {
   expect(parseRoute(search, 'first')).toEqual(route)
   expect(isValidRoute(route)).toBe(true)
   expect(formatRoute(route)).toBe(search)

@@ -17,7 +17,7 @@ test.each([
   [5400, '90 minutes'],
   [36 * 3600, '36 hours'],
   [86_400, '1 day'],
-])('a lifetime of %i seconds is %s', (seconds, text) => {
+])('a TTL of %i seconds is %s', (seconds, text) => {
   expect(exactly(seconds)).toBe(text)
 })
 

@@ -96,7 +96,7 @@ export function access(open: Open): void {
       [ACCESS_REVIEWS, { resourceAttributes: MINT }, '422 spec.user'],
       [ACCESS_REVIEWS, { user: 'ann' }, '422 spec.resourceAttributes'],
       [`${AUTHENTICATION}/tokenreviews`, { token: '' }, '400 BadRequest'],
-    ])('%s refuses %j', async (path, spec, expected) => {
+    ])('%s rejects %j', async (path, spec, expected) => {
       expect(await api.outcome('POST', path, { spec })).toBe(expected)
     })
 
@@ -104,7 +104,7 @@ export function access(open: Open): void {
     test.each([
       ['abc', { user: {}, error: 'invalid bearer token' }],
       [' abc', { authenticated: true, user: anonymous, audiences: ['mintonce'] }],
-    ])('a review of the token %j says %j', async (token, status) => {
+    ])('a review of the token %j returns %j', async (token, status) => {
       const spec = { token, audiences: ['mintonce'] }
       expect((await api.post(`${AUTHENTICATION}/tokenreviews`, { spec })).status).toEqual(status)
     })

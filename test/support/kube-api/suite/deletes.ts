@@ -63,7 +63,7 @@ export function deletes(open: Open): void {
       await expect.poll(() => get(`${secrets}/shared`)).toMatchObject({ metadata: ownedBy(living) })
     })
 
-    test('of a namespace refuses new objects, and ends when the namespace is empty', async () => {
+    test('of a namespace rejects new objects, and completes when the namespace is empty', async () => {
       const { post, remove, patch, send, outcome, names, secrets, namespace } = await open()
       const path = `/api/v1/namespaces/${namespace}`
       await post(secrets, secret('held', HELD))

@@ -76,7 +76,7 @@ export function writes(open: Open): void {
       expect(body).toMatchObject({ code: 404, reason: 'NotFound', details: { name: 'nowhere' } })
     })
 
-    test.each(['secrets', 'count/secrets'])('is refused by a full quota of %s', async (counted) => {
+    test.each(['secrets', 'count/secrets'])('is rejected by a full quota of %s', async (counted) => {
       const { post, put, send, path, secrets } = await open()
       await post(secrets, secret('a'))
       await post(path('/api/v1', 'resourcequotas'), {

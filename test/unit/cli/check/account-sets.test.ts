@@ -181,7 +181,7 @@ describe('check', () => {
     ],
     ['reads the key "url", which this Login does not write', ({ key }) => set(key, { key: 'url' })],
     ['reads the key "ca.crt", which this Login does not write', ({ key }) => set(key, { key: 'ca.crt' })],
-  ])('refuses: %s', async (text, change) => {
+  ])('rejects: %s', async (text, change) => {
     expect(await checkChanged(change)).toMatchObject({ code: 1, stderr: expect.stringContaining(text) })
   })
 
@@ -190,7 +190,7 @@ describe('check', () => {
     expect([code, stdout.match(/warning.*/g)]).toEqual([0, null])
   })
 
-  test('an existing database, whose owner is adopted beside a new application, needs no warning', async () => {
+  test('an existing database, whose owner is adopted alongside a new application, causes no warning', async () => {
     const { code, stdout } = await checkChanged(({ server, accounts, web }) => {
       set(server, { createDatabase: undefined, owners: ['app'], additionalDatabases: ['app_cache'] })
       set(web, { role: undefined, access: 'owner' })
@@ -229,7 +229,7 @@ describe('check', () => {
       { ...CACHE, engine: 'mysql' },
       { ...WITH_PRIVILEGES, teams: [TEAM] },
     ],
-  ])('the warnings for the server %j with %j', async (server, entries, ...warnings) => {
+  ])('prints the expected warnings for the server %j with %j', async (server, entries, ...warnings) => {
     const spec = { server: { engine: 'postgresql', adminSecret: 'admin', ...server }, ...entries }
     const { code, stdout } = await checkObjects([{ ...copyExample().accountSet, spec }])
     expect(code).toBe(0)
@@ -378,7 +378,7 @@ describe('doctor', () => {
       /^error account-sets .*: why/,
     ],
     [
-      'a password is refused',
+      'a password is rejected',
       (cluster) => {
         setReady(cluster, 'UserFailed', 0)
         set(accountSet(cluster).status.users[0], { state: 'Failed', message: 'run GRANT' })
@@ -415,7 +415,7 @@ describe('doctor', () => {
       /^warning account-sets .*: its user "a\\n\ufffdb" can still log in.* => run \ufffd\[2J$/,
     ],
     [
-      "CloudNativePG manages the operator's login",
+      'CloudNativePG manages the admin user',
       (cluster) =>
         cluster.add({
           apiVersion: 'postgresql.cnpg.io/v1',
@@ -503,7 +503,7 @@ describe('check of dualPassword', async () => {
   test.each([
     [{ engine: 'postgresql' }, {}, 'dualPassword is not for PostgreSQL'],
     [{}, { users: 1 }, 'dualPassword means one user with two passwords'],
-  ])('%j %j is refused', async (server, account, message) => {
+  ])('%j %j is rejected', async (server, account, message) => {
     const { code, stdout, stderr } = await checkWith(server, account)
     expect([code, stdout + stderr]).toEqual([1, expect.stringContaining(message)])
   })

@@ -209,9 +209,9 @@ const fixedWith = (rotation: object) => (e: Example) => [
   set(e.login.spec, { rotation }),
 ]
 
-describe('whether a rotation can finish', () =>
+describe('rotation obstacles', () =>
   check([
-    ['a fixed user name', (e) => e.run(FIXED_USERNAME), new RegExp(`^problem .*${FIXED}`)],
+    ['a fixed username', (e) => e.run(FIXED_USERNAME), new RegExp(`^problem .*${FIXED}`)],
     ['without a schedule', fixedWith({}), new RegExp(`warning: ${FIXED}`)],
     [
       'with a suspended schedule',

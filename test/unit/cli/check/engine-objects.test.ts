@@ -278,7 +278,7 @@ test.each(WARNINGS)('warns: %s', async (words, ...files) => {
   expect(await check(files)).toEqual({ code: 0, stdout: expect.stringContaining(words), stderr: '' })
 })
 
-test.each(ERRORS)('refuses: %s', async (words, ...files) => {
+test.each(ERRORS)('rejects: %s', async (words, ...files) => {
   expect(await check(files)).toMatchObject({ code: 1, stderr: expect.stringContaining(words) })
 })
 

@@ -95,7 +95,7 @@ test.each(RIGHT)('a Login may have %s', async (_, object) => {
   expect(await checkAll(object)).toEqual({ code: 0, stdout, stderr: '' })
 })
 
-test('a request may have 64 bits, with a warning that the helper rounds it', async () => {
+test('a request may have 64 bits, with a warning that the Login controller rounds it', async () => {
   const withRequest = (request: number) => checkAll(login({ rotation: { request } }))
   const stdout = expect.stringMatching(/: ok: .*\n.*warning: spec.rotation.request is so large/)
   expect(await withRequest(1_767_000_000_000_000_000)).toEqual({ code: 0, stdout, stderr: '' })
@@ -110,7 +110,7 @@ test.each([
 })
 
 test.each(['delivery.credentials.cozystack.io/v1', 'credentials.cozystack.io/v1alpha1', undefined])(
-  'the apiVersion %s is a mistake',
+  'rejects the apiVersion %s',
   async (apiVersion) => {
     expect(await checkAll({ ...login(), apiVersion })).toMatchObject({
       code: 1,
@@ -148,7 +148,7 @@ test.each<Row>([
   ['ExternalSecret "orders" would own Secret "orders"', login(), external('Owner')],
   ['env DB of Deployment "web" reads the key "URL"', login(), workload(env('URL'))],
   ['volume db of Deployment "web" reads the key "type"', login(), workload(volume('type'))],
-])('the objects disagree: %s', async (message, ...objects) => {
+])('reports inconsistent objects: %s', async (message, ...objects) => {
   expect(await checkAll(...objects)).toMatchObject({ code: 1, stderr: expect.stringContaining(message) })
 })
 
@@ -162,12 +162,17 @@ test.each<[string, number, ...object[]]>([
   ['the accounts are in the input', 1, SCHEDULED, ...pair('sha256')],
   ['they are not', 0, SCHEDULED],
   ['only one is', 0, SCHEDULED, account('db.a', 'shop/orders', {}, 'sha256')],
-  ['the helper has seen it rotate', 0, judged('Unknown', 'FixedUsername'), ...pair('sha256')],
-  ['the helper blocks it too', 1, judged('False', 'FixedUsername'), ...pair('sha256')],
-  ['the helper could not look', 1, judged('Unknown', 'NotChecked'), ...pair('sha256')],
+  ['the Login controller has seen it rotate', 0, judged('Unknown', 'FixedUsername'), ...pair('sha256')],
+  ['the Login controller blocks it too', 1, judged('False', 'FixedUsername'), ...pair('sha256')],
+  ['the Login controller could not check', 1, judged('Unknown', 'NotChecked'), ...pair('sha256')],
   ['it has never rotated', 1, judged('Unknown', 'NoReaders', 1), ...pair('sha256')],
-  ['the helper has judged an earlier spec', 1, judged('Unknown', 'FixedUsername', 2, 1), ...pair('sha256')],
-])('a scheduled Login with a fixed user name, if %s: exit code %i', async (_, expected, ...objects) => {
+  [
+    'the Login controller has checked an earlier spec',
+    1,
+    judged('Unknown', 'FixedUsername', 2, 1),
+    ...pair('sha256'),
+  ],
+])('a scheduled Login with a fixed username, if %s: exit code %i', async (_, expected, ...objects) => {
   const { code, stdout, stderr } = await checkAll(...objects, workload(env('password')))
   expect(code).toBe(expected)
   expect(code === 0 ? stdout : stderr).toContain('but not the username')
@@ -180,7 +185,7 @@ const accountSet = (accounts: readonly object[], engine = 'postgresql') => ({
   spec: { server: { engine, adminSecret: 'admin', database: 'app' }, accounts },
 })
 
-test("a literal user name warns, and the manual's entry with one user ends the warning", async () => {
+test('warns about a literal username, unless the documented single-user entry is used', async () => {
   const naming = (...names: string[]) => login({ credentials: { names } })
   const app = workload({
     containers: [{ ...ENV_FROM.containers[0], env: [{ name: 'PGUSER', value: 'web-a' }] }],
@@ -225,7 +230,7 @@ describe('a scheduled Login for an application that takes only the password', ()
     })
   })
 
-  test('passes if the Secrets of both accounts have the same user name', async () => {
+  test('passes if the Secrets of both accounts have the same username', async () => {
     const secrets = pair('mysql-native').map((each) => ({ ...each, stringData: { username: 'web-a' } }))
     const { code, stdout } = await checkAll(naming('db.a', 'db.b'), ...secrets, app)
     expect([code, stdout.match(/Login "orders": warning.*/g)]).toEqual([0, null])

@@ -82,7 +82,7 @@ describe.each(['accountSet', 'login', 'secret'] as const)('in the %s', (name) =>
   const { apiVersion: _, kind: __, ...fields } = copyExamples()[name]
 
   test.each(listLeaves(fields).map((path) => [path.join('.'), path] as const))(
-    'a placeholder in %s gets a warning, and is no problem for any object',
+    'a placeholder in %s gets a warning, and causes no errors',
     async (_name, path) => {
       for (const placeholder of SYNTAXES) {
         const { code, stdout, stderr } = await checkChanged((examples) => {
@@ -142,7 +142,7 @@ test.each<Row>([
   ],
   ['it is a patch', ({ login }) => set(login, { spec: { $patch: 'merge', rotation: { timeZone: 'UTC' } } })],
   ['it is a patch', ({ secret }) => set(secret, { $patch: 'delete', stringData: undefined })],
-])('passes, and says: %s', async (text, change) => {
+])('passes and prints: %s', async (text, change) => {
   expect(await checkChanged(change)).toEqual({ code: 0, stdout: expect.stringContaining(text), stderr: '' })
 })
 
@@ -198,11 +198,11 @@ test.each<Row>([
     ],
   ],
   ['spec.server: required', ({ accountSet }) => set(accountSet, { $patch: 'replace', spec: {} })],
-])('beside a placeholder or in a patch, it still refuses: %s', async (text, change) => {
+])('still reports an error next to a placeholder or in a patch: %s', async (text, change) => {
   expect(await checkChanged(change)).toMatchObject({ code: 1, stderr: expect.stringContaining(text) })
 })
 
-test("a definition's check ends at a placeholder, unless a mistake comes first", async () => {
+test('stops checking a definition at a placeholder, but reports an earlier error', async () => {
   const definition = (credentials: string) => `kind: ApplicationDefinition
 metadata: {name: a}
 spec: {application: {kind: A}, credentials: {format: {name: "${X}"}${credentials}}}`
@@ -214,7 +214,7 @@ spec: {application: {kind: A}, credentials: {format: {name: "${X}"}${credentials
   expect(await check([definition(', acounts: []')])).toMatchObject({ code: 1 })
 })
 
-test('a cycle of aliases ends', async () => {
+test('terminates on a cycle of aliases', async () => {
   const text = `&a {kind: Secret, metadata: &b {name: "${X}", a: *a, b: *b}}`
   expect((await check([text])).stdout).toContain('metadata.name still has a placeholder')
 })

@@ -101,7 +101,7 @@ describe('doctor', () => {
         /^error definitions kind Postgres: .* differs from spec.credentials/,
       ],
       [
-        'no right to list releases',
+        'no permission to list releases',
         (c) => answerTo(c, /helmreleases$/, 403),
         /^skipped definitions .* list helmreleases/,
       ],
@@ -146,7 +146,7 @@ describe('check', () => {
     expect(await warnings(files, ordersWith())).toEqual([])
   })
 
-  test('says what to remove from a schema that requires a password, and from values with a reserved user', async () => {
+  test('explains what to remove from a schema that requires a password, and from values with a reserved user', async () => {
     const definition = definitionOf(postgres)
     const users = { type: 'object', additionalProperties: { required: ['maxUserConnections', 'password'] } }
     definition.spec.application.openAPISchema = JSON.stringify({ properties: { users } })

@@ -87,11 +87,11 @@ describe('check', () => {
     ],
     ["not for a server's own", accountSet({}, { database: 'template1' })],
     ['which the operator must create itself', accountSet(), manifest],
-  ])('refuses: %s', async (text, ...objects) => {
+  ])('rejects: %s', async (text, ...objects) => {
     expect(await checkObjects(objects)).toMatchObject({ code: 1, stderr: expect.stringContaining(text) })
   })
 
-  test('warns of a team without rights', async () => {
+  test('warns of a team without privileges', async () => {
     const { stdout } = await checkObjects([accountSet({ access: undefined })])
     expect(stdout).toContain('warning: team analysts has no privileges')
   })
@@ -140,7 +140,7 @@ describe('doctor', () => {
       (cluster) => [removeManifestOfPeople(cluster), delete cluster.find('AccountSet', 'reports').spec.teams],
     ],
     [
-      'the right to create has lost its policy',
+      'the permission to create has lost its policy',
       (cluster) => cluster.remove('ValidatingAdmissionPolicy', 'mintonce-people'),
       /^error policies .*\/mintonce-people: is missing, .* => kubectl apply -f deploy\/operator\/people.yaml$/,
     ],
@@ -155,7 +155,7 @@ describe('doctor', () => {
       /^warning account-sets accountset\/reports in db: reports.analysts: a trust rule/,
     ],
     [
-      'the database refuses one person, which leaves the AccountSet ready',
+      'the database rejects one person, which leaves the AccountSet ready',
       (cluster) =>
         set(statusOf(cluster).teams[0], {
           appliedVersions: undefined,

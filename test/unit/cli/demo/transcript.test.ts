@@ -11,7 +11,7 @@ async function wordsOf(command: string): Promise<readonly string[]> {
   return stdout.split('\0').slice(0, -1)
 }
 
-test('a shell reads back exactly what was sent, whatever is in it', async () => {
+test('a shell parses the printed command back into exactly what was sent', async () => {
   const body = JSON.stringify({ text: `it's "$HOME" \`id\` \\ ! * é` })
   const url = 'http://127.0.0.1:8080/x?labelSelector=a%20in%20(b)&limit=1'
   const request = new Request(url, { method: 'POST', headers: { 'X-Test': "it's; $(id)" }, body })

@@ -16,7 +16,7 @@ test.each([
   ['salt', VERIFIER.replace('W22Z', 'W22Y')],
   ['StoredKey', VERIFIER.replace('$WG5d', '$WG5e')],
   ['ServerKey', VERIFIER.replace(':wfPL', ':wfPM')],
-])('refuses the password when the %s are changed', (_part, verifier) => {
+])('rejects the password when the %s are changed', (_part, verifier) => {
   expect(scramAccepts(verifier, 'pencil')).toBe(false)
 })
 

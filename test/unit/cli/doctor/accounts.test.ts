@@ -46,7 +46,7 @@ describe('accounts and Logins', () =>
       /^warning logins .* the Login controller rounds it.* => use quotes/,
     ],
     [
-      'a password written by hand',
+      'a password written manually',
       (c) => [mint(c), set(account(c).data, { password: btoa('hunter2') })],
       /^warning accounts .* replaced from outside/,
     ],
@@ -111,12 +111,12 @@ describe('accounts and Logins', () =>
       /^error logins .* does not name this Login => add the annotation/,
     ],
     [
-      'no helper',
+      'no Login controller',
       (c) => [c.remove('Deployment', 'mintonce-logins'), delete login(c).status],
       /^error logins .* is missing.* => kubectl apply -k knative\/logins/,
     ],
     [
-      'a helper for other namespaces',
+      'a Login controller for other namespaces',
       (c) => [
         c
           .find('Deployment', 'mintonce-logins')
@@ -126,7 +126,7 @@ describe('accounts and Logins', () =>
       /^error logins .* does not serve the Logins in namespace shop/,
     ],
     [
-      'a helper that does not run',
+      'a Login controller that does not run',
       (c) => [set(c.find('Deployment', 'mintonce-logins').spec, { replicas: 0 }), delete login(c).status],
       /^error helper .* --replicas=1$/,
       follows('logins', 'helper'),
@@ -257,15 +257,15 @@ describe('PostgreSQL roles', () =>
 const BLOCK =
   "deployment/web takes the password from the Secret but not the username, so after a rotation it tries one account with the other's password: use one account"
 
-describe('whether a rotation can finish', () =>
+describe('rotation obstacles', () =>
   check('knative', [
     [
-      'a fixed user name',
+      'a fixed username',
       (c) => run(c, FIXED_USERNAME),
       /^error logins .* not the username.* => make it take the username .* use one account .* users: 1/,
     ],
     [
-      'the helper says so too',
+      'the Login controller reports it too',
       (c) => [run(c, FIXED_USERNAME), addCondition(c, 'Rotatable', 'False', BLOCK)],
       /^error logins .* Rotatable is False \(Why\): deployment\/web takes/,
     ],
@@ -280,7 +280,7 @@ describe('whether a rotation can finish', () =>
       /^error logins .*: deployment\/worker takes/,
     ],
     [
-      'a fixed user name in a rotation that is stuck',
+      'a fixed username in a rotation that is stuck',
       (c) => [run(c, FIXED_USERNAME), setReady(c, 'WaitingForPods')],
       /^error logins .* not the username/,
       /^warning logins .* WaitingForPods since/,
@@ -308,7 +308,7 @@ describe('whether a rotation can finish', () =>
     ],
     ['no obstacle', (c) => addCondition(c, 'Rotatable', 'True', 'fine')],
     [
-      'an obstacle that only the helper sees',
+      'an obstacle that only the Login controller sees',
       (c) => addCondition(c, 'Rotatable', 'Unknown', 'a webhook refuses'),
       /^warning logins .* Rotatable is Unknown \(Why\): a webhook refuses/,
     ],
@@ -335,9 +335,9 @@ describe('an account whose Login is gone', () => {
 
   check('knative', [
     ['it is listed, unlike the account that has no password', orphan, ORPHAN],
-    ['after a revoke', (c) => [orphan(c), mint(c, undefined, 'Revoke')]],
+    ['after a revocation', (c) => [orphan(c), mint(c, undefined, 'Revoke')]],
     [
-      'without the right to list Logins',
+      'without the permission to list Logins',
       (c) => [mint(c), answerTo(c, /\/logins$/, 403)],
       /^skipped logins .* list logins/,
     ],

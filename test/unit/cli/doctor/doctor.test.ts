@@ -70,7 +70,7 @@ const addRevisions = (cluster: Cluster, statuses: readonly string[], createdAt =
 describe('before an installation', () =>
   check('none', [
     ['an ordinary cluster', () => undefined],
-    ['no right to Logins, which the cluster does not have', (c) => answerTo(c, /logins$/, 403)],
+    ['no permission for Logins, which the cluster does not have', (c) => answerTo(c, /logins$/, 403)],
     ['an old version', (c) => set(c.version, { minor: '29+' }), /^error kubernetes .* needs Kubernetes 1.31/],
     [
       'no admission policies',
@@ -126,7 +126,7 @@ describe('before an installation', () =>
     ],
   ]))
 
-test('the ports that it takes for shipped are those of the NetworkPolicy', () => {
+test('its list of default ports matches the shipped NetworkPolicy', () => {
   const { egress } = createCluster('apiserver').find('NetworkPolicy', 'mintonce-apiserver').spec
   expect(egress[0].ports.map(({ port }: Anything) => port)).toEqual(SHIPPED_PORTS)
 })
@@ -260,7 +260,7 @@ describe('behind an APIService', () =>
     ],
     ['a policy that names the API server', (c) => limitEgress(c, { cidr: '10.0.0.0/24' })],
     [
-      'a default policy, which the helper has no exception from',
+      'a default policy, which the Login controller is not exempt from',
       (c) => c.add(policy('deny', { podSelector: {}, policyTypes: ['Egress'] })),
       /^warning network networkpolicy\/deny: .* deployment\/mintonce-logins .*"path":"\/spec\/egress"/,
     ],
@@ -284,7 +284,7 @@ describe('behind an APIService', () =>
       /^error api .* is missing => helm upgrade/,
     ],
     [
-      'a refused front proxy',
+      'a rejected front proxy',
       (c) => answerTo(c, /credentials$/, 401),
       /^error api .* 401.* front_proxy_not_allowed/,
     ],
@@ -320,7 +320,7 @@ describe('behind an APIService', () =>
       /^error ca-bundle mutating.* no caBundle/,
     ],
     [
-      'no right to the engines',
+      'no permission to read the engines',
       (c) =>
         set(c, {
           allows: (name: string, { resource }: Anything) => name !== 'nobody' && resource !== 'clusters',
@@ -329,7 +329,7 @@ describe('behind an APIService', () =>
     ],
     ['expiry off', (c) => setEnv(c, 'MINTONCE_EXPIRY', 'off')],
     [
-      'expiry off, with a deadline',
+      'expiry off, with a TTL',
       (c) => [setEnv(c, 'MINTONCE_EXPIRY', 'off'), mint(c, ago(DAY))],
       /^error expiry .* MINTONCE_EXPIRY=timer/,
       follows('overdue', 'expiry'),
@@ -345,7 +345,7 @@ describe('behind an APIService', () =>
       /^warning expiry cronjob\/mintonce-sweep: is missing/,
     ],
     [
-      'no right to review',
+      'no permission to review',
       (c) => answerTo(c, /subjectaccessreviews/, 403),
       ...Array(3).fill(/^skipped .* may not create subjectaccessreviews/),
     ],
@@ -404,12 +404,12 @@ test('text from the cluster cannot control the terminal', async () => {
   expect(formatTable(await cluster.examine())).toContain(': a\ufffd[2J ok   b\ufffd\ufffd\n')
 })
 
-test('a shell takes a quoted name as one word', async () => {
+test('a shell parses a quoted name as one word', async () => {
   const name = `a b'; echo "$(id)" \`id\` #`
   expect((await runInShell(`printf %s ${shellWord(name)}`)).stdout).toBe(name)
 })
 
-test('the command: its exit codes, and remedies that reach the same cluster', async () => {
+test('sets the exit code, and prints remedies that target the same cluster', async () => {
   const server = createServer(({ url = '' }, response) => {
     response.statusCode = /^\/version|apiservices/.test(url) ? 200 : 404
     response.end('{"gitVersion": "v1.34.3", "minor": "34"}')

@@ -58,7 +58,7 @@ function chained(count: number): Anything[] {
   return objects
 }
 
-test.each(Object.entries(LAYOUTS))('check of applications %s', (_, make) =>
+test.each(Object.entries(LAYOUTS))('check scales linearly with applications %s', (_, make) =>
   expectLinear(async (count) => {
     const { code, stdout } = await checkObjects(make(count))
     expect([code, stdout.match(/: ok: /g)?.length, stdout.includes('warning')]).toEqual([0, 3 * count, false])
@@ -70,7 +70,7 @@ test.each<[string, (count: number) => Anything[]]>([
   ['each role lacks the ending', (count) => edit(inMany(count), /\.account"\}/g, '"}')],
   ['all Logins list the same accounts', (count) => edit(inOne(count), /"app\d+(\.[ab])"/g, '"app0$1"')],
   ['the roles form a chain', chained],
-])('check of applications where %s', (_, make) =>
+])('check scales linearly with applications where %s', (_, make) =>
   expectLinear(async (count) => {
     const { stdout, stderr } = await checkObjects(make(count))
     expect(stdout + stderr).toMatch(/warning|must name|also lists/)
@@ -86,7 +86,7 @@ test.each<[string, (count: number) => Anything[]]>([
   ],
   ['in many namespaces', inMany],
   ['in one Cluster', inOneCluster],
-])('doctor of applications %s', (_, make) =>
+])('doctor scales linearly with applications %s', (_, make) =>
   expectLinear(async (count) => {
     const findings = await examineAll(make(count))
     expect(findings.filter(({ check }) => ['accounts', 'logins'].includes(check))).toMatchObject([
@@ -96,13 +96,13 @@ test.each<[string, (count: number) => Anything[]]>([
   }),
 )
 
-test('doctor with a finding for each account', () =>
+test('doctor scales linearly when every account has a finding', () =>
   expectLinear(async (count) => {
     const findings = await examineAll(inOne(count).filter(({ kind }) => kind !== 'Login'))
     expect(findings.filter(({ problem }) => problem.includes('has no Login'))).toHaveLength(2 * count)
   }))
 
-test('doctor reads workloads that overflow a page, and keeps a few facts about those that matter', async () => {
+test('doctor reads workloads that overflow a page, and keeps only a summary of the relevant ones', async () => {
   const objects = inOne(1).map(asLive)
   const large = Array.from({ length: 40 }, (_, index) => {
     const workload = deployment(`large${index}`, 'shop', index % 2 ? 'app0' : 'other')

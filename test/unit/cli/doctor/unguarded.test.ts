@@ -29,13 +29,13 @@ test('every shipped policy that names a ServiceAccount gets an error', async () 
   )
 })
 
-test("the shipped namespace, and somebody else's ServiceAccount of the same name, get none", async () => {
+test('reports no error for the default namespace, or for an unrelated ServiceAccount of the same name', async () => {
   const cluster = clusterWithServiceAccountsIn('mintonce')
   cluster.add(object('v1', 'ServiceAccount', 'ci/mintonce'))
   expect(await complaints(cluster)).toEqual([])
 })
 
-test('when only the helper has moved, only its policies get one, and none is called ok', async () => {
+test('when only the Login controller has moved, only its policies get an error, and none is reported as ok', async () => {
   const cluster = createCluster('apiserver')
   cluster.find('ServiceAccount', 'mintonce-logins').metadata.namespace = 'tools'
   const findings = (await cluster.examine()).filter(({ check }) => check === 'policies')
@@ -46,7 +46,7 @@ test('when only the helper has moved, only its policies get one, and none is cal
   ])
 })
 
-test('without the right to list ServiceAccounts, a missing policy is still found', async () => {
+test('without permission to list ServiceAccounts, a missing policy is still found', async () => {
   const cluster = createCluster('apiserver')
   answerTo(cluster, /serviceaccounts$/, 403)
   cluster.remove('ValidatingAdmissionPolicy', 'mintonce-secrets')

@@ -130,7 +130,7 @@ describe('a container that shares a volume with the one that has the password', 
     expect(text).toContain('a command line of the container main has the username')
   })
 
-  test('stays as it is if it does not name the user', async () => {
+  test('is unchanged if it does not name the user', async () => {
     const { pod, strategy } = await plan(withInitContainer({}))
     expect([strategy, pod.containers]).toEqual(['alternate', undefined])
   })

@@ -191,7 +191,7 @@ describe('a copy of the password', () => {
     expect(text).not.toContain('staging')
   })
 
-  test('that is also the username and the database is matched only where a password stands', async () => {
+  test('that is also the username and the database is matched only in password positions', async () => {
     const withServer = serverWith(FOUND, { checkPassword: async ({ password }) => password === 'app' })
     const objects = [
       ...web({ ...VARIABLES, DB_PASSWORD: 'app', DB_NAME: 'app', HOME: '/app' }),
@@ -209,7 +209,7 @@ describe('a copy of the password', () => {
     expect(text).not.toContain('deployment/other')
   })
 
-  test('makes any reader of the same Secret key a client', async () => {
+  test('makes any consumer of the same Secret key a client', async () => {
     const { moved } = await plan([
       secret('shop', 'db', { password: PASSWORD }),
       ...deployment('shop/web', {
@@ -221,7 +221,7 @@ describe('a copy of the password', () => {
   })
 })
 
-describe('a client that a person must move', () => {
+describe('a client that must be moved manually', () => {
   const config = { volumeMounts: [{ name: 'v', mountPath: '/etc/app' }] }
   test.each([
     ['only its session shows it', {}, 'it has a session, but import has not found its password'],
@@ -321,7 +321,7 @@ describe('a pooler', () => {
   ]
   const found = { ...FOUND, sessions: [sessionFrom('10.244.0.9')] }
 
-  test('that looks users up stays as it is, and its clients move', async () => {
+  test('that looks users up is unchanged, and its clients move', async () => {
     const { moved, spec } = await plan(pooler({}), found)
     expect(moved).toEqual(['shop/deployment/web'])
     expect(spec.accounts.at(-1).name).toBe('old-app')
@@ -381,7 +381,7 @@ describe('a session', () => {
     expect(names(await plan(objects, outside))).toEqual(['nightly', 'old-app'])
   })
 
-  test('makes a client of a workload whose password cannot be checked, but a name alone does not', async () => {
+  test('identifies a workload as a client if its password cannot be checked, which a name alone does not', async () => {
     const objects = [
       ...web(VARIABLES),
       ...deployment(
@@ -434,7 +434,7 @@ test('a Login does not take the name of an existing Secret', async () => {
   expect(read('logins.yaml')[0].metadata.name).toBe('web-login-2')
 })
 
-test("without permission to list the cluster, it searches the AccountSet's namespace and says so", async () => {
+test("without permission to list the cluster, it searches the AccountSet's namespace and reports that", async () => {
   const objects = [...SERVER, ...loggedInAs('app', 'db/web'), ...loggedInAs('app')]
   const fetch = fetchOver(objects, /^\/apis\/apps\/v1\/deployments|^\/api\/v1\/pods/)
   const { text, spec } = await importWith(FOUND, [], [], { fetch })

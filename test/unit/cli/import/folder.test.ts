@@ -248,7 +248,7 @@ describe('logins.yaml', () => {
       loginWith('  x: &names [shop.web-b]\n  credentials: { names: *names }'),
       'Write spec.credentials.names of the Login shop/web-login as a plain list',
     ],
-  ])('stays as it is if it %s', async (_, text, message) => {
+  ])('is unchanged if it %s', async (_, text, message) => {
     const folder = await folderWith({ 'logins.yaml': text, 'last-step/logins.yaml': FINISHED })
     await expect(updateLoginsFile(folder, DUAL)).rejects.toThrow(message)
     expect(await readFile(join(folder, 'logins.yaml'), 'utf8')).toBe(text)

@@ -27,7 +27,7 @@ test('handover.sql sets a safe search path before it resolves any name', () => {
   expect(statements).toEqual(["SET client_encoding = 'UTF8';"])
 })
 
-test('every variable is filled in, and a name that looks like one stays a name', () => {
+test('every variable is filled in, and a name that looks like one is not substituted', () => {
   const names = {
     databases: ['shop'] as const,
     oldOwner: 'postgres',

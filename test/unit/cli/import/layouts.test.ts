@@ -8,7 +8,7 @@ const web = { name: 'web', deliverTo: 'shop/web-login' }
 const adopted = (username: string) => ({ name: `old-${username}`, username, adopt: true })
 
 describe('on PostgreSQL', () => {
-  test('with several owners, each application acts as the role that it was', async () => {
+  test('with several owners, each application acts as its previous role', async () => {
     const found = postgresql([role('migrator'), role('app')], ['migrator', 'postgres', 'app'])
     const { spec, text, files, steps } = await importWith(found, [
       ...loggedInAs('app'),
@@ -69,7 +69,7 @@ describe('on PostgreSQL', () => {
     expect(files['handover.sql']).toContain("E'postgres'::text AS old_owner")
   })
 
-  test("an administrator's application gets a handover of each database before and after its move, and no revoke", async () => {
+  test("an administrator's application gets a handover of each database before and after its move, and no revocation", async () => {
     const { spec, steps } = await importWith(postgresql([], ['postgres']), loggedInAs('postgres'), [
       '--additional-databases=queue',
     ])
@@ -86,7 +86,7 @@ describe('on PostgreSQL', () => {
     expect(spec.accounts[0]).toEqual({ ...web, role: 'app' })
   })
 
-  test("another database's application stays as it is, unless its user has a right on a table here", async () => {
+  test("another database's application is unchanged, unless its user has a privilege on a table here", async () => {
     const env = toEnv({ DATABASE_URL: `postgres://blog:${PASSWORD}@${HOST}/blog` })
     const objects = [...loggedInAs('app'), ...deployment('blog/blog', { env })]
     const namesWith = async (reads: number) => {
@@ -116,7 +116,7 @@ describe('on PostgreSQL', () => {
     expect([code, stderr]).toEqual([1, expect.stringContaining('Rename that role')])
   })
 
-  test('the login gets only the rights that it lacks, and keeps those that it has', async () => {
+  test('the admin user gets only the privileges that it lacks, and keeps those that it has', async () => {
     const roles = [
       role('app', { adminHasAdminOption: false, adminMaySet: false, adminInherits: false }),
       role('other', { adminHasAdminOption: false, adminMaySet: false }),
@@ -158,7 +158,7 @@ describe('on PostgreSQL', () => {
     ['postgres', { hasTemp: true }, 'write can only read the tables of postgres'],
     ['app', { hasTemp: true }, undefined],
     ['postgres', { openFunctions: ['public.f()'] }, undefined],
-  ])('it says beforehand whether a team will need SQL: %s, %j', async (owner, open, note) => {
+  ])('reports in advance whether a team will need SQL: %s, %j', async (owner, open, note) => {
     const publicPrivileges = [{ hasTemp: false, isPublicOpen: false, openFunctions: [], ...open }]
     const { text } = await importWith(postgresql([role('app')], [owner], { publicPrivileges }), [])
     expect(text.includes('the status then prints SQL')).toBe(note !== undefined)
@@ -167,7 +167,7 @@ describe('on PostgreSQL', () => {
 })
 
 describe('on MySQL and MariaDB', () => {
-  test('the Login leaves the present password alone until the last step', async () => {
+  test('the Login leaves the current password alone until the last step', async () => {
     const { spec, read, steps } = await importWith(mysql(), loggedInAs('app'))
     expect(spec.accounts).toEqual([
       { ...web, username: 'app', adopt: true, dualPassword: true, access: 'owner' },

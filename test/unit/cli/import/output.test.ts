@@ -20,7 +20,7 @@ const WEB = deployment('shop/web', {
   env: toEnv({ DATABASE_URL: `postgres://app:${PASSWORD}@${HOST}/shop` }),
 })
 
-test("the guide shows the screen and the files, and the folder's README has the same steps", async () => {
+test("the guide shows the output and the files, and the folder's README has the same steps", async () => {
   const { stdout, files, steps, folder } = await importWith(FOUND, WEB, ['--tls-mode=disable'])
   // The temporary folder's longer path moves the line breaks.
   const wordsOf = (text: string) => text.trim().split(/\s+/)
@@ -45,7 +45,7 @@ test("the guide's command is valid", () => {
   })
 })
 
-test('each flag becomes its field', async () => {
+test('each flag sets the corresponding field', async () => {
   const flags = `--admin-secret-keys=password=postgres-password --admin-user=postgres --port=5432 --admin-database=admin
     --additional-databases=a --additional-databases=b --client-host=pooler --replicas=ro --cluster-name=east
     --allow-open-sessions --tls-mode=require --client-tls-mode=verify-ca --client-tls-ca-secret=ca --name=other`
@@ -86,7 +86,7 @@ test.each([
   ['--admin-user=other', 1, 'has no password: add the key password, name another key in --admin-secret-keys'],
   ['--database=template1', 1, "is one of the server's own databases"],
   ['--database=a\nb', 2, 'must not contain control characters'],
-])('%j exits with %i, and says the remedy', async (flag, code, message) => {
+])('%j exits with %i and prints the remedy', async (flag, code, message) => {
   expect(await importWith(FOUND, [], [flag])).toMatchObject({
     code,
     stderr: expect.stringContaining(message),
@@ -103,7 +103,7 @@ test('it writes nothing if one of its files exists', async () => {
   expect(again.stderr).toContain('logins.yaml exists, so nothing was written')
 })
 
-test('a second run says what is still unmanaged, and never replaces an AccountSet', async () => {
+test('a second run reports what is still unmanaged, and never replaces an AccountSet', async () => {
   const server = { adminSecret: 'shop-postgresql', host: 'shop-postgresql', database: 'shop' }
   const status = { users: [{ credential: 'main.old-app', username: 'app', hasOtherPassword: true }] }
   const set = { kind: 'AccountSet', metadata: { namespace: 'db', name: 'main' }, spec: { server }, status }
@@ -133,7 +133,7 @@ const PIECES = [
   '😀',
 ]
 
-test('odd names stay text in YAML, in the shell and on the screen', async () => {
+test('unusual names are escaped in YAML, shell commands and terminal output', async () => {
   const random = seeded(Number(process.env.MINTONCE_FUZZ_SEED ?? 1))
   const odd = (pieces: readonly string[]) =>
     Array.from({ length: 4 }, () => pieces[Math.floor(random() * pieces.length)]).join('')

@@ -70,7 +70,7 @@ test('nothing is written if the AccountSet would exceed a limit of the CRD', asy
   expect(stderr).toMatch(/nothing was written.*AccountSet shop: spec\.accounts: must have at most \d+ items/)
 })
 
-test("a Service without a selector leads to its endpoint's pod, which is not taken for an application", async () => {
+test("a Service without a selector leads to its endpoint's pod, which is not mistaken for an application", async () => {
   const env = toEnv({ PGHOST: 'patroni.db.svc', PGUSER: 'app', PGPASSWORD: 'of-the-server' })
   const patroni = [
     { kind: 'Service', metadata: { namespace: 'db', name: 'patroni' }, spec: { ports: [{ port: 5432 }] } },

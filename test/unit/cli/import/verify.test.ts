@@ -235,7 +235,7 @@ test('a difference fails verify, unless it is intended or accepted', async () =>
   })
 })
 
-test('without the old password, verify says what it has skipped', async () => {
+test('without the old password, verify reports what it has skipped', async () => {
   const world = remove(await afterDeploying(), 'Secret', 'db')
   expect(await world.run('verify', '--ready')).toMatchObject({
     code: 0,
@@ -327,7 +327,7 @@ describe('the command line', () => {
     ['import --engine mysql --admin-secret a --strategy two', 'one of new, keep, skip'],
     ['import verfy shop', "unknown command 'verfy'"],
     ['import verify a b', 'too many arguments'],
-  ])('%s is not', (line, message) => {
+  ])('%s is invalid', (line, message) => {
     expect(parseCommandLine(line.split(' '))).toMatchObject({
       is: 'mistake',
       message: expect.stringContaining(message),

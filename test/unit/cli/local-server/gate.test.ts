@@ -15,7 +15,7 @@ function openGate() {
   return { ...gate, secret, call, passed }
 }
 
-test('a request with the secret is passed on without it', async () => {
+test('forwards a request after removing the secret', async () => {
   const { call, uiPath, secret, passed } = openGate()
   await call(`${uiPath}?namespace=db`)
   await call(`/${secret}/apis/mint`, 'localhost:9000', 'POST')
@@ -25,7 +25,7 @@ test('a request with the secret is passed on without it', async () => {
   ])
 })
 
-test('a request without this secret as its first segment is refused, and does not learn it', async () => {
+test('rejects a request whose first path segment is not the secret, without revealing the secret', async () => {
   const { call, secret, passed } = openGate()
   expect(secret).toMatch(/^[\w-]{32}$/)
   const wrong = ['/', '//ui/', '/ui/', `/ui/${secret}/`, `/${secret.slice(0, -1)}/ui/`, `/${secret}x/ui/`]
@@ -44,7 +44,7 @@ test.each([
   '127.0.0.1.example.org:4000',
   'my.localhost',
   '127a0a0a1',
-])('the Host %j is refused even with the secret, and does not use up the ticket', async (host) => {
+])('the Host %j is rejected even with the secret, and does not use up the ticket', async (host) => {
   const { call, uiPath, ticketPath, passed } = openGate()
   expect((await call(uiPath, host)).status).toBe(403)
   expect((await call(ticketPath, host)).status).toBe(403)
@@ -52,7 +52,7 @@ test.each([
   expect((await call(ticketPath)).status).toBe(302)
 })
 
-test('the ticket leads to the page once, even if two requests come together', async () => {
+test('the ticket opens the web UI only once, even for concurrent requests', async () => {
   const { call, uiPath, ticketPath, secret, passed } = openGate()
   expect(ticketPath).not.toContain(secret)
   const responses = await Promise.all([call(ticketPath), call(ticketPath)])

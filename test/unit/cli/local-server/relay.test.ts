@@ -34,7 +34,7 @@ function openRelay(answer: Fetch = async () => Response.json({})) {
   }
 }
 
-test('every call of the page is passed on', async () => {
+test('forwards every request that the web UI makes', async () => {
   const { page, passed } = openRelay()
   for (const reader of [page.credentials, page.logins, page.accountSets]) {
     await reader.list('')
@@ -51,7 +51,7 @@ test('every call of the page is passed on', async () => {
   })
 })
 
-test("a list's next page is passed on", async () => {
+test('forwards a request for the next page of a list', async () => {
   const list = { apiVersion: `${GROUP}/v1alpha1`, kind: 'CredentialList' }
   const { page } = openRelay(async ({ url }) => {
     const isLast = new URL(url).searchParams.get('continue') === 'a+b/='
@@ -77,13 +77,13 @@ test.each([
   ['PUT', `${ACCOUNT}/mint`],
   ['PATCH', `${LOGINS}/cart`],
   ['DELETE', `${LOGINS}/cart`],
-])('%s %s is refused', async (method, path) => {
+])('%s %s is rejected', async (method, path) => {
   const { call, passed } = openRelay()
   expect((await call(path, { method })).status).toBe(403)
   expect(passed).toEqual([])
 })
 
-test('a large body is refused', async () => {
+test('a large body is rejected', async () => {
   const { call, passed } = openRelay()
   expect((await call(`${ACCOUNT}/mint`, { method: 'POST', body: ' '.repeat(4097) })).status).toBe(403)
   expect(passed).toEqual([])
@@ -105,7 +105,7 @@ test("none of the browser's headers reaches the cluster", async () => {
   })
 })
 
-test("the cluster's answer is never a page, a redirect or a cookie", async () => {
+test('never relays HTML, a redirect or a cookie from the cluster', async () => {
   const headers = { 'Content-Type': 'text/html', Location: '/', 'Set-Cookie': 'a=b', Warning: '299 - "look"' }
   const { call } = openRelay(async () => new Response('<h1>', { status: 302, headers }))
   const response = await call(ACCOUNT)
@@ -124,7 +124,7 @@ test.each([
   ['ECONNRESET', 502, 'unknown'],
   [undefined, 502, 'unknown'],
 ])(
-  'after the error %s, a mint gets %i with the outcome %s, and is not repeated',
+  'after the error %s, a mint request gets %i with the outcome %s, and is not repeated',
   async (error, code, outcome) => {
     const { page, passed } = openRelay(() =>
       Promise.reject(Object.assign(new Error('my-token'), { code: error })),

@@ -75,7 +75,7 @@ const fails = (pattern: RegExp) => ({ code: 1, stderr: expect.stringMatching(pat
 const refuse = (status?: number) => () => Promise.reject(new CallError('refused', status))
 const revision = (world: World) => world.login.status?.active?.revision
 
-test('without a flag, it only asks', async () => {
+test('without flags, only requests a rotation', async () => {
   const { world, helper, run, old } = await start()
   expect(await run(ASK)).toEqual({ code: 0, stdout: 'asked Login shop/orders for a rotation', stderr: '' })
   expect(world.pair).toEqual(old)
@@ -84,7 +84,7 @@ test('without a flag, it only asks', async () => {
 })
 
 describe('--wait', () => {
-  test('prints each step once, and does not end on the Ready from before', async () => {
+  test('prints each step once, and ignores a stale Ready condition', async () => {
     const { world, run, old } = await start({ spec: { rotation: { schedule: '@monthly', suspend: true } } })
     const { code, stdout } = await run(WAIT)
     expect(stdout.split('\n').slice(1)).toEqual([
@@ -114,7 +114,7 @@ describe('--wait', () => {
     expect((await run(WAIT)).stdout).toMatch(/to be replaced\nWaitingForPods: .*delete pod.*$/)
   })
 
-  test('outlasts a rotation that has delivered already', async () => {
+  test('keeps waiting after an earlier rotation that has already delivered', async () => {
     const { world, helper, run } = await start()
     world.requestRotation()
     await helper.until('WaitingForPods')
@@ -122,7 +122,7 @@ describe('--wait', () => {
     checkReady(world)
   })
 
-  test('ends with the rotation of a later request', async () => {
+  test('completes with the rotation of a later request', async () => {
     const { world, helper, hooks, run } = await start()
     hooks.duringPause = async () => {
       world.requestRotation()
@@ -140,7 +140,7 @@ describe('--wait', () => {
     })
   })
 
-  test('fails if GitOps puts the old request back, and warns of that', async () => {
+  test('fails with a warning if GitOps reverts the request', async () => {
     const { world, helper, hooks, run } = await start({ spec: { rotation: { request: 1 } } })
     const fieldsV1 = { 'f:spec': { 'f:rotation': { 'f:request': {} } } }
     Object.assign(world.login.metadata, { managedFields: [{ manager: 'kustomize-controller', fieldsV1 }] })
@@ -151,7 +151,7 @@ describe('--wait', () => {
     expect(await run(WAIT)).toMatchObject(fails(/kustomize-controller has set .*commit a new value/s))
   })
 
-  test('fails if the rotation is given up', async () => {
+  test('fails if the rotation is abandoned', async () => {
     const { world, helper, hooks, run } = await start()
     hooks.duringPause = async () => {
       await helper.reconcile()
@@ -161,7 +161,7 @@ describe('--wait', () => {
     expect(await run(WAIT)).toMatchObject(fails(/given up/))
   })
 
-  test('fails at once if the Login needs a person', async () => {
+  test('fails immediately if the Login requires manual intervention', async () => {
     const { world, run } = await start()
     world.putSecret({ ...(world.secret as Secret), immutable: true })
     expect(await run(WAIT)).toMatchObject({
@@ -170,7 +170,7 @@ describe('--wait', () => {
     })
   })
 
-  test('says that no helper reports, and times out', async () => {
+  test('reports that no Login controller is responding, and times out', async () => {
     const { hooks, run } = await start()
     hooks.duringPause = async () => undefined
     expect(await run(WAIT)).toMatchObject({
@@ -209,7 +209,7 @@ describe('--leaked', () => {
     [['a', 'b'], 7],
     [['a'], 3],
   ])(
-    'with the accounts %j, it ends every earlier password after each call of a rotation, while the helper makes %i calls for each call of the command',
+    'with the accounts %j, revokes every earlier password after each call of a rotation, while the Login controller makes %i calls for each call of the command',
     async (accounts, stride) => {
       let isRotating = true
       for (let calls = 1; isRotating; calls += 1) {
@@ -236,7 +236,7 @@ describe('--leaked', () => {
     },
   )
 
-  test('revokes an old account that has left the spec', async () => {
+  test('revokes an old account that was removed from the spec', async () => {
     const { world, helper, run, old } = await start()
     world.isRolloutStuck = true
     world.edit({ credentials: { namespace: 'db', names: ['b', 'c'] } })
@@ -246,7 +246,7 @@ describe('--leaked', () => {
     expect(world.database.works(old)).toBe(false)
   })
 
-  test("passes a revoke's warnings on", async () => {
+  test('prints the warnings of a revocation', async () => {
     const { run } = await start()
     expect((await run(LEAKED)).stderr).toMatch(/^warning: db\/a: .*the old password works until/)
   })
@@ -261,7 +261,7 @@ describe('--leaked', () => {
     expect((await delivered.run(LEAKED)).stderr).not.toContain('locked out')
   })
 
-  test('shows which pod holds the rotation up', async () => {
+  test('shows which pod blocks the rotation', async () => {
     const { world, run, old } = await start()
     world.startPod()
     expect(await run(LEAKED)).toMatchObject({
@@ -285,7 +285,7 @@ describe('--leaked', () => {
       (credential) => inSet(credential) && Object.assign(credential.status, { keepsSessions: true }),
       /db\/a: .*open sessions stay/,
     ],
-  ])('says what has become of the sessions %s', async (_name, edit, line) => {
+  ])('reports the state of the sessions %s', async (_name, edit, line) => {
     const { hooks, run } = await start()
     hooks.editCredential = edit
     expect(await run(LEAKED)).toMatchObject({ code: 0, stdout: expect.stringMatching(line) })
@@ -305,21 +305,18 @@ describe('--leaked', () => {
     ['False', 'Pending', 1],
     ['False', 'Failed', 1],
     ['Unknown', 'NotReported', 3],
-  ])(
-    'a revoke that stays %s/%s is not a success, although the Login is ready',
-    async (status, reason, code) => {
-      const { world, hooks, run } = await start()
-      hooks.editCredential = (credential) => {
-        inSet(credential)
-        if (credential.metadata.name === 'a')
-          credential.status.conditions = [{ type: 'Applied', status, reason, message: 'why' }]
-      }
-      const result = await run(LEAKED)
-      expect(result).toMatchObject({ code, stderr: expect.stringMatching(/db\/a may still work: .*why/) })
-      expect(result.stdout).not.toMatch(/db\/a: the old password is revoked/)
-      checkReady(world)
-    },
-  )
+  ])('fails if a revocation stays %s/%s, even though the Login is ready', async (status, reason, code) => {
+    const { world, hooks, run } = await start()
+    hooks.editCredential = (credential) => {
+      inSet(credential)
+      if (credential.metadata.name === 'a')
+        credential.status.conditions = [{ type: 'Applied', status, reason, message: 'why' }]
+    }
+    const result = await run(LEAKED)
+    expect(result).toMatchObject({ code, stderr: expect.stringMatching(/db\/a may still work: .*why/) })
+    expect(result.stdout).not.toMatch(/db\/a: the old password is revoked/)
+    checkReady(world)
+  })
 
   test('notices that a restore has brought the old password back', async () => {
     const { world, hooks, run } = await start()
@@ -390,7 +387,7 @@ describe('--leaked', () => {
     },
   )
 
-  test('goes on after a failed revoke, asks for the rotation, and fails', async () => {
+  test('still requests the rotation after a failed revocation, and then fails', async () => {
     const { services, run } = await start()
     const { revoke } = services.mintonce
     services.mintonce.revoke = async (account) =>
@@ -401,7 +398,7 @@ describe('--leaked', () => {
     })
   })
 
-  test('without the right to patch, it says that the application is locked out', async () => {
+  test('without permission to patch, reports that the application is locked out', async () => {
     const { services, run } = await start()
     services.logins.setRequest = refuse(403)
     expect(await run(LEAKED)).toMatchObject(
@@ -409,7 +406,7 @@ describe('--leaked', () => {
     )
   })
 
-  test('without a Login, it says that nothing was revoked', async () => {
+  test('without a Login, reports that nothing was revoked', async () => {
     const { services, run } = await start()
     services.logins.get = refuse(404)
     expect(await run(LEAKED)).toMatchObject(fails(/kubectl get logins -A.*nothing was revoked/s))
@@ -504,7 +501,7 @@ describe('the command line', () => {
     ['orders --timeout 1m', '--timeout needs --wait or --leaked'],
     ['orders --wait --timeout soon', 'Give a duration'],
     ['orders --leaked=false', '--leaked'],
-  ])('"%s" is a mistake', (line, message) => {
+  ])('"%s" is a usage error', (line, message) => {
     expect(parse(line)).toEqual({ is: 'mistake', message: expect.stringContaining(message) })
   })
 })

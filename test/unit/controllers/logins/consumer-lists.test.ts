@@ -67,7 +67,7 @@ test('it returns what toConsumers gives for each kind, and only for that Secret'
   )
 })
 
-test('30 Logins that ask at once share one round of lists', async () => {
+test('30 concurrent Logins share one round of lists', async () => {
   const secrets = times(30, (index) => `secret-${index}`)
   const { find, calls } = start({ 'shop/pods': secrets.map((secret) => pod(secret, secret)) })
   expect(await Promise.all(secrets.map((secret) => find(secret)))).toEqual(secrets.map((secret) => [secret]))
@@ -110,7 +110,7 @@ test.each([
   ['cronjobs', 500],
   ['pods', 403],
   ['daemonsets', 410],
-])('a failed list of %s (%i) fails the call, and is not remembered', async (kind, status) => {
+])('a failed list of %s (%i) fails the call, and is not cached', async (kind, status) => {
   const { find, lists } = start({ [`shop/${kind}`]: status })
   const error = await find('a')
   expect(error).toBeInstanceOf(CallError)
@@ -119,11 +119,11 @@ test.each([
   expect(await find('a', 5000)).toEqual([])
 })
 
-test('without the right to list CronJobs, it returns the other readers', async () => {
+test('without permission to list CronJobs, it returns the other consumers', async () => {
   expect(await start({ 'shop/pods': [pod('p', 'a')], 'shop/cronjobs': 403 }).find('a')).toEqual(['p'])
 })
 
-test('after large lists their namespace pauses, and another does not', async () => {
+test('throttles only the namespace that returned large lists', async () => {
   const { find, rounds } = start({ 'shop/pods': times(8, (index) => heavyPod(`${index}`)) })
   await find('a')
   const again = find('a')
@@ -133,12 +133,12 @@ test('after large lists their namespace pauses, and another does not', async () 
   expect([await again, rounds()]).toEqual([[], 2])
 })
 
-test('Secrets without a Login take no room, however many a pod names', async () => {
+test('Secrets without a Login use no memory, however many a pod names', async () => {
   const { find } = start({ 'shop/pods': [heavyPod('p', ...times(2000, String), 'a')] })
   expect(await soon(find('a'))).toEqual(['p'])
 })
 
-test('a Secret with too many readers fails its own Login only, and never gets a partial list', async () => {
+test('a Secret with too many consumers fails its own Login only, and never gets a partial list', async () => {
   const { find } = start({
     'shop/pods': [...times(5, (index) => heavyPod(`${index}`, 'a')), pod('p', 'a', 'b')],
   })
@@ -180,7 +180,7 @@ test('many large namespaces at once share one budget, and a small one loses noth
   )
 })
 
-test('finished and failed lists give their room back', async () => {
+test('finished and failed lists release their memory budget', async () => {
   const secrets = times(10, String)
   const pods = [heavyPod('p', ...secrets)]
   const { find } = start(
@@ -214,7 +214,7 @@ describe('watches', () => {
     return { ...api, ...lists, watched, stop, pods: () => api.watches.get('shop/pods') }
   }
 
-  test('they bring every change of a large namespace, without another list', async () => {
+  test('deliver every change in a large namespace, without another list', async () => {
     const { watched, pods, watches, calls } = await startLarge()
     const listed = calls.length
     expect([...watches.values()].map(({ from }) => from)).toEqual(times(6, () => '1'))
@@ -236,7 +236,7 @@ describe('watches', () => {
     expect(calls).toHaveLength(listed)
   })
 
-  test('they track the pods of a consuming workload that do not read the Secret', async () => {
+  test('track the pods of a consuming workload that do not read the Secret', async () => {
     const old = podOf('web', 'web-0', 'b')
     const { watched, pods, findWatchedConsumers } = await startLarge({
       'shop/pods': [filler, old, podOf('web', 'web-1', 'a'), podOf('other', 'other-0', 'b')],
@@ -258,14 +258,14 @@ describe('watches', () => {
     expect(await podsWithoutSecret()).toEqual([])
   })
 
-  test('a watch that the server ends goes on from its last event', async () => {
+  test('resume from the last event when the server closes them', async () => {
     const { watched, pods } = await startLarge()
     pods()?.send('DELETED', pod('p', 'a'), '8')
     pods()?.end()
     expect([await watched(), pods()?.from]).toEqual([['8', 'q'], '8'])
   })
 
-  test('a caller who comes during the lists waits for them, and starts no others', async () => {
+  test('a caller who arrives during the lists waits for them, and starts no others', async () => {
     const { findConsumers, findWatchedConsumers, controls, calls } = await startLarge()
     const listed = calls.length
     const { promise, resolve } = Promise.withResolvers<void>()
@@ -285,7 +285,7 @@ describe('watches', () => {
       'the changes cost more than lists',
       ({ pods }) => times(25, () => pods()?.send('MODIFIED', filler, '2')),
     ],
-    ['the helper stops', ({ stop }) => stop.abort()],
+    ['the Login controller stops', ({ stop }) => stop.abort()],
     [
       'the server is silent, although passes use them',
       async ({ watched }) => {
@@ -302,14 +302,14 @@ describe('watches', () => {
         }
       },
     ],
-  ])('all five end if %s', async (_, happen) => {
+  ])('all five stop if %s', async (_, happen) => {
     const api = await startLarge()
     expect(await api.watched()).toEqual(['1', 'p', 'q'])
     await happen(api)
     expect([await api.watched(), api.watches.size]).toEqual([undefined, 0])
   })
 
-  test('a small namespace has none', async () => {
+  test('are not used for a small namespace', async () => {
     const { watched, watches } = await startLarge({ 'shop/pods': [pod('p', 'a')] })
     expect([await watched(), watches.size]).toEqual([undefined, 0])
   })
@@ -320,7 +320,7 @@ describe('watches', () => {
     expect(await soon(findConsumers({ namespace: 'shop', name: 'a' }))).toHaveLength(2)
   })
 
-  test('they say nothing of a Secret that the lists did not look for, or whose readers outgrow its limit', async () => {
+  test('return no result for a Secret that the lists did not cover, or that has too many consumers', async () => {
     const { watched, pods } = await startLarge()
     for (const name of times(5, String)) pods()?.send('ADDED', heavyPod(name, 'b'), '2')
     expect([await watched('c'), await watched('b'), await watched('a')]).toEqual([
@@ -330,7 +330,7 @@ describe('watches', () => {
     ])
   })
 
-  test('at most eight namespaces have them', async () => {
+  test('are used for at most eight namespaces', async () => {
     const namespaces = times(10, (index) => `large-${index}`)
     const { findConsumers, watches } = await startLarge(
       Object.fromEntries(namespaces.map((namespace) => [`${namespace}/pods`, [filler]])),

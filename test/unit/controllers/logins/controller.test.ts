@@ -49,9 +49,9 @@ function setUp(logins: readonly object[], pass: typeof reconcileLogin) {
   return { options, calls: api.calls, logged }
 }
 
-const WAYS = { 'the helper': startLoginController, '--once': runOnce }
+const WAYS = { 'the Login controller': startLoginController, '--once': runOnce }
 
-test.each(Object.entries(WAYS))('%s: 30 Logins at rest need one round of lists', async (_way, run) => {
+test.each(Object.entries(WAYS))('%s: 30 idle Logins need one round of lists', async (_way, run) => {
   const { options, calls } = setUp(times(30, login), async ({ cluster }, { metadata }) => {
     await sleep(10)
     return cluster.findConsumers(metadata, 3000).then(() => DELIVERED)
@@ -83,7 +83,7 @@ test.each(Object.entries(WAYS))(
   },
 )
 
-test('it serves 2,000 Logins in one namespace, and says so once', async () => {
+test('serves 2,000 Logins in one namespace, and logs the limit once', async () => {
   const { options, logged } = setUp(times(2005, login), async () => DELIVERED)
   const controller = startLoginController(options)
   await vi.advanceTimersByTimeAsync(100)
@@ -114,7 +114,7 @@ test.each(['SecretUnusable', 'RotationBlocked'])('a Login with the reason %s is 
   expect(reconcileLogin).toHaveBeenCalledTimes(4)
 })
 
-test('between passes, a namespace keeps a limited number of workloads in memory', async () => {
+test('between reconciliations, a namespace keeps a limited number of workloads in memory', async () => {
   const memories: Memory[] = []
   const { options } = setUp(times(5, login), async (_services, { metadata }, memory) => {
     await sleep(10 * Number(metadata.uid))

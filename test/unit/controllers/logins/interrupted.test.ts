@@ -96,7 +96,7 @@ const beforeDelivery = (_call: string, hasDelivered: boolean) => !hasDelivered
 test.each<[string, number, Scenario]>([
   ['killed after each call of a first delivery', 15, {}],
   [
-    'frozen after each call of a first delivery, while a second helper delivers',
+    'frozen after each call of a first delivery, while a second Login controller delivers',
     15,
     { takeover: (second) => second.until('Delivered') },
   ],
@@ -105,7 +105,7 @@ test.each<[string, number, Scenario]>([
   ['killed after each write for one account', 5, { accounts: ['a'], trigger: rotate, counts: isWrite }],
   ['killed after each write for a deleted Secret', 5, { trigger: deleteSecret, counts: isWrite }],
   [
-    'frozen after each call up to the delivery, while a second helper mints',
+    'frozen after each call up to the delivery, while a second Login controller mints',
     20,
     {
       trigger: rotate,
@@ -114,12 +114,12 @@ test.each<[string, number, Scenario]>([
     },
   ],
   [
-    'frozen after each call up to the delivery, while a second helper delivers',
+    'frozen after each call up to the delivery, while a second Login controller delivers',
     20,
     { trigger: rotate, counts: beforeDelivery, takeover: (second) => second.until('WaitingForPods') },
   ],
   [
-    'frozen with an old Secret or an old plan, while a second helper finishes and delivers the next rotation',
+    'frozen with an old Secret or an old plan, while a second Login controller finishes and delivers the next rotation',
     10,
     {
       trigger: rotate,

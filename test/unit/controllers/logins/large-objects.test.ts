@@ -26,7 +26,7 @@ function start(read: (typeof READS)[number]) {
 }
 
 test.each(READS)(
-  'two passes at a time hold a large result of %s, and small ones do not wait',
+  'at most two reconciliations hold a large result of %s, and small ones do not wait',
   async (read) => {
     const { pass, holding } = start(read)
     const passes = ['a', 'a', 'a', 'b', 'c', 'd'].map((namespace) => pass(namespace, 500_000))
@@ -40,7 +40,7 @@ test.each(READS)(
   },
 )
 
-test('a namespace pauses after a large pass, and a pass that throws ends its turn', async () => {
+test('throttles a namespace after a large reconciliation, and releases the slot of one that throws', async () => {
   const { whenThereIsRoom, pass, holding } = start('getSecret')
   const failing = (cluster: Cluster) =>
     cluster.getSecret({ namespace: 'a', name: '1000000' }).then(() => Promise.reject(new Error('bug')))
@@ -52,7 +52,7 @@ test('a namespace pauses after a large pass, and a pass that throws ends its tur
   expect(holding).toEqual(['a'])
 })
 
-test('a pass that has waited for its turn accepts only lists that its first call would have accepted', async () => {
+test('a queued reconciliation accepts only lists that its first call would have accepted', async () => {
   const oldestAccepted: number[] = []
   const whenThereIsRoom = createLargeObjectLimiter({
     async findConsumers(_secret: unknown, maxAgeMs: number) {

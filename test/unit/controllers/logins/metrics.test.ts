@@ -72,7 +72,7 @@ test.each<[string, Partial<LoginSpec>, [minute: number, reason: string, isStuck:
       [46, 'CallFailed', true],
     ],
   ],
-])('when %s counts as stuck', async (_what, spec, steps) => {
+])('reports %s as stuck at the expected time', async (_what, spec, steps) => {
   await scrape(0)
   for (const [minute, reason, isStuck] of steps) {
     const metrics = await scrape(minute, loginWith([condition('Ready', 'False', reason)], spec))
@@ -93,12 +93,12 @@ test.each([
   [[], `rotation_blocked{${LABELS},reason="NotChecked"} 0`],
   [[condition('Degraded', 'True', 'UnreadyAfterRotation')], `degraded{${LABELS}} 1`],
   [[], `degraded{${LABELS}} 0`],
-])('case %#: the conditions become a gauge, which goes with its Login', async (conditions, line) => {
+])('case %#: the conditions become a gauge, which is removed with its Login', async (conditions, line) => {
   expect(await scrape(1, loginWith(conditions))).toContain(`\nmintonce_login_${line}\n`)
   expect(await scrape(1)).not.toContain(LABELS)
 })
 
-test.each([true, false])('a gauge says whether the helper is ready: %s', async (isReady) => {
+test.each([true, false])('a gauge reports whether the Login controller is ready: %s', async (isReady) => {
   source.isReady = isReady
   expect(await scrape(0)).toContain(`\nmintonce_login_helper_ready ${Number(isReady)}\n`)
 })

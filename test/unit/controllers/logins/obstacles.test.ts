@@ -58,7 +58,7 @@ type Row = readonly [string, Partial<RotationSetup>, string, string?]
 
 // biome-ignore format: one row on each line
 const TABLE: Readonly<Record<string, readonly Row[]>> = {
-  'the user name': [
+  'the username': [
     ['comes with envFrom', deployment(TAKES_ALL), ''],
     ['comes in a URI', deployment(takes('URL')), ''],
     ['comes from another key', deployment(takes('password', 'PGUSER')), ''],
@@ -148,7 +148,7 @@ describe.each(Object.entries(TABLE))('%s', (_title, rows) => {
   })
 })
 
-describe('the advice for a fixed user name', () => {
+describe('the advice for a fixed username', () => {
   const adviceFor = (accounts: Pick<RotationSetup, 'accounts'>) =>
     find({ ...deployment(withLiteral('web-a', takes('password'))), ...accounts })[0]?.message.split(
       "other's password: ",
@@ -201,7 +201,7 @@ test('an obstacle that blocks comes before the warnings', () => {
 })
 
 test.each([null, 1, 'text', [], [null], { containers: 1 }, { containers: [{ env: [{ valueFrom: [] }] }] }])(
-  'a manifest with the spec %j reads nothing',
+  'a manifest with the spec %j references no Secret',
   (spec) => {
     for (const kind of ['Pod', 'Deployment', 'CronJob'])
       expect(toConsumers(kind, { metadata: spec, spec, status: spec }).size).toBe(0)

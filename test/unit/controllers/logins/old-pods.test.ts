@@ -23,10 +23,10 @@ test.for<[string, Consumer, Consumer | undefined, string]>([
   ['a Job', pod(ownedBy('Job', 'migrate')), undefined, 'kubectl -n shop delete job/migrate'],
   ['another controller', pod(ownedBy('ReplicaSet', 'web-5d4')), undefined, CAUTIOUS_DELETE],
   ['a pause', pod(OF_DEPLOYMENT), deployment({ restartBlocker: 'paused' }), 'also rolls out any other pending change. Run: kubectl -n shop rollout resume deployment/web'],
-  ['a refused restart', pod(OF_DEPLOYMENT), deployment({ restartRejection: '422' }), 'Run: kubectl -n shop rollout restart deployment/web'],
+  ['a rejected restart', pod(OF_DEPLOYMENT), deployment({ restartRejection: '422' }), 'Run: kubectl -n shop rollout restart deployment/web'],
   ['both', pod(OF_DEPLOYMENT), deployment({ restartBlocker: 'paused', restartRejection: '422' }), 'resume deployment/web && kubectl -n shop rollout restart deployment/web'],
   ['an undone restart', pod(OF_DEPLOYMENT), deployment({ restartBlocker: 'undone' }), CAUTIOUS_DELETE],
-  ['OnDelete and a refused restart', pod(OF_STATEFUL_SET), { ...ordered, restartBlocker: 'OnDelete', restartRejection: '422' }, DELETE],
+  ['OnDelete and a rejected restart', pod(OF_STATEFUL_SET), { ...ordered, restartBlocker: 'OnDelete', restartRejection: '422' }, DELETE],
   ['an unready pod of a StatefulSet', pod(OF_STATEFUL_SET, UNREADY), ordered, DELETE],
   ['a ready pod of a StatefulSet', pod(OF_STATEFUL_SET), ordered, CAUTION],
 ])('%s', ([, old, workload, ending]) => {
@@ -34,7 +34,7 @@ test.for<[string, Consumer, Consumer | undefined, string]>([
   expect(message.slice(-ending.length)).toBe(ending)
 })
 
-test('the pod that needs a person is named, not the first', () => {
+test('reports the pod that requires manual intervention instead of the first pod', () => {
   const pods = [1, 2, 3, 4].map((number) => pod({ ...OF_DEPLOYMENT, name: `web-${number}` }))
   expect(describeOldPods('shop', [...pods, pod({ name: 'debug' })], [deployment({})])).toEqual({
     message: expect.stringMatching(/web-1, web-2, web-3 and 2 more\. Nothing replaces pod\/debug/),

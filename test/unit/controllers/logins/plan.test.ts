@@ -189,7 +189,7 @@ const KAFKA_USER = {
 
 // biome-ignore format: one row on each line
 const TABLE: Readonly<Record<string, readonly Row[]>> = {
-  'a Secret that the helper must not write': [
+  'a Secret that the Login controller must not write': [
     ['it has no label', { secret: foreignSecret() }, 'SecretUnusable', `secret orders ${LOGIN_LABEL}=orders`],
     ['another Login has it', { secret: withMetadata({ labels: { [LOGIN_LABEL]: 'x' } }) }, 'SecretUnusable', 'the Login x'],
     ['a controller has it', { secret: withMetadata({ annotations: {}, ownerReferences: [{ controller: true, kind: 'Cluster', name: 'x' }] }) }, 'SecretUnusable', 'Cluster x'],
@@ -205,19 +205,19 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['nothing has happened yet', NEW, 'mint a'],
     ['a Secret that was handed over uses a', { secret: handedOver('a'), accounts: [minted('a1'), minted('b1')], quietMs: 3000 }, CLAIMS_B],
     ['it uses a, whose password only the engine knows', { ...NEW, secret: handedOver('a') }, CLAIMS_B],
-    ['it has a hand-made password of the one user', byHandIn('password'), CLAIMS_B],
+    ['it has a manually set password of the one user', byHandIn('password'), CLAIMS_B],
     ['it has that in a key that the Login does not write', byHandIn('DB_PASS'), 'RotationBlocked', 'spec.secret.data'],
     ['it has that in a key with a template', { ...byHandIn('DB_PASS'), spec: { secret: { data: { DB_PASS: '{password}' } } } }, CLAIMS_B],
     ['it has that, and the checks are off', { ...byHandIn('DB_PASS'), spec: { rotation: { skipChecks: true } } }, CLAIMS_B],
     ['it has that, and nothing reads it', { ...byHandIn('password'), consumers: [] }, 'RotationBlocked', 'No pod or workload'],
-    ['it uses b, and the user name is fixed', { ...NEW, ...FIXED, secret: handedOver('b') }, CLAIMS_B],
-    ['the readers are unknown', { ...NEW, consumers: 'unknown' }, 'find-consumers'],
-    ['the helper crashed after it minted a', CRASHED, 'mint a'],
-    ['another helper has just claimed a', { ...CRASHED, ...NEW, quietMs: 0 }, 'WaitingForHelper for 3 s'],
-    ['another helper may be creating the Secret', { ...CRASHED, status: { observedGeneration: -1, claim: FIRST_CLAIM, delivering: [ref('a1')] } }, 'WaitingForHelper for 12 s'],
+    ['it uses b, and the username is fixed', { ...NEW, ...FIXED, secret: handedOver('b') }, CLAIMS_B],
+    ['the consumers are unknown', { ...NEW, consumers: 'unknown' }, 'find-consumers'],
+    ['the Login controller crashed after it minted a', CRASHED, 'mint a'],
+    ['another Login controller has just claimed a', { ...CRASHED, ...NEW, quietMs: 0 }, 'WaitingForHelper for 3 s'],
+    ['another Login controller may be creating the Secret', { ...CRASHED, status: { observedGeneration: -1, claim: FIRST_CLAIM, delivering: [ref('a1')] } }, 'WaitingForHelper for 12 s'],
     ['a pod has started since, so a may be in use', { ...CRASHED, consumers: [OLD_POD] }, 'mint b'],
     ['somebody else minted a', { secret: undefined }, 'mint b'],
-    ['somebody else minted a, and the user name is fixed', { ...FIXED, secret: undefined, quietMs: 3000 }, 'mint a'],
+    ['somebody else minted a, and the username is fixed', { ...FIXED, secret: undefined, quietMs: 3000 }, 'mint a'],
     ['the engine has the password', { ...FIRST_MINT, consumers: 'unknown' }, 'find-consumers'],
     ['the pods are waiting for the Secret', { ...FIRST_MINT, consumers: [consumer('pod', '', { hasStarted: false })] }, 'deliver a1 (first)'],
     ['a pod is running already', { ...FIRST_MINT, consumers: [consumer('pod', '', { hasStarted: true })] }, 'deliver a1, rolling (first)'],
@@ -225,7 +225,7 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
   'nothing is due': [
     ['the password works', {}, 'Delivered', 'holds the password of db/a'],
     ['no engine reports', { accounts: [minted('a1', SILENT), unused('b')] }, 'Delivered', 'no engine has confirmed it'],
-    ['the engine now refuses the password', { accounts: [minted('a1', FAILED), unused('b')] }, 'EngineRefuses', 'no such role'],
+    ['the engine now rejects the password', { accounts: [minted('a1', FAILED), unused('b')] }, 'EngineRefuses', 'no such role'],
     ['the idle account is gone', { accounts: [minted('a1')] }, 'WaitingForAccount'],
     ['the next rotation is at midnight', { spec: { rotation: { schedule: '@daily' } } }, 'Delivered for 43200 s'],
     ['the schedule is suspended', { spec: { rotation: { schedule: '* * * * *', suspend: true } } }, 'Delivered'],
@@ -234,7 +234,7 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['a webhook undoes that edit', { spec: { secret: { data: { URL: '{password}' } } }, hasRendered: true }, 'Delivered'],
     ['somebody forced a mint of the idle account', { accounts: [minted('a1'), minted('b1')] }, 'record a1, rolling, retiring b1'],
     ['a backup has replaced the delivery of c1, and c has left the spec', { status: statusOf('a1', 1, { delivering: [ref('c1')] }), accounts: [minted('a1'), unused('b'), minted('c1', { isListed: false })] }, 'record a1, rolling, retiring c1'],
-    ['the user name is fixed', FIXED, 'Delivered'],
+    ['the username is fixed', FIXED, 'Delivered'],
     ['the request has disappeared', { secret: secretOf('a1', { request: '1' }) }, 'record a1'],
     ['an account outside the spec has a password', { accounts: [minted('a1'), unused('b'), minted('c1', { isListed: false })] }, 'Delivered'],
   ],
@@ -243,32 +243,32 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['the request has changed, and the schedule is invalid', { spec: { rotation: { request: 1, schedule: '0 0 31 2 *' } } }, CLAIMS_B],
     ['the scheduled time is now', { spec: { rotation: { schedule: '0 12 * * *' } } }, CLAIMS_B],
     ['there is only one account', { spec: { ...only('a'), ...REQUESTED.spec }, accounts: [minted('a1')] }, CLAIMS_A],
-    ['this helper has the claim', CLAIMED, 'mint b'],
+    ['this Login controller has the claim', CLAIMED, 'mint b'],
     ['the request was taken back after the claim', { secret: claimed('b') }, 'mint b'],
-    ['another helper has the claim', { ...REQUESTED, secret: claimed('b', 'other'), quietMs: 1000 }, 'WaitingForHelper for 2 s'],
-    ['that helper does not go on', { ...REQUESTED, secret: claimed('b', 'other'), quietMs: 3000 }, CLAIMS_B],
+    ['another Login controller has the claim', { ...REQUESTED, secret: claimed('b', 'other'), quietMs: 1000 }, 'WaitingForHelper for 2 s'],
+    ['that Login controller makes no progress', { ...REQUESTED, secret: claimed('b', 'other'), quietMs: 3000 }, CLAIMS_B],
     ['there were too many mints', { ...CLAIMED, mayMintAt: NOW + 8000 }, 'BackingOff for 8 s', 'db/b'],
   ],
   'a rotation is due, and might lock the application out': [
-    ['the readers are unknown', { ...REQUESTED, consumers: 'unknown' }, 'find-consumers and try the restarts'],
-    ['the user name is fixed', { ...REQUESTED, ...FIXED }, 'RotationBlocked', 'use one account'],
+    ['the consumers are unknown', { ...REQUESTED, consumers: 'unknown' }, 'find-consumers and try the restarts'],
+    ['the username is fixed', { ...REQUESTED, ...FIXED }, 'RotationBlocked', 'use one account'],
     ['the schedule asked for it', { ...FIXED, spec: { rotation: { schedule: '@hourly' } } }, 'RotationBlocked'],
     ['the chart arrived after the claim', { ...CLAIMED, ...FIXED }, 'RotationBlocked'],
     ['the checks are off', { ...FIXED, spec: { rotation: { request: 1, skipChecks: true } } }, CLAIMS_B],
-    ['the user name is fixed, and one account is left', { ...FIXED, ...ONE_REQUESTED }, CLAIMS_A],
-    ['the user name is fixed, and the Login moves to two other accounts', { ...FIXED, spec: only('b', 'c'), accounts: [minted('a1', { isListed: false }), unused('b'), unused('c')] }, 'RotationBlocked'],
-    ['the user name is fixed, and both accounts have it', { ...REQUESTED, ...FIXED, accounts: [minted('a1'), unused('b', { username: 'a' })] }, CLAIMS_B],
-    ['the user name is fixed, and the Login moves to two accounts that have it', { ...FIXED, spec: only('b', 'c'), accounts: [minted('a1', { isListed: false }), unused('b', { username: 'a' }), unused('c', { username: 'a' })] }, CLAIMS_B],
+    ['the username is fixed, and one account is left', { ...FIXED, ...ONE_REQUESTED }, CLAIMS_A],
+    ['the username is fixed, and the Login moves to two other accounts', { ...FIXED, spec: only('b', 'c'), accounts: [minted('a1', { isListed: false }), unused('b'), unused('c')] }, 'RotationBlocked'],
+    ['the username is fixed, and both accounts have it', { ...REQUESTED, ...FIXED, accounts: [minted('a1'), unused('b', { username: 'a' })] }, CLAIMS_B],
+    ['the username is fixed, and the Login moves to two accounts that have it', { ...FIXED, spec: only('b', 'c'), accounts: [minted('a1', { isListed: false }), unused('b', { username: 'a' }), unused('c', { username: 'a' })] }, CLAIMS_B],
     ['nothing reads the Secret', { ...REQUESTED, consumers: [] }, CLAIMS_B],
     ['nothing replaces the pods, with two accounts', { ...REQUESTED, ...ON_DELETE }, CLAIMS_B],
     ['nothing replaces the pods, with one account', { ...ONE_REQUESTED, ...ON_DELETE }, 'RotationBlocked', 'OnDelete'],
-    ['the restart is refused, with one account', { ...ONE_REQUESTED, consumers: [REFUSING] }, 'RotationBlocked', '422: no'],
+    ['the restart is rejected, with one account', { ...ONE_REQUESTED, consumers: [REFUSING] }, 'RotationBlocked', '422: no'],
     ['nothing replaces the pods, and the Login moves to another account', { ...ON_DELETE, spec: only('b'), accounts: [minted('a1', { isListed: false }), unused('b')] }, CLAIMS_B],
     ['the application reads a copy under another key', { ...REQUESTED, secret: { ...SECRET, data: { ...SECRET.data, URL: encodeData('x://a:password-a1@db') } }, consumers: [consumer('deployment', 'a1', takes('URL'))] }, 'RotationBlocked', 'the key URL'],
   ],
   'a workload with an obstacle has come through the last rotation': [
-    ['it takes no user name', { ...AGAIN, ...TOKEN }, CLAIMS_A],
-    ['the helper has minted, and then crashed', { ...AGAIN, ...TOKEN, accounts: [minted('a2', history('Mint 12', 'Revoke 11', 'Mint 09')), minted('b1')], quietMs: 3000, secret: withClaim(secretOf('b1', { revision: 2 }), { namespace: 'db', name: 'a', helper: 'me' }) }, 'mint a'],
+    ['it takes no username', { ...AGAIN, ...TOKEN }, CLAIMS_A],
+    ['the Login controller has minted, and then crashed', { ...AGAIN, ...TOKEN, accounts: [minted('a2', history('Mint 12', 'Revoke 11', 'Mint 09')), minted('b1')], quietMs: 3000, secret: withClaim(secretOf('b1', { revision: 2 }), { namespace: 'db', name: 'a', helper: 'me' }) }, 'mint a'],
     ['it has OnDelete, with one account', { ...ONE_AGAIN, ...running('statefulset', 'a1', { restartBlocker: 'OnDelete' }) }, CLAIMS_A],
     ['something keeps its copy of the password up to date', { ...AGAIN, secret: withCopy(secretOf('b1', { revision: 2 })), ...running('deployment', 'b1', takes('URL')) }, CLAIMS_A],
     ['restarts are off', { ...AGAIN, spec: { ...REQUESTED.spec, restart: false }, ...running('deployment', '', takes('password')) }, CLAIMS_A],
@@ -305,10 +305,10 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
   ],
   'a password is minted and not delivered': [
     ['the standbys need longer', { ...HOLDING, spec: { ...REQUESTED.spec, standbyLagSeconds: 30 }, quietMs: 10_000 }, 'WaitingForEngine for 20 s', 'spec.standbyLagSeconds'],
-    ['the engine refuses, and a1 still works', { ...HOLDING, accounts: [minted('a1'), minted('b1', FAILED)] }, 'EngineRefuses', 'remove b from spec.credentials.names'],
+    ['the engine rejects the password, and a1 still works', { ...HOLDING, accounts: [minted('a1'), minted('b1', FAILED)] }, 'EngineRefuses', 'remove b from spec.credentials.names'],
     ['the engine is pending', { ...HOLDING, accounts: [minted('a1'), minted('b1', PENDING)] }, 'WaitingForEngine', 'not yet'],
     ['the report is unreadable', { ...HOLDING, accounts: [minted('a1'), minted('b1', UNREADABLE)], quietMs: HOUR_MS }, 'WaitingForEngine'],
-    ['the engine refuses', { ...HOLDING, accounts: [minted('a1'), minted('b1', FAILED)] }, 'EngineRefuses', 'no such role'],
+    ['the engine rejects the password', { ...HOLDING, accounts: [minted('a1'), minted('b1', FAILED)] }, 'EngineRefuses', 'no such role'],
     ['the engine reports only on a', { ...HOLDING, accounts: [minted('a1'), minted('b1', SILENT)] }, 'EngineRefuses', 'has the user "b"'],
     ['the engine never reports', { ...HOLDING, accounts: [minted('a1', SILENT), minted('b1', SILENT)], quietMs: 4000 }, 'WaitingForEngine for 6 s'],
     ['it has had time to settle', { ...HOLDING, accounts: [minted('a1', SILENT), minted('b1', SILENT)], quietMs: 10_000 }, 'deliver b1, rolling, retiring a1 (request)'],
@@ -317,12 +317,12 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['the schedule asked for it', { ...HOLDING, spec: { rotation: { schedule: '@hourly' } } }, 'deliver b1, rolling, retiring a1 (schedule)'],
     ['the Login moves to a silent engine', { ...HOLDING, spec: only('b'), accounts: [minted('b1', SILENT), minted('a1', { isListed: false })] }, 'EngineRefuses', 'set spec.settleSeconds'],
     ['it moves there with settleSeconds', { ...HOLDING, spec: { ...only('b'), settleSeconds: 0 }, accounts: [minted('b1', SILENT), minted('a1', { isListed: false })] }, 'deliver b1, rolling, retiring a1 (accounts)'],
-    ['another helper may hold it', LOST, 'WaitingForHelper for 3 s', 'may deliver'],
+    ['another Login controller may hold it', LOST, 'WaitingForHelper for 3 s', 'may deliver'],
     ['nobody holds it, and the engine is pending', { ...LOST, accounts: [minted('a1'), minted('b1', PENDING)], quietMs: HOUR_MS }, 'WaitingForEngine'],
     ['nobody delivers it', { ...LOST, quietMs: 3000 }, 'mint b'],
   ],
   'the pods move to b1': [
-    ['the readers are unknown', { ...ROLLING, consumers: 'unknown' }, 'find-consumers'],
+    ['the consumers are unknown', { ...ROLLING, consumers: 'unknown' }, 'find-consumers'],
     ['a workload has the old password', { ...ROLLING, consumers: [consumer('deployment', 'a1'), consumer('daemonset', 'b1'), consumer('pod', 'a1')] }, 'restart deployment/web for b1'],
     ['an old pod is left', { ...ROLLING, consumers: [consumer('pod', 'a1')] }, 'WaitingForPods', 'pod/web'],
     ['another rotation is requested meanwhile', { ...ROLLING, ...REQUESTED, consumers: [consumer('pod', 'a1')] }, 'WaitingForPods'],
@@ -330,7 +330,7 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['a rollout is under way', { ...ROLLING, consumers: [consumer('deployment', 'b1'), OLD_POD] }, 'WaitingForPods', 'fix the workload or roll it back'],
     ['the rollout has failed', { ...ROLLING, consumers: [consumer('deployment', 'b1', { hasFailedRollout: true }), OLD_POD] }, 'WaitingForPods', 'has exceeded its progress deadline'],
     ['the old account has left the spec', { ...ROLLING, spec: only('b'), accounts: [minted('a1', { isListed: false }), minted('b1')], consumers: [consumer('deployment', 'b1'), OLD_POD] }, 'WaitingForPods', 'do not delete the old ones'],
-    ['the restart is refused', { ...ROLLING, consumers: [REFUSING, OLD_POD] }, 'WaitingForPods', 'rollout restart deployment/web'],
+    ['the restart is rejected', { ...ROLLING, consumers: [REFUSING, OLD_POD] }, 'WaitingForPods', 'rollout restart deployment/web'],
     ['a person has restarted that workload', { ...ROLLING, consumers: [REFUSING] }, 'revoke a'],
     ['Knative would undo a restart', { ...ROLLING, consumers: [consumer('deployment', 'a1', { restartBlocker: 'Knative' }), OLD_POD] }, 'WaitingForPods', 'delete pod/web'],
     ['a CronJob reads the Secret', { ...ROLLING, consumers: [consumer('cronjob', '')] }, 'revoke a'],
@@ -388,8 +388,8 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
   'no pod holds a1 any more': [
     ['a1 still works', ROLLED, 'revoke a'],
     ['the engine no longer confirms b1', { ...ROLLED, accounts: [minted('a1'), minted('b1', PENDING)] }, 'WaitingForEngine', 'db/b'],
-    ['the engine has yet to apply the revoke', { ...ROLLED, accounts: [revoked('a', 'helper', PENDING), minted('b1')] }, 'WaitingForEngine', 'db/a'],
-    ['the engine has applied the revoke', { ...ROLLED, accounts: [revoked('a', 'helper'), minted('b1')] }, 'finish b1'],
+    ['the engine has yet to apply the revocation', { ...ROLLED, accounts: [revoked('a', 'helper', PENDING), minted('b1')] }, 'WaitingForEngine', 'db/a'],
+    ['the engine has applied the revocation', { ...ROLLED, accounts: [revoked('a', 'helper'), minted('b1')] }, 'finish b1'],
     ['b no longer consents', { ...ROLLED, accounts: [minted('a1'), { ...outOfReach(ref('b1')), isListed: true }] }, 'WaitingForAccount'],
     ['a has a newer password', { ...ROLLED, accounts: [minted('a2'), minted('b1')] }, 'finish b1'],
     ['a no longer consents', { ...ROLLED, accounts: [minted('a1', { consents: false }), minted('b1')] }, 'WaitingForAccount'],
@@ -415,28 +415,28 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['both have one', { ...NEW, spec: DSN, accounts: [unused('a', ADDRESS), unused('b', ADDRESS)] }, 'mint a'],
     ['it is gone after the mint', { ...HOLDING, spec: DSN, hasRendered: true }, 'WaitingForAccount'],
     ['it is missing after an edit', { spec: DSN, hasRendered: true }, 'WaitingForAccount'],
-    ['that does not hold up a revoke', { ...ROLLED, spec: DSN, hasRendered: true }, 'revoke a'],
+    ['that does not block a revocation', { ...ROLLED, spec: DSN, hasRendered: true }, 'revoke a'],
   ],
   'the Secret has no working password': [
     ['it was deleted', { secret: undefined, status: statusOf('a1', 1) }, 'mint b'],
     ['it was deleted, and b1 is ready', { ...HOLDING, secret: undefined, status: statusOf('a1', 1) }, 'deliver b1, rolling, retiring a1 (repair)'],
     ['it comes from a backup', { status: statusOf('b1', 2), accounts: [revoked('a', 'helper'), minted('b1')] }, CLAIMS_A],
     ['the status comes from that backup too', { status: statusOf('a1', 1), accounts: [revoked('a', 'helper'), minted('b1')] }, CLAIMS_A],
-    ['it was deleted, and the user name is fixed', { ...FIXED, secret: undefined, status: statusOf('a1', 1) }, 'mint a'],
+    ['it was deleted, and the username is fixed', { ...FIXED, secret: undefined, status: statusOf('a1', 1) }, 'mint a'],
     ['it comes from a backup whose password still works', { status: statusOf('b1', 2, { retiring: [ref('a1')] }), accounts: [minted('a1'), minted('b1')] }, CLAIMS_B],
     ['only the status knows of c1, and c has left the spec', { ...HOLDING, secret: undefined, status: statusOf('a1', 1, { delivering: [ref('c1')] }), accounts: [minted('a1'), minted('b1'), minted('c1', { isListed: false })] }, 'deliver b1, rolling, retiring a1, retiring c1 (repair)'],
     ['its password was edited', { secret: { ...SECRET, data: { ...SECRET.data, password: encodeData('x') } } }, CLAIMS_B],
     ['somebody forced a mint of the active account', { accounts: [minted('a2'), unused('b')] }, CLAIMS_B],
   ],
-  'b1 has leaked, and the engine refuses to unlock a': [
+  'b1 has leaked, and the engine fails to unlock a': [
     ['b can be unlocked', LEAKED, CLAIMS_B],
-    ['its revoke is still pending', { ...LEAKED, accounts: [revoked('a', 'helper', FAILED), revoked('b', 'jane', PENDING)] }, CLAIMS_B],
-    ['a was minted before the refusal showed', { ...LEAKED, ...BLOCKED_MINT }, CLAIMS_B],
-    ['this helper holds that password', { ...LEAKED, ...BLOCKED_MINT, held: held('a2') }, CLAIMS_B],
-    ['it holds that password, and the user name is fixed', { ...REVOKED, ...REQUESTED, ...FIXED, secret: claimed('a'), accounts: [minted('a2', FAILED), unused('b')], held: held('a2') }, 'EngineRefuses'],
+    ['its revocation is still pending', { ...LEAKED, accounts: [revoked('a', 'helper', FAILED), revoked('b', 'jane', PENDING)] }, CLAIMS_B],
+    ['a was minted before the rejection was reported', { ...LEAKED, ...BLOCKED_MINT }, CLAIMS_B],
+    ['this Login controller holds that password', { ...LEAKED, ...BLOCKED_MINT, held: held('a2') }, CLAIMS_B],
+    ['it holds that password, and the username is fixed', { ...REVOKED, ...REQUESTED, ...FIXED, secret: claimed('a'), accounts: [minted('a2', FAILED), unused('b')], held: held('a2') }, 'EngineRefuses'],
     ['b has its new password', { ...LEAKED, accounts: [revoked('a', 'helper', FAILED), minted('b2')], held: held('b2') }, 'deliver b2, rolling (repair)'],
-    ['b is refused too', { ...LEAKED, ...BLOCKED_MINT, accounts: [minted('a2', FAILED), revoked('b', 'jane', FAILED)], held: held('a2') }, 'EngineRefuses', 'db/a'],
-    ['nothing is refused after all', { ...LEAKED, accounts: [revoked('a', 'helper'), revoked('b', 'jane')] }, CLAIMS_A],
+    ['b is rejected too', { ...LEAKED, ...BLOCKED_MINT, accounts: [minted('a2', FAILED), revoked('b', 'jane', FAILED)], held: held('a2') }, 'EngineRefuses', 'db/a'],
+    ['nothing is rejected after all', { ...LEAKED, accounts: [revoked('a', 'helper'), revoked('b', 'jane')] }, CLAIMS_A],
     ['nothing has leaked, so b1 stays', { ...AGAIN, accounts: [revoked('a', 'helper', FAILED), minted('b1')] }, CLAIMS_A],
   ],
   'an administrator has revoked the active account': [
@@ -444,12 +444,12 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['the schedule is due', { ...REVOKED, spec: { rotation: { schedule: '@hourly' } } }, 'Revoked'],
     ['the Secret was deleted too', { ...REVOKED, secret: undefined, status: statusOf('a1', 1) }, 'Revoked'],
     ['the other account has a password', { accounts: [revoked('a', 'jane'), minted('b1')] }, 'Revoked', 'db/b still has a password'],
-    ["the revoke used the helper's identity during a rotation", { secret: claimed('b'), accounts: [revoked('a', 'helper'), minted('b1')] }, 'Revoked'],
-    ["the revoke used the helper's identity while a1 was retiring", { ...ROLLING, accounts: [minted('a1'), revoked('b', 'helper')] }, 'Revoked'],
-    ['the request changed before the revoke', { ...REVOKED, ...REQUESTED, status: statusOf('a1', 1, { observedRequest: '1' }) }, 'Revoked'],
+    ["the revocation used the Login controller's identity during a rotation", { secret: claimed('b'), accounts: [revoked('a', 'helper'), minted('b1')] }, 'Revoked'],
+    ["the revocation used the Login controller's identity while a1 was retiring", { ...ROLLING, accounts: [minted('a1'), revoked('b', 'helper')] }, 'Revoked'],
+    ['the request changed before the revocation', { ...REVOKED, ...REQUESTED, status: statusOf('a1', 1, { observedRequest: '1' }) }, 'Revoked'],
     ['the request has disappeared', { ...REVOKED, status: statusOf('a1', 1, { observedRequest: '1' }) }, 'Revoked'],
     ['the Login was created again, without its request', { ...REVOKED, secret: secretOf('a1', { request: '1' }) }, 'Revoked'],
-    ['the request changed after the revoke', { ...REVOKED, ...REQUESTED, status: statusOf('a1', 1) }, CLAIMS_B],
+    ['the request changed after the revocation', { ...REVOKED, ...REQUESTED, status: statusOf('a1', 1) }, CLAIMS_B],
   ],
 }
 
@@ -461,7 +461,7 @@ describe.each(Object.entries(TABLE))('%s', (_title, rows) => {
   })
 })
 
-test('the table has every step, and every reason except CallFailed, which only a pass gives', () => {
+test('the table has every step, and every reason except CallFailed, which only a reconciliation produces', () => {
   const steps = [
     'find-consumers',
     'record',
@@ -486,7 +486,7 @@ test('a delivery writes the password, the next revision and the request, and dro
   expect(readClaim(secret)).toBeUndefined()
 })
 
-test('an abandoned rotation serves its request, and drops the claim', () => {
+test('an abandoned rotation marks its request as handled, and drops the claim', () => {
   const { secret } = planFor({ ...ONE_REQUESTED, secret: claimed('b') }) as { secret: Secret }
   expect(summarize(planFor({ ...ONE_REQUESTED, secret }))).toBe('Delivered')
 })
@@ -500,7 +500,7 @@ test.each([
   expect(step).toMatchObject({ state: { reason: 'Overlapping', isReady } })
 })
 
-test("an address adds keys to the Secret, and the Login's own data wins", () => {
+test("an address adds keys to the Secret, and the Login's own data takes precedence", () => {
   const spec = { secret: { data: { host: 'pooler' } } }
   const { secret } = planFor({ spec, accounts: [minted('a1', ADDRESS), unused('b')] }) as { secret: Secret }
   expect(
@@ -536,7 +536,7 @@ test('mentions the downtime of deleting an immutable Secret only if there is one
   expect(planFor({ secret })).not.toHaveProperty('state.message', downtime)
 })
 
-test('a key with a part of the address is filled, and stays as it is if the address goes', () => {
+test('a key with a part of the address is filled, and is kept if the address is removed', () => {
   const accounts = [minted('a1', ADDRESS), unused('b', ADDRESS)]
   const { secret } = planFor({ spec: DSN, accounts }) as { secret: Secret }
   expect(atob(secret.data?.DSN ?? '')).toBe('a:password-a1@tcp(orders.db.svc:5432)/app')
@@ -579,7 +579,7 @@ describe('an account with a CA', () => {
     expect(planFor({ secret, accounts }).do).toBe('rest')
   })
 
-  test('the CA and the options go with the mode', () => {
+  test('the CA and the options are removed together with the mode', () => {
     const step = planFor({ secret, accounts: [minted('a1', ADDRESS), unused('b')] })
     expect(step).toEqual({ do: 'render', secret: secretOf('a1', ADDRESS) })
   })

@@ -36,7 +36,7 @@ test('small objects come in few calls, also after a large page', async () => {
   expect((await list([3 * MB, ...times(5000, () => 100)])).length).toBeLessThan(20)
 })
 
-test('an object that no ordinary etcd could store fails the list, and says what to do', async () => {
+test('an object that no ordinary etcd could store fails the list with a remedy', async () => {
   await expect(list([11 * MB])).rejects.toThrow(
     'could not list things: an object has more than 10 MiB: make it smaller',
   )
@@ -55,7 +55,7 @@ test('of many large responses, only two are read at a time', async () => {
   expect(mostAtOnce).toBe(2)
 })
 
-test('large responses that break off give up their places', async () => {
+test('interrupted large responses release their slots', async () => {
   const breaking = () => {
     let chunks = 0
     return streamed('x'.repeat(MB), () => {

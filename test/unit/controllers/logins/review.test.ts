@@ -59,7 +59,7 @@ test.for<[string, number, (world: World) => void]>([
   expect(findCondition(world.login, 'Degraded')).toBeUndefined()
 })
 
-test('after a rotation it looks again, ever less often, and without calling mintonce', async () => {
+test('rechecks after a rotation at increasing intervals, without calling the mint service', async () => {
   const { world, controller } = await afterRotations(1)
   controller.calls.length = 0
   const pauses: number[] = []
@@ -84,7 +84,7 @@ test('a timer that finds a rotation due reads the accounts again', async () => {
   expect(await controller.reconcile({ isOnlyTimer: true })).toMatchObject({ reason: 'Revoked' })
 })
 
-test('a Login stays ready if its readers cannot be listed', async () => {
+test('a Login stays ready if its consumers cannot be listed', async () => {
   const { world } = await afterRotations(0)
   world.cluster.findConsumers = () => Promise.reject(new CallError('could not list pods (403)', 403))
   await new SimulatedController(world).reconcile()
@@ -107,7 +107,7 @@ test('each rotation tries the restart again, and an idle Login does not', async 
   expect([world.minted.length, findCondition(world.login, 'Rotatable')?.status]).toEqual([2, 'True'])
 })
 
-test('a password is revoked even if its only record was lost, and its account has left the spec', async () => {
+test('a password is revoked even if its only record was lost, and its account was removed from the spec', async () => {
   const { world, controller } = await afterRotations(0)
   world.requestRotation()
   await controller.until('WaitingForEngine')
@@ -122,7 +122,7 @@ test('a password is revoked even if its only record was lost, and its account ha
   expect(world.login.status?.delivering).toBeUndefined()
 })
 
-test('an application that has rotated without a user name goes on rotating, with one warning', async () => {
+test('an application that has rotated without a username keeps rotating, with one warning', async () => {
   const { world, controller } = await afterRotations(1)
   const { findConsumers } = world.cluster
   const uses = { variables: [['password']], files: [], fixedFiles: [] }

@@ -23,7 +23,7 @@ test('a rotation needs no list', async () => {
   expect(controller.calls).not.toContain('findConsumers')
 })
 
-test('a watch that has missed the only old pod does not lead to a revoke', async () => {
+test('a watch that has missed the only old pod does not cause a revocation', async () => {
   const { world, controller } = await startRotation()
   world.pods = []
   world.catchUpWatch()
@@ -34,7 +34,7 @@ test('a watch that has missed the only old pod does not lead to a revoke', async
   expect(controller.calls).not.toContain('revoke')
 })
 
-test('a watch that still shows a pod as starting does not lead to a revoke', async () => {
+test('a watch that still shows a pod as starting does not cause a revocation', async () => {
   const { world, controller } = await startRotation()
   world.startPod({ name: 'slow', isScheduled: true, hasStarted: false })
   await controller.until('WaitingForPods')
@@ -49,7 +49,7 @@ test('a watch that still shows a pod as starting does not lead to a revoke', asy
 test.each([
   ['waits for a watch that shows its restart late', 3, true],
   ['gives up on a watch that never shows its restart', 1000, false],
-])('the helper %s', async (_, lateCalls, isUsed) => {
+])('the Login controller %s', async (_, lateCalls, isUsed) => {
   const { world, controller } = await startRotation()
   await controller.until('WaitingForPods')
   const current = await world.cluster.findWatchedConsumers({ namespace: 'shop', name: 'orders' })

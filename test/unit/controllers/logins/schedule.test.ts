@@ -36,6 +36,6 @@ test.each([
   ['0 1,2-20/48 * * *', 'the step /48 in the hour field'],
   ['0 0 1 */0 *', 'the step /0 in the month field'],
   ['0 0 30 2 *', 'never fires'],
-])('%j is refused', (schedule, problem) => {
+])('rejects %j', (schedule, problem) => {
   expect(findScheduleProblem({ schedule })).toContain(problem)
 })

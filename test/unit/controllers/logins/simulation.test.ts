@@ -25,7 +25,7 @@ test('routine changes never lock the application out', () =>
     await run.becomeReady()
   }))
 
-test('each accident is repaired, and the repair locks nobody out', () =>
+test('recovers from each fault without locking anyone out', () =>
   forSeeds(FEW, async (run) => {
     const forcedMint = { 'somebody forces a mint': ACCOUNT_ACCIDENTS['somebody forces a mint'] }
     await run.becomeReady()
@@ -36,7 +36,7 @@ test('each accident is repaired, and the repair locks nobody out', () =>
     }
   }))
 
-test('after any mix of accidents, the application ends with a working password', () =>
+test('after any combination of faults, the application ends up with a working password', () =>
   forSeeds(MANY, async (run) => {
     const { world } = run
     await run.becomeReady()
@@ -50,7 +50,7 @@ test('after any mix of accidents, the application ends with a working password',
     await run.becomeReady()
   }))
 
-test("an administrator's revoke lasts until the request changes", () =>
+test("an administrator's revocation lasts until the request changes", () =>
   forSeeds(FEW, async (run) => {
     const { world } = run
     world.edit({ rotation: { schedule: '@daily' } })
@@ -80,7 +80,7 @@ test('a Login that Helm creates again without its request does not rotate, until
     }
   }))
 
-test('a bare pod holds up the revoke and the next rotation, and the status names it', () =>
+test('a bare pod blocks the revocation and the next rotation, and the status names it', () =>
   forSeeds(
     FEW,
     async (run) => {
@@ -100,7 +100,7 @@ test('a bare pod holds up the revoke and the next rotation, and the status names
     {},
   ))
 
-test('a stopped engine causes one mint, however often the helpers restart', () =>
+test('mints only once while the engine is stopped, however often the Login controllers restart', () =>
   forSeeds(
     FEW,
     async (run) => {
@@ -121,7 +121,7 @@ test('a stopped engine causes one mint, however often the helpers restart', () =
     {},
   ))
 
-test('three missed times of a schedule cause one rotation', () =>
+test('three missed runs of a schedule cause one rotation', () =>
   forSeeds(FEW, async (run) => {
     run.world.edit({ rotation: { schedule: '@daily' } })
     await run.becomeReady()
@@ -169,7 +169,7 @@ test('a seed always gives the same run', async () => {
   expect(await play()).toEqual(await play())
 })
 
-test("the helper's own revoke of a forced password does not stop a Login whose Secret was deleted meanwhile", async () => {
+test("the Login controller's own revocation of a forced password does not stall a Login whose Secret was deleted meanwhile", async () => {
   const run = new Run(1, {})
   const {
     world,

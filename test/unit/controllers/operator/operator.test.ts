@@ -58,7 +58,7 @@ async function start(world: World, { others = [] as readonly World[], canWatchSe
   return { operator, send, countPasses }
 }
 
-test('a mint and an edit need no resync, and drift ends with the next one', async () => {
+test('applies new passwords and edits without a resync, and corrects drift on the next resync', async () => {
   const world = createWorld([JANE])
   const { countPasses } = await start(world)
   world.calls.length = 0
@@ -73,7 +73,7 @@ test('a mint and an edit need no resync, and drift ends with the next one', asyn
   expect(world.held().jane).toBe('live')
 })
 
-test('a mint gets one pass, although the watch reports the old Secret and the new one', async () => {
+test('minting triggers one reconciliation, although the watch reports the old Secret and the new one', async () => {
   const world = createWorld([JANE])
   const { countPasses } = await start(world)
   world.mint('jane')
@@ -81,7 +81,7 @@ test('a mint gets one pass, although the watch reports the old Secret and the ne
   expect(world.held()).toEqual({ jane: 'live' })
 })
 
-test('a revoke hurries the running pass and its own, but no later one', async () => {
+test('a revocation cuts short the waits of the current and the next reconciliation only', async () => {
   const world = createWorld([JANE])
   const { countPasses } = await start(world)
   const hurried: unknown[] = []
@@ -98,7 +98,7 @@ test('a revoke hurries the running pass and its own, but no later one', async ()
   expect(hurried).toEqual([false, true, false])
 })
 
-test('the database hears of each change of the AccountSet, which is not ready without its database', async () => {
+test('the database connection is notified of each change of the AccountSet, which is not ready without its database', async () => {
   const world = createWorld([])
   await start(world)
   world.server.lacksDatabase = 'Run this.'
@@ -119,7 +119,7 @@ test('sessions are counted every two seconds at first, and later less often', as
   expect(await countPasses(20_000)).toBe(3)
 })
 
-test('a server that is down is tried soon, and then every ten seconds', async () => {
+test('a server that is down is retried quickly, and then every ten seconds', async () => {
   const world = createWorld([JANE])
   world.server.problem = { reason: 'Unreachable', message: 'down' }
   const { countPasses } = await start(world)
@@ -128,7 +128,7 @@ test('a server that is down is tried soon, and then every ten seconds', async ()
   expect(await countPasses(30_000)).toBe(3)
 })
 
-test('servers that hang hold up no other AccountSet', async () => {
+test('unresponsive servers do not block other AccountSets', async () => {
   const world = createWorld([JANE])
   const others = Array.from({ length: 10 }, (_, index) => createWorld([JANE], `slow-${index}`))
   for (const other of others) other.edit({ server: { ...other.set().spec.server, host: 'slow.test' } })
@@ -150,7 +150,7 @@ test('a deleted AccountSet leaves its users and Secrets, and its connection clos
   expect([world.calls, world.server.closed, operator.sets()]).toEqual([[], 1, []])
 })
 
-test('without its watch on Secrets it is not ready, and a revoke arrives with the resync', async () => {
+test('without its watch on Secrets it is not ready, and a revocation is applied on the resync', async () => {
   const world = createWorld([JANE])
   const { operator } = await start(world, { canWatchSecrets: false })
   world.revoke('jane')
@@ -167,7 +167,7 @@ test('without its watch on Secrets it is not ready, and a revoke arrives with th
   expect(metrics).toContain('mintonce_accountset_users{namespace="db",accountset="orders",state="Applied"} 1')
 })
 
-test("a team's people need no resync for a mint or a change of rights, and their drift ends with the next one", async () => {
+test('applies the passwords and privileges of team members without a resync, and corrects drift on the next resync', async () => {
   const world = createTeamPlace()
   await start(world)
   const people = world.crowd(150)

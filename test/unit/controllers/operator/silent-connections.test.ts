@@ -91,7 +91,7 @@ async function withAccount() {
 
 /** Each one has a world, a change to make there, and a way to see whether the database has it. */
 const CHANGES = {
-  async 'a revoke'() {
+  async 'a revocation'() {
     const world = await withAccount()
     return { world, make: () => world.revoke('jane'), isApplied: () => world.held().jane === 'revoked' }
   },
@@ -116,7 +116,7 @@ const CHANGES = {
     const { world, jane, joe } = await withJaneAndJoe()
     return { world, make: () => removeTeam(world), isApplied: () => !jane.canLogIn() && !joe.canLogIn() }
   },
-  async "a team's new rights"() {
+  async "a team's new privileges"() {
     const { world, jane } = await withJaneAndJoe()
     const make = () => world.setTeam({ memberOf: ['writers'] })
     return { world, make, isApplied: () => !JSON.stringify(jane.user()?.privileges).includes('readers') }

@@ -16,7 +16,7 @@ test.each<[string, (watch: ServerResponse) => unknown]>([
   ['fails', (watch) => watch.write(event('ERROR', { code: 500 }))],
   ['sends nonsense', (watch) => watch.write('hunter2\n')],
   ['breaks off', (watch) => watch.destroy()],
-])('after a watch that %s, it lists every page again and goes on', async (_what, spoil) => {
+])('after a watch that %s, it lists every page again and resumes', async (_what, spoil) => {
   let names = ['a', 'b']
   const watches: ServerResponse[] = []
   const server = createServer(({ url = '' }, response) => {
@@ -105,7 +105,7 @@ function startInMemory(objects: readonly Thing[], maxPerNamespace = 10) {
   return { server, changes, logged, isConnected }
 }
 
-test('a quiet watch goes on from its last version, without a list or a warning', async () => {
+test('an idle watch resumes from its last version, without a list or a warning', async () => {
   const { server, logged, isConnected } = startInMemory([])
   await vi.advanceTimersByTimeAsync(10)
   server.send(event('BOOKMARK', object('', '5')))
@@ -113,7 +113,7 @@ test('a quiet watch goes on from its last version, without a list or a warning',
   expect([server.lists, server.versions, logged, isConnected()]).toEqual([1, ['1', '5', '5'], [], true])
 })
 
-test('a watch that stays open and carries nothing is noticed within 40 seconds', async () => {
+test('a watch that stays open and delivers nothing is detected within 40 seconds', async () => {
   const { server, changes, logged, isConnected } = startInMemory([])
   await vi.advanceTimersByTimeAsync(10)
   expect(isConnected()).toBe(true)
@@ -126,14 +126,14 @@ test('a watch that stays open and carries nothing is noticed within 40 seconds',
   expect(isConnected()).toBe(true)
 })
 
-test('a server that ends every watch at once is asked once a second', async () => {
+test('retries once a second if the server closes every watch immediately', async () => {
   const { server } = startInMemory([])
   server.endsAtOnce = true
   await vi.advanceTimersByTimeAsync(4500)
   expect(server.versions).toHaveLength(5)
 })
 
-test('a full namespace takes no room from another, and gets its other objects when it has room again', async () => {
+test('a namespace at its limit does not affect others, and loads its remaining objects when capacity frees up', async () => {
   const { server, changes } = startInMemory([object('a'), object('b'), object('c', '1', 'other')], 1)
   await vi.advanceTimersByTimeAsync(100_000)
   expect([changes, server.lists]).toEqual([['+a', '!b', '+c'], 1])

@@ -35,7 +35,7 @@ test('a key that is added while it runs, runs once more afterwards', async () =>
   expect(started).toEqual(['a', 'a'])
 })
 
-test('a run replaces the timer of the one before, and a stop ends it', async () => {
+test('a run replaces the previous timer, and stopping cancels it', async () => {
   const { add, started, stop } = queueOf(async () => 1000)
   add('a')
   await vi.advanceTimersByTimeAsync(500)
@@ -60,7 +60,7 @@ test('two busy namespaces leave slots for others', () => {
   expect(started.slice(4)).toEqual(['b/0', 'b/1', 'c/0', 'd/0'])
 })
 
-test('slow work piles up only to a limit, and a new namespace still gets a slot', async () => {
+test('slow work accumulates only to a limit, and a new namespace still gets a slot', async () => {
   const { add, started } = queueOf(hangs)
   addMany(add, 'a', 100)
   await vi.advanceTimersByTimeAsync(100_000)

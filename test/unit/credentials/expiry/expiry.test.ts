@@ -37,7 +37,7 @@ async function start(declaration: object = {}) {
   return { ...cluster, way, logged, scanned, beforeWrite, scan, mint, works, edit }
 }
 
-test('a password ends at its deadline, not before, and once; until then a scan is one call', async () => {
+test('revokes a password exactly once at its expiry time, and uses one call per scan until then', async () => {
   const { scan, pass, works, way, logged } = await start()
   pass(59_999)
   expect([await scan(), await works(), way.calls().length]).toEqual([NOTHING, true, 1])
@@ -47,7 +47,7 @@ test('a password ends at its deadline, not before, and once; until then a scan i
 })
 
 test.each([{}, { expirationSeconds: 60 }])(
-  'a mint of %j between the read and the write wins',
+  'keeps a password that is minted with %j between the read and the write',
   async (spec) => {
     const { scan, pass, works, mint, beforeWrite } = await start()
     pass(60_000)
@@ -60,7 +60,7 @@ test.each([{}, { expirationSeconds: 60 }])(
   },
 )
 
-test('a stale list does not end a newer password', async () => {
+test('a stale list does not revoke a newer password', async () => {
   const { scan, pass, works, mint, way, admin } = await start()
   pass(60_000)
   const body = { kind: 'SecretList', items: [await admin.get(SECRET)] }
@@ -69,14 +69,14 @@ test('a stale list does not end a newer password', async () => {
   expect([await scan(), await works(password)]).toEqual([NOTHING, true])
 })
 
-test('a change of metadata between the read and the write does not save the password', async () => {
+test('a change of metadata between the read and the write does not prevent expiry', async () => {
   const { scan, pass, works, edit, beforeWrite } = await start()
   pass(60_000)
   beforeWrite.mockImplementationOnce(() => edit(({ metadata }) => Object.assign(metadata.labels, { a: 'b' })))
   expect([await scan(), await works()]).toEqual([ONE, false])
 })
 
-test('a value from outside is left alone, and the minted one ends if it comes back', async () => {
+test('ignores an externally written value, and revokes the minted one if it is restored', async () => {
   const { scan, pass, works, edit, admin } = await start()
   const { data } = await admin.get(SECRET)
   const changed = await edit((secret) => Object.assign(secret.data, { password: btoa('chosen') }))
@@ -92,21 +92,21 @@ test.each<[string, (secret: Anything) => unknown]>([
   ['a Login', ({ metadata }) => Object.assign(metadata.annotations, { [`${KEY}deliver-to`]: 'a/b' })],
   ['no account label', ({ metadata }) => delete metadata.labels[`${KEY}account`]],
   ['no value, which the database keeps', ({ data }) => delete data.password],
-])('it ends with %s', async (_, change) => {
+])('revokes an expired password with %s', async (_, change) => {
   const { scan, pass, works, edit } = await start()
   await edit(change)
   pass(60_000)
   expect([await scan(), await works(), await scan()]).toEqual([ONE, false, NOTHING])
 })
 
-test('a second line for the user does not save the password', async () => {
+test('a second line for the user does not prevent expiry', async () => {
   const { scan, pass, edit } = await start(HTPASSWD)
   await edit(({ data }) => Object.assign(data, { users: btoa(`${atob(data.users)}web:another\n`) }))
   pass(60_000)
   expect(await scan()).toEqual(ONE)
 })
 
-test('a file that was rewritten by hand for another user is left alone', async () => {
+test('a file that was rewritten manually for another user is left alone', async () => {
   const { scan, pass, edit } = await start(HTPASSWD)
   await edit(({ data, metadata }) => {
     metadata.annotations[`${KEY}username`] = 'admin'
@@ -116,14 +116,14 @@ test('a file that was rewritten by hand for another user is left alone', async (
   expect(await scan()).toEqual(NOTHING)
 })
 
-test('without the account label, the labels stay as the admission policy demands', async () => {
+test('leaves the labels unchanged if the account label is missing, as the admission policy requires', async () => {
   const { scan, pass, edit, admin } = await start(HTPASSWD)
   const { metadata } = await edit((secret) => delete secret.metadata.labels[`${KEY}account`])
   pass(60_000)
   expect([await scan(), (await admin.get(SECRET)).metadata.labels]).toEqual([ONE, metadata.labels])
 })
 
-test('an outage is counted, logged once a minute, and made up for by the first scan after it', async () => {
+test('an outage is counted, logged once a minute, and the next scan catches up', async () => {
   const { scan, pass, works, way, scanned, logged } = await start()
   pass(60_000)
   way.add({ when: ({ method }) => method === 'PUT', fault: { breaks: 'before' }, times: 2 })
@@ -137,7 +137,7 @@ test('an outage is counted, logged once a minute, and made up for by the first s
   expect(scanned.mock.lastCall).toMatchObject([{ overdue: 0, isComplete: true }])
 })
 
-test("if the cache's one page is too long, the scan reads pages", async () => {
+test('paginates if the cached list is too large for one response', async () => {
   const { scan, pass, way } = await start()
   pass(60_000)
   const fault = { answer: 200, body: ' '.repeat(33 * 1024 * 1024) }
@@ -148,7 +148,7 @@ test("if the cache's one page is too long, the scan reads pages", async () => {
 test.each<[string, (metadata: Anything) => unknown]>([
   ['label', ({ labels }) => delete labels[`${KEY}expires`]],
   ['history', ({ annotations }) => delete annotations[`${KEY}history`]],
-])('if an admission plug-in removes the %s, the password is not shown', async (_, strip) => {
+])('if an admission plugin removes the %s, the password is not shown', async (_, strip) => {
   const cluster = await start()
   const way = withFaults(async (request) => {
     if (request.method !== 'PUT') return cluster.way.fetch(request)

@@ -63,7 +63,7 @@ test.each<[what: string, script: Partial<Kube>, why: RegExp]>([
     reading(changed({}, { valuesFrom: [{ kind: 'Secret', name: 'v' }] })),
     /references \(Secret\/v\) are not read/,
   ],
-])('when %s there is no credential, and the message says why', async (_, script, why) => {
+])('when %s there is no credential, and the message explains why', async (_, script, why) => {
   expect(await read(script)).toEqual(
     fail({ reason: 'credential_not_found', name: CREDENTIAL, why: expect.stringMatching(why) }),
   )
@@ -96,7 +96,7 @@ test('the three reads are concurrent', async () => {
   expect(state).toMatchObject({ ok: true })
 })
 
-test('an account removed from a definition is refused within 30 seconds', async () => {
+test('an account removed from a definition is rejected within 30 seconds', async () => {
   let accounts: readonly object[] = [{ kind: 'Static', name: 'web' }]
   let now = 1_000_000
   const { kube } = scriptedKube({

@@ -57,7 +57,7 @@ test.each([
   },
 )
 
-test('a mint reads only the Secret, and looks for a platform every 30 seconds', async () => {
+test('minting reads only the Secret, and checks for a platform every 30 seconds', async () => {
   const { find, clock } = clusterWith({})
   await find()
   expect((await find()).asked).toEqual(['secrets'])

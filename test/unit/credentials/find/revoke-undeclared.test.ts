@@ -78,7 +78,7 @@ test.each<[string, () => Promise<unknown>]>([
   }
 })
 
-test('a revoke neither delays a deletion nor causes one', async () => {
+test('revoking neither delays a deletion nor causes one', async () => {
   await aboutToDelete(place)
   await place.put('kept', { declaredBy: 'older-rules' })
   for (const name of ['old', 'kept']) expect((await post(`${name}/revoke`)).status).toBe(201)

@@ -37,7 +37,7 @@ test.each([
   [undefined, 'remove this account\'s entry from AccountSet "orders"'],
   ['shop/other', 'set deliverTo of its entry in AccountSet "orders"'],
 ])(
-  "for an AccountSet's account, a refused mint for %s gets advice that the operator does not undo",
+  "for an AccountSet's account, a rejected mint request for %s gets advice that the operator does not undo",
   (deliverTo, advice) => {
     const metadata = {
       labels: { [ACCOUNT_SET_LABEL]: 'orders' },

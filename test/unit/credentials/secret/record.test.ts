@@ -55,7 +55,7 @@ test.each([
   expect(readRecord(annotated(history))?.history).toEqual([entry(1)])
 })
 
-test('a history of 2,000 entries is cut to ten by the next write, newest first', () => {
+test('a history of 2,000 entries is truncated to ten by the next write, newest first', () => {
   const found = readRecord(
     annotated(JSON.stringify(Array.from({ length: 2000 }, (_, index) => entry(index)))),
   )
@@ -78,7 +78,7 @@ test('a history with the longest names stays far below the limit for annotations
   expect(readRecord(written)?.history).toEqual(history)
 })
 
-test('a name is cut at 256 bytes, at a whole character, when written and when read', () => {
+test('a name is truncated at 256 bytes, at a whole character, when written and when read', () => {
   const name = `${'a'.repeat(254)}😀`
   const cut = entry(1, { by: 'a'.repeat(254), impersonator: 'a'.repeat(254) })
   expect(addEntry([], entry(1, { by: name, impersonator: name }))).toEqual([cut])

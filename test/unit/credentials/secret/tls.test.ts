@@ -27,7 +27,7 @@ test.each([
   ['verify-ca alone', { [TLS_MODE]: 'verify-ca' }, { mode: 'verify-full' }, 'verify-ca needs a CA'],
   ['text for a CA', { [TLS_CA]: 'hunter2' }, { mode: 'verify-full' }, 'is ignored: it must hold certificates'],
   ['a key beside the CA', { [TLS_CA]: KEY + ca }, { mode: 'verify-full', ca }, 'has a private key'],
-])('the Credential of a Secret with %s', (_, annotations, tls, message) => {
+])('the Credential shows the expected TLS settings for a Secret with %s', (_, annotations, tls, message) => {
   const view = readCredential(secretWith(annotations))?.view
   expect(view?.spec.tls).toEqual(tls)
   expect(view?.status.password.message).toEqual(message && expect.stringContaining(message))

@@ -23,7 +23,7 @@ test.each(['', 'relay', 'relay:0', 'relay:65536', 'relay.other:5432', '--help:1'
 )
 
 // The admission policy for people would deny a copy in the member's Secret.
-test("a member gets the team's tunnel from a dry run, a mint and a read, and their Secret has no copy", async () => {
+test("a member gets the team's tunnel from a dry run, a mint request and a read, and their Secret has no copy", async () => {
   const cluster = await syncCluster()
   await declareTeam(cluster)
   await cluster.admin.change(`${SECRETS}/orders.analysts.account`, ({ metadata }) => {

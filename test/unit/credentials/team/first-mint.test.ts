@@ -30,14 +30,14 @@ async function withTeam() {
   return { cluster, people, racing }
 }
 
-test('a first mint writes once, and so does a later one', async () => {
+test('both the first and later mint requests write once', async () => {
   const { cluster } = await withTeam()
   await callOver(cluster, 'POST', MINT)
   await callOver(cluster, 'POST', MINT)
   expect(cluster.way.calls().filter(writesSecret)).toMatchObject([{ method: 'POST' }, { method: 'PUT' }])
 })
 
-test('of two first mints at once, one wins and the other gets 409', async () => {
+test('one of two concurrent first mint requests succeeds, and the other gets 409', async () => {
   const { cluster, people, racing } = await withTeam()
   let winner: Anything
   const loser = await callOver(
@@ -56,14 +56,14 @@ test('of two first mints at once, one wins and the other gets 409', async () => 
   expect(stored.map((verifier) => accepts(verifier, winner.body.status.password))).toEqual([true])
 })
 
-test('a first mint shows no password if the team has gone in the meantime', async () => {
+test('a first mint request returns no password if the team was removed in the meantime', async () => {
   const { cluster, racing } = await withTeam()
   const removeTeam = () => cluster.admin.remove(`${SECRETS}/orders.analysts.account`)
   const { status, body } = await callOver(racing(removeTeam), 'POST', MINT)
   expect([status, body.message]).toEqual([409, expect.stringContaining('was deleted during this request')])
 })
 
-test('a first mint that may not create the Secret says which manifests bring that right', async () => {
+test('a first mint request without permission to create the Secret names the manifests that grant it', async () => {
   const { cluster } = await withTeam()
   const body = { kind: 'Status', code: 403, reason: 'Forbidden', message: 'secrets is forbidden' }
   cluster.way.add({ when: writesSecret, fault: { answer: 403, body } })
@@ -83,7 +83,7 @@ test.each([
   ['masterclient', /local account of AKS/],
   [`${ROLE}/maria-example.org`, /^$/],
   ['masterclient@example.org', /^$/],
-])('a mint of %s succeeds, and warns if the name is shared or changes', async (caller, says) => {
+])('minting for %s succeeds, and warns if the name is shared or changes', async (caller, says) => {
   const { cluster } = await withTeam()
   const { status, warning } = await callOver({ ...cluster, caller }, 'POST', MINT)
   expect([status, warning ?? '']).toEqual([201, expect.stringMatching(says)])

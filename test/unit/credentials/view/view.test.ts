@@ -48,7 +48,7 @@ test('a password from before the first mint is not changedOutside', async () => 
   expect((await read()).status.password).toEqual({ origin: 'Migrated' })
 })
 
-test("a password in the address's options is left out, and the rest stays", async () => {
+test('omits a password from the address options and keeps the other options', async () => {
   const { read } = await createAccount({ address: 'mysql://db/app?password=hunter2&ssl=true' })
   const credential = await read()
   expect(credential.spec.address).toBe('mysql://db/app?ssl=true')

@@ -99,7 +99,7 @@ test.each([
   ["today's roles", ALL, 1, 0],
   ['roles that may only list Clusters', ['secrets'], 4, 1000],
   ['roles that may watch nothing', [], 10, 1000],
-])('80 waits under %s share their reads, and all hear the report', async (_, rights, perSecond, delay) => {
+])('80 waits under %s share their reads, and all receive the result', async (_, rights, perSecond, delay) => {
   const { wait, calls, heard, change, streams } = start(rights)
   for (let count = 0; count < 80; count += 1) {
     void wait()
@@ -113,7 +113,7 @@ test.each([
   expect([heard, streams.size]).toEqual([Array(80).fill('Applied'), 0])
 })
 
-test("above one user's share a call answers at once, and another user can still wait", async () => {
+test('a request above the per-user limit returns immediately, and another user can still wait', async () => {
   const { wait, heard } = start(ALL)
   for (const user of [...Array(81).fill('jane'), 'john']) void wait(user)
   await pass(0)
@@ -140,7 +140,7 @@ test.each([
   },
 )
 
-test('a wait goes on by polling when its watches fail', async () => {
+test('a wait falls back to polling when its watches fail', async () => {
   const { wait, heard, change, emit, streams } = start(ALL)
   void wait()
   await pass(10)
@@ -179,7 +179,7 @@ test.each([
   [ALL, 0],
   [['secrets'], 15_000],
 ])(
-  'a watch of a Credential that stays pending backs off, with the right to watch %j',
+  'a watch of a Credential that stays pending backs off, with permission to watch %j',
   async (rights, delay) => {
     const { watch, calls, heard, change } = start(rights)
     void watch()

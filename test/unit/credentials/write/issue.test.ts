@@ -147,7 +147,7 @@ describe.each([
     expect(await mint(before, { writeError: conflict, kube })).toMatchObject({ failure, calls })
   })
 
-  test('fails if an admission plug-in changes the value', async () => {
+  test('fails if an admission plugin changes the value', async () => {
     const { failure } = await mint(before, { kube: { [method]: reading(theirs) } })
     expect(failure).toEqual({ reason: 'value_altered', name: CREDENTIAL, secret: SECRET, dryRun: false })
   })
@@ -180,7 +180,7 @@ test.each([
   ],
   ['our value in another object', accountSecret({ data, metadata: { uid: 'other' } }), false, BY_JANE],
   ['our value after a dry run', accountSecret({ data }), true, BY_JANE],
-])('a conflict stands if the read finds %s', async (_, found, dryRun, how) => {
+])('a conflict is reported if the read finds %s', async (_, found, dryRun, how) => {
   const kube = { getSecret: reading(found) }
   const { failure } = await mint(current, { writeError: CONFLICT, derive: async () => VALUE, dryRun, kube })
   expect(failure).toMatchObject(changed(how))

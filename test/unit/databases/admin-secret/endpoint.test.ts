@@ -106,7 +106,7 @@ test.each<[string, Values, object, object]>([
   expect(read(values, server)).toMatchObject(expected)
 })
 
-test('the CA of caSecret wins, and its private key stays out', () => {
+test('the CA of caSecret takes precedence, and its private key is omitted', () => {
   const { tls } = read(
     { ...PG, 'ca.crt': 'other' },
     { tls: { caSecret: 'ca' } },
@@ -131,7 +131,7 @@ test.each<[Values, object, string, Values?]>([
   [{ ...PG, 'tls.key': 'hunter2' }, {}, 'needs both'],
   [PG, {}, 'Secret "ca" has no key ca.crt', {}],
   [PG, { tls: { mode: 'verify-ca' } }, "verify-ca, which needs the server's CA"],
-])('refuses %j with %j, and quotes no value', (values, server, message, ca?) => {
+])('rejects %j with %j without quoting any value', (values, server, message, ca?) => {
   const attempt = () => read(values, server, ca)
   expect(attempt).toThrow(EndpointError)
   expect(attempt).toThrow(message)

@@ -42,7 +42,7 @@ describe('a URI', () => {
   const INVALID = ['ab/Zk29', 'ab?Zk29', '100%Zk29', 'a@[/Zk29']
 
   test.each([...UNCLEAR, ...INVALID])(
-    'is refused with the password %j, unless that is encoded',
+    'is rejected with the password %j, unless that is encoded',
     (password) => {
       const attempt = () => read({ uri: uriWith(password) })
       expect(attempt).toThrow(
@@ -58,7 +58,7 @@ describe('a URI', () => {
     `jdbc:${uriWith('Zk29')}`,
     'admin:Zk29@tcp(pg.test)/app',
     'host=pg.test password=Zk29',
-  ])('is ignored beside other keys: %s', (uri) => {
+  ])('is ignored if other keys are present: %s', (uri) => {
     expect(read({ ...CREDENTIALS, uri })).toEqual(CREDENTIALS)
   })
 
@@ -79,13 +79,13 @@ describe('a URI', () => {
   })
 
   test.each(['12?ab=Zk29', 'a@b/c?d=Zk29'])(
-    'is refused without a database, and with the password %j',
+    'is rejected without a database, and with the password %j',
     (password) => {
       expect(() => read({ uri: uriWith(password, '') })).toThrow('the end of its password is not clear')
     },
   )
 
-  test('can have the login in its options', () => {
+  test('can have the credentials in its options', () => {
     const uri = 'postgresql://pg.test:6000/app?user=admin&password=a@b%26+#c&ssl=true'
     expect(read({ uri })).toMatchObject({ ...ALL, password: 'a@b&+#c' })
   })
@@ -133,7 +133,7 @@ describe("a superuser's Secret", () => {
     ['mariadb', { MYSQL_ROOT_PASSWORD: 'hunter2' }, 'root'],
     ['mariadb', { 'mariadb-password': 'other', 'mariadb-root-password': 'hunter2' }, 'root'],
     ['mariadb', { password: 'hunter2' }, 'root', { adminUser: 'root' }],
-  ])('for %s, %j is the login of %s', (engine, values, username, server?) => {
+  ])('for %s, %j provides the credentials of %s', (engine, values, username, server?) => {
     const credentials = read(values, { engine, host: 'db', ...server })
     expect(credentials).toMatchObject({ username, password: 'hunter2', database: undefined })
   })
@@ -149,7 +149,7 @@ describe("a superuser's Secret", () => {
       'postgres',
       { adminUser: 'postgres' },
     ],
-  ])('for %s, %j stays the login of %s', (engine, values, username, server?) => {
+  ])('for %s, %j still provides the credentials of %s', (engine, values, username, server?) => {
     expect(read(values, { engine, host: 'db', ...server })).toMatchObject({ username, password: 'other' })
   })
 
@@ -177,7 +177,7 @@ describe("a superuser's Secret", () => {
     expect([password, ...otherPasswords]).toEqual(expected)
   })
 
-  test('the hint for a refused login names each key that was tried', () => {
+  test('the hint for an authentication failure names each key that was tried', () => {
     expect(read(BITNAMI, { host: 'db' }).passwordHint).toContain('the keys postgres-password and password')
   })
 
@@ -188,12 +188,12 @@ describe("a superuser's Secret", () => {
   })
 })
 
-test('other keys do not change a login that the usual keys give', () => {
+test('other keys do not override credentials from the standard keys', () => {
   const others = { PGPORT: '1', PGDATABASE: 'x', DATABASE_URL: uriWith('x'), a: AS_JSON, b: AS_JSON }
   expect(read({ ...CREDENTIALS, ...others })).toEqual(CREDENTIALS)
 })
 
-test('a field of the AccountSet settles keys that disagree', () => {
+test('a field of the AccountSet resolves conflicting keys', () => {
   const values = {
     ...CREDENTIALS,
     username: '',
@@ -226,7 +226,7 @@ test.each<[Values, string, object?]>([
     'the username in the key secret',
     { adminSecretKeys: { username: 'secret' } },
   ],
-])('refuses %j, and quotes no value', (values, message, server?) => {
+])('rejects %j without quoting any value', (values, message, server?) => {
   const attempt = () => read(values, server)
   expect(attempt).toThrow(EndpointError)
   expect(attempt).toThrow(message)
@@ -237,7 +237,7 @@ test.each([
   ['hunter2\n', 'The key password ends with a newline'],
   [' hunter2', 'The key password starts or ends with white space'],
   [AS_JSON, 'The key password holds JSON'],
-])('the password %j is sent as it is, and has a hint for a refused login', (password, hint) => {
+])('sends the password %j unchanged, with a hint if authentication fails', (password, hint) => {
   const credentials = read({ ...CREDENTIALS, password })
   expect(credentials).toEqual({ ...CREDENTIALS, password, passwordHint: expect.stringContaining(hint) })
   expect(credentials.passwordHint).not.toContain('hunter2')
@@ -246,7 +246,7 @@ test.each([
 test.each<[Values, string]>([
   [{ uri: uriWith('a%41') }, 'from the key uri, where it must be percent-encoded'],
   [{ ...CREDENTIALS, password: '', MYSQL_PASSWORD: 'x' }, 'from the key MYSQL_PASSWORD'],
-])('the hint for %j says where the password comes from', (values, hint) => {
+])('the hint for %j explains where the password comes from', (values, hint) => {
   expect(read(values).passwordHint).toContain(hint)
 })
 

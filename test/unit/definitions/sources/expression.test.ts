@@ -18,7 +18,7 @@ const failed = (problem: string) => ({
 const users = [{ name: 'web', login: true }, { name: 'App_User' }, { name: 'ä.b', login: false }]
 const many = (count: number) => Array.from({ length: count }, (_, index) => `user${index}`)
 
-describe('what an expression returns', () => {
+describe('the result of an expression', () => {
   test.each<[string, Json, readonly string[]]>([
     ['spec.users.map(u, u.name)', { users }, ['web', 'App_User', 'ä.b']],
     ["spec.users.map(u, {'name': u.name})", { users }, ['web', 'App_User', 'ä.b']],
@@ -52,7 +52,7 @@ describe('what an expression returns', () => {
     ["[{'name': 'a', 'owner': 'Platform'}]", 'entry 0 has an owner that is neither tenant nor platform'],
     ["[{'name': 'a', 'owner': 5}]", 'entry 0 has an owner that is neither tenant nor platform'],
     ["[{'name': 'root', 'onwer': 'platform'}]", 'entry 0 has fields other than name, username, owner'],
-  ])('is refused as a whole: %s', async (expression, problem) => {
+  ])('is rejected as a whole: %s', async (expression, problem) => {
     expect(await resolve(expression)).toEqual(failed(problem.replace(/^entry/, 'returns a list whose entry')))
   })
 })
@@ -78,7 +78,7 @@ describe('errors never quote a value', () => {
   })
 })
 
-describe('an expression that does not compile is the definition’s mistake, with its position', () => {
+describe('a compile error is reported against the definition, with its position', () => {
   test.each([
     ['spec.users.map(', 'is not a valid CEL expression (line 1, character 11)'],
     ['spec.users.map(u,\n  v.name)', 'unknown name "v" (line 2, character 3)'],
@@ -142,7 +142,7 @@ describe('an expression that costs too much is stopped', () => {
     expect(await resolve(expression, values)).toEqual(failed(problem))
   })
 
-  test('a pattern that makes others backtrack is matched like any other', async () => {
+  test('a pattern that causes backtracking in other engines is matched normally', async () => {
     expect(await resolve("[spec.word + 'b'].filter(x, x.matches('^(a+)+$'))", values)).toEqual(tenants())
   })
 

@@ -24,6 +24,6 @@ test.each<[Json, Json, object]>([
   // A parent's default wins only if the parent is missing.
   [{}, auth({ ...onBy(true), default: { on: false } }), OFF],
   [{ auth: {} }, auth({ ...onBy(true), default: { on: false } }), ON],
-])('a condition with the values %j and the schema %j', async (values, schema, expected) => {
+])('evaluates a condition with the values %j and the schema %j', async (values, schema, expected) => {
   expect(await source.resolve(inputWith(values, schema))).toMatchObject(expected)
 })

@@ -11,7 +11,7 @@ test.each<[object, Json, object]>([
   [{}, { users: false }, wrongTypeAt('users')],
   [{ path: 'a.b' }, { a: [] }, wrongTypeAt('a')],
   [{ owner: 'platform' }, { users: [{ name: 'root' }] }, { value: { accounts: [{ owner: 'platform' }] } }],
-])('a list with %j in %j', async (settings, values, expected) => {
+])('resolves a list with %j in %j', async (settings, values, expected) => {
   expect(await list(settings).resolve(inputWith(values))).toMatchObject(expected)
 })
 

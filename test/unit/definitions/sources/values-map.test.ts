@@ -14,7 +14,7 @@ test.each<[string, Json, object]>([
   ['constructor', {}, tenants()],
   // YAML 1.1 would read these keys as other types.
   ['users', { users: { y: {}, '007': {}, '1e3': {}, null: {} } }, tenants('y', '007', '1e3', 'null')],
-])('the map at %s in %j', async (path, values, expected) => {
+])('resolves the map at %s in %j', async (path, values, expected) => {
   expect(await map({ path }).resolve(inputWith(values))).toMatchObject(expected)
 })
 

@@ -34,7 +34,7 @@ test.each([
   expect(ask.mock.calls).toEqual([[expect.anything(), { kind: 'AccountReview', request: { values } }]])
 })
 
-test('values of the wrong type are the fault of the release, and nothing is sent', async () => {
+test('values of the wrong type are reported against the release, and nothing is sent', async () => {
   const { causes, failure, ask } = await resolve(listing([]), ['auth.realm.name'])
   expect([causes[0]?.field, failure, ask.mock.calls]).toEqual(['spec.values.auth.realm', undefined, []])
 })
@@ -54,7 +54,7 @@ test.each([
   expect(await resolve(listing(accounts))).toMatchObject({ accounts: [], complete: false, failure })
 })
 
-test('after a failed call, a mint gets that failure and not "not found"', async () => {
+test('after a failed call, minting reports that failure instead of "not found"', async () => {
   const declared = await resolve({ ok: false, why: 'answered 500' }, ['auth.secret'])
   expect(JSON.stringify(declared)).not.toContain('hunter2')
   expect(findAccount(declared, { release: 'postgres-orders', account: 'web' })).toMatchObject({

@@ -36,7 +36,7 @@ describe.each([
 ])('a release with %j', (spec, field) => {
   const namesField = expect.stringContaining(field)
 
-  test('is refused without an account Secret, and gets a warning with one', async () => {
+  test('is rejected without an account Secret, and gets a warning with one', async () => {
     await place.orders(users('web'), { spec })
     for (const verb of ['mint', 'revoke']) expect(await post(`web/${verb}`)).toMatchObject(invalidAt(field))
     expect(await place.secrets()).toEqual([])
@@ -45,7 +45,7 @@ describe.each([
       expect(await post(`web/${verb}`)).toMatchObject({ status: 201, warning: namesField })
   })
 
-  test('cannot be minted for over the Secret of an earlier release, and hears of the way out', async () => {
+  test('cannot mint into the Secret of an earlier release, and the error suggests chartNamesSecrets', async () => {
     await place.put('web', { owner: null })
     await place.orders(users('web'), { spec })
     expect(await post('web/mint')).toMatchObject({
@@ -106,14 +106,14 @@ test('releaseName and targetNamespace may repeat the defaults', async () => {
 test.each([
   [53, { status: 201 }],
   [54, invalidAt('metadata.name')],
-])('a release name of %d characters', async (length, expected) => {
+])('validates a release name of %d characters', async (length, expected) => {
   const name = 'r'.repeat(length)
   await place.orders(users('web'), { metadata: { name } })
   expect(await post('web/mint', name)).toMatchObject(expected)
 })
 
 test.each(['a\u212ab', 'a\u0130b'])(
-  'the username %s, which Helm lowercases differently, is refused without a Secret',
+  'the username %s, which Helm lowercases differently, is rejected without a Secret',
   async (name) => {
     await place.orders(users(name, 'cÄd'))
     expect(await post('a-b/mint')).toMatchObject(invalidAt('spec.values'))
@@ -131,7 +131,7 @@ describe('a username that the engine reserves', () => {
     ['plaintext', { 'cnpg.io/reload': 'true' }, NAMES.slice(0, 5)],
     ['scram-sha-256', {}, NAMES.slice(0, 3)],
     ['mysql-native', {}, []],
-  ])('with the format %s and the labels %j, only %j are refused', async (name, secretLabels, refused) => {
+  ])('with the format %s and the labels %j, only %j are rejected', async (name, secretLabels, refused) => {
     await define({ format: { name }, secretLabels, accounts: [{ kind: 'ValuesMap', path: 'users' }] })
     await place.orders(users(...NAMES))
     for (const username of NAMES) {
@@ -157,7 +157,7 @@ describe('a username that the engine reserves', () => {
   })
 })
 
-test('a user who is listed twice is refused without a Secret, but stays in valuesFrom', async () => {
+test('a user who is listed twice is rejected without a Secret, but stays in valuesFrom', async () => {
   await define({ ...BY_VALUES, accounts: [{ kind: 'ValuesList', path: 'users' }] })
   const release = await place.orders({ users: ['web', 'etl', 'web'] })
   expect(await post('web/mint')).toMatchObject(invalidAt('spec.values.users[2]'))
@@ -171,7 +171,7 @@ test('a user who is listed twice is refused without a Secret, but stays in value
   expect(await post('web/mint')).toMatchObject({ status: 201, warning: expect.stringContaining('twice') })
 })
 
-describe('between the reads and the write of a mint', () => {
+describe('between the reads and the write of a mint request', () => {
   function mintWhile(happens: () => unknown) {
     const fetch = async (request: Request) => {
       if (request.method !== 'GET' && request.url.includes('/secrets')) await happens()

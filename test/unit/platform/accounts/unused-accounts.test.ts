@@ -41,7 +41,7 @@ describe.each([
     },
   )
 
-  test('looks where the definition says', async () => {
+  test('reads the legacy Secret that the definition specifies', async () => {
     await setRules({ legacy: { secretName: '{release}-auth', key: 'password' } })
     await putLegacy({ password: encode('hunter2') }, `${RELEASE}-auth`)
     expect(await warning()).toContain(`Secret ${RELEASE}-auth still holds`)
@@ -51,12 +51,12 @@ describe.each([
     ['is gone', undefined],
     ['holds only other users', { root: encode('hunter2'), report: encode('hunter2') }],
     ['has an empty key', { web: '' }],
-  ])('is silent if the legacy Secret %s', async (_, data) => {
+  ])('does not warn if the legacy Secret %s', async (_, data) => {
     if (data) await putLegacy(data)
     expect(await warning()).toBeNull()
   })
 
-  test('succeeds if the legacy Secret cannot be read, and says so', async () => {
+  test('succeeds with a warning if the legacy Secret cannot be read', async () => {
     failCalls(/-credentials$/, { answer: 403 })
     expect(await warning()).toContain(`Secret ${LEGACY} could not be read`)
   })
@@ -73,7 +73,7 @@ describe.each([
   })
 })
 
-test('the write does not wait for the legacy Secret, and the response waits only for a while', async () => {
+test('the write does not wait for the legacy Secret, and the response waits for a limited time', async () => {
   failCalls(/-credentials$/, { silent: 'before' })
   const answering = callOver(cluster, 'POST', `credentials/${RELEASE}.web/mint`)
   await vi.waitUntil(() => cluster.secret('web'), { timeout: 20_000 })

@@ -28,7 +28,7 @@ test.each([
   ['spec.credentials', { credentials: null }],
   ['spec.application.kind', { application: null }],
   ['spec.credentials.format.name', { credentials: { format: { name: 'rot13' } } }],
-])('a mistake in %s names the file and the field', (field, spec) => {
+])('an error in %s names the file and the field', (field, spec) => {
   expect(read([postgres(spec)])).toMatchObject({ reason: 'definition_wrong', definition: IN_FILE, field })
 })
 
@@ -65,7 +65,7 @@ const withStatic = (name: string, owner: string) =>
     },
   })
 
-test("a name is reserved if the file or the cluster says so, and Secrets get the cluster's digest", async () => {
+test("a name is reserved if the file or the cluster reserves it, and Secrets get the cluster's digest", async () => {
   const inCluster = withStatic('b', 'platform')
   function rules(file: FileDefinition) {
     const kinds = kindsToConvert([file], [inCluster.definition], [])
@@ -77,6 +77,6 @@ test("a name is reserved if the file or the cluster says so, and Secrets get the
   expect(both.declaredBy).toBe(rules(inCluster).declaredBy)
 })
 
-test('a further tenant account is a difference', () => {
+test('an additional tenant account counts as a difference', () => {
   expect(read([postgres()], [withStatic('a', 'tenant')])).toMatchObject({ reason: 'definition_wrong' })
 })

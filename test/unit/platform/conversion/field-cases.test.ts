@@ -60,7 +60,7 @@ describe('a password that changes between the read and the write', () => {
     expect(JSON.parse((await cluster.secret(ACCOUNT)).metadata.annotations[HISTORY])).toHaveLength(1)
   })
 
-  test('is reported if the second write is refused', async () => {
+  test('is reported if the second write is rejected', async () => {
     cluster.before(WRITE, change)
     cluster.refuse(WRITE, 403)
     expect(await cluster.hookReport()).toMatchObject({ skips: [{ cause: 'WriteRefused' }] })

@@ -27,7 +27,7 @@ async function expectShopUntouched(): Promise<void> {
 }
 
 describe('waiting for the switch', () => {
-  test('ends at the deadline, and holds up no other release', async () => {
+  test('stops at the deadline without blocking other releases', async () => {
     cluster.stuck.add(SHOP)
     await cluster.hookAndSwitch()
     const skip = { cause: 'NotSwitched', message: expect.stringContaining('recorded 1.0.0, now 1.0.0') }

@@ -90,14 +90,14 @@ describe.each([
     }
   })
 
-  test('when killed again and again, with several releases in progress', async () => {
+  test('when killed repeatedly, with several releases in progress', async () => {
     const cluster = await prepare()
     for (let nth = 2; nth < calls.length; nth += 3) await cluster.kill(part, /./, nth, { concurrency: 4 })
     await cluster[part]()
     expect(await endState(cluster)).toEqual(expected)
   })
 
-  test('when two run at once', async () => {
+  test('when two run concurrently', async () => {
     const cluster = await prepare()
     const results = await Promise.all([cluster[part](), cluster[part]()])
     expect(results).toMatchObject([{ is: 'finished' }, { is: 'finished' }])

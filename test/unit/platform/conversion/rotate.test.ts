@@ -102,13 +102,13 @@ describe("the rotation of MariaDB's root", () => {
     await expectJobToFinish(SHOP)
   })
 
-  test('retries when the pod is briefly gone', async () => {
+  test('retries when the pod is briefly unavailable', async () => {
     const gone = fail({ reason: 'kube_error', call: 'create pods/exec', code: 404 })
     expect(await cluster.jobSkips({ exec: vi.fn(cluster.exec).mockResolvedValueOnce(gone) })).toEqual([])
     await cluster.expectRotatedOnce(SHOP)
   })
 
-  test('continues in the next run if the answer to ALTER USER is lost', async () => {
+  test('continues in the next run if the response to ALTER USER is lost', async () => {
     const exec: ExecInPod = async (...args) => {
       const answer = await cluster.exec(...args)
       return cluster.engines[SHOP]?.changes
@@ -288,7 +288,7 @@ describe("the rotation of ClickHouse's backup", () => {
   })
 })
 
-test('a platform account without a rotator is reported until it is marked as rotated by hand', async () => {
+test('a platform account without a rotator is reported until it is marked as rotated manually', async () => {
   await cluster.install(ORDERS, { postgres: 'of-old' }, { values: {} })
   await cluster.hookAndSwitch()
   expect(await cluster.job()).toMatchObject({ skipped: [], releases: [{ notRotated: ['postgres'] }] })

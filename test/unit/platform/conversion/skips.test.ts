@@ -101,7 +101,7 @@ test.each(CASES)('%s reaches the result, log, record and an Event: %s', async (c
   ])
 })
 
-test('a name that the engine reserves is a skip, but a doubt about the chart is only a note', async () => {
+test('a name that the engine reserves is skipped, but an uncertain chart only produces a note', async () => {
   await cluster.install(ORDERS, { pg_web: 'hunter2' })
   await spec({ releaseName: 'custom' })()
   expect(await cluster.hookReport()).toMatchObject({

@@ -46,7 +46,7 @@ describe('a release whose chart takes the verifiers as values', () => {
     expect([await cluster.legacy(EVENTS), await cluster.values(EVENTS)]).toEqual([PASSWORDS, values])
   })
 
-  test('stays left out after another hook, and is finished once it is wired', async () => {
+  test('is still skipped after another hook, and is finished once it is wired', async () => {
     await wire()
     await cluster.job()
     await cluster.hook()
@@ -98,7 +98,7 @@ describe('a new chart version', () => {
     expect(await jobReport()).toMatchObject({ skips: [], isSecretDeleted: true })
   })
 
-  test('is a switch if the definition says that the chart finds its Secrets in its own way', async () => {
+  test('is a switch if the definition declares that the chart finds its Secrets in its own way', async () => {
     cluster.define({ credentials: { chartNamesSecrets: true } })
     await upgrade(ORDERS)
     await deploy(ORDERS, OLD)
@@ -126,7 +126,7 @@ describe('an account Secret that has lost the converted password', () => {
     ['was deleted', () => cluster.admin.remove(ACCOUNT), 'hunter2'],
     ['was emptied, and refilled by a sync', () => refill('Migrate'), 'hunter2'],
     ['was revoked before that', () => refill('Revoke'), 'seed'],
-  ])('and %s ends with the right one', async (_, spoil, password) => {
+  ])('and %s ends up with the correct password', async (_, spoil, password) => {
     await cluster.install(SHOP, { app: 'hunter2' })
     await cluster.hookAndSwitch()
     await spoil()

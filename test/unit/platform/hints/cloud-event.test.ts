@@ -88,7 +88,7 @@ test.each<[what: string, event: object]>([
 })
 
 test.each(['../b', 'a/b', 'A', '', 'a b', 'x'.repeat(254), 'a%2fb', 'é', 'a\nb'])(
-  'the name %j is refused',
+  'the name %j is rejected',
   (name) => {
     const named = (part: object) =>
       hintOf(STRUCTURED, JSON.stringify(structured(REF, { data: { ...reference, ...part } })))
@@ -97,7 +97,7 @@ test.each(['../b', 'a/b', 'A', '', 'a b', 'x'.repeat(254), 'a%2fb', 'é', 'a\nb'
   },
 )
 
-describe('where CAs are published', () => {
+describe('when trust anchors are enabled', () => {
   const hintAbout = (type: string, more: object) =>
     hintOf(STRUCTURED, JSON.stringify(structured(`dev.knative.apiserver.${type}`, more)), true)
   const PROJECTION = { apiVersion: 'internal.cozystack.io/v1alpha1', kind: 'TenantProjection' }
@@ -144,7 +144,7 @@ describe('where CAs are published', () => {
     expect(hintAbout('ref.add', { data: { ...SECRET, namespace: 'tenant-acme', name } })).toBeUndefined()
   })
 
-  test.each(['../b', 'a/b', 'A', '', 'x'.repeat(254)])('the name %j is refused', (name) => {
+  test.each(['../b', 'a/b', 'A', '', 'x'.repeat(254)])('the name %j is rejected', (name) => {
     for (const kind of [PROJECTION, SECRET]) {
       expect(hintAbout('ref.add', { data: { ...kind, ...NAMED, name } })).toBe('request_malformed')
       expect(hintAbout('ref.add', { data: { ...kind, ...NAMED, namespace: name } })).toBe('request_malformed')
@@ -197,7 +197,7 @@ test.each<[what: string, headers: Readonly<Record<string, string>>, body: string
     'media_type_unsupported',
   ],
   ['an event in no format', { 'content-type': 'application/cloudevents' }, '{}', 'media_type_unsupported'],
-])('%s is refused', (_, headers, body, reason = 'request_malformed') => {
+])('%s is rejected', (_, headers, body, reason = 'request_malformed') => {
   const events = parse(headers, body)
   expect(events.ok ? 'events' : events.failure.reason).toBe(reason)
 })

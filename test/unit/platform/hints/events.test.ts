@@ -186,7 +186,7 @@ test('a slow sync is answered with 202, and continues', async () => {
   expect(app.writes()).toBe(1)
 })
 
-test('a burst of events at one release costs two syncs: the one that runs, and one after it', async () => {
+test('a burst of events for one release causes only the running sync and one more', async () => {
   const { app, hasBegun, letGo } = holding()
   const send = () => post(app, { ...key, ...binary({}).headers })
   const first = send()

@@ -32,7 +32,7 @@ async function wrongWith(answer: Response): Promise<string | undefined> {
   return text.startsWith('{"kind":"Status",') ? undefined : `no Status: ${text}`
 }
 
-test(`of ${INPUTS} CloudEvents and Flux events at random none is a 500, writes, leads elsewhere or has a secret shown`, {
+test(`${INPUTS} random CloudEvents and Flux events cause no 500, write, path traversal or leaked secret`, {
   timeout: 120_000,
 }, async () => {
   const seed = Number(process.env.MINTONCE_FUZZ_SEED ?? 1)

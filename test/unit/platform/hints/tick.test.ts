@@ -41,7 +41,7 @@ function held() {
   return { swept, hasBegun, end: () => end(ok(undefined)) }
 }
 
-test('a tick sweeps, as the function itself, and is answered when that has ended', async () => {
+test('a tick runs a sweep as the mint service, and responds when the sweep has finished', async () => {
   const { app, sweeps } = ticking()
   const answer = await tick(app)
   expect([answer.status, await answer.text()]).toEqual([204, ''])

@@ -141,7 +141,7 @@ test('on a terminal, a bar replaces the log lines about releases, and other line
   expect(stderr).toEqual([clear + bar, clear, 'event_lost {}', bar, `${clear}[${'#'.repeat(30)}] 0/0`, '\n'])
 })
 
-test('elsewhere, progress is logged ten times', () => {
+test('without a terminal, progress is logged ten times', () => {
   const { output, stderr } = capture('table')
   for (let done = 1; done <= 1000; done += 1) output.progress(done, 1000)
   expect([stderr.length, stderr[0]]).toEqual([10, 'conversion_progress {"done":100,"total":1000}'])

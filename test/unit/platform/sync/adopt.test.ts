@@ -40,7 +40,7 @@ test('adopt detaches a Secret from its release once, and keeps everything else',
   expect(after.metadata.annotations).toEqual({ ...metadata.annotations, ...changed })
 })
 
-test('a marked Secret outlives its release, and goes to the next one despite a legacy password', async () => {
+test('a marked Secret outlives its release, and is adopted by the next one despite a legacy password', async () => {
   const { data, metadata } = await cluster.put('web')
   await putLegacy()
   await run()

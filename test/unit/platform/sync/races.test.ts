@@ -178,7 +178,7 @@ test.each([
   expect(decode((await cluster.secret('web')).data.password)).toBe('minted')
 })
 
-test('a leftover is not replaced if a mint replaces it first', async () => {
+test('a leftover is not replaced if a mint request replaces it first', async () => {
   await holds(LEFTOVER)()
   beforeNext('deleteSecret', () => cluster.admin.remove(secretPath('web')).then(() => cluster.put('web')))
   expect(await cluster.sync()).toEqual(NOTHING)
@@ -197,13 +197,13 @@ describe('the first of two writes', () => {
     },
   )
 
-  test('is given up after four rounds', async () => {
+  test('is abandoned after four attempts', async () => {
     const create = creates().mockResolvedValue(fail({ reason: 'kube_exists' }))
     await expect(cluster.sync()).rejects.toThrow('kube_conflict')
     expect(create).toHaveBeenCalledTimes(8)
   })
 
-  test('is not retried if the second fails for good', async () => {
+  test('is not retried if the second fails permanently', async () => {
     creates()
       .mockResolvedValueOnce(fail({ reason: 'kube_exists' }))
       .mockResolvedValueOnce(fail({ reason: 'kube_immutable' }))
@@ -224,7 +224,7 @@ describe('the first of two writes', () => {
     expect(cluster.writes()).toHaveLength(writes)
   })
 
-  test('is not sent once the caller has gone', async () => {
+  test('is not sent once the caller has disconnected', async () => {
     const caller = new AbortController()
     beforeNext('createSecret', () => caller.abort())
     expect(await sweep(cluster.services, { by: BY, signal: caller.signal })).toEqual(

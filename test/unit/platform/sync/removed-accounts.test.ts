@@ -118,7 +118,7 @@ describe("a removed account's Secret is marked, and deleted after the grace peri
     await expectRemoval()
   })
 
-  test('anew, if edited rules declared the account again in between', async () => {
+  test('with a new grace period if edited rules declared the account again in between', async () => {
     await cluster.put('old', MARKED)
     await setRules({ accounts: [source('people')] })
     await setSpec({ values: { people: { old: {} } } })
@@ -217,7 +217,7 @@ describe("a removed account's Secret is kept", () => {
     expect(await cluster.sync()).toEqual({ ...NOTHING, deleted: [OLD] })
   })
 
-  test('if a new default in the schema switches the account off', async () => {
+  test('if a new default in the schema disables the account', async () => {
     await setSchema({ auth: { type: 'boolean', default: true } })
     await setRules({ accounts: [{ kind: 'Static', name: 'old', when: 'auth' }] })
     await cluster.put('old')

@@ -80,7 +80,7 @@ test('a sweep reads every page, and restarts a list that expires', async () => {
   expect(await runSweep()).toEqual(swept({ releases: 3 }))
 })
 
-test('a release that fails is counted and logged, and the others go on', async () => {
+test('a release that fails is counted and logged, and the others continue', async () => {
   for (const name of 'ab') await addApplication('Postgres', name)
   failCalls(/postgres-a$/)
   expect(await runSweep()).toEqual(swept({ releases: 2, synced: 1, created: 1, failures: 1 }))
@@ -202,7 +202,7 @@ describe('a Secret whose release is gone', () => {
   })
 
   test.each(['Postgres', 'Bucket'])(
-    'is told by its UID from a Secret of a new %s with that name',
+    'is distinguished by its UID from a Secret of a new %s with that name',
     async (kind) => {
       const { metadata } = await cluster.orders({})
       await setLabel(KIND, kind)

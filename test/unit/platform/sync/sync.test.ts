@@ -259,7 +259,7 @@ describe('a Secret that is declared elsewhere', () => {
   })
 
   test.each([unowned, {}])(
-    "refuses a mint or revoke, and points to the platform's API (%#)",
+    "rejects minting and revoking, and points to the platform's API (%#)",
     async (change) => {
       await putTemplated(change)
       const before = await cluster.secrets()

@@ -76,7 +76,7 @@ test.each([
   ['is terminating', () => acme.terminate(`${PROJECTIONS}/${SOURCE}`)],
   ['moves to another release', () => acme.setRelease('other')],
   ['stops asking for a CA', () => acme.setEntries([UNSUPPORTED])],
-])('a TenantProjection affects its rival when it arrives, and when it %s', async (_, leave) => {
+])('a TenantProjection affects a competing one when it arrives, and when it %s', async (_, leave) => {
   await acme.projection({ name: 'second' })
   for (const reason of ['ReleaseContested', 'Projected']) {
     if (reason === 'Projected') await leave()
@@ -87,7 +87,7 @@ test.each([
   }
 })
 
-test('a deleted TenantProjection affects the strongest declaration of each unclaimed release', async () => {
+test('a deleted TenantProjection affects the highest-priority declaration of each unclaimed release', async () => {
   expect(await affected(DELETED)).toEqual([])
   await acme.setEntries([UNSUPPORTED])
   expect([await affected(CHANGED), await affected(DELETED)]).toEqual([[], [LABELLED]])

@@ -91,7 +91,7 @@ describe.each([
     expect(JSON.stringify(acme.events)).not.toContain('c2VjcmV0')
   })
 
-  test('reports a refused write on the release, and fails', async () => {
+  test('reports a rejected write on the release, and fails', async () => {
     acme.inject('POST', '/secrets', OVER_QUOTA)
     await expect(acme.reconcile(declaration)).rejects.toThrow('kube_quota_exceeded')
     expect(acme.events).toMatchObject([warning('CACertWriteRefused', RELEASE)])
@@ -137,7 +137,7 @@ describe('a labelled Secret', () => {
     await acme.expectUntouched('CanonicalNameOccupied', { ...LABELLED, name: TARGET })
   })
 
-  test('and its rival write nothing, and send the same Event', async () => {
+  test('and a competing Secret write nothing, and send the same Event', async () => {
     await acme.secret(WITH_LABELS)
     await acme.reconcile(LABELLED)
     await acme.secret(RIVAL)

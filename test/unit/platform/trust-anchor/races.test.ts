@@ -141,7 +141,7 @@ test.each([
   expect(acme.writes().filter((write) => write.startsWith(method) && write.includes(part))).toHaveLength(1)
 })
 
-test('nothing is written for a caller that has gone', async () => {
+test('nothing is written for a caller that has disconnected', async () => {
   await declared()
   const done = await reconcile(acme.services, PROJECTION, { signal: AbortSignal.abort() })
   expect([done, acme.writes()]).toMatchObject([{ failure: { reason: 'kube_timeout' } }, []])

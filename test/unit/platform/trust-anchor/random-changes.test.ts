@@ -91,7 +91,7 @@ async function reconcileAndCheck(acme: Tenant, declaration: AnchorDeclaration, a
 }
 
 /** Set `MINTONCE_FUZZ_SEED` to try other sequences. */
-test('whatever operators, charts and tenants do, no key is published, nothing foreign touched, no good CA lost', {
+test('random changes never publish a private key, modify an unrelated Secret or lose a valid CA', {
   timeout: 120_000,
 }, async () => {
   const seed = Number(process.env.MINTONCE_FUZZ_SEED ?? 1)

@@ -26,7 +26,7 @@ beforeEach(async () => {
   acme = await createTenant()
 })
 
-describe('a good source', () => {
+describe('a valid source', () => {
   test('is written once; the next reconcile costs five reads', async () => {
     await acme.publish()
     const calls = acme.way.calls().length
@@ -130,7 +130,7 @@ describe('a TenantProjection', () => {
     await expect(acme.reconcile()).rejects.toThrow('kube_not_served')
   })
 
-  test('and its rivals write nothing, and name five of them', async () => {
+  test('and its competitors write nothing, and report five of the competing names', async () => {
     await acme.publish()
     for (const name of 'fedcba') await acme.projection({ name })
     await acme.fill({ 'ca.crt': CA.second })
@@ -152,7 +152,7 @@ describe('Events', () => {
     expect(acme.events).toMatchObject([{ ...warning(reason, SOURCE), note: expect.stringContaining(note) }])
   })
 
-  test('say nothing of a chain until it expires', async () => {
+  test('do not mention a chain until it expires', async () => {
     await acme.publish({ data: { 'ca.crt': CA.leaf + CA.first } })
     expect(acme.events).toEqual([])
     acme.pass(Date.parse('2049-01-01T00:00:01Z') - acme.services.deps.now())

@@ -48,7 +48,7 @@ const published = (script: Partial<Kube> = {}, more: Parameters<typeof scriptedA
   scriptedApp({ ...declares(projectionOf(NAME)), ...script }, { anchors: ANCHORS, ...more })
 
 describe('a call', () => {
-  test('answers 200 with the reason, whatever it is, and is one log line', async () => {
+  test('returns 200 with the reason for any outcome, and logs one line', async () => {
     const { call, logged, counted } = published()
     const answer = await call(SYNC, { ...POST, headers: { ...bearer, 'Audit-ID': 'a-1' } })
     expect([answer.status, answer.headers.get('cache-control')]).toEqual([200, 'no-store'])
@@ -75,7 +75,7 @@ describe('a call', () => {
     expect(counted).toEqual([{ verb: 'sync', code: 200, kind: '' }])
   })
 
-  test('asks for one right, in the group that is served, and reads nothing before it has it', async () => {
+  test('checks one permission in the served group before reading anything', async () => {
     const { call, argumentsOf, called } = published({ reviewAccess: async () => ok(false) })
     const answer = await call(SYNC, POST)
     expect(answer.status).toBe(403)
@@ -99,7 +99,7 @@ describe('a call', () => {
     ['a form', SYNC, { body: new URLSearchParams({ a: 'b' }) }, 415],
     ['no token', SYNC, { headers: { Authorization: '' } }, 401],
     ['an extra path segment', `${SYNC}/more`, {}, 400],
-  ])('with %s is refused', async (_, path, { headers, ...init }: RequestInit, code) => {
+  ])('with %s is rejected', async (_, path, { headers, ...init }: RequestInit, code) => {
     const { call, writes } = published()
     const answer = await call(path, { ...POST, ...init, headers: { ...bearer, ...headers } })
     expect([answer.status, ((await answer.json()) as Anything).kind, writes()]).toEqual([code, 'Status', 0])
@@ -119,7 +119,7 @@ describe('a call', () => {
     ],
     [{ reason: 'kube_timeout', call: 'update' } as const, 504, 'did not answer in time'],
     [{ reason: 'kube_forbidden', call: 'update' } as const, 500, 'check its ClusterRole'],
-  ])('that ends in %j says so', async (failure, code, words) => {
+  ])('reports the failure %j', async (failure, code, words) => {
     const { call } = published({ updateTenantProjectionStatus: async () => fail(failure) })
     const answer = await call(SYNC, POST)
     expect([answer.status, await messageOf(answer)]).toEqual([code, expect.stringContaining(words)])
@@ -205,7 +205,7 @@ describe('events', () => {
     expect(app.counted).toEqual([{ verb: 'events', code: 204, kind: '' }])
   })
 
-  test('also reconcile its former rivals', async () => {
+  test('also reconcile its former competitors', async () => {
     const contested = (name: string) => ({
       ...projectionOf(name),
       status: { conditions: [{ type: 'Ready', status: 'False', reason: 'ReleaseContested' }] },
@@ -238,7 +238,7 @@ describe('events', () => {
     expect(lists).toHaveLength(1)
   })
 
-  test('cost two passes for a burst, and none is lost', async () => {
+  test('cause two reconciliations for a burst, and none is lost', async () => {
     const { promise: held, resolve: letGo } = Promise.withResolvers<void>()
     const { promise: hasBegun, resolve: begun } = Promise.withResolvers<void>()
     const listTenantProjections: Kube['listTenantProjections'] = async () => {

@@ -23,7 +23,7 @@ async function sweep(settings = ALL_METHODS) {
 }
 const paths = () => acme.way.calls().map(({ path }) => decodeURIComponent(path))
 
-test('publishes the strongest declaration of each release, once', async () => {
+test('publishes the highest-priority declaration of each release, once', async () => {
   expect(await sweep()).toEqual(ALL)
   expect(await acme.published('postgres-shop.tenant-ca')).toEqual({ 'ca.crt': CA.second })
   expect(await acme.published('postgres-ledger.tenant-ca')).toEqual({ 'ca.crt': CA.first })

@@ -51,7 +51,7 @@ describe('a changed target', () => {
     ['no controller', ({ metadata }) => assign(metadata.ownerReferences[0], { controller: false })],
     ['an old owner UID', ({ metadata }) => assign(metadata.ownerReferences[0], { uid: 'old' })],
     ['an extra owner', ({ metadata }) => metadata.ownerReferences.push({ ...OWNER, kind: 'ConfigMap' })],
-  ])('with %s is healed in one write', async (_, change) => {
+  ])('with %s is repaired in one write', async (_, change) => {
     const { metadata } = await acme.publish()
     await acme.change(TARGET, change)
     await acme.reconcile()

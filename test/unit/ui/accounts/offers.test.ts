@@ -12,7 +12,7 @@ test.each<[string, Parts, Offers]>([
     { ...OWN, password: MINTED },
     { mint: 'Mint my password…', revoke: 'Revoke my password…' },
   ],
-  ['a team, after a revoke', { ...OWN, password: REVOKED }, { mint: 'Mint my password…' }],
-])('the buttons of %s', (_, parts, offers) => {
+  ['a team, after a revocation', { ...OWN, password: REVOKED }, { mint: 'Mint my password…' }],
+])('offers the expected buttons for %s', (_, parts, offers) => {
   expect(chooseOffers(credential(parts))).toEqual(offers)
 })

@@ -56,7 +56,7 @@ test('a revoked account has no age, and the user who revoked it is not shown as 
   ])
 })
 
-test("a listed team has no password's state, but a member's account has one", () => {
+test("a listed team has no password state, but a member's account has one", () => {
   const labels = [TEAM, OWN, PERSON].map((parts) => describeState(credential(parts)).label)
   expect(labels).toEqual(['Team', 'Not minted', 'Not minted'])
 })
@@ -75,7 +75,7 @@ test.each<[boolean, string, Parts]>([
   expect(mayHaveAccess(credential(parts))).toBe(expected)
 })
 
-test("a mint's reason is not shown for a password that was changed outside", () => {
+test('the reason for minting is not shown for a password that was changed externally', () => {
   const passwords = [MINTED, { origin: 'Migrated', changedOutside: true } as const]
   const reasons = passwords.map((password) => findReason(credential({ password, reason: 'INC-2041' })))
   expect(reasons).toEqual(['INC-2041', undefined])

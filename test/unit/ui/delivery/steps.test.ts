@@ -53,7 +53,7 @@ test('the steps before the current one are done, and the others are ahead', () =
   expect(statesOf(login('Delivered'))).toBe('done done done done done')
 })
 
-test('a Login with one account has no revoke, unless it retires an account that it no longer names', () => {
+test('a Login with one account has no revocation step, unless it retires an account that it no longer names', () => {
   expect(statesOf(login('WaitingForPods', {}, ['b']))).toBe('done done done current')
   expect(statesOf(login('WaitingForPods', { retiring: OLD }, ['b']))).toBe('done done done current ahead')
 })

@@ -9,7 +9,7 @@ function wordsOfRevoke(shown: ReturnType<typeof credential>): readonly string[] 
 const LOSS =
   'This revokes the password that jane minted 1 day ago. It will stop working for user jane_analysts once the database applies the change.'
 
-test("a revoke of a team's name says that only the caller's password ends", () => {
+test("revoking by team name explains that only the caller's password is revoked", () => {
   expect(wordsOfRevoke(credential({ ...OWN, password: MINTED }))).toEqual([
     'Revoke your password for orders.analysts',
     `${LOSS} Other team members are not affected.`,
@@ -17,7 +17,7 @@ test("a revoke of a team's name says that only the caller's password ends", () =
   ])
 })
 
-test("a revoke of a person's account does not call it the caller's", () => {
+test("revoking a member's account does not describe it as the caller's", () => {
   expect(wordsOfRevoke(credential({ ...PERSON, password: MINTED }))).toEqual([
     'Revoke the password for orders.analysts.jane-5d1c09e7',
     LOSS,

@@ -8,7 +8,7 @@ const OURS = { ...MINTED, id: 'second', at: '2026-03-01T12:00:00Z' }
 const mint = { verb: 'mint', shown, issued: { id: OURS.id, issuedAt: OURS.at } } as const
 const later = (parts: Parts) => credential({ metadata: { resourceVersion: '2' }, password: OURS, ...parts })
 
-test('the mark does not turn green because the old password works', () => {
+test('the status indicator does not turn green for the old password', () => {
   expect(describeProgress(mint, shown)).toEqual({ tone: 'waiting', label: 'Waiting for the database' })
 })
 
@@ -19,19 +19,19 @@ test.each<[string, string, Parts]>([
   ['neutral', 'Stored, but the engine does not report its status', { applied: ['Unknown', 'NotReported'] }],
   ['neutral', 'Stored, but the engine does not report its status', {}],
   ['bad', 'The password has expired', { applied: WORKS, password: { ...OURS, overdue: true } }],
-])('after a mint, the mark is %s and says "%s"', (tone, label, parts) => {
+])('after minting, the status indicator is %s and shows "%s"', (tone, label, parts) => {
   expect(describeProgress(mint, later(parts))).toMatchObject({ tone, label })
 })
 
 test.each([
   ['a mint in the same second', { ...OURS, id: 'third', by: 'omar' }, 'Replaced afterward', 'by omar'],
-  ['a revoke', { ...OURS, origin: 'Revoked', id: 'third', by: 'omar' }, 'Revoked afterward', 'by omar'],
+  ['a revocation', { ...OURS, origin: 'Revoked', id: 'third', by: 'omar' }, 'Revoked afterward', 'by omar'],
   ['a change from outside', { origin: 'Migrated' }, 'Replaced afterward', undefined],
-])('after %s, the mark does not turn green', (_, password, label, detail) => {
+])('after %s, the status indicator does not turn green', (_, password, label, detail) => {
   expect(describeProgress(mint, later({ password, applied: WORKS }))).toEqual({ tone: 'bad', label, detail })
 })
 
-test('an applied revoke says that the old password is refused', () => {
+test('an applied revocation reports that the old password is rejected', () => {
   const revoked = later({ password: { ...OURS, origin: 'Revoked' }, applied: WORKS })
   expect(describeProgress({ ...mint, verb: 'revoke' }, revoked)).toEqual({
     tone: 'good',

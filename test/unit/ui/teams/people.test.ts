@@ -5,7 +5,7 @@ import { credential, TEAM } from '../credential.ts'
 const account = (team: string, person: string) =>
   credential({ metadata: { name: `${team}.user-5d1c09e7` }, spec: { team, person } })
 
-test("a team's people are sorted by name, without the team itself and without other accounts", () => {
+test("a team's members are sorted by name, without the team itself and without other accounts", () => {
   const listed = [
     credential(TEAM),
     account('orders.analysts', 'Omar'),

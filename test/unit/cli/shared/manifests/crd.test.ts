@@ -26,7 +26,7 @@ test('the CRDs use no keyword that check would ignore', () => {
   expect(new Set(PARTS.flatMap(([, schema]) => Object.keys(schema)))).toEqual(new Set(known))
 })
 
-test('each pattern has words, and each integer has both limits', () => {
+test('each pattern has an explanation, and each integer has both limits', () => {
   for (const [path, { pattern, type, minimum, maximum, minLength = 1 }] of PARTS) {
     if (pattern) expect(explainPattern(path), path).toBeDefined()
     if (type === 'integer') expect([minimum, maximum], path).not.toContain(undefined)
@@ -41,7 +41,7 @@ test.each([
   [{ a: { b: 1 } }, true],
   [{ a: { b: 0 } }, false],
   [{ a: { b: false } }, false],
-])('an optional field falls back only where it is missing: %j', (value, holds) => {
+])('an optional field uses its default only when it is missing: %j', (value, holds) => {
   const rules = [{ rule: 'self.?a.?b.orValue(1) == 1', message: 'broken' }]
   expect(findBrokenRules(rules, value)).toEqual(holds ? [] : rules)
 })

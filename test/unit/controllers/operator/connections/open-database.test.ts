@@ -22,7 +22,7 @@ async function listen(onConnection: (socket: Socket) => void): Promise<number> {
 }
 
 describe.each(['postgresql', 'mysql', 'mariadb'] as const)('%s', (engine) => {
-  test('a silent server times out, and its connection is closed', async () => {
+  test('an unresponsive server times out, and its connection is closed', async () => {
     const connected = Promise.withResolvers<Socket>()
     const database = openDatabase(endpointOf(engine, await listen(connected.resolve)))
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
@@ -35,13 +35,13 @@ describe.each(['postgresql', 'mysql', 'mariadb'] as const)('%s', (engine) => {
     await closed
   })
 
-  test('a server that hangs up is unreachable', async () => {
+  test('a server that closes the connection is reported as unreachable', async () => {
     const database = openDatabase(endpointOf(engine, await listen((socket) => socket.destroy())))
     expect(await database.converge('o', [])).toMatchObject({ problem: { reason: 'Unreachable' } })
   })
 })
 
-test('a PostgreSQL without TLS gets no password', async () => {
+test('sends no password to a PostgreSQL server without TLS', async () => {
   const port = await listen((socket) => socket.once('data', () => socket.write('N')))
   expect(await openDatabase(endpointOf('postgresql', port)).converge('o', [])).toMatchObject({
     problem: { reason: 'CertificateRefused', message: expect.stringContaining('does not offer TLS') },
@@ -79,7 +79,7 @@ describe('with a connection in memory', () => {
     expect(calls).toEqual(['take', 'release'])
   })
 
-  test('two passes do not share the lock of one connection, and close waits for them', async () => {
+  test('two reconciliations do not share the lock of one connection, and close waits for them', async () => {
     const { calls, database } = open()
     const reconcile = () => database.converge('o', [desired(async () => undefined)])
     await Promise.all([reconcile(), reconcile(), database.close()])

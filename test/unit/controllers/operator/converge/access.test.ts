@@ -86,13 +86,13 @@ function createShop(changes: Partial<Endpoint> = {}, waitMs = 600_000) {
   return shop
 }
 
-test('an AccountSet without the new fields asks nothing about them', async () => {
+test('sends no access level queries for an AccountSet that does not use access levels', async () => {
   const shop = createShop()
   expect(await shop.reconcile({ memberOf: ['old'] })).toMatchObject({ state: 'Applied' })
   expect(shop.calls).toEqual([])
 })
 
-describe('the operator looks into the database', () => {
+describe('the operator inspects the database', () => {
   test('when the AccountSet changes, and every ten minutes', async () => {
     const shop = createShop()
     shop.levels = { ...shop.levels, read: READ }
@@ -107,7 +107,7 @@ describe('the operator looks into the database', () => {
     expect(await looksAfter(0, 2)).toBe(3)
   })
 
-  test('in each pass while something fails', async () => {
+  test('in each reconciliation while something fails', async () => {
     const shop = createShop()
     shop.prepare = async () => ({ owner: { failure: 'Run this.', warnings: [] } })
     await shop.reconcile({ access: 'owner' })
@@ -117,7 +117,7 @@ describe('the operator looks into the database', () => {
 })
 
 describe('while a preparation hangs', () => {
-  test('a revoke is applied, no second preparation starts, and close ends it', async () => {
+  test('a revocation is applied, no second preparation starts, and close cancels it', async () => {
     const shop = createShop({ createDatabase: true })
     shop.hang()
     expect(await shop.reconcile({ access: 'read' }, STOP_WAITING)).toMatchObject({ state: 'Pending' })
@@ -129,7 +129,7 @@ describe('while a preparation hangs', () => {
     expect(shop.signals.map((signal) => signal.aborted)).toEqual([true])
   })
 
-  test('a pass stops waiting as soon as another one is due', async () => {
+  test('a reconciliation stops waiting as soon as another one is due', async () => {
     const shop = createShop()
     const outdated = new AbortController()
     shop.prepare = () => new Promise(() => setTimeout(() => outdated.abort()))
@@ -138,14 +138,14 @@ describe('while a preparation hangs', () => {
     })
   })
 
-  test('a pass waits only for a while, and the user keeps its rights', async () => {
+  test('a reconciliation waits for a limited time, and the user keeps its privileges', async () => {
     const shop = createShop({}, 1)
     shop.hang()
     expect(await shop.reconcile({ access: 'read' })).toMatchObject({ state: 'Pending' })
     expect(shop.privileges()).toEqual([{ memberOf: 'old' }])
   })
 
-  test('a level that is ready is applied, beside the roles in memberOf', async () => {
+  test('an access level that is ready is applied together with the roles in memberOf', async () => {
     const shop = createShop()
     shop.hang()
     shop.levels = { ...shop.levels, read: READ }
@@ -156,7 +156,7 @@ describe('while a preparation hangs', () => {
   })
 })
 
-test('a preparation starts only after the revokes of its pass', async () => {
+test('a preparation starts only after the revocations in the same reconciliation', async () => {
   const shop = createShop()
   let sessions: unknown
   shop.prepare = async () => {
@@ -188,7 +188,7 @@ test('the message of an unexpected error is not shown', async () => {
   expect(message).not.toContain('hunter2')
 })
 
-test('a revoke goes on if the server refuses to show the levels', async () => {
+test('a revocation proceeds if the server denies the query for access levels', async () => {
   const shop = createShop()
   const findAccess = () => Promise.reject(new Rejection('Failed', 'Not for you.'))
   shop.server.overrides = { ...shop.server.overrides, findAccess }
@@ -198,7 +198,7 @@ test('a revoke goes on if the server refuses to show the levels', async () => {
   })
 })
 
-describe("a server's own databases", () => {
+describe('system databases', () => {
   const NAMES = [
     'mysql',
     'mintonce',
@@ -210,7 +210,7 @@ describe("a server's own databases", () => {
   ]
 
   test.each([...NAMES, 'MySQL', 'mysql ', 'mİntonce', 'mysql\0', undefined])(
-    '%j is refused',
+    '%j is rejected',
     async (database) => {
       for (const [changes, spec] of [
         [{ createDatabase: true }, { memberOf: ['old'] }],
@@ -230,17 +230,17 @@ describe("a server's own databases", () => {
     expect(await createShop({ database }).reconcile({ access: 'read' })).toMatchObject({ state: 'Applied' })
   })
 
-  test('the CRD refuses the same names', async () => {
+  test('the CRD rejects the same names', async () => {
     expect(await readText('deploy/operator/crd.yaml')).toContain(`'(?i)${OWN_DATABASES.source}'`)
   })
 })
 
-test("a role's name is stored data, so it never changes", () => {
+test('role names are stable, because databases store them', () => {
   expect(roleNameOf('shop', 'read')).toBe('shop_read')
   expect(roleNameOf('x'.repeat(58), 'read')).toBe(`${'x'.repeat(58)}_read`)
   expect(roleNameOf('x'.repeat(58), 'write')).toBe(`${'x'.repeat(40)}_dc8d1af4bb84edde_write`)
 })
 
-test("a database's note is not a user's note", () => {
+test('the ownership marker of a database is not read as that of a user', () => {
   expect(readMarker(writeDatabaseMarker({ database: 'shop', is: 'notes', ownerRole: 'app' }))).toBeUndefined()
 })

@@ -116,7 +116,7 @@ function effectOf(change: Change): object {
   return change.do === 'lock' ? { isLocked: true } : {}
 }
 
-test('in the end exactly the right passwords work, and no session has outlived a revoke', () => {
+test('eventually only the expected passwords work, and no session survives a revocation', () => {
   for (let seed = 1; seed <= STORIES; seed++) {
     const random = seeded(seed)
     const below = (limit: number) => Math.floor(random() * limit)

@@ -64,8 +64,8 @@ test('under the mutex, the server is checked while the Secret is read, and the w
   expect(calls).toEqual(['change', 'findUsers', 'releaseMutex', 'survey'])
 })
 
-describe('the watch is behind', () => {
-  test('a newer password is written, and the older one never', async () => {
+describe('when the watch is stale', () => {
+  test('writes the newer password and never the older one', async () => {
     const { server, mint } = open()
     const answer = await mint({ reread: holding({ ...MINTED, id: 'p3' }) })
     expect(answer).toMatchObject({ results: [{ state: 'Applied', secretVersion: '2' }] })
@@ -76,8 +76,8 @@ describe('the watch is behind', () => {
   })
 
   test.each<[string, DesiredPassword, string[]]>([
-    ['a revoke', REVOKED, []],
-    ['a revoke and a mint', { ...MINTED, id: 'p3', lastRevokeId: 'r1' }, ['setPassword jane']],
+    ['a revocation', REVOKED, []],
+    ['a revocation and a new password', { ...MINTED, id: 'p3', lastRevokeId: 'r1' }, ['setPassword jane']],
   ])('after %s, the user is locked first', async (_, password, last) => {
     const { server, mint } = open()
     await mint({ reread: holding(password) })
@@ -106,7 +106,7 @@ test.each<[string, Partial<Connection>, Partial<DesiredUser>]>([
   expect(server.writes).toEqual([])
 })
 
-test('the login is checked before it ends the session of an operator that has vanished with the mutex', async () => {
+test('checks the admin user before terminating the session of a dead operator that holds the mutex', async () => {
   const answers: MutexAnswer[] = [{ is: 'held', by: { id: 7, silentSeconds: 60 } }]
   const { calls, mint } = open({ tryMutex: async () => answers.pop() ?? { is: 'taken' } })
   expect(await mint()).toMatchObject({ results: [{ state: 'Applied' }] })
@@ -125,20 +125,20 @@ test('a revoked user that can log in again is locked first', async () => {
   expect(server.writes).toEqual(['lock joe', 'removePassword joe', 'writeMarker joe', 'setPassword jane'])
 })
 
-test('a revoke that the mint has followed locks the user even if the login lacks another right', async () => {
+test('a revocation followed by a new password locks the user even if the admin user lacks an unrelated privilege', async () => {
   const { server, mint } = open({ checkAdminUser: () => Promise.reject(new Outage('NotPrepared', '')) })
   const password = { ...MINTED, lastRevokeId: 'r1' }
   await mint({ password, reread: holding(password) })
   expect(server.writes).toEqual(['lock jane'])
 })
 
-test('the rights come before the password', async () => {
+test('applies privileges before the password', async () => {
   const { server, mint } = open()
   await mint({ memberOf: ['readers'] })
   expect(server.writes).toEqual(['writeMarker jane', 'grant jane', 'setPassword jane'])
 })
 
-test("a refused statement is the user's failure, and not the server's", async () => {
+test('reports a rejected statement as a failure of the user instead of the server', async () => {
   const { mint } = open({ change: () => Promise.reject(new Rejection('Failed', 'too weak')) })
   expect(await mint()).toMatchObject({ results: [{ state: 'Failed', message: 'too weak' }] })
 })

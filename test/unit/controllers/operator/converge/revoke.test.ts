@@ -59,8 +59,8 @@ function open(
   return { reconcile, start: (...users: DesiredUser[]) => void converge(OWNER, users) }
 }
 
-describe('the lock comes first', () => {
-  test('every revoked user is locked before any other write, and revokes finish before mints', async () => {
+describe('locking a revoked user first', () => {
+  test('every revoked user is locked before any other write, and revocations finish before new passwords are set', async () => {
     const server = serverInMemory(['web', 'jane', 'joe'])
     await open({ primary: server.connect }).reconcile(
       user('web', MINTED),
@@ -118,7 +118,7 @@ describe('the lock comes first', () => {
     expect(server.writes).toEqual(['lock jane'])
   })
 
-  test('a login that lacks another right still locks, and sets no password', async () => {
+  test('an admin user that lacks an unrelated privilege still locks the user, but does not set passwords', async () => {
     const server = serverInMemory(['web', 'jane'])
     server.overrides = { checkAdminUser: () => Promise.reject(new Outage('NotPrepared', 'grant it')) }
     const { problem } = await open({ primary: server.connect }).reconcile(
@@ -139,7 +139,7 @@ describe('the lock comes first', () => {
     expect([server.writes, server.sessions.length]).toEqual([[], 1])
   })
 
-  test('a session that cannot be ended leaves the user locked, and the revoke unfinished', async () => {
+  test('a session that cannot be terminated leaves the user locked, and the revocation unfinished', async () => {
     const server = serverInMemory(['jane'])
     server.overrides = { terminateSessions: () => Promise.reject(new Rejection('Failed', 'not yours')) }
     const { results } = await open({ primary: server.connect }).reconcile(user('jane', REVOKED))
@@ -148,7 +148,7 @@ describe('the lock comes first', () => {
   })
 })
 
-describe('a new connection confirms', () => {
+describe('confirmation over a new connection', () => {
   function blueAndGreen() {
     const [blue, green] = [serverInMemory(['jane']), serverInMemory(['jane'])]
     const hosts = { primary: blue.connect }
@@ -156,9 +156,9 @@ describe('a new connection confirms', () => {
   }
 
   test.each([
-    ['a revoke', REVOKED],
-    ['a revoke that a mint has followed', { ...MINTED, lastRevokeId: 'r1' }],
-  ])('%s, on the server that the name leads to now', async (_, password) => {
+    ['a revocation', REVOKED],
+    ['a revocation followed by a new password', { ...MINTED, lastRevokeId: 'r1' }],
+  ])('covers %s, on the server that the hostname now resolves to', async (_, password) => {
     const { blue, green, hosts, reconcile } = blueAndGreen()
     await reconcile(user('jane', LIVE))
     hosts.primary = green.connect
@@ -170,7 +170,7 @@ describe('a new connection confirms', () => {
     expect(green.connections, 'once for each revoke').toEqual({ opened: 1, closed: 0 })
   })
 
-  test('also a revoke that another operator has applied to the old server', async () => {
+  test('covers a revocation that another operator has applied to the old server', async () => {
     const { blue, green, hosts, reconcile } = blueAndGreen()
     await reconcile(user('jane', LIVE))
     await open({ primary: blue.connect }).reconcile(user('jane', REVOKED))
@@ -179,7 +179,7 @@ describe('a new connection confirms', () => {
     expect(green.users.get('jane')?.isLocked).toBe(true)
   })
 
-  test('without one, the revoke is not applied, and the old connection still locks', async () => {
+  test('is required to report a revocation as applied, but not to lock the user', async () => {
     const server = serverInMemory(['jane', 'joe'])
     const hosts = { primary: (): Connection | Promise<Connection> => server.connect() }
     const { reconcile } = open(hosts)
@@ -191,7 +191,7 @@ describe('a new connection confirms', () => {
     }
   })
 
-  test('a login that may have only one connection gives up the old one', async () => {
+  test('closes the old connection first if the admin user is limited to one', async () => {
     const server = serverInMemory(['jane'])
     const isFull = () => server.connections.opened > server.connections.closed
     const { reconcile } = open({
@@ -201,7 +201,7 @@ describe('a new connection confirms', () => {
     expect((await reconcile(user('jane', REVOKED))).results).toMatchObject([{ state: 'Applied' }])
   })
 
-  test('no connection lives long, so a mint reaches the new server too', async () => {
+  test('is not needed for a new password to reach the new server, because connections are recycled', async () => {
     const { blue, green, hosts, reconcile } = blueAndGreen()
     await reconcile(user('jane', LIVE))
     hosts.primary = green.connect
@@ -225,7 +225,7 @@ describe('replicas', () => {
     return { primary, one, two, ...open(hosts, addresses) }
   }
 
-  test('a name means all its addresses, and each server counts once', async () => {
+  test('uses every address of a hostname, and counts each server once', async () => {
     const { one, two, reconcile } = cluster({
       headless: ['10.0.0.1', '10.0.0.2', '10.0.0.9'],
       again: ['10.0.0.1'],
@@ -236,12 +236,12 @@ describe('replicas', () => {
     expect([one.sessions, two.sessions]).toEqual([[], []])
   })
 
-  test('a name that leads to fewer servers than the primary knows gets a warning', async () => {
+  test('warns if a hostname resolves to fewer servers than the primary reports', async () => {
     const { results } = await cluster({ balanced: ['10.0.0.1'] }).reconcile(user('jane', LIVE))
     expect(results[0]?.warnings).toEqual([expect.stringMatching(/knows of 2 .* leads to 1/)])
   })
 
-  test('an address that has left the name loses its connection', async () => {
+  test('closes the connection to an address that the hostname no longer resolves to', async () => {
     const addresses = { headless: ['10.0.0.1', '10.0.0.2'] }
     const { two, reconcile } = cluster(addresses)
     await reconcile()
@@ -250,7 +250,7 @@ describe('replicas', () => {
     expect(two.connections).toEqual({ opened: 1, closed: 1 })
   })
 
-  test('a silent one delays no mint, holds up one pass, and the next ones only briefly', async () => {
+  test('an unresponsive replica delays no new password, blocks one reconciliation, and delays later ones only briefly', async () => {
     const { primary, reconcile, start } = cluster({ headless: ['10.0.0.1', 'silent'] })
     start(user('jane', MINTED))
     await vi.advanceTimersByTimeAsync(0)
@@ -269,7 +269,7 @@ describe('the mutex', () => {
   test.each([
     [14, 'Pending'],
     [15, 'Applied'],
-  ])('of a connection that has been silent for %i seconds', async (silentSeconds, state) => {
+  ])('is taken over only from a stale connection (idle for %i seconds)', async (silentSeconds, state) => {
     const server = serverInMemory(['jane', 'mintonce'])
     const holder = () => server.sessions.find(({ username }) => username === 'mintonce')
     server.overrides = {

@@ -36,7 +36,7 @@ test.each([
   [{ ...OF_POOLER, tls: { caSecret: 'ca' } }, { ca: first, pooler: second }, { mode: 'verify-full', ca: second }],
   [{ clientTLS: { mode: 'verify-ca' }, tls: { mode: 'disable' } }, { admin: first }, { mode: 'verify-ca', ca: first }],
   [{ clientTLS: { mode: 'require' } }, { admin: 'not PEM' }, { mode: 'require' }],
-])('the Credential of a server with %j', async (server, cas, expected) => {
+])('the Credential has the expected TLS settings for a server with %j', async (server, cas, expected) => {
   const world = await worldWith(server, cas)
   expect([world.ready().reason, tlsOf(world)]).toEqual(['Applied', expected])
   expect(JSON.stringify(world.secret('jane'))).not.toContain('PRIVATE')
@@ -53,7 +53,7 @@ test('a CA that changes only at its end is written again, and the password stays
   expect(world.server.passwords.get('jane')).toMatchObject({ verifier })
 })
 
-test('without clientTLS, both annotations go', async () => {
+test('without clientTLS, both annotations are removed', async () => {
   const world = await worldWith(VERIFY, { admin: first })
   world.edit({ server: { ...world.set().spec.server, clientTLS: undefined } })
   await world.reconcile()
@@ -66,13 +66,16 @@ test.each([
   [{ clientTLS: { mode: 'verify-ca' } }, {}, 'Secret "admin" has no key ca.crt'],
   [OF_POOLER, { pooler: KEY }, 'ca.crt in Secret "pooler" must hold certificates'],
   [VERIFY, { admin: first.repeat(100) }, 'more than 16 KiB'],
-])('%j without a usable CA still checks the server, and says why', async (server, cas, message) => {
-  const world = await worldWith(server, cas)
-  expect(world.ready()).toMatchObject({ status: 'False', message: expect.stringContaining(message) })
-  expect(tlsOf(world)).toEqual({ mode: 'verify-full' })
-})
+])(
+  '%j without a usable CA still verifies the server, and reports the problem',
+  async (server, cas, message) => {
+    const world = await worldWith(server, cas)
+    expect(world.ready()).toMatchObject({ status: 'False', message: expect.stringContaining(message) })
+    expect(tlsOf(world)).toEqual({ mode: 'verify-full' })
+  },
+)
 
-test("while the CA's Secret is gone, clients keep their CA, and a revoke works", async () => {
+test("while the CA's Secret is missing, clients keep their CA, and revocation works", async () => {
   const world = await worldWith(OF_POOLER, { pooler: first })
   world.secrets.delete('pooler')
   world.clock.aheadMs = RESYNC_MS

@@ -40,7 +40,7 @@ test.each([
     { ...POOLER, tls: { mode: 'disable' } },
     { ...RELAY, address: ADDRESS, tls: { mode: 'disable' } },
   ],
-])('the tunnel of a server with %j', async (server, expected) => {
+])('publishes the expected tunnel for a server with %j', async (server, expected) => {
   const world = await worldWith(server)
   expect([world.ready().reason, tunnelOf(world)]).toEqual(['Applied', expected])
   expect(JSON.stringify(world.secret('jane'))).not.toContain('PRIVATE')
@@ -54,7 +54,7 @@ test('a team has the same tunnel as an account', async () => {
   expect(tunnelOf(world, 'analysts')).toEqual({ ...RELAY, address: ADDRESS, tls: VERIFIED })
 })
 
-test('check and doctor know the annotations', async () => {
+test('check and doctor recognize the annotations', async () => {
   const { stdout } = await checkObjects([(await worldWith(POOLER)).secret('jane')])
   expect(stdout).toContain('ok: credential orders.jane')
   expect(stdout).not.toContain('tunnel')

@@ -6,7 +6,7 @@ import { formatForStatus } from '../../../../../src/core/message.ts'
 import { ROTATED_AT } from '../../../../../src/databases/admin-secret/rotation.ts'
 import { createWorld, JANE, readyWorld, secretWith } from '../../../../support/in-memory/operator-world.ts'
 
-test('a rejected login finds a new password in the Secret, but never one for another user', async () => {
+test("rereads the admin password from the Secret after a rejected login, but never uses another user's password", async () => {
   const world = await readyWorld([JANE])
   const source = world.server.opened[0]?.passwordSource
   world.store(secretWith('admin', { username: 'admin', password: 'old', next: 'new', 'previous-1': 'older' }))

@@ -16,7 +16,7 @@ function accountsOf({ server }: World): readonly DualAccount[] {
 const statesOf = (world: World) =>
   Object.fromEntries(accountsOf(world).map(({ credential, password }) => [credential, password.is]))
 
-test('two Secrets name one user, whose sessions nobody counts', async () => {
+test('two Secrets share one user, whose sessions are not counted', async () => {
   const world = await readyWorld([BLOG])
   for (const account of ['blog-a', 'blog-b']) world.mint(account)
   await world.reconcile()
@@ -29,7 +29,7 @@ test('two Secrets name one user, whose sessions nobody counts', async () => {
   }
 })
 
-test('a retirement ends no session, and does not hide the revoke before it', async () => {
+test('retiring a password neither terminates sessions nor hides an earlier revocation', async () => {
   const world = await readyWorld([BLOG])
   world.retire('blog-a')
   world.revoke('blog-b')
@@ -42,7 +42,7 @@ test('a retirement ends no session, and does not hide the revoke before it', asy
   expect(accountsOf(world)[1]?.fullRevokeId).toBe(revoked?.fullRevokeId)
 })
 
-test('an account whose Secret cannot be made again keeps its place', async () => {
+test('an account whose Secret cannot be recreated keeps its password slot', async () => {
   const world = await readyWorld([BLOG])
   world.mint('blog-b')
   world.secrets.delete('orders.blog-a.account')
@@ -53,7 +53,7 @@ test('an account whose Secret cannot be made again keeps its place', async () =>
   expect(statesOf(world)).toEqual({ 'orders.blog-a': 'notIssued', 'orders.blog-b': 'live' })
 })
 
-test('a user moves here from users: 1, and back, while its password works', async () => {
+test('a user switches from users: 1 to dualPassword and back while its password keeps working', async () => {
   const world = await readyWorld([SINGLE])
   world.mint('web')
   world.edit({ accounts: [BLOG] })
@@ -78,7 +78,7 @@ test('a user moves here from users: 1, and back, while its password works', asyn
   expect(accountsOf(world).flatMap(({ fullRevokeId }) => fullRevokeId ?? [])).toEqual([])
 })
 
-test('removing an account that no Login uses ends the sessions', async () => {
+test('removing an account that no Login uses terminates the sessions', async () => {
   const world = await readyWorld([{ name: 'blog', username: 'wordpress', dualPassword: true }])
   world.mint('blog-a')
   world.edit({ accounts: [] })

@@ -21,9 +21,12 @@ test.each([
   ['not been reconciled yet', steady, 'unknown', [true, false]],
   ['not seen our restart yet', restarted, { serverId: 'a', seenAt: 15 }, [true, false]],
   ['kept the server that we left', restarted, { serverId: 'a', seenAt: 25 }, [false, false]],
-] as const)('an AccountSet that has %s', (_, own, neighbor, expected) => {
-  const answers = [false, true].map((wasOrphaned) =>
-    managesSameServer(setWith(wasOrphaned), own, OWNER, neighbor),
-  )
-  expect(answers).toEqual(expected)
-})
+] as const)(
+  'determines whether the server is shared with an AccountSet that has %s',
+  (_, own, neighbor, expected) => {
+    const answers = [false, true].map((wasOrphaned) =>
+      managesSameServer(setWith(wasOrphaned), own, OWNER, neighbor),
+    )
+    expect(answers).toEqual(expected)
+  },
+)

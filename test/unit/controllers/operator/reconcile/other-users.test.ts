@@ -4,7 +4,7 @@ import { Rejection } from '../../../../../src/databases/errors.ts'
 import { RESYNC_MS } from '../../../../support/in-memory/operator-world.ts'
 import { createTeamPlace, readyTeam } from './teams/place.ts'
 
-test('the other users are counted at each resync, and never for a mint', async () => {
+test('the other users are counted at each resync, and never when applying a password', async () => {
   const world = await readyTeam()
   const counts = () => world.db.calls.filter((call) => call === 'findOtherUsers').length
   expect([world.set().status?.otherUsers, counts()]).toEqual([{ count: 1, names: ['postgres'] }, 1])
@@ -17,14 +17,14 @@ test('the other users are counted at each resync, and never for a mint', async (
   expect(counts()).toBe(2)
 })
 
-test('a server that refuses to list the other users holds up nothing', async () => {
+test('a denied query for the other users blocks nothing', async () => {
   const world = createTeamPlace()
   world.db.overrides.findOtherUsers = () => Promise.reject(new Rejection('Failed', 'Denied.'))
   await world.settle()
   expect([world.ready()?.status, world.set().status?.otherUsers]).toEqual(['True', undefined])
 })
 
-test('the status has the whole of a long script, and the Event none of it', async () => {
+test('the status includes a long script in full, and the Event omits it', async () => {
   const world = createTeamPlace()
   const warning = `Run this: DO $$ BEGIN ${'GRANT SELECT ON t TO r; '.repeat(100)}END $$;`
   world.db.overrides.warnOfTeams = async () => [warning]

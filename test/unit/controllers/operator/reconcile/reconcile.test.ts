@@ -77,7 +77,7 @@ describe('account Secrets', () => {
     expect(world.user('jane').secretVersion).toBe(world.secret('jane').metadata.resourceVersion)
   })
 
-  test('it does not ask for a Secret that another object owns', async () => {
+  test('does not suggest adopting a Secret that another object owns', async () => {
     const world = createWorld([JANE])
     const foreign = secretWith('orders.jane.account', { username: 'jane', password: 'theirs' })
     const owner = { apiVersion: 'v1', kind: 'ConfigMap', name: 'other', uid: '1', controller: false }
@@ -86,7 +86,7 @@ describe('account Secrets', () => {
     expect(world.user('jane').message).toMatch(/another object owns it, so rename the account$/)
   })
 
-  test('a Secret of that name that is not ours stays as it is, until it gets the label', async () => {
+  test('an unmanaged Secret of the same name is unchanged until it gets the label', async () => {
     const world = createWorld([JANE, WEB])
     const foreign = world.store(secretWith('orders.jane.account', { username: 'jane', password: 'theirs' }))
     await world.reconcile()
@@ -112,7 +112,7 @@ describe('account Secrets', () => {
   })
 
   test.each([
-    ['a name that the server refuses', [{ name: 'x', username: 'pg_x' }], '"pg_x" is reserved'],
+    ['a name that the server rejects', [{ name: 'x', username: 'pg_x' }], '"pg_x" is reserved'],
     [
       'the user of another account',
       [WEB, { name: 'x', username: 'web-a' }],
@@ -124,7 +124,7 @@ describe('account Secrets', () => {
     expect(world.user('x')).toMatchObject({ state: 'Failed', message: expect.stringContaining(message) })
   })
 
-  test('a lost one comes back, and asks for no change of the password', async () => {
+  test('a deleted Secret is recreated without changing the password', async () => {
     const world = await readyWorld([JANE])
     world.mint('jane')
     await world.reconcile()
@@ -133,7 +133,7 @@ describe('account Secrets', () => {
     expect(world.server.asked).toMatchObject([{ password: { is: 'notIssued' } }])
   })
 
-  test('writes that are refused hold up no revoke', async () => {
+  test('rejected writes do not block a revocation', async () => {
     const world = await readyWorld([JANE])
     world.revoke('jane')
     world.edit({ accounts: [{ name: 'new' }, { ...JANE, maxTTL: '2h' }] })
@@ -149,7 +149,7 @@ describe('account Secrets', () => {
 })
 
 describe('passwords', () => {
-  test('a mint costs one read and one write, and an idle pass costs nothing', async () => {
+  test('a new password takes one read and one write, and an idle reconciliation takes none', async () => {
     const world = await readyWorld([WEB, JANE])
     const verifier = world.mint('jane', { expiresAt: '2030-01-01T01:00:00Z' })
     expect(await world.reconcile()).toEqual(['get orders.jane.account', 'write status'])
@@ -163,7 +163,7 @@ describe('passwords', () => {
     expect(JSON.stringify([world.set(), world.events, world.logged])).not.toMatch(/verifier-|admin-password/)
   })
 
-  test('a mint after a revoke names that revoke by the id that the revoke had', async () => {
+  test('a password that is minted after a revocation refers to it by its original ID', async () => {
     const world = await readyWorld([JANE])
     world.revoke('jane')
     await world.reconcile()
@@ -178,7 +178,7 @@ describe('passwords', () => {
     expect(world.server.passwords.get('jane')).not.toMatchObject({ lastRevokeId: revoked.id })
   })
 
-  test('a value from outside is live, even over a revoke, and its id depends only on the value', async () => {
+  test('an externally written value is live even after a revocation, and its ID depends only on the value', async () => {
     const world = await readyWorld([JANE])
     world.revoke('jane')
     const passwords: Anything[] = []
@@ -193,7 +193,7 @@ describe('passwords', () => {
     expect(passwords[2].id).not.toBe(passwords[0].id)
   })
 
-  test('the current Secret wins over what another operator has watched, and so does a restored one', async () => {
+  test("a current or restored Secret takes precedence over another operator's cached copy", async () => {
     const world = await readyWorld([JANE])
     const verifier = world.mint('jane')
     const [stale, backup] = [world.watched(), world.secret('jane')]
@@ -233,7 +233,7 @@ describe('passwords', () => {
   })
 })
 
-describe('an account that leaves the list', () => {
+describe('an account that is removed from the list', () => {
   async function withoutJane(): Promise<World> {
     const world = await readyWorld([JANE])
     world.mint('jane')
@@ -242,7 +242,7 @@ describe('an account that leaves the list', () => {
     return world
   }
 
-  test('is locked, and then its Secret goes', async () => {
+  test('is locked, and then its Secret is deleted', async () => {
     const world = await withoutJane()
     await world.reconcile()
     expect(world.server.asked).toMatchObject([{ isRemoved: true, password: { is: 'revoked' } }])
@@ -253,7 +253,7 @@ describe('an account that leaves the list', () => {
   test.each<[string, (world: World) => unknown]>([
     ['the server is down', ({ server }) => Object.assign(server, { problem: DOWN })],
     ['its sessions have not ended', ({ server }) => server.remarks.set('jane', { state: 'Pending' })],
-    ['the deletion is refused', (world) => reject(world, 'delete')],
+    ['the deletion is rejected', (world) => reject(world, 'delete')],
     [
       'it is minted meanwhile',
       (world) => Object.assign(world.server, { beforeConverge: async () => world.mint('jane') }),
@@ -289,7 +289,7 @@ describe('an account that leaves the list', () => {
     expect([world.held()['web-a'], world.secret('web-a')]).toEqual(['revoked', undefined])
   })
 
-  test("stays, if it is a Login's adopted user with a password from elsewhere", async () => {
+  test("is kept if it is a Login's adopted user with an externally set password", async () => {
     const world = createWorld([{ ...WEB, users: 1, adopt: true }])
     world.server.remarks.set('web', { hasOtherPassword: true })
     await world.reconcile()
@@ -314,7 +314,7 @@ describe('an account that leaves the list', () => {
     expect(world.set().status?.users).toMatchObject([{ state: 'Applied' }])
   })
 
-  test('an operator with an old AccountSet neither removes a new account nor brings an old one back', async () => {
+  test('an operator with a stale AccountSet neither removes a new account nor brings an old one back', async () => {
     const world = await readyWorld([JANE])
     const { set } = world.watched()
     world.edit({ accounts: [{ name: 'new' }] })
@@ -339,7 +339,7 @@ describe('sessions', () => {
     expect(world.user('web-b').sessions).toBeUndefined()
   })
 
-  test('a password from elsewhere counts as live', async () => {
+  test('an externally set password counts as live', async () => {
     const world = createWorld([{ ...WEB, adopt: true }])
     world.server.remarks.set('web-a', { hasOtherPassword: true })
     await world.reconcile()
@@ -349,7 +349,7 @@ describe('sessions', () => {
   })
 })
 
-describe('trouble', () => {
+describe('failures', () => {
   test('while the server is down, only a changed user is Pending, and no sessions are known', async () => {
     const world = await readyWorld([WEB, JANE])
     world.mint('web-a')
@@ -369,7 +369,7 @@ describe('trouble', () => {
     expect(reasonsOf(world)).toEqual(['Unreachable', 'Applied'])
   })
 
-  test('a missing right to revoke ends Ready before anybody revokes', async () => {
+  test('a missing privilege for revocation clears Ready before any password is revoked', async () => {
     const world = await readyWorld([JANE])
     world.server.cannotRevoke = 'The login cannot lock jane.'
     await world.reconcile()
@@ -380,7 +380,7 @@ describe('trouble', () => {
     expect(reasonsOf(world)).toEqual(['NotPrepared', 'Applied'])
   })
 
-  test('without the admin Secret, the Credentials say so and keep their address', async () => {
+  test('without the admin Secret, the Credentials report the problem and keep their address', async () => {
     const world = await readyWorld([JANE])
     const before = world.secret('jane')
     world.secrets.delete('admin')
@@ -413,7 +413,7 @@ describe('trouble', () => {
     expect(world.server.closed).toBe(1)
   })
 
-  test('a failed call shows in the status only if it lasts', async () => {
+  test('a failed call shows in the status only if it persists', async () => {
     const world = await readyWorld([JANE])
     world.clock.aheadMs += RESYNC_MS
     reject(world, 'get admin', 500)

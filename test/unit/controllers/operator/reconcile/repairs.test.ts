@@ -108,7 +108,7 @@ describe('a repair is reported', () => {
     expect(repairsIn(world)).toEqual(['bob Privileges'])
   })
 
-  test('when it succeeds, although the server refused it at first', async () => {
+  test('when it succeeds, although the server rejected it at first', async () => {
     const world = await withBob()
     change(world, 'bob', { isLocked: true })
     world.db.beforeCall = (call) => {
@@ -196,7 +196,7 @@ describe('a renamed user', () => {
     return { world, rename: () => world.db.users.set('robert', bob) }
   }
 
-  test('keeps the revoke from being applied until it is locked', async () => {
+  test('keeps the revocation from being applied until it is locked', async () => {
     const { world, rename } = await withRenamedBob()
     rename()
     const { change: apply } = world.db.connect()
@@ -214,7 +214,7 @@ describe('a renamed user', () => {
     expect([world.user('bob').state, world.db.users.get('robert')?.isLocked]).toEqual(['Applied', true])
   })
 
-  test('only gets a warning if its revoke was applied earlier, as before an upgrade', async () => {
+  test('only gets a warning if its revocation was applied earlier, as before an upgrade', async () => {
     const { world, rename } = await withRenamedBob()
     world.revoke('bob')
     await world.settle()

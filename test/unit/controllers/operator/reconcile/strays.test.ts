@@ -75,7 +75,7 @@ describe('a removed account', () => {
     expect(canLogIn()).toBe(false)
   })
 
-  test('keeps its Secret until the status remembers it', async () => {
+  test('keeps its Secret until the status records it', async () => {
     const world = await readyTeam()
     world.edit({ accounts: [{ name: 'bob' }] })
     await world.settle()
@@ -126,7 +126,7 @@ describe('a removed account', () => {
   })
 })
 
-test('the people of the last team are locked again after a restore', async () => {
+test('the members of the last team are locked again after a restore', async () => {
   const { world, jane, joe } = await withJaneAndJoe()
   const restore = dump(world)
   removeTeam(world)
@@ -160,8 +160,8 @@ test('a person without a Secret is locked again after somebody has unlocked them
   expect([jane.secret(), jane.canLogIn()]).toEqual([undefined, false])
 })
 
-describe('a user that the AccountSet does not remember', () => {
-  test('gets a warning, an Event and a metric, and the remedy ends it', async () => {
+describe('a user that the AccountSet has no record of', () => {
+  test('gets a warning, an Event and a metric, and the remedy resolves it', async () => {
     const world = await readyTeam()
     world.db.users.set('bob', openUser({}))
     world.db.users.set('of-another-set', openUser({ owner: 'db/billing' }))
@@ -193,7 +193,7 @@ describe('a user that the AccountSet does not remember', () => {
     expect(world.set().status?.strayUsers).toHaveLength(1)
   })
 
-  test('is locked when the deadline in its note has passed', async () => {
+  test('is locked when the expiry time in its ownership marker has passed', async () => {
     const world = await readyTeam()
     world.db.users.set('bob', openUser({ expiresAt: toTimestamp(Date.now() + DAY_MS) }))
     await world.reconcile()
@@ -203,7 +203,7 @@ describe('a user that the AccountSet does not remember', () => {
     expect(world.db.users.get('bob')?.isLocked).toBe(true)
   })
 
-  test("is named with its team if it is a person's, and listing that team ends it", async () => {
+  test('is reported with its team if it belongs to a member, and listing that team resolves it', async () => {
     const { world, jane } = await withJaneAndJoe()
     const [user, { teams }] = [jane.user() as FoundUser, world.set().spec]
     expect(user.marker?.expiresAt).toBeDefined()
@@ -220,7 +220,7 @@ describe('a user that the AccountSet does not remember', () => {
   })
 })
 
-test('no Event says that a team is locked while one of its users is not', async () => {
+test('no Event reports that a team is locked while one of its users is not', async () => {
   const { world, jane } = await withJaneAndJoe()
   world.db.users.set(jane.username, { ...(jane.user() as FoundUser), marker: undefined })
   removeTeam(world)
@@ -235,7 +235,7 @@ test('no Event says that a team is locked while one of its users is not', async 
   expect(JSON.stringify(world.events)).not.toContain('are locked')
 })
 
-test("a person's revoke has a row while the server is down", async () => {
+test("a member's revocation appears in the status while the server is down", async () => {
   const { world, jane } = await withJaneAndJoe()
   world.db.isDown = true
   jane.revoke()

@@ -100,7 +100,7 @@ describe.each(['a create', 'an update'])('%s that adds accounts', (operation) =>
     [{ users: { web: 'hunter2' } }, /^spec.users\["web"\]: must be a map, and is a string$/],
     [{ users: ['web'] }, /^spec.users: must be a map of users, and is a list$/],
     [manyUsers(257), /^spec: declares more than 256 accounts$/],
-  ])('is refused by field if the users are invalid (%#)', async (values, message) => {
+  ])('is rejected with field errors if the users are invalid (%#)', async (values, message) => {
     expect(await refusal(adding(values))).toMatch(message)
     expect(cluster.writes()).toEqual([])
   })
@@ -114,7 +114,7 @@ describe.each(['a create', 'an update'])('%s that adds accounts', (operation) =>
     [{ owner: 'gone' }, 'wait until it has been collected'],
     [{ annotation: null }, 'earlier application of this name: delete it'],
     [{ finalizers: [] }, 'it is being deleted'],
-  ])('is refused before any write if a Secret with %j has the name', async (change, advice) => {
+  ])('is rejected before any write if a Secret with %j has the name', async (change, advice) => {
     await cluster.put('web', { ...ABANDONED, ...change })
     if (change.finalizers) await startDeleting(secretPath('web'))
     const message = await refusal(adding())
@@ -142,7 +142,7 @@ describe.each(['a create', 'an update'])('%s that adds accounts', (operation) =>
   })
 
   test.each([/definitions/, /helmreleases/, /web.account/, /-credentials/, /^POST/])(
-    'is refused if the call %s fails',
+    'is rejected if the call %s fails',
     async (call) => {
       failCalls(call)
       expect(await refusal(adding())).toContain('kube_error')
@@ -155,7 +155,7 @@ describe.each(['a create', 'an update'])('%s that adds accounts', (operation) =>
     [{ format: { name: 'md5' } }, 'definition_wrong'],
     [{ format: { kind: 'Webhook', name: 'ldap', webhook } }, 'webhook_failed'],
     [{ accounts: [{ kind: 'Webhook', webhook }] }, 'webhook_failed'],
-  ])('is refused if the definition or its webhook fails (%#)', async (change, reason) => {
+  ])('is rejected if the definition or its webhook fails (%#)', async (change, reason) => {
     await setRules(change)
     const { kube, deps } = cluster.services
     const webhooks = { hosts: ['.svc'], ask: async () => ({ ok: false, why: 'down' }) as const }
@@ -178,7 +178,7 @@ describe.each(['a create', 'an update'])('%s that adds accounts', (operation) =>
     expect(await admit(review)).toEqual(ALLOWED)
   })
 
-  test('is refused if a foreign Secret appears during seeding', async () => {
+  test('is rejected if a foreign Secret appears during seeding', async () => {
     beforeNext('createSecret', () => cluster.put('web', { origin: '' }))
     expect(await refusal(adding(users('web')))).toContain('not written by mintonce')
   })
@@ -207,13 +207,13 @@ describe('a create', () => {
     [{ uid: '' }, 'has no uid yet'],
     [{ namespace: 'nowhere' }, 'namespace "nowhere" does not exist'],
     [{ namespace: 'unreadable' }, 'kube_error'],
-  ])('with the metadata %j is refused', async (change, message) => {
+  ])('with the metadata %j is rejected', async (change, message) => {
     failCalls(/unreadable$/)
     expect(await refusal({ ...createOf(withMeta(orders(), change)), ...change })).toContain(message)
     expect(cluster.writes()).toEqual([])
   })
 
-  test('for an existing name writes nothing, and is refused only for new problems', async () => {
+  test('for an existing name writes nothing, and is rejected only for new problems', async () => {
     await cluster.orders(users('-a'))
     expect(await admit(createOf(orders(users('-a', 'web'))))).toEqual(ALLOWED)
     expect(await refusal(createOf(orders(users('-a', '-c'))))).toMatch(/^spec.users\["-c"\].*$/)
@@ -270,18 +270,21 @@ describe('an update', () => {
     expect(reads()).not.toContain(`${RELEASE}-credentials`)
   })
 
-  test.each([/secrets/, /helmreleases/])('that adds nobody is allowed if %s cannot be read', async (call) => {
-    await cluster.services.definitions.load()
-    failCalls(call)
-    expect(await admit(updateOf(stored, RESIZE))).toEqual(ALLOWED)
-  })
+  test.each([/secrets/, /helmreleases/])(
+    'that adds no accounts is allowed if %s cannot be read',
+    async (call) => {
+      await cluster.services.definitions.load()
+      failCalls(call)
+      expect(await admit(updateOf(stored, RESIZE))).toEqual(ALLOWED)
+    },
+  )
 
   test.each([
     [users('a_b', 'a-b', 'a.b'), users('a_b', 'a-b'), warns('map to one account name'), 0],
     [users('a_b', 'a-b'), users('a_b', 'a-b', 'a.b'), { is: 'rejected' }, 0],
     [{ users: ['web'] }, { users: ['web', 'old'] }, warns('must be a map'), 0],
     [users('-a'), users('-a', 'web'), warns('"-a"'), 1],
-  ])('from %j to %j is refused only for new problems', async (before, values, verdict, seeds) => {
+  ])('from %j to %j is rejected only for new problems', async (before, values, verdict, seeds) => {
     expect(await admit(updateOf(await setSpec({ values: before }), { values }))).toMatchObject(verdict)
     expect(cluster.writes()).toHaveLength(seeds)
   })
@@ -368,7 +371,7 @@ describe('an update', () => {
   })
 })
 
-test('if one seed times out and another is refused, the tenant hears of the refusal', async () => {
+test('reports the rejection if one seed times out and another is rejected', async () => {
   vi.spyOn(cluster.services.kube, 'createSecret').mockImplementation(async ({ metadata }) =>
     fail({
       reason: metadata.name.includes('.a.') ? 'kube_timeout' : 'kube_forbidden',
@@ -381,7 +384,7 @@ test('if one seed times out and another is refused, the tenant hears of the refu
 describe('a delete', () => {
   const suspended = newRelease('Postgres', 'orders', {}, { suspend: true })
 
-  test('is refused only for a suspended application that is not being deleted yet', async () => {
+  test('is rejected only for a suspended application that is not being deleted yet', async () => {
     expect(await refusal(deleteOf(suspended))).toContain('is suspended: resume it first')
     const others = [{ labels: {} }, { deletionTimestamp: NOW }].map((change) => withMeta(suspended, change))
     for (const release of [orders(), ...others]) expect(await admit(deleteOf(release))).toEqual(ALLOWED)

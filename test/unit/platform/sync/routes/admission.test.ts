@@ -52,7 +52,7 @@ describe('an AdmissionReview', () => {
     expect(app.counted).toEqual([{ verb: 'admission', code: 200, kind: '' }])
   })
 
-  test('is refused with a Status that names the fields of the application', async () => {
+  test('is rejected with a Status that names the fields of the application', async () => {
     const cause = {
       reason: 'FieldValueInvalid',
       field: 'spec.users[""]',
@@ -76,7 +76,7 @@ describe('an AdmissionReview', () => {
     ],
     [403, 'is being terminated', { ...statusBody(403, 'Forbidden', 'no'), ...terminating }],
   ])(
-    'whose seed fails is refused with %i and %j, because clients retry a conflict',
+    'whose seed fails is rejected with %i and %j, because clients retry a conflict',
     async (code, text, body) => {
       failCalls(/^POST/, { answer: code, body })
       const { status } = await ask(VALIDATE, wireOf(createOf(orders())))
@@ -84,7 +84,7 @@ describe('an AdmissionReview', () => {
     },
   )
 
-  test('names what is wrong with a definition', async () => {
+  test('reports the errors in a definition', async () => {
     await breakRules()
     const { allowed, status } = await ask(VALIDATE, wireOf(createOf(orders())))
     expect({ allowed, code: status?.code }).toEqual({ allowed: false, code: 500 })
@@ -93,7 +93,7 @@ describe('an AdmissionReview', () => {
     )
   })
 
-  test('is answered with a patch where there is something to patch', async () => {
+  test('returns a patch when a change is needed', async () => {
     const { patchType, patch, warnings } = await ask(
       MUTATE,
       wireOf(createOf(orders({ web: { password: 'hunter2' } }))),
@@ -108,7 +108,7 @@ describe('an AdmissionReview', () => {
     expect(none).toEqual({ uid: none.uid, allowed: true })
   })
 
-  test('has few warnings, and short ones', async () => {
+  test('limits the number and length of warnings', async () => {
     const users = Object.fromEntries(
       Array.from({ length: 40 }, (_, index) => [`${index}${'ü'.repeat(150)}`, { password: 'hunter2' }]),
     )
@@ -119,7 +119,7 @@ describe('an AdmissionReview', () => {
     for (const warning of warnings) expect(Buffer.byteLength(warning)).toBeLessThanOrEqual(256)
   })
 
-  test('with many long mistakes gets a short response', async () => {
+  test('with many long errors gets a short response', async () => {
     const users = Object.fromEntries(
       Array.from({ length: 100 }, (_, index) => [`-${'x'.repeat(3000)}${index}`, {}]),
     )
@@ -215,7 +215,7 @@ describe('an invalid review', () => {
     expect((await post(VALIDATE, JSON.stringify(nested))).status).toBe(400)
   })
 
-  test('another media type, another method or an oversized body is refused', async () => {
+  test('another media type, another method or an oversized body is rejected', async () => {
     expect((await post(VALIDATE, '{}', 'text/plain')).status).toBe(415)
     expect((await app.call(VALIDATE)).status).toBe(405)
     expect((await post(VALIDATE, ' '.repeat(8 * 1024 * 1024 + 1))).status).toBe(413)

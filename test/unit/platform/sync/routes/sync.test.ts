@@ -39,7 +39,7 @@ test('impersonation is recorded with both names', async () => {
   })
 })
 
-test('each sync is one log line, and counted as one', async () => {
+test('each sync is logged and counted once', async () => {
   const { call, logged, counted } = scriptedApp(NEW)
   await call(SYNC, { ...POST, headers: { ...bearer, 'Audit-ID': 'a-1' } })
   await call(SYNC.replace('postgres-orders', 'nothing'), POST)
@@ -130,7 +130,7 @@ test.each<[what: string, path: string, init: RequestInit, code: number]>([
   ['an invalid release', SYNC.replace('postgres-orders', 'Postgres'), {}, 400],
   ['an invalid namespace', SYNC.replace('tenant-acme', 'tenant.acme'), {}, 400],
   ['a segment too many', `${SYNC}/again`, {}, 400],
-])('%s is refused', async (_, path, init, code) => {
+])('%s is rejected', async (_, path, init, code) => {
   const { call, writes } = scriptedApp(NEW)
   const type = init.body === undefined ? {} : { 'Content-Type': 'application/json' }
   const answer = await call(path, { ...POST, ...init, headers: { ...bearer, ...type, ...init.headers } })
@@ -144,7 +144,7 @@ test.each<[failure: KubeFailure, code: number, says: RegExp]>([
   [{ reason: 'kube_forbidden', call: 'create Secret' }, 500, /create Secret/],
   [{ reason: 'kube_overloaded', retryAfterSeconds: 9 }, 429, /overloaded/],
   [{ reason: 'kube_timeout', call: 'create Secret' }, 504, /did not answer in time/],
-])('a write that ends in %j is %d', async (failure, code, says) => {
+])('a write that fails with %j returns %d', async (failure, code, says) => {
   const { call } = scriptedApp({ ...NEW, createSecret: async () => fail(failure) })
   const answer = await call(SYNC, POST)
   expect(answer.status).toBe(code)

@@ -28,7 +28,7 @@ function failCalls({ hooks }: TeamPlace, failing: string): void {
   }
 }
 
-describe('when the team leaves the list', () => {
+describe('when the team is removed from the list', () => {
   function expectGone(world: TeamPlace, people: readonly Member[]): void {
     expect(people.map(accessOf)).toEqual(people.map(() => OUT))
     expect([...world.secrets.keys()]).toEqual(['admin'])
@@ -36,7 +36,7 @@ describe('when the team leaves the list', () => {
   }
 
   test.each(['the running operator', 'the next operator'])(
-    '%s deletes its Secret first, and then locks its people and deletes theirs',
+    '%s deletes its Secret first, and then locks its members and deletes theirs',
     async (who) => {
       const { world, jane, joe } = await withJaneAndJoe()
       const people = [jane, joe, ...world.crowd(45)]
@@ -50,7 +50,7 @@ describe('when the team leaves the list', () => {
     },
   )
 
-  test('another team keeps its people', async () => {
+  test('another team keeps its members', async () => {
     const { world, jane } = await withJaneAndJoe()
     const { teams = [] } = world.set().spec
     world.edit({ teams: [...teams, { name: 'support', maxTTL: '1h' }] })
@@ -74,7 +74,7 @@ describe('when the team leaves the list', () => {
     expectGone(world, [jane, joe])
   })
 
-  test('a person whom the server refuses to lock keeps their Secret, and the team says so', async () => {
+  test('a member whom the server fails to lock keeps their Secret, and the team status reports it', async () => {
     const { world, jane, joe } = await withJaneAndJoe()
     world.db.beforeCall = (call) => {
       if (call === `change ${jane.username}`) throw new Rejection('Failed', 'The server refuses.')
@@ -92,20 +92,23 @@ describe('when the team leaves the list', () => {
     expectGone(world, [jane, joe])
   })
 
-  test.each(['team', 'person'])("a %s's Secret that cannot be deleted keeps nobody in", async (whose) => {
-    const { world, jane, joe } = await withJaneAndJoe()
-    failCalls(world, `delete ${whose === 'team' ? TEAM_SECRET : jane.secretName}`)
-    removeTeam(world)
-    await world.reconcile()
-    expect([accessOf(jane), accessOf(joe)]).toEqual([OUT, OUT])
-    expect(world.team()).toMatchObject({
-      state: 'Pending',
-      message: expect.stringContaining('cannot delete'),
-    })
-    failCalls(world, 'nothing')
-    await world.settle()
-    expectGone(world, [jane, joe])
-  })
+  test.each(['team', 'person'])(
+    "all members are locked even if a %s's Secret cannot be deleted",
+    async (whose) => {
+      const { world, jane, joe } = await withJaneAndJoe()
+      failCalls(world, `delete ${whose === 'team' ? TEAM_SECRET : jane.secretName}`)
+      removeTeam(world)
+      await world.reconcile()
+      expect([accessOf(jane), accessOf(joe)]).toEqual([OUT, OUT])
+      expect(world.team()).toMatchObject({
+        state: 'Pending',
+        message: expect.stringContaining('cannot delete'),
+      })
+      failCalls(world, 'nothing')
+      await world.settle()
+      expectGone(world, [jane, joe])
+    },
+  )
 
   test('a person whose Secret was deleted at the same time is locked too', async () => {
     const { world, jane, joe } = await withJaneAndJoe()
@@ -115,26 +118,29 @@ describe('when the team leaves the list', () => {
     expectGone(world, [jane, joe])
   })
 
-  test.each(['first', 'later'])('a %s mint leaves no way in, wherever its write lands', async (kind) => {
-    for (let landsAt = 0, hasRaced = true; hasRaced; landsAt++) {
-      const { world, jane, joe } = await withJaneAndJoe()
-      const racer = kind === 'first' ? world.member('new') : jane
-      const write = racer.beginMint()
-      let calls = 0
-      world.hooks.beforeCall = world.db.beforeCall = () => calls++ === landsAt && write()
-      removeTeam(world)
-      await world.settle()
-      hasRaced = calls > landsAt
-      calls = Number.NaN
-      // The last mint lands when the team is gone from the status.
-      if (!hasRaced) write()
-      await world.settle()
-      expectGone(world, [jane, joe, racer])
-      expect(world.db.writes.filter((step) => step.startsWith('setPassword'))).toEqual([])
-    }
-  })
+  test.each(['first', 'later'])(
+    'a %s mint request leaves no access behind, whenever its write arrives',
+    async (kind) => {
+      for (let landsAt = 0, hasRaced = true; hasRaced; landsAt++) {
+        const { world, jane, joe } = await withJaneAndJoe()
+        const racer = kind === 'first' ? world.member('new') : jane
+        const write = racer.beginMint()
+        let calls = 0
+        world.hooks.beforeCall = world.db.beforeCall = () => calls++ === landsAt && write()
+        removeTeam(world)
+        await world.settle()
+        hasRaced = calls > landsAt
+        calls = Number.NaN
+        // The last mint lands when the team is gone from the status.
+        if (!hasRaced) write()
+        await world.settle()
+        expectGone(world, [jane, joe, racer])
+        expect(world.db.writes.filter((step) => step.startsWith('setPassword'))).toEqual([])
+      }
+    },
+  )
 
-  test('an operator that has not seen that yet applies no mint', async () => {
+  test('an operator that has not yet seen the removal applies no new password', async () => {
     const { world, jane, joe } = await withJaneAndJoe()
     const write = jane.beginMint()
     const before = world.watched()
@@ -163,7 +169,7 @@ describe('when the team leaves the list', () => {
     expect([writesIn(calls), jane.canLogIn()]).toEqual([[], true])
   })
 
-  test('and comes back, a mint unlocks the same user', async () => {
+  test('and is added again, minting unlocks the same user', async () => {
     const { world, jane, joe } = await withJaneAndJoe()
     removeTeam(world)
     await world.settle()
@@ -176,11 +182,11 @@ describe('when the team leaves the list', () => {
   })
 })
 
-describe('30 days after a password has ended', () => {
+describe('30 days after a password has stopped working', () => {
   test.each([
-    ['by a revoke', 0],
-    ['at its deadline, which nobody has applied', 8 * HOUR_MS],
-  ])('%s, the Secret goes, and the next mint uses the same user', async (_, lifetime) => {
+    ['by a revocation', 0],
+    ['at its expiry time, which nobody has applied', 8 * HOUR_MS],
+  ])('%s, the Secret is deleted, and minting again uses the same user', async (_, lifetime) => {
     const { world, jane, joe } = await withJaneAndJoe()
     if (lifetime === 0) jane.revoke()
     world.clock.aheadMs += lifetime + 30 * DAY_MS - HOUR_MS
@@ -199,7 +205,7 @@ describe('30 days after a password has ended', () => {
     expect([world.db.writes, jane.isApplied()]).toEqual([[`setPassword ${jane.username}`], true])
   })
 
-  test('a mint just before the delete keeps the Secret', async () => {
+  test('minting just before the deletion keeps the Secret', async () => {
     const { world, jane } = await withJaneAndJoe()
     jane.revoke()
     await world.settle()

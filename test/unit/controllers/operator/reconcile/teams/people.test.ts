@@ -30,7 +30,7 @@ function change(world: TeamPlace, secret: Anything, edit: (copy: Anything) => un
 }
 
 describe("a team's Secret", () => {
-  test('tells the function how to mint, and the team gets neither a password nor a user', async () => {
+  test('configures the mint service, and the team gets neither a password nor a user', async () => {
     const world = createTeamPlace({ memberOf: ['readers'], requireReason: true })
     await world.settle()
     const secret = world.secret('analysts')
@@ -52,7 +52,7 @@ describe("a team's Secret", () => {
     })
   })
 
-  test("follows the list, and comes back after an edit or a delete, while the people's Secrets stay", async () => {
+  test('follows the spec and is restored after an edit or a deletion, without affecting member Secrets', async () => {
     const { world, jane } = await withJaneAndJoe()
     const readMaxTtl = () => world.secret('analysts').metadata.annotations[`${KEY}max-ttl`]
     const disturbances = [
@@ -68,7 +68,7 @@ describe("a team's Secret", () => {
     expect([accessOf(jane), world.db.writes]).toEqual([IN, []])
   })
 
-  test("is not written over somebody else's Secret", async () => {
+  test('does not overwrite an unrelated Secret', async () => {
     const world = createTeamPlace()
     const foreign = world.store(secretWith(TEAM_SECRET, { password: 'theirs' }))
     await world.settle()
@@ -107,8 +107,8 @@ describe("a team's Secret", () => {
   })
 })
 
-describe('a person', () => {
-  test('gets a user with the rights of the team, and the note has their whole name', async () => {
+describe('a team member', () => {
+  test("gets a user with the team's privileges, and an ownership marker with their full name", async () => {
     const { world, jane } = await withJaneAndJoe()
     expect(jane.user()).toMatchObject({
       isLocked: false,
@@ -120,7 +120,7 @@ describe('a person', () => {
     expect(shown).not.toContain(decode(jane.secret().data.password).slice(-40))
   })
 
-  test('is locked by their own revoke, which leaves the others alone', async () => {
+  test('is locked when they revoke their password, without affecting other members', async () => {
     const { world, jane, joe } = await withJaneAndJoe()
     jane.revoke()
     expect(jane.isApplied()).toBe(false)
@@ -141,7 +141,7 @@ describe('a person', () => {
     },
   )
 
-  test('is not locked by an operator whose watch lacks their first mint', async () => {
+  test('is not locked by an operator whose watch has missed their first password', async () => {
     const world = await readyTeam()
     const before = world.watched()
     const jane = world.member('jane')
@@ -151,7 +151,7 @@ describe('a person', () => {
     expect(jane.canLogIn()).toBe(true)
   })
 
-  test('stays applied while the server is down, and a mint waits for it', async () => {
+  test('stays applied while the server is down, and a new password stays pending', async () => {
     const { world, jane, joe } = await withJaneAndJoe()
     world.db.isDown = true
     jane.revoke()
@@ -163,7 +163,7 @@ describe('a person', () => {
   })
 })
 
-describe('a Secret that is made by hand', () => {
+describe('a manually written Secret', () => {
   test.each<[string, (secret: Anything, victim: Member) => unknown]>([
     ["an account's user", ({ data }) => (data.username = encodeData('web'))],
     ["another person's user", ({ data }, { username }) => (data.username = encodeData(username))],
@@ -175,7 +175,7 @@ describe('a Secret that is made by hand', () => {
       },
     ],
     ['no person', ({ metadata }) => delete metadata.annotations[`${KEY}person`]],
-  ])('and names %s changes no user', async (_, edit) => {
+  ])('that names %s changes no user', async (_, edit) => {
     const { world, jane } = await withJaneAndJoe()
     world.edit({ accounts: [{ name: 'web' }] })
     await world.settle()
@@ -199,7 +199,7 @@ describe('a Secret that is made by hand', () => {
     expect(other.secret()).toBeUndefined()
   })
 
-  test("out of a person's own ends that person's password", async () => {
+  test("that replaces a member's own Secret invalidates that member's password", async () => {
     const { world, jane, joe } = await withJaneAndJoe()
     change(world, jane.secret(), ({ data }) => (data.username = encodeData(joe.username)))
     await world.settle()
@@ -247,10 +247,10 @@ describe('a user is never shared', () => {
   })
 
   test.each([
-    ['was made by hand', undefined],
+    ['was created manually', undefined],
     ["is another AccountSet's", { owner: 'db/other' }],
     ["is an account's", { owner: OWNER, passwordId: 'p1' }],
-  ])('with a user that %s, and the team can still leave', async (_, marker) => {
+  ])('with a user that %s, and the team can still be removed', async (_, marker) => {
     const world = await readyTeam()
     const jane = world.member('jane')
     world.db.users.set(jane.username, { isLocked: false, marker, actsAs: [], privileges: [] })
@@ -274,11 +274,11 @@ describe('a user is never shared', () => {
   })
 })
 
-describe("a change of the team's rights", () => {
+describe("a change of the team's privileges", () => {
   const WRITERS = [{ memberOf: 'writers' }]
 
   test.each(['the running operator', 'the next operator'])(
-    'reaches all its people through %s',
+    'reaches all its members through %s',
     async (who) => {
       const world = await readyTeam()
       const people = world.crowd(50)
@@ -289,7 +289,7 @@ describe("a change of the team's rights", () => {
     },
   )
 
-  test('takes 20 people in one pass, so that a mint can come between', async () => {
+  test('updates 20 members per reconciliation, so that new passwords can be applied in between', async () => {
     const world = await readyTeam()
     world.crowd(30)
     await world.settle()
@@ -328,7 +328,7 @@ describe("a change of the team's rights", () => {
     expect(world.db.writes.at(-1)).toBe(`setPassword ${jane.username}`)
   })
 
-  test('does not hold up a revoke, and is not held up for ever by mints', async () => {
+  test('neither blocks a revocation nor is starved by new passwords', async () => {
     const world = await readyTeam()
     const [first, ...others] = world.crowd(45) as [Member, ...Member[]]
     await world.settle()

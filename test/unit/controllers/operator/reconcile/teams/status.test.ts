@@ -9,7 +9,7 @@ beforeEach(() => void vi.useFakeTimers({ toFake: ['Date'] }))
 afterEach(() => void vi.useRealTimers())
 
 describe('the status', () => {
-  test('stays ready when people fail, and lists and counts only 20 of them', async () => {
+  test('stays ready when members fail, and lists and counts only 20 of them', async () => {
     const world = createTeamPlace()
     world.db.overrides.change = () => Promise.reject(new Rejection('Failed', 'The server refuses.'))
     await world.settle()
@@ -33,7 +33,7 @@ describe('the status', () => {
       { survey: async () => ({ databaseState: 'missing' as const, otherServers: 0, warnings: [] }) },
     ],
     ['a trust rule', { warnOfTeams: async () => ['pg_hba.conf trusts everybody.'] }],
-  ])('has one warning about %s, however many people there are', async (_, overrides) => {
+  ])('has one warning about %s, however many members there are', async (_, overrides) => {
     const world = createTeamPlace()
     Object.assign(world.db.overrides, overrides)
     await world.settle()
@@ -56,7 +56,7 @@ describe('the status', () => {
     return world
   }
 
-  test('has one warning for all that concern single people', async () => {
+  test('combines the warnings about individual members into one', async () => {
     const world = await withWarnedPeople()
     expect(world.team()?.warnings).toEqual([
       expect.stringMatching(/^orders\.analysts\.\S+ \(and 49 more\): The user also has the role "admins"/),
@@ -100,7 +100,7 @@ describe('the cost', () => {
     return costs
   }
 
-  test('of a mint or a revoke is the same among 150 people as alone', async () => {
+  test('of minting or revoking is the same with 150 members as with one', async () => {
     const costs = await costAmong(150)
     expect(costs).toEqual(await costAmong(0))
     expect(costs.flat().filter((call) => /^list|person/.test(call))).toEqual([])
@@ -124,7 +124,7 @@ describe('the cost', () => {
   test.each([
     ['does not work', { secrets: undefined }],
     ['keeps too few Secrets', { secrets: [], lacksPeople: true }],
-  ])('of a watch that %s is a list, and a revoke still arrives', async (_, watched) => {
+  ])('of a watch that %s is a list, and a revocation is still applied', async (_, watched) => {
     const { world, jane } = await withJaneAndJoe()
     jane.revoke()
     expect(await world.reconcile({ set: world.set(), ...watched })).toContain('list teams')
