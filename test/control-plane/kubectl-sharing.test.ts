@@ -248,7 +248,8 @@ test('a second AccountSet sends its team to a replica, as the manual describes',
     metadata: { name: 'orders-ro' },
     spec: { selector: { app: 'orders' }, ports: [{ port: 5432 }] },
   })
-  const { host } = server.endpoint
+  const { host, username } = server.endpoint
+  await server.asAdmin(`ALTER ROLE "${username}" SUPERUSER`)
   const reports = parse(codeOf('#teams-replica'))
   Object.assign(reports.spec.server, { host, adminSecret: 'admin', replicas: [`${host}:${replica.port}`] })
   await place.createSet('db', 'first', [{ name: 'web', access: 'read' }], {
