@@ -9,6 +9,7 @@ import {
   type Pair,
   Parser,
   visit,
+  type YAMLMap,
 } from 'yaml'
 
 // These files can hold credentials, so errors give a position and never quote the parser's message.
@@ -43,7 +44,6 @@ const ADVICE: Partial<Record<ErrorCode, string>> = {
   BAD_DQ_ESCAPE: 'a backslash in double quotes starts an escape: use single quotes',
   BAD_SCALAR_START: 'quote a value that starts with a special character',
   BLOCK_AS_IMPLICIT_KEY: 'check the indentation, and quote a value that contains a colon',
-  DUPLICATE_KEY: 'this key appears twice',
   MISSING_CHAR: 'a quote, bracket, comma or colon is missing',
   TAB_AS_INDENT: 'indent with spaces, not tabs',
 }
@@ -65,13 +65,21 @@ function findDamage(text: string): string | undefined {
 const MAX_TOKENS = 1_500_000
 const TOO_MANY_TOKENS = `has a document with more than ${MAX_TOKENS / 1e6} million YAML tokens: if it is a List, split it into several documents or files`
 
+/** The parser splits a scalar into lines, each of which needs as much memory as a token. */
+function countLines(lexeme: string): number {
+  let lines = 0
+  for (let at = lexeme.indexOf('\n'); at >= 0; at = lexeme.indexOf('\n', at + 1)) lines++
+  return Math.max(lines, 1)
+}
+
 /** Yields one document at a time, so that only its syntax tree is in memory. */
 function* readSyntax(text: string, lineCounter: LineCounter): Generator<CST.Token> {
   const parser = new Parser(lineCounter.addNewLine)
   lineCounter.addNewLine(0)
   let count = 0
   for (const lexeme of new Lexer().lex(text)) {
-    if (++count > MAX_TOKENS) throw new Error(TOO_MANY_TOKENS)
+    count += countLines(lexeme)
+    if (count > MAX_TOKENS) throw new Error(TOO_MANY_TOKENS)
     for (const token of parser.next(lexeme)) {
       yield token
       // In text that is not YAML, such as an SQL dump, every further token would be another error.
@@ -102,12 +110,21 @@ function parse(text: string, options: Options, warn?: Warn): readonly unknown[] 
     const { line } = lineCounter.linePos(name.range?.[0] ?? 0)
     warn?.(`line ${line}: kubectl reads ${name.source} as ${name.value}: quote it to keep the name`)
   }
-  const composer = new Composer({ ...options, merge: true })
+  // The parser's own check takes quadratic time.
+  const checkKeys = ({ items }: YAMLMap) => {
+    if (options.uniqueKeys === false) return
+    const seen = new Set<unknown>()
+    for (const { value, range } of items.map(({ key }) => key).filter(isScalar)) {
+      if (seen.has(value)) throw invalid(range?.[0] ?? 0, 'this key appears twice')
+      seen.add(value)
+    }
+  }
+  const composer = new Composer({ ...options, merge: true, uniqueKeys: false })
   const parsed = composer.compose(readSyntax(text, lineCounter), true, text.length)
   const documents = Array.from(parsed, (document): unknown => {
     const [error] = document.errors
     if (error !== undefined) throw invalid(error.pos[0], ADVICE[error.code] ?? INDENTATION)
-    visit(document, { Pair: (_, pair) => check(pair) })
+    visit(document, { Map: (_, map) => checkKeys(map), Pair: (_, pair) => check(pair) })
     try {
       return document.toJS()
     } catch {

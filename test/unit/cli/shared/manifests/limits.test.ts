@@ -50,6 +50,19 @@ test('limits the tokens of each document separately', { timeout: 120_000 }, asyn
   expect(await read(await write('two.yaml', `${item}---\n${item}`))).toHaveLength(2)
 })
 
+test('counts each line of a scalar as a token', async () => {
+  const file = await write('lines.yaml', `a: |\n x${'\n'.repeat(2_000_000)} x`)
+  await expect(createDocumentReader()(file)).rejects.toThrow('1.5 million')
+})
+
+// Comparing every pair of keys would not finish.
+test('finds a duplicate among 150,000 keys', async () => {
+  const keys = Array.from({ length: 150_000 }, (_, index) => `k${index}:\n`).join('')
+  await expect(createDocumentReader()(await write('keys.yaml', `${keys}k0:\n`))).rejects.toThrow(
+    'line 150001, column 1: this key appears twice',
+  )
+})
+
 test('reports the first syntax error of a long SQL dump', async () => {
   const dump = `INSERT INTO t VALUES (1, 'a: b', '{"x": [1,2]}');\n`.repeat(200_000)
   await expect(createDocumentReader()(await write('dump.sql', dump))).rejects.toThrow(
