@@ -16,7 +16,7 @@ export interface Forward {
 export interface Route {
   readonly forward: Forward
   readonly namespace: string
-  /** The host only probably names this Service, so a failed tunnel must not stop the command. */
+  /** The host has no label `svc`. A caller who may not open the tunnel can still run a command that has its own address. */
   readonly isInferred?: boolean
 }
 

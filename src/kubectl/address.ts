@@ -37,7 +37,7 @@ export async function findRoute(
   const route = routeToService(service.namespace ?? namespace, { service: service.name, port })
   if (!route || service.isQualified) return route
 
-  if (!(await leadsToPods(kubectl, route.namespace, service.name).catch(() => false))) return undefined
+  if (!(await mayLeadToPods(kubectl, route.namespace, service.name).catch(() => false))) return undefined
   // A hostname that this machine resolves needs no tunnel.
   return resolve(host).then(
     () => undefined,
@@ -47,13 +47,15 @@ export async function findRoute(
 
 const READ_SERVICE_MS = 10_000
 
-async function leadsToPods(
+async function mayLeadToPods(
   { fetch }: Pick<Kubectl, 'fetch'>,
   namespace: string,
   service: string,
 ): Promise<boolean> {
   const url = `${BASE_URL}/api/v1/namespaces/${namespace}/services/${service}`
   const response = await fetch(new Request(url, { signal: AbortSignal.timeout(READ_SERVICE_MS) }))
+  // Opening the tunnel then reports the missing permission.
+  if (response.status === 403) return true
   return response.ok && own(own(await response.json(), 'spec'), 'type') !== 'ExternalName'
 }
 

@@ -88,7 +88,7 @@ export async function prepareSession(run: Run, context: Context): Promise<Sessio
     if (losesTls) say(lostTlsWarning(name))
     child = spawn(name, args, { env, stdio: ['inherit', 'inherit', 'inherit', ...files] })
     const [code, signal] = await once(child, 'exit')
-    if (tunnel && !tunnel.wasUsed()) say(unusedTunnelWarning(name, tunnel))
+    if (tunnel && !signal && !tunnel.wasUsed()) say(unusedTunnelWarning(name, tunnel))
     return code ?? signalExitCode(signal)
   }
 
@@ -179,7 +179,7 @@ const uncheckedWarning = (replicas: readonly string[]): string =>
   `warning: the password is revoked on the primary. ${visible(describeUnchecked(replicas))}`
 
 const putOffNotice = (name: string): string =>
-  `Another command still uses ${name}. The password remains valid until the last command exits or the password expires.`
+  `Another command still uses ${name}. Its password remains valid.`
 
 /** `--forward` overrides the account's own route. Undefined if the command connects directly. */
 async function chooseRoute(
@@ -206,7 +206,7 @@ async function openRoute(
       say(error.message),
     )
   } catch (error) {
-    if (route.isInferred && error instanceof TunnelError)
+    if (route.isInferred && error instanceof TunnelError && error.exitCode === EXIT.forbidden)
       return void say(
         visible(`warning: continuing without a tunnel to ${route.forward.text}: ${error.reason}`),
       )

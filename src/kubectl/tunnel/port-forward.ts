@@ -15,6 +15,12 @@ export const SOCKET = { allowHalfOpen: true, noDelay: true }
 /** kubectl watches pods only if it has found none. Its error would suggest that a permission is missing. */
 const WAITED_FOR_POD = /cannot watch resource "pods"|timed out waiting for the condition/
 
+function explain(output: string): string {
+  if (output.includes('exec plugin cannot support interactive mode'))
+    return 'your credential plugin requires a terminal, which a tunnel does not have. Enable its token cache, and set interactiveMode: IfAvailable in your kubeconfig'
+  return WAITED_FOR_POD.test(output) ? 'it has no running pod' : output
+}
+
 export async function connectThroughKubectl(
   forward: Forward,
   flags: readonly string[],
@@ -42,7 +48,7 @@ export function startPortForward(
       if (found) resolve(Number(found))
     })
     const fail = (output: string) => {
-      const why = WAITED_FOR_POD.test(output) ? 'it has no running pod' : output
+      const why = explain(output)
       const code = /forbidden|unauthorized/i.test(why) ? EXIT.forbidden : EXIT.failed
       const reason = visible(why.trim().replace(/^error: /, ''))
       reject(new TunnelError(code, text, reason))

@@ -14,6 +14,7 @@ const at = (host: string) => ({ address: `postgresql://${host}:5432/app` })
 const resolve = async (host: string) => host === 'on-vpn.db' || Promise.reject(new Error('ENOTFOUND'))
 const kubectl = {
   async fetch({ url }: Request) {
+    if (url.endsWith('/denied')) return Response.json({}, { status: 403 })
     const type = SERVICE_TYPES[url.split('/namespaces/db/services/')[1] ?? '']
     return Response.json({ spec: { type } }, { status: type ? 200 : 404 })
   },
@@ -26,6 +27,7 @@ test.each([
   [SERVER, undefined],
   [at('orders.db'), ['db', 'svc/orders:5432']],
   [at('orders'), ['db', 'svc/orders:5432']],
+  [at('denied.db'), ['db', 'svc/denied:5432']],
   [at('missing.db'), undefined],
   [at('external.db'), undefined],
   [at('on-vpn.db'), undefined],
