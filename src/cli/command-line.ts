@@ -41,7 +41,7 @@ const childOf = (parser: Parser, name?: string) => parser.commands.find((each) =
  * the command, checks only the last value of a repeated flag, and never takes a flag for a value.
  */
 function normalise(program: Parser, args: readonly string[]): { parser: Parser; words: string[] } {
-  const { flags, operands, broken } = tokenise(program, args)
+  const { flags, operands, broken } = tokenise(chooseOptions(program, args), args)
   const bare = flags.find(({ name }) => name === 'kubeconfig')
   const wantsPath =
     bare !== undefined && !flags.some(({ name, value }) => name === bare.name && value !== undefined)
@@ -76,9 +76,17 @@ function normalise(program: Parser, args: readonly string[]): { parser: Parser; 
   return { parser, words: [...words, '--', ...operands.map(({ value }) => value)] }
 }
 
-/** Splits the arguments by the flags of all commands. `broken` is a flag that none of them would accept. */
-function tokenise(program: Parser, args: readonly string[]) {
-  const known = new Map(optionsOf(program).map((option) => [option.name(), option]))
+/** The flags of all commands. If a name is a switch in one command and takes a value in another, the given command decides. */
+function chooseOptions(program: Parser, args: readonly string[]): readonly Option[] {
+  const valuesLast = optionsOf(program).toSorted((a, b) => Number(a.required) - Number(b.required))
+  const command = childOf(program, tokenise(valuesLast, args).operands[0]?.value)
+  const ownSwitches = command ? optionsOf(command).filter(({ required }) => !required) : []
+  return [...valuesLast, ...ownSwitches]
+}
+
+/** Splits the arguments. Of two options with one name, the last counts. `broken` is a flag that no command would accept. */
+function tokenise(declared: readonly Option[], args: readonly string[]) {
+  const known = new Map(declared.map((option) => [option.name(), option]))
   const types = [...known].map(([name, { required, short }]) => [
     name,
     { type: required ? 'string' : 'boolean', ...(short && { short: short.slice(1) }) },

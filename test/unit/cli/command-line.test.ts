@@ -189,3 +189,11 @@ test.each([
 ])('"mintonce %s" is a usage error', (line, message) => {
   expect(parse(line)).toEqual({ is: 'mistake', message: expect.stringContaining(message) })
 })
+
+test.each([
+  ['dev --database', { is: 'dev' }],
+  ['import -n db --engine mysql --admin-secret admin --database dev', { server: { database: 'dev' } }],
+  ['--database dev import -n db --engine mysql --admin-secret admin', { server: { database: 'dev' } }],
+])('reads --database as its command declares it: %s', (line, expected) => {
+  expect(parseCommandLine(line.split(' '))).toMatchObject(expected)
+})
