@@ -68,7 +68,7 @@ describe.each(STRATEGIES)('%s', (strategy) => {
     const denied = await attempt(shop, `mintonce import finish ${shop.name} ${await createReader(shop)}`)
     expect(denied).toMatchObject({
       code: 1,
-      stderr: expect.stringMatching(/cannot (be revoked|create|change)/),
+      stderr: expect.stringMatching(/cannot be revoked|could not (create|change)/),
     })
     const written = await readFingerprint(migration)
     expect(written.file === before.file).toBe(strategy === 'alternate')
