@@ -9,6 +9,7 @@ import { succeed } from '../../support/processes/command.ts'
 import { sized } from '../../support/soak.ts'
 import { unpackedFromDebian } from '../../support/tools/debian.ts'
 import { request, underLoad, urlOf } from '../load.ts'
+import { query } from '../session.ts'
 import { standbyIsReady, withOperator, withoutOperator } from '../states.ts'
 import { installWordPress, TITLE } from '../wordpress.ts'
 
@@ -229,7 +230,9 @@ describe('Django on CloudNativePG, with verified TLS', () => {
     const password = await mint('billing.jane')
     const standby = uriOf('jane', password, { host: 'billing-ro' })
     await retry(async () => expect(await psql(standby, 'select pg_is_in_recovery()')).toBe('t'))
-    const session = psql(standby, 'select pg_sleep(300)')
+    // A direct connection shows the server's error without depending on the exit status of kubectl exec.
+    const { podIP } = (await get('-n db pod billing-2')).status
+    const session = query(`postgresql://jane:${password}@${podIP}:5432/app`, 'select pg_sleep(300)')
     const count = "select count(*) from pg_stat_activity where usename = 'jane'"
     await retry(async () => expect(await onStandby(`${count} and wait_event = 'PgSleep'`)).toBe('1'))
 
