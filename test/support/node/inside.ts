@@ -129,8 +129,8 @@ await start(
 )
 await start('coredns', '-conf', await file('Corefile', corefile))
 
-/** Claims without a storage class get these. */
-const volumes = Array.from({ length: 14 }, async (_, index) => {
+/** Claims without a storage class get these. A released volume is not reused, so they must last for a whole suite. */
+const volumes = Array.from({ length: 40 }, async (_, index) => {
   const path = join(FOLDER, `volume-${index}`)
   await succeed('mkdir', ['--mode=777', path])
   const spec = { capacity: { storage: '1Gi' }, accessModes: ['ReadWriteOnce'], hostPath: { path } }
