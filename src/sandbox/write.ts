@@ -147,7 +147,7 @@ function emptyNamespace(store: Store, namespace: KubeObject): void {
   if (left.length === 0 && finalizers === undefined) store.remove(NAMESPACES, namespace)
 }
 
-/** An owner of a kind that is not served counts as present. So does a workload, which manages no pods here. */
+/** An owner counts as present if the sandbox does not serve its kind, or if it is a workload, which the sandbox does not run. */
 function exists(store: Store, { apiVersion, kind, name, uid }: OwnerReference, namespace: string): boolean {
   const type = RESOURCE_TYPES.find((each) => each.kind === kind && each.group === groupOf(apiVersion))
   if (type === undefined || WORKLOADS.includes(type)) return true

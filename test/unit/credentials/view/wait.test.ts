@@ -99,19 +99,22 @@ test.each([
   ["today's roles", ALL, 1, 0],
   ['roles that may only list Clusters', ['secrets'], 4, 1000],
   ['roles that may watch nothing', [], 10, 1000],
-])('80 waits under %s share their reads, and all receive the result', async (_, rights, perSecond, delay) => {
-  const { wait, calls, heard, change, streams } = start(rights)
-  for (let count = 0; count < 80; count += 1) {
-    void wait()
-    await pass(30)
-  }
-  await pass(17_600)
-  expect(heard).toEqual([])
-  expect(calls.length / 20).toBeLessThan(perSecond)
-  change('clusters', clusterWith('7'))
-  await pass(delay)
-  expect([heard, streams.size]).toEqual([Array(80).fill('Applied'), 0])
-})
+])(
+  '80 waits under %s share their reads, and all receive the result',
+  async (_, permissions, perSecond, delay) => {
+    const { wait, calls, heard, change, streams } = start(permissions)
+    for (let count = 0; count < 80; count += 1) {
+      void wait()
+      await pass(30)
+    }
+    await pass(17_600)
+    expect(heard).toEqual([])
+    expect(calls.length / 20).toBeLessThan(perSecond)
+    change('clusters', clusterWith('7'))
+    await pass(delay)
+    expect([heard, streams.size]).toEqual([Array(80).fill('Applied'), 0])
+  },
+)
 
 test('a request above the per-user limit returns immediately, and another user can still wait', async () => {
   const { wait, heard } = start(ALL)
