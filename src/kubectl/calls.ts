@@ -79,9 +79,9 @@ export function createCalls(attempt: Attempt, kubectl: Kubectl, say: (line: stri
     /** Whether a warning from the server may mean that the password still works. */
     hasWarned: (): boolean =>
       [...warned].some((warning) => !isTeamNotice(warning) && !isLoginNotice(warning)),
-    async get(limitMs: number | undefined): Promise<Called<Credential>> {
+    async get(limitMs: number | undefined, signal?: AbortSignal): Promise<Called<Credential>> {
       // Like a dry run, a read stores nothing.
-      const read = await call({ dryRun: true }, limitMs, (client) => client.get(address))
+      const read = await call({ dryRun: true }, limitMs, (client) => client.get(address, { signal }))
       // The default hint applies only to minting and revoking.
       return read.ok || read.code !== EXIT.forbidden ? read : { ...read, lines: read.lines.slice(0, 1) }
     },

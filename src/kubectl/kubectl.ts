@@ -11,6 +11,8 @@ export interface Kubectl extends Transport {
   readonly namespace: string
   /** The URL of the API server. Empty in a pod without a kubeconfig. */
   readonly server?: string
+  /** Whether authentication is known to proceed without the terminal. */
+  readonly isUnattended?: boolean
 }
 
 /** The client needs a base URL. It is never contacted: kubectl chooses the server. */
@@ -38,8 +40,8 @@ export async function openKubectl(
   const namespace = await findNamespace(kubeconfig)
   const prefix = await findMissingPrefix(server, flags)
   const { fetch, watch, proxySocket } = createTransport({ flags, show, prefix, kubeconfig, earlyProxy })
-  if (hasHttpProxy(kubeconfig)) return { namespace, server, fetch, watch }
-  return { namespace, server, fetch, watch, proxySocket }
+  const kubectl = { namespace, server, isUnattended: !kubeconfig.isInteractive, fetch, watch }
+  return hasHttpProxy(kubeconfig) ? kubectl : { ...kubectl, proxySocket }
 }
 
 /** kubectl sends no token over plain HTTP, but `mintonce dev` needs one. */

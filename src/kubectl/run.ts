@@ -120,7 +120,8 @@ async function issue(given: Issue & Attempt, kubectl: Kubectl, io: Io): Promise<
     ).prepareSession(command.run, { command, kubectl, calls, say: io.say, print: io.print }))
   // An interruption can lose the password until it has been delivered.
   const cancelWarning = dryRun ? undefined : io.whenInterrupted(`interrupted. ${retryAdvice(command)}`)
-  const read = session?.read ?? (waitMs || session ? await calls.get(timeoutMs) : undefined)
+  const read =
+    session?.read ?? (waitMs || session ? await readBeforeChange(command, kubectl, calls) : undefined)
   const before = read?.ok ? read.value : undefined
   const send = () => calls.issue(verb, { preconditions, dryRun, force, expirationSeconds, reason }, timeoutMs)
   const answer = await (session && !dryRun ? session.obtain(send) : send())
@@ -146,6 +147,13 @@ async function issue(given: Issue & Attempt, kubectl: Kubectl, io: Io): Promise<
   const waited = await calls.wait(answer.value, waitMs, before)
   for (const line of describeWait(verb, waited)) io.say(visible(line))
   return waited.code
+}
+
+/** This read is optional, and must not hold up the change for longer than `--wait`. */
+function readBeforeChange({ timeoutMs, waitMs }: Issue, kubectl: Kubectl, calls: Calls) {
+  // A timeout excludes the time that a person needs to log in, but costs another run of the credential plugin.
+  if (timeoutMs !== undefined || !waitMs || !kubectl.isUnattended) return calls.get(timeoutMs ?? waitMs)
+  return calls.get(undefined, AbortSignal.timeout(waitMs))
 }
 
 function describeWait(

@@ -14,7 +14,7 @@ export function fakeKubectl(respond: (request: Request) => Response | Promise<Re
   }
   const open = async (flags: readonly string[]) => {
     opened.push(flags)
-    return { namespace, fetch }
+    return { namespace, isUnattended: true, fetch }
   }
   return { open, opened, requests }
 }

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { describeLoginLockout } from '../../../src/core/login-notice.ts'
+import { whenAborted } from '../../../src/core/time-limit.ts'
 import type { PluginVerb } from '../../../src/kubectl/flags.ts'
 import { run } from '../../../src/kubectl/run.ts'
 import { fakeKubectl, statusOf } from './fake-kubectl.ts'
@@ -25,7 +26,7 @@ interface Script {
 }
 
 /** A command whose calls are answered by `respond`. */
-async function runWith(respond: () => Response | Promise<Response>, script: Script = {}) {
+async function runWith(respond: (request: Request) => Response | Promise<Response>, script: Script = {}) {
   const { verb = 'mint', args = [NAME], env = {}, namespace = 'tenant-acme', isTerminal = false } = script
   const { open, opened, requests } = fakeKubectl(respond, namespace)
   const warned: string[] = []
@@ -135,6 +136,17 @@ describe('exit codes', () => {
     const respond = () => Response.json({ ...ISSUED, metadata: undefined }, { status: 201 })
     expect(await runWith(respond, { args: [NAME, '--wait'] })).toMatchObject({
       code: 9,
+      stderr: expect.stringContaining('the change is stored'),
+    })
+  })
+
+  test('a stalled read before --wait does not block the revocation', async () => {
+    async function respond({ method, signal }: Request) {
+      if (method !== 'GET') return answer()
+      await whenAborted(signal)
+      throw signal.reason
+    }
+    expect(await runWith(respond, { verb: 'revoke', args: [NAME, '--wait=20ms'] })).toMatchObject({
       stderr: expect.stringContaining('the change is stored'),
     })
   })
