@@ -255,14 +255,17 @@
         properties:
           secretName:
             description: >-
-              The name of that Secret, where `{release}` is replaced with the release name. It cannot depend on the user. Charts
-              with one Secret per user, such as the Cozystack RabbitMQ and MongoDB charts, therefore cannot be converted, and
-              their passwords do not cause a warning.
+              The name of that Secret, where `{release}` is replaced with the release name. For a chart with one Secret per
+              user, include `{user}` once. A Secret whose name matches belongs to the user in its `username` key or, without that
+              key, to the user in its name. Secrets of other Helm releases are ignored, and a Secret that Helm did not install must
+              have the exact username in its name.
             type: string
             maxLength: 253
             pattern: ^[a-z0-9.{}-]+$
           key:
-            description: The key that holds the password, for an application with a single account.
+            description: >-
+              The key that holds the password, for a Secret with a single account. Defaults to `password` if `secretName` contains
+              `{user}`.
             type: string
             maxLength: 253
             pattern: ^[-._a-zA-Z0-9]+$

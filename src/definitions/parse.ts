@@ -140,17 +140,20 @@ function readLegacy(block: unknown): Legacy {
   if (key !== undefined && (typeof key !== 'string' || !isDataKey(key))) {
     throw new FieldError(`${path}.key`, 'must be a key of a Secret')
   }
+  const isPerUser = secretName.includes('{user}')
   return {
+    isPerUser,
     secretName: (release) => secretName.replaceAll('{release}', release),
-    key: (username) => key ?? username,
+    key: (username) => key ?? (isPerUser ? 'password' : username),
   }
 }
 
 const LONGEST_RELEASE = 'r'.repeat(63)
 
-/** Whether the template gives a valid Secret name even for the longest release name. */
+/** Whether the template gives a valid Secret name even for the longest release name. `{user}` may appear once. */
 const isNameTemplate = (value: unknown): value is string =>
-  typeof value === 'string' && isDnsSubdomain(value.replaceAll('{release}', LONGEST_RELEASE))
+  typeof value === 'string' &&
+  isDnsSubdomain(value.replaceAll('{release}', LONGEST_RELEASE).replace('{user}', 'u'))
 
 /** A fingerprint of the account sources and of the schema defaults that enable them. */
 function fingerprintOf(accounts: unknown, schema: Json | undefined): string {

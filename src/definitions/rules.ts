@@ -81,6 +81,8 @@ export interface BoundSource {
 
 /** A key of a Secret in the namespace of the release. */
 export interface Legacy {
+  /** Each user has its own Secret. The result of `secretName` then still contains `{user}`. */
+  readonly isPerUser?: boolean
   readonly secretName: (release: string) => string
   readonly key: (username: string) => string
 }

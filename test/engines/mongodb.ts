@@ -16,8 +16,13 @@ const PRIVILEGES = [
 
 export const installMongodb = (): Promise<string> => fromCondaForge('mongodb=8.3.7')
 
+interface Mongodb extends Engine {
+  /** Creates or updates a user from a plaintext password, as the Percona operator does. */
+  readonly setPassword: (username: string, password: string) => Promise<unknown>
+}
+
 /** A standalone MongoDB with access control. */
-export async function startMongodb(): Promise<Engine> {
+export async function startMongodb(): Promise<Mongodb> {
   const mongod = join(await installMongodb(), 'mongod')
   const [port = 0] = await freePorts(1)
 
@@ -48,6 +53,13 @@ export async function startMongodb(): Promise<Engine> {
       name: 'MongoDB',
       version,
       apply: (username, stored) => connected(job, (db) => apply(db, username, stored)),
+      setPassword: (username, pwd) =>
+        connected(root, async (db) => {
+          const { users } = await db.command({ usersInfo: username })
+          return db.command(
+            users.length > 0 ? { updateUser: username, pwd } : { createUser: username, pwd, roles: [] },
+          )
+        }),
       async login(username, password) {
         try {
           const { authInfo } = await connected({ username, password }, (db) =>

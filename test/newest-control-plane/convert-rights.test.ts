@@ -105,8 +105,8 @@ describe.each([
     expect((await as()('DELETE', `${secrets()}/${name}`)).status).toBe(422)
   })
 
-  test('cannot list or patch them', async () => {
-    expect(await as()('GET', secrets())).toMatchObject({ status: 403 })
+  test('can list them, but not patch them', async () => {
+    expect(await as()('GET', secrets())).toMatchObject({ status: 200 })
     expect(await as()('PATCH', `${secrets()}/orders.${part}.account`, [])).toMatchObject({ status: 403 })
   })
 })
@@ -138,6 +138,16 @@ describe('the legacy Secret', () => {
   test("may be Redis's `<release>-auth`", async () => {
     await asAdmin('POST', secrets(), secret('redis-cache-auth', 'Opaque'))
     expect(await asJob('DELETE', `${secrets()}/redis-cache-auth`)).toMatchObject({ status: 200 })
+  })
+
+  test('may be the Secret of a MongoDB user, but not another Secret with a similar name', async () => {
+    for (const [name, key, status] of [
+      ['mongodb-shop-user-web', 'password', 200],
+      ['mongodb-shop-user-data-mongodb-encryption-key', 'encryption-key', 422],
+    ] as const) {
+      await asAdmin('POST', secrets(), { ...secret(name, 'Opaque'), data: { [key]: 'b2xk' } })
+      expect(await asJob('DELETE', `${secrets()}/${name}`)).toMatchObject({ status })
+    }
   })
 
   test.each([

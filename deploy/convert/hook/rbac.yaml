@@ -29,7 +29,8 @@ rules:
     resources: [secrets]
     # With OwnerReferencesPermissionEnforcement, changing an owner requires `delete`. The admission policy denies
     # deletions.
-    verbs: [get, create, update, delete]
+    # Only a kind with {user} in legacy.secretName requires `list`.
+    verbs: [get, create, update, delete, list]
   - apiGroups: [helm.toolkit.fluxcd.io]
     resources: [helmreleases]
     verbs: [list]

@@ -2,8 +2,8 @@
 # tenant-*. If your namespaces have other names, change each of these policies.
 #
 # Secrets: the job can write account Secrets that the hook skipped, change or remove keys in the legacy Secret, and
-# store rotation state in this namespace. If the `legacy.secretName` of a kind is neither <release>-credentials nor
-# <release>-auth (Redis), add that name to `isFromBefore`.
+# store rotation state in this namespace. If the `legacy.secretName` of a kind is not *-credentials, <release>-auth
+# (Redis) or <release>-user-* (MongoDB), add that name to `isFromBefore`.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -37,7 +37,9 @@ spec:
       expression: >-
         request.namespace.startsWith('tenant-') && variables.it.type == 'Opaque'
         && (variables.it.metadata.name.endsWith('-credentials')
-        || (variables.it.metadata.name.startsWith('redis-') && variables.it.metadata.name.endsWith('-auth')))
+        || (variables.it.metadata.name.startsWith('redis-') && variables.it.metadata.name.endsWith('-auth'))
+        || (variables.it.metadata.name.matches('^mongodb-.+-user-.+$')
+        && oldObject != null && 'password' in oldObject.?data.orValue({})))
     - name: originBefore
       expression: >-
         oldObject == null ? '' : oldObject.metadata.?annotations['credentials.cozystack.io/origin'].orValue('')

@@ -20,7 +20,8 @@ rules:
   # Tenants' Secrets, and credential-rotation-* in this namespace.
   - apiGroups: [""]
     resources: [secrets]
-    verbs: [get, create, update, delete]
+    # Only a kind with {user} in legacy.secretName requires `list`.
+    verbs: [get, create, update, delete, list]
   - apiGroups: [helm.toolkit.fluxcd.io]
     resources: [helmreleases]
     verbs: [get, patch]

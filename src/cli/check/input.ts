@@ -38,6 +38,8 @@ export function indexInput(entries: readonly Entry[], origin: Origin) {
     ...origin,
     /** By name. */
     secrets,
+    /** By kind. */
+    ofKind: indexBy(entries, ({ kind }) => [kind]),
     configMaps: indexBy(entries, ({ kind, name }) => (kind === 'ConfigMap' ? [name] : [])),
     /** The objects of the operators, by `keyOf(kind, name)`. */
     objects: indexBy(entries, ({ operator, kind, name }) => (operator ? [keyOf(kind, name)] : [])),

@@ -9,11 +9,11 @@ import { resolveDeclared } from '../../definitions/resolve.ts'
 import { isDnsSubdomain } from '../../k8s/names.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'
 import { findChartNameProblems } from '../../platform/accounts/chart-names.ts'
-import { legacyNameOf } from '../../platform/accounts/legacy.ts'
 import { nameAccounts, reservedNames } from '../../platform/accounts/release-accounts.ts'
 import { findLegacyPasswords, findMissingWiring } from '../../platform/accounts/unused-accounts.ts'
 import { metadataOf } from '../shared/manifests/files.ts'
 import type { Input } from './input.ts'
+import { findLegacyCandidates } from './legacy-secrets.ts'
 import { readNamespace } from './namespaces.ts'
 import { failed, type Outcome } from './outcome.ts'
 import { toSecret } from './secret-manifest.ts'
@@ -64,11 +64,13 @@ export async function checkRelease(
     .map(({ field, message }) => (field === undefined ? message : `${field}: ${message}`))
 
   const served = { release, rules: rules.value }
-  const [legacy] = input.secrets(legacyNameOf(served), readNamespace(object), 1)
+  const legacy = findLegacyCandidates(input, served, readNamespace(object)).map((each) =>
+    toSecret(each.object),
+  )
   // Admission adds the entries of `valuesFrom`, so only a release that was read from a cluster can lack them.
   const isFromCluster = textAt(object, 'metadata', 'uid') !== undefined
   const unused = [
-    ...findLegacyPasswords(served, accounts, legacy && toSecret(legacy.object)),
+    ...findLegacyPasswords(served, accounts, legacy),
     ...(isFromCluster ? await findMissingWiring(served, accounts) : []),
   ]
   return { problems: messages, warnings: unused.map(({ problem, remedy }) => `${problem}: ${remedy}`) }

@@ -12,11 +12,12 @@ import { resolveDeclared } from '../../definitions/resolve.ts'
 import type { Webhooks } from '../../definitions/webhook.ts'
 import { CLUSTER_SERVICES } from '../../definitions/webhook-hosts.ts'
 import { toStatus } from '../../handlers/status.ts'
-import type { StoredSecret } from '../../k8s/objects.ts'
-import { legacyNameOf, type ReleaseWithRules } from '../../platform/accounts/legacy.ts'
+import type { Secret, StoredSecret } from '../../k8s/objects.ts'
+import type { ReleaseWithRules } from '../../platform/accounts/legacy.ts'
 import { nameAccounts } from '../../platform/accounts/release-accounts.ts'
 import { findLegacyPasswords, findMissingWiring } from '../../platform/accounts/unused-accounts.ts'
 import { findRules } from '../../platform/sync/served.ts'
+import { findLegacyCandidates } from '../check/legacy-secrets.ts'
 import type { ClusterReader } from '../shared/cluster/reader.ts'
 import { error, orOk, type Remark, warning } from './finding.ts'
 import type { Live } from './live.ts'
@@ -120,9 +121,12 @@ async function checkRelease(
 ): Promise<readonly Remark[]> {
   const { name, namespace } = served.release.metadata
   const { accounts } = nameAccounts(await resolveDeclared(served.rules, served.release), name)
-  const legacyName = legacyNameOf(served)
-  const mayHoldPassword = accounts.length > 0 && input.secrets(legacyName, namespace, 1).length > 0
-  const legacy = mayHoldPassword ? await reader.get('v1/secrets', legacyName, namespace) : undefined
+  const candidates = accounts.length > 0 ? findLegacyCandidates(input, served, namespace) : []
+  const legacy: Secret[] = []
+  for (const candidate of candidates) {
+    const secret = await reader.get('v1/secrets', candidate.name, namespace)
+    if (secret !== undefined) legacy.push(secret)
+  }
   const unused = [
     ...findLegacyPasswords(served, accounts, legacy),
     ...(await findMissingWiring(served, accounts)),

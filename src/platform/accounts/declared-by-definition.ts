@@ -6,10 +6,9 @@ import type { Account } from '../../credentials/account.ts'
 import { type CredentialName, toCredentialName, toSecretName } from '../../credentials/naming.ts'
 import { type Application, isSuspended, KIND_LABEL } from '../../credentials/secret/application.ts'
 import { resolveDeclared } from '../../definitions/resolve.ts'
-import type { Kube } from '../../k8s/kube.ts'
 import type { HelmRelease, StoredSecret } from '../../k8s/objects.ts'
 import { findChartNameProblems } from './chart-names.ts'
-import type { ReleaseWithRules } from './legacy.ts'
+import type { ReleaseWithRules, SecretReader } from './legacy.ts'
 import { regardingApplication, regardingRelease } from './regarding.ts'
 import { findAccount, isPlatformAccount, ownUsername } from './release-accounts.ts'
 import { describeCause } from './release-problems.ts'
@@ -24,7 +23,7 @@ export interface CredentialInRelease extends ReleaseWithRules {
 
 /** Minting requires a declared account. Revoking requires only an account Secret of this release. */
 export async function declaredByDefinition(
-  kube: Pick<Kube, 'getSecret'>,
+  kube: SecretReader,
   served: CredentialInRelease,
   secret: StoredSecret | undefined,
   isRevoke: boolean,

@@ -11,7 +11,7 @@ import { type CredentialInRelease, declaredByDefinition } from './declared-by-de
 import { declaredByTemplate } from './declared-by-template.ts'
 
 interface ReadServices {
-  readonly kube: Pick<Kube, 'getCredentialTemplate' | 'getHelmRelease' | 'getSecret'>
+  readonly kube: Pick<Kube, 'getCredentialTemplate' | 'getHelmRelease' | 'getSecret' | 'listSecrets'>
   readonly definitions: DefinitionLookup
 }
 

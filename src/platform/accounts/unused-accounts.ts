@@ -7,8 +7,15 @@
  */
 
 import { shortList } from '../../core/lists.ts'
-import type { Kube, KubeCallOptions } from '../../k8s/kube.ts'
-import { hasLegacyPassword, legacyNameOf, legacyPasswordCheck, type ReleaseWithRules } from './legacy.ts'
+import type { KubeCallOptions } from '../../k8s/kube.ts'
+import type { Secret } from '../../k8s/objects.ts'
+import {
+  holdsPasswordOf,
+  legacyNameOf,
+  legacySecretLookup,
+  type ReleaseWithRules,
+  type SecretReader,
+} from './legacy.ts'
 import type { NamedAccount } from './release-accounts.ts'
 import { findUnwired } from './values-from.ts'
 
@@ -20,27 +27,26 @@ export const HOW_TO_WIRE =
 
 /** The warnings for a mint or revoke request. A failed read becomes a warning too. */
 export async function warnOfUnusedAccount(
-  kube: Pick<Kube, 'getSecret'>,
+  kube: SecretReader,
   served: ReleaseWithRules,
   account: NamedAccount,
   { isRevoke, ...options }: KubeCallOptions & { readonly isRevoke: boolean },
 ): Promise<readonly string[]> {
-  const [hasLegacy, unwired] = await Promise.all([
-    legacyPasswordCheck(kube, served, options)(account.username),
+  const [legacy, unwired] = await Promise.all([
+    legacySecretLookup(kube, served, options)(account.username),
     findUnwired(served, [account]),
   ])
-  const secret = `Secret ${legacyNameOf(served)}`
   const user = `user ${JSON.stringify(account.username)}`
   const effect = isRevoke ? 'revoking has no effect' : 'the new password does not work'
   const warnings: string[] = []
-  if (!hasLegacy.ok) {
+  if (!legacy.ok) {
     const toCheck = isRevoke ? 'the old password is rejected' : 'the new password works'
     warnings.push(
-      `${secret} could not be read, and may hold an old password for ${user}: check that ${toCheck}`,
+      `Secret ${legacyNameOf(served)} could not be read, and may hold an old password for ${user}: check that ${toCheck}`,
     )
-  } else if (hasLegacy.value) {
+  } else if (legacy.value) {
     warnings.push(
-      `${secret} still holds an old password for ${user}. ${UNLESS}, ${effect}, and the old password still logs in: ask the platform's administrator to convert the application (${GUIDE})`,
+      `Secret ${legacy.value} still holds an old password for ${user}. ${UNLESS}, ${effect}, and the old password still logs in: ask the platform's administrator to convert the application (${GUIDE})`,
     )
   }
   if (unwired.length > 0) {
@@ -60,16 +66,16 @@ export interface Unused {
 export function findLegacyPasswords(
   served: ReleaseWithRules,
   accounts: readonly NamedAccount[],
-  legacy: unknown,
+  secrets: readonly Secret[],
 ): readonly Unused[] {
-  const held = accounts.filter(({ username }) => hasLegacyPassword(served.rules, legacy, username))
-  if (held.length === 0) return []
-  return [
-    {
-      problem: `Secret ${legacyNameOf(served)} still holds a password for ${listUsers(held)}. ${UNLESS}, a minted password does not work and revoking has no effect`,
+  return secrets.flatMap((secret) => {
+    const held = accounts.filter(({ username }) => holdsPasswordOf(served, secret, username))
+    if (held.length === 0) return []
+    return {
+      problem: `Secret ${secret.metadata.name} still holds a password for ${listUsers(held)}. ${UNLESS}, a minted password does not work and revoking has no effect`,
       remedy: `switch to a chart that reads them (${GUIDE}), and finish the conversion (docs/platform/converting.md)`,
-    },
-  ]
+    }
+  })
 }
 
 export async function findMissingWiring(

@@ -2,10 +2,10 @@ import type { JsonPatchOperation } from '../../core/json.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import type { Declarations } from '../../definitions/resolve.ts'
 import { LAST_APPLIED, type StoredSecret } from '../../k8s/objects.ts'
-import { legacyNameOf } from '../accounts/legacy.ts'
+import { isSecretOfUser, USERNAME_KEY } from '../accounts/legacy.ts'
 import { isRace } from '../sync/carry-out.ts'
 import { takesUnreadValues } from '../sync/release-state.ts'
-import { legacyPassword, passwordsInValues, readLegacySecret } from './find-plaintext.ts'
+import { legacyPassword, passwordsInValues } from './find-plaintext.ts'
 import type { WriteTarget } from './migrated-secret.ts'
 import { rotatorOf } from './rotate/rotator.ts'
 import { type ConvertServices, MAX_CONFLICTS } from './services.ts'
@@ -54,8 +54,31 @@ interface ClearedSecret {
   readonly secret: StoredSecret | undefined
 }
 
-/** Deletes tenants' passwords from the legacy Secret, or the whole Secret if nothing else in it is needed. */
-export async function clearSecret(
+interface ClearedSecrets {
+  /** The keys that were deleted, one for each password. */
+  readonly keys: string[]
+  readonly deletedSecrets: string[]
+  readonly remaining: StoredSecret[]
+}
+
+export async function clearSecrets(
+  services: ConvertServices,
+  target: ConvertedTarget,
+  secrets: readonly StoredSecret[],
+): Promise<Result<ClearedSecrets>> {
+  const all: ClearedSecrets = { keys: [], deletedSecrets: [], remaining: [] }
+  for (const secret of secrets) {
+    const cleared = await clearSecret(services, target, secret)
+    if (!cleared.ok) return cleared
+    all.keys.push(...cleared.value.keys)
+    if (cleared.value.isSecretDeleted) all.deletedSecrets.push(secret.metadata.name)
+    else if (cleared.value.secret !== undefined) all.remaining.push(cleared.value.secret)
+  }
+  return ok(all)
+}
+
+/** Deletes tenants' passwords from a legacy Secret, or the whole Secret if nothing else in it is needed. */
+async function clearSecret(
   services: ConvertServices,
   target: ConvertedTarget,
   secret: StoredSecret | undefined,
@@ -77,7 +100,7 @@ export async function clearSecret(
     : await services.kube.updateSecret({ ...secret, metadata: { ...secret.metadata, annotations }, data })
   if (written.ok) return ok({ keys, isSecretDeleted, secret: written.value })
   if (!isRace(written.failure)) return written
-  const read = await readLegacySecret(services, target)
+  const read = await services.kube.getSecret(namespace, name)
   return read.ok ? clearSecret(services, target, read.value, attempt + 1) : read
 }
 
@@ -85,20 +108,22 @@ export async function clearSecret(
  * Classifies the keys of the legacy Secret. Three kinds stay: those of unconverted accounts, which have no
  * other copy; those of the platform; and unknown keys, which something else may read.
  */
-function classifyKeys(target: ConvertedTarget, secret: StoredSecret | undefined) {
+function classifyKeys(target: ConvertedTarget, secret: StoredSecret) {
   const { rules, release, application, declared, converted, checked } = target
   const replaced = new Set<string>()
   const needed = new Set<string>()
   let hasChanged = false
   for (const { username, owner } of declared.accounts) {
-    const encoded = legacyPassword(target, secret, username)
+    if (!isSecretOfUser(target, secret, username)) continue
+    const encoded = legacyPassword(target, [secret], username)
     const isConverted = owner === 'tenant' && converted.has(username)
     const isChanged = isConverted && encoded !== '' && (checked.get(username) ?? encoded) !== encoded
     hasChanged ||= isChanged
     if (isConverted && !isChanged) replaced.add(rules.legacy.key(username))
     else needed.add(rules.legacy.key(username))
   }
-  const all = Object.keys(secret?.data ?? {})
+  // In a per-user Secret, the username is only needed as long as the password is.
+  const all = Object.keys(secret.data ?? {}).filter((key) => !rules.legacy.isPerUser || key !== USERNAME_KEY)
   const unneeded = all.filter((key) => !needed.has(key) && rotatorOf(application.kind, key) === undefined)
   const keys = unneeded.filter((key) => replaced.has(key))
   const unknown = unneeded.filter((key) => !replaced.has(key))
@@ -107,13 +132,14 @@ function classifyKeys(target: ConvertedTarget, secret: StoredSecret | undefined)
 }
 
 /** Reports remaining plaintext that no skip accounts for. */
-export function leftoverNotes(target: ConvertedTarget, secret: StoredSecret | undefined): readonly string[] {
+export function leftoverNotes(target: ConvertedTarget, secrets: readonly StoredSecret[]): readonly string[] {
   const { rules, release, declared, converted } = target
   const notes: string[] = []
-  const { unknown } = classifyKeys(target, secret)
-  if (unknown.length > 0) {
+  for (const secret of secrets) {
+    const { unknown } = classifyKeys(target, secret)
+    if (unknown.length === 0) continue
     notes.push(
-      `Secret ${quoteName(legacyNameOf(target))} keeps keys that belong to no account in its definition: ${quoteAll(unknown)}: check what uses them`,
+      `Secret ${quoteName(secret.metadata.name)} keeps keys that belong to no account in its definition: ${quoteAll(unknown)}: check what uses them`,
     )
   }
   const known = new Set([...converted, ...declared.accounts.map(({ username }) => username)])

@@ -2,13 +2,13 @@ import { ok, type Result } from '../../core/result.ts'
 import { decodeData } from '../../core/text.ts'
 import { matches } from '../../formats/matches.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
-import { legacyNameOf } from '../accounts/legacy.ts'
+import { legacyNameOf, readLegacySecrets } from '../accounts/legacy.ts'
 import { readExistingSecret } from '../sync/existing-secrets.ts'
 import { listConvertibleAccounts, type ReleaseToConvert } from './accounts.ts'
-import { lastAppliedNotes, legacyPassword, passwordsInValues, readLegacySecret } from './find-plaintext.ts'
+import { lastAppliedNotes, legacyPassword, passwordsInValues, secretsOfUser } from './find-plaintext.ts'
 import { type AccountState, stateOf, storePassword, type WriteTarget } from './migrated-secret.ts'
 import type { ConvertServices } from './services.ts'
-import { quoteName, type Skip, skip, skipUser } from './skip-causes.ts'
+import { quoteAll, quoteName, type Skip, skip, skipUser } from './skip-causes.ts'
 
 interface ConvertedAccount {
   readonly username: string
@@ -53,13 +53,15 @@ export async function convertRelease(
     if (!existing.ok) return existing
     found.push({ account, state: stateOf(existing.value, account) })
   }
-  const { skipped = [], issued = [] } = Object.groupBy(found, ({ state }) => state.is)
-  const todo = found.filter(({ state }) => state.is === 'absent' || state.is === 'seed')
   const hasMigrated = found.some(({ state }) => state.is === 'issued' && state.migrated !== undefined)
-  const legacy = todo.length > 0 || hasMigrated ? await readLegacySecret(services, target) : ok(undefined)
+  const legacy =
+    found.some(needsPassword) || hasMigrated ? await readLegacySecrets(services.kube, target) : ok([])
   if (!legacy.ok) return legacy
+  const states = found.map((each) => skipIfAmbiguous(target, legacy.value, each))
+  const { skipped = [], issued = [] } = Object.groupBy(states, ({ state }) => state.is)
+  const todo = states.filter(needsPassword)
 
-  const notes = [...doubts, ...lastAppliedNotes(target, todo.length > 0 ? legacy.value : undefined)]
+  const notes = [...doubts, ...lastAppliedNotes(target, todo.length > 0 ? legacy.value : [])]
   const conversion: Conversion = { report: { accounts: [], skips: [...skips], notes }, checked: new Map() }
   for (const each of [...skipped, ...issued]) await reportUnwritten(target, legacy.value, each, conversion)
   const written = await convertAccounts(services, target, legacy.value, todo, conversion)
@@ -67,11 +69,27 @@ export async function convertRelease(
   return target.dryRun ? ok(conversion) : followChanges(services, target, written.value, conversion)
 }
 
+const needsPassword = ({ state }: AccountState): boolean => state.is === 'absent' || state.is === 'seed'
+
+function skipIfAmbiguous(
+  target: ReleaseToConvert,
+  legacy: readonly StoredSecret[],
+  found: AccountState,
+): AccountState {
+  const { username } = found.account
+  const names = secretsOfUser(target, legacy, username).map(({ metadata }) => metadata.name)
+  if (names.length <= 1) return found
+  return {
+    ...found,
+    state: { is: 'skipped', skip: skipUser('PasswordAmbiguous', username, quoteAll(names)) },
+  }
+}
+
 /** Returns the accounts whose Secret it wrote. */
 async function convertAccounts(
   services: ConvertServices,
   target: WriteTarget,
-  legacy: StoredSecret | undefined,
+  legacy: readonly StoredSecret[],
   todo: readonly AccountState[],
   conversion: Conversion,
 ): Promise<Result<readonly AccountState[]>> {
@@ -87,7 +105,7 @@ async function convertAccounts(
       checked.set(username, '')
       continue
     }
-    if (legacy === undefined) {
+    if (secretsOfUser(target, legacy, username).length === 0) {
       missing.push(quoteName(username))
       continue
     }
@@ -118,7 +136,7 @@ const inValues = ({ rules, release }: ReleaseToConvert, username: string) =>
 /** An account that was converted earlier must still match its legacy password. A minted one need not. */
 async function reportUnwritten(
   target: ReleaseToConvert,
-  legacy: StoredSecret | undefined,
+  legacy: readonly StoredSecret[],
   { account: { username, secretName: secret }, state }: AccountState,
   { report, checked }: Conversion,
 ): Promise<void> {
@@ -157,7 +175,7 @@ async function followChanges(
 ): Promise<Result<Conversion>> {
   if (written.length === 0) return ok(conversion)
   const { report, checked } = conversion
-  const legacy = await readLegacySecret(services, target)
+  const legacy = await readLegacySecrets(services.kube, target)
   if (!legacy.ok) return legacy
   const rewritten: AccountState[] = []
   for (const { account, state } of written) {

@@ -1,31 +1,27 @@
 import { at, isObject, own, parseJson, pointerTo, textAt } from '../../core/json.ts'
-import { ok, type Result } from '../../core/result.ts'
 import type { CredentialRules } from '../../definitions/rules.ts'
-import type { KubeCallOptions } from '../../k8s/kube.ts'
-import { isDnsSubdomain } from '../../k8s/names.ts'
 import { type HelmRelease, LAST_APPLIED, type StoredSecret } from '../../k8s/objects.ts'
-import { legacyNameOf } from '../accounts/legacy.ts'
+import { isSecretOfUser } from '../accounts/legacy.ts'
 import { listAccountEntries } from '../accounts/release-problems.ts'
 import type { ReleaseToConvert } from './accounts.ts'
-import type { ConvertServices } from './services.ts'
 import { quoteName } from './skip-causes.ts'
 
-export async function readLegacySecret(
-  { kube }: ConvertServices,
+/** The legacy Secrets that are meant for a user. With more than one, the user cannot be converted. */
+export const secretsOfUser = (
   target: ReleaseToConvert,
-  options: KubeCallOptions = {},
-): Promise<Result<StoredSecret | undefined>> {
-  const { namespace = '' } = target.release.metadata
-  const name = legacyNameOf(target)
-  return isDnsSubdomain(name) ? kube.getSecret(namespace, name, options) : ok(undefined)
-}
-
-/** A user's password in the legacy Secret, still in base64. Empty if there is none. */
-export const legacyPassword = (
-  { rules }: ReleaseToConvert,
-  legacy: StoredSecret | undefined,
+  legacy: readonly StoredSecret[],
   username: string,
-): string => textAt(legacy, 'data', rules.legacy.key(username)) ?? ''
+): readonly StoredSecret[] => legacy.filter((secret) => isSecretOfUser(target, secret, username))
+
+/** A user's legacy password, still in base64. Empty if there is none. */
+export function legacyPassword(
+  target: ReleaseToConvert,
+  legacy: readonly StoredSecret[],
+  username: string,
+): string {
+  const [secret] = secretsOfUser(target, legacy, username)
+  return textAt(secret, 'data', target.rules.legacy.key(username)) ?? ''
+}
 
 interface PasswordInValues {
   readonly username: string
@@ -63,13 +59,12 @@ const childOf = (parent: unknown, key: string): unknown =>
 
 export function lastAppliedNotes(
   { rules, release }: ReleaseToConvert,
-  legacy: StoredSecret | undefined,
+  legacy: readonly StoredSecret[],
 ): string[] {
   const problem = 'has plaintext passwords in the annotation that kubectl apply left'
-  const notes: string[] = []
-  if (legacy?.metadata.annotations?.[LAST_APPLIED] !== undefined) {
-    notes.push(`Secret ${quoteName(legacy.metadata.name)} ${problem}: it was neither copied nor removed`)
-  }
+  const notes = legacy
+    .filter(({ metadata }) => metadata.annotations?.[LAST_APPLIED] !== undefined)
+    .map(({ metadata }) => `Secret ${quoteName(metadata.name)} ${problem}: it was neither copied nor removed`)
   const spec = own(parseJson(textAt(release.metadata.annotations, LAST_APPLIED) ?? ''), 'spec')
   if (isObject(spec) && passwordsInValues(rules, { ...release, spec }).length > 0) {
     notes.push(`HelmRelease ${quoteName(release.metadata.name)} ${problem}: remove it manually`)

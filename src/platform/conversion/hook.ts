@@ -14,11 +14,12 @@ import type { Kube, KubeListOptions } from '../../k8s/kube.ts'
 import { listAll } from '../../k8s/list-all.ts'
 import { isDataKey } from '../../k8s/names.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'
+import { readLegacySecrets } from '../accounts/legacy.ts'
 import { readExistingSecret } from '../sync/existing-secrets.ts'
 import { listConvertibleAccounts, type ReleaseToConvert } from './accounts.ts'
 import { type Converted, convertRelease, countAccounts } from './convert-release.ts'
 import type { ConvertedKind } from './definitions.ts'
-import { legacyPassword, passwordsInValues, readLegacySecret } from './find-plaintext.ts'
+import { legacyPassword, passwordsInValues } from './find-plaintext.ts'
 import { stateOf, type WriteTarget } from './migrated-secret.ts'
 import { chartVersionOf, type RecordedRelease, recordKeyOf, shortSkips, withSkips } from './record.ts'
 import { changeRecord, type EntryChange, readConversionRecord } from './record-store.ts'
@@ -164,10 +165,10 @@ async function usesNewChart(
   if (chartVersionOf(release) === '' || passwordsInValues(rules, release).length > 0) return ok(false)
   const { accounts, skips } = await listConvertibleAccounts(target)
   if (accounts.length === 0 || skips.length > 0) return ok(false)
-  const legacy = await readLegacySecret(services, target, { signal })
+  const legacy = await readLegacySecrets(services.kube, target, { signal })
   if (!legacy.ok) return legacy
   if (accounts.some(({ username }) => legacyPassword(target, legacy.value, username) !== '')) return ok(false)
-  if (hasTenantLabel(legacy.value)) return ok(false)
+  if (legacy.value.some(hasTenantLabel)) return ok(false)
   for (const account of accounts) {
     const existing = await readExistingSecret(services, target, account, { signal })
     if (!existing.ok) return existing

@@ -3,11 +3,13 @@ import { ok, type Result } from '../../core/result.ts'
 import { readApplication } from '../../credentials/secret/application.ts'
 import { resolveDeclared } from '../../definitions/resolve.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'
+import { readLegacySecrets } from '../accounts/legacy.ts'
 import type { ReleaseName } from '../sync/sync.ts'
-import { type ConvertedTarget, clearSecret, clearValues, leftoverNotes } from './clear-plaintext.ts'
+import { readAdmins } from './admin-secret.ts'
+import { type ConvertedTarget, clearSecrets, clearValues, leftoverNotes } from './clear-plaintext.ts'
 import { convertRelease } from './convert-release.ts'
 import type { ConvertedKind } from './definitions.ts'
-import { passwordsInValues, readLegacySecret } from './find-plaintext.ts'
+import { passwordsInValues } from './find-plaintext.ts'
 import { chartVersionOf, type RecordedRelease } from './record.ts'
 import { pendingNameOf } from './rotate/pending.ts'
 import { rotate, unrotatedUsers } from './rotate/rotate.ts'
@@ -42,8 +44,9 @@ export interface PollOptions {
 export interface JobReport extends ReleaseReport {
   /** How many plaintext passwords were removed from the values. */
   readonly passwords: number
-  /** The keys that were deleted from the legacy Secret. */
+  /** The keys that were deleted from the legacy Secrets. */
   readonly keys: readonly string[]
+  readonly deletedSecrets: readonly string[]
   readonly isSecretDeleted: boolean
   /** Usernames of platform accounts that have a new password. */
   readonly rotated: readonly string[]
@@ -152,21 +155,31 @@ async function clearAndRotate(
   converted: JobReport,
   { timeoutMs, signal }: PollOptions,
 ): Promise<Progress> {
-  const legacy = await readLegacySecret(services, target)
+  const legacy = await readLegacySecrets(services.kube, target)
   if (!legacy.ok) return legacy
-  const obstacle = await findObstacle(services, target, legacy.value)
+  const admins = await readAdmins(services, target)
+  if (!admins.ok) return admins
+  const obstacle = await findObstacle(services, target, [...legacy.value, ...admins.value.secrets])
   if (!obstacle.ok) return obstacle
   if (obstacle.value !== undefined) return ok(withSkip(converted, obstacle.value))
 
   const passwords = await clearValues(services, target)
   if (!passwords.ok) return passwords
   if (passwords.value === undefined) return ok('gone')
-  const cleared = await clearSecret(services, target, legacy.value)
+  const cleared = await clearSecrets(services, target, legacy.value)
   if (!cleared.ok) return cleared
-  const { keys, isSecretDeleted, secret } = cleared.value
-  const { due, notRotated } = unrotatedUsers(target, secret)
-  const notes = [...converted.notes, ...leftoverNotes(target, secret)]
-  const report = { ...converted, notes, passwords: passwords.value, keys, isSecretDeleted, notRotated }
+  const { keys, deletedSecrets, remaining } = cleared.value
+  const { due, notRotated } = unrotatedUsers(target, remaining)
+  const notes = [...converted.notes, ...leftoverNotes(target, remaining)]
+  const report = {
+    ...converted,
+    notes,
+    passwords: passwords.value,
+    keys,
+    deletedSecrets,
+    isSecretDeleted: deletedSecrets.length > 0,
+    notRotated: [...notRotated, ...admins.value.notRotated],
+  }
   // The chart would put such a password back over the rotated one. The `NameReserved` skip explains what to do.
   if (due.some((username) => hasReservedPassword(target, username))) return ok(report)
 
@@ -236,6 +249,7 @@ const emptyReport = ({ namespace, release, recorded }: Task, chartVersion = ''):
   notes: [],
   passwords: 0,
   keys: [],
+  deletedSecrets: [],
   isSecretDeleted: false,
   rotated: [],
   notRotated: [],

@@ -13,6 +13,10 @@ export const CAUSES = {
     what: 'the Secret has no password for the account, or an empty one',
     hint: `let the chart write it (a change of the application makes it render again), ${AGAIN}; or mint the password after the switch`,
   },
+  PasswordAmbiguous: {
+    what: 'more than one legacy Secret of the release has this username',
+    hint: `delete the Secrets that the chart does not use, ${AGAIN}`,
+  },
   PasswordUnreadable: {
     what: 'the password is not valid UTF-8',
     hint: 'mint the password of the account after the chart has switched',

@@ -39,7 +39,7 @@ export function notSwitched(release: HelmRelease, { chartVersion }: RecordedRele
 export async function findObstacle(
   services: ConvertServices,
   target: ConvertedTarget,
-  legacy: StoredSecret | undefined,
+  secrets: readonly StoredSecret[],
 ): Promise<Result<Skip | undefined>> {
   const { name } = target.release.metadata
   const accounts = nameAccounts(target.declared, name).accounts.filter(({ username }) =>
@@ -52,7 +52,7 @@ export async function findObstacle(
   if (!isOldChart.ok) return isOldChart
   if (isOldChart.value) return ok(skipRelease('NotSwitched', name, OLD_CHART))
 
-  return stillReadable(services, legacy, target.release)
+  return stillReadable(services, secrets, target.release)
 }
 
 const OLD_CHART =
@@ -61,37 +61,37 @@ const OLD_CHART =
 /** The platform sets this label on objects that tenants can see. */
 const TENANT_RESOURCE = 'internal.cozystack.io/tenantresource'
 
-export const hasTenantLabel = (secret: StoredSecret | undefined): boolean =>
-  textAt(secret?.metadata.labels, TENANT_RESOURCE) === 'true'
+export const hasTenantLabel = (secret: StoredSecret): boolean =>
+  textAt(secret.metadata.labels, TENANT_RESOURCE) === 'true'
 
 /**
- * Returns a skip if tenants can read the Secret: through its label, a definition's `spec.secrets`, or a Role
+ * Returns a skip if tenants can read one of the Secrets: through its label, a definition's `spec.secrets`, or a Role
  * that names it. A Role that covers every Secret is assumed not to be a tenant's.
  */
 export async function stillReadable(
   { kube, conversionKube }: ConvertServices,
-  secret: StoredSecret | undefined,
+  secrets: readonly StoredSecret[],
   release: HelmRelease,
 ): Promise<Result<Skip | undefined>> {
-  if (secret === undefined) return ok(undefined)
-  const { name, namespace = '', labels = {} } = secret.metadata
+  if (secrets.length === 0) return ok(undefined)
+  const { namespace = '' } = release.metadata
   const definitions = await kube.listDefinitions()
   if (!definitions.ok) return definitions
   const roles = await conversionKube.listRoles(namespace)
   if (!roles.ok) return roles
 
-  const readable = (why: string) => ok(skip('StillTenantReadable', `Secret ${quoteName(name)}`, why))
-  if (hasTenantLabel(secret)) return readable(`it has the label ${TENANT_RESOURCE}`)
-  const selected = {
-    name,
-    labels,
-    namespace,
-    application: readApplication(release) ?? { name: '', kind: '' },
+  const application = readApplication(release) ?? { name: '', kind: '' }
+  for (const secret of secrets) {
+    const { name, labels = {} } = secret.metadata
+    const readable = (why: string) => ok(skip('StillTenantReadable', `Secret ${quoteName(name)}`, why))
+    if (hasTenantLabel(secret)) return readable(`it has the label ${TENANT_RESOURCE}`)
+    const selected = { name, labels, namespace, application }
+    const definition = definitions.value.find(({ spec }) => selectsSecret(own(spec, 'secrets'), selected))
+    if (definition !== undefined) return readable(`definition ${definition.metadata.name} selects it`)
+    const role = roles.value.find(({ rules }) => listAt(rules).some((rule) => namesSecret(rule, name)))
+    if (role !== undefined) return readable(`Role ${role.metadata.name} names it`)
   }
-  const definition = definitions.value.find(({ spec }) => selectsSecret(own(spec, 'secrets'), selected))
-  if (definition !== undefined) return readable(`definition ${definition.metadata.name} selects it`)
-  const role = roles.value.find(({ rules }) => listAt(rules).some((rule) => namesSecret(rule, name)))
-  return role === undefined ? ok(undefined) : readable(`Role ${role.metadata.name} names it`)
+  return ok(undefined)
 }
 
 /** Any verb counts. */

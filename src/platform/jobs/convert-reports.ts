@@ -49,7 +49,7 @@ export function jobReport(result: JobResult, { dryRun, namespace }: RunOptions):
     [sum((each) => countAccounts(each, 'converted', 'replaced')), 'account Secrets that were still missing'],
     [sum(({ passwords }) => passwords), 'passwords taken out of the values of releases'],
     [sum(({ keys }) => keys.length), 'tenant passwords deleted from the old Secrets'],
-    [sum(({ isSecretDeleted }) => isSecretDeleted), 'of these Secrets deleted as a whole'],
+    [sum(({ deletedSecrets }) => deletedSecrets.length), 'of these Secrets deleted as a whole'],
     [sum(({ rotated }) => rotated.length), 'passwords of the platform rotated'],
     [sum(({ notRotated }) => notRotated.length), 'platform passwords that mintonce cannot rotate'],
     [sum(({ skips }) => skips.length > 0), 'releases left out, fully or partly'],
@@ -76,12 +76,13 @@ export function jobReport(result: JobResult, { dryRun, namespace }: RunOptions):
 }
 
 function plannedRow(report: JobReport): readonly (readonly string[])[] {
-  const { namespace, release, chartVersion, passwords, keys, isSecretDeleted, rotated } = report
+  const { namespace, release, chartVersion, passwords, keys, deletedSecrets, rotated } = report
   const written = countAccounts(report, 'converted', 'replaced')
   const steps: string[] = []
   if (written > 0) steps.push(`write ${countOf(written, 'account Secret')}`)
   if (passwords > 0) steps.push(`take ${countOf(passwords, 'password')} out of the values`)
-  if (isSecretDeleted) steps.push('delete the Secret with the passwords')
+  if (deletedSecrets.length > 1) steps.push(`delete the Secrets ${quoteAll(deletedSecrets)}`)
+  else if (deletedSecrets.length === 1) steps.push('delete the Secret with the passwords')
   else if (keys.length > 0) steps.push(`delete the keys ${quoteAll(keys)} of the Secret with the passwords`)
   if (rotated.length > 0) steps.push(`rotate ${rotated.join(', ')}`)
   return steps.length === 0 ? [] : [[namespace, release, chartVersion, steps.join('; ')]]

@@ -5,7 +5,7 @@ import { resolveDeclared } from '../../definitions/resolve.ts'
 import type { Kube, KubeCallOptions } from '../../k8s/kube.ts'
 import { isDnsLabel, isDnsSubdomain } from '../../k8s/names.ts'
 import type { HelmRelease, KubeEvent } from '../../k8s/objects.ts'
-import { legacyPasswordCheck } from '../accounts/legacy.ts'
+import { legacySecretLookup } from '../accounts/legacy.ts'
 import { nameAccounts } from '../accounts/release-accounts.ts'
 import { isAdoptable, readReleaseUid } from '../accounts/release-secret.ts'
 import { type AuthoredOptions, carryOut, type Done, isRace, type Plan } from './carry-out.ts'
@@ -127,12 +127,12 @@ export async function readPlan(
 
 /** A plaintext password from the old chart still works, and a seed would lock its users out: warn instead. */
 async function keepLegacyPasswords(kube: Kube, plan: Plan, options: KubeCallOptions): Promise<Result<Plan>> {
-  const hasLegacyPassword = legacyPasswordCheck(kube, plan, options)
+  const findLegacySecret = legacySecretLookup(kube, plan, options)
   const steps = [...plan.steps]
   for (const [index, step] of plan.steps.entries()) {
     if (!isSeeding(step, plan.release)) continue
     const { account } = step
-    const legacy = await hasLegacyPassword(account.username)
+    const legacy = await findLegacySecret(account.username)
     if (!legacy.ok) return legacy
     if (legacy.value) steps[index] = warn({ is: step.do === 'seed' ? 'missing' : 'leftover', account })
   }

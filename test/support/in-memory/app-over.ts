@@ -6,14 +6,16 @@ import { createServices } from '../../../src/services.ts'
 import type { Anything } from '../kube.ts'
 import { type SyncCluster, TENANT } from './sync-cluster.ts'
 
+interface Place {
+  readonly sandbox: SyncCluster['sandbox']
+  readonly way: Pick<SyncCluster['way'], 'fetch'>
+  readonly services: Pick<SyncCluster['services'], 'deps'>
+  readonly caller?: string
+}
+
 /** Calls the whole function as an administrator, named `caller`, in front of a test's sandbox. */
 export async function callOver(
-  {
-    sandbox,
-    way,
-    services,
-    caller = 'root',
-  }: Pick<SyncCluster, 'sandbox' | 'way' | 'services'> & { readonly caller?: string },
+  { sandbox, way, services, caller = 'root' }: Place,
   method: string,
   path: string,
   namespace = TENANT,

@@ -32,6 +32,7 @@ export const served: readonly (readonly [string, Json])[] = [
   ['values for the chart', { ...postgres, format: { name: 'sha256' }, valuesPath: '_accounts' }],
   ['a chart that names its Secrets', { ...postgres, chartNamesSecrets: true }],
   ['a conditional account', { ...postgres, ...fixed({ owner: 'tenant', when: 'auth.enabled' }) }],
+  ['a legacy Secret per user', { ...postgres, legacy: { secretName: '{release}-user-{user}' } }],
   ['a legacy Secret', { ...postgres, legacy: { secretName: '{release}-auth', key: 'password' } }],
   ['a list of users', { ...postgres, ...list({ path: 'accounts', nameField: 'name' }) }],
   ['a list of names', { ...postgres, ...list({ path: 'auth.readers', owner: 'platform' }) }],
@@ -91,7 +92,11 @@ const mistakes: readonly Mistakes[] = [
   ],
   ['.legacy', 'schema', { legacy: 'old' }],
   ['.legacy.user', 'blind', ...legacy('user', 'root')],
-  ['.legacy.secretName', 'blind', ...legacy('secretName', '{name}-auth', `{release}-${'x'.repeat(190)}`)],
+  [
+    '.legacy.secretName',
+    'blind',
+    ...legacy('secretName', '{name}-auth', '{user}-{user}', `{release}-${'x'.repeat(190)}`),
+  ],
   ['.legacy.secretName', 'schema', ...legacy('secretName', 'Auth', '', '../{release}', 7)],
   ['.legacy.key', 'schema', ...legacy('key', '', 'a/b', 'k'.repeat(254), ['a'])],
 ]

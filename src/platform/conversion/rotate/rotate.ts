@@ -3,9 +3,9 @@ import { fail, ok, type Result } from '../../../core/result.ts'
 import { decodeData } from '../../../core/text.ts'
 import { generatePassword } from '../../../credentials/password.ts'
 import type { HelmRelease, StoredSecret } from '../../../k8s/objects.ts'
-import { legacyNameOf } from '../../accounts/legacy.ts'
+import { legacyNameOf, readLegacySecrets, readSharedSecret } from '../../accounts/legacy.ts'
 import type { ConvertedTarget } from '../clear-plaintext.ts'
-import { legacyPassword, readLegacySecret } from '../find-plaintext.ts'
+import { legacyPassword, secretsOfUser } from '../find-plaintext.ts'
 import type { RecordedRelease } from '../record.ts'
 import { type JobServices, MAX_CONFLICTS } from '../services.ts'
 import { quoteName } from '../skip-causes.ts'
@@ -54,12 +54,14 @@ function rotatorsOf({ declared, application }: ConvertedTarget) {
 }
 
 /** The platform users that still have their old password: `due` with a rotator, `notRotated` without. */
-export function unrotatedUsers(target: ConvertedTarget, legacy: StoredSecret | undefined) {
+export function unrotatedUsers(target: ConvertedTarget, legacy: readonly StoredSecret[]) {
   const due: string[] = []
   const notRotated: string[] = []
   for (const [username, rotator] of rotatorsOf(target)) {
-    if (legacyPassword(target, legacy, username) === '' || rotatedIn(legacy).has(username)) continue
-    if (rotator === undefined) notRotated.push(username)
+    const [secret] = secretsOfUser(target, legacy, username)
+    if (legacyPassword(target, legacy, username) === '' || rotatedIn(secret).has(username)) continue
+    // A rotation writes all of its passwords to one Secret.
+    if (rotator === undefined || target.rules.legacy.isPerUser) notRotated.push(username)
     else due.push(username)
   }
   return { due, notRotated }
@@ -104,7 +106,7 @@ async function hasWork(services: JobServices, rotation: Rotation): Promise<Resul
   const pending = await readPending(services, rotation.release)
   if (!pending.ok) return pending
   if (pending.value !== undefined) return ok(true)
-  const legacy = await readLegacySecret(services, rotation)
+  const legacy = await readLegacySecrets(services.kube, rotation)
   return legacy.ok ? ok(unrotatedUsers(rotation, legacy.value).due.length > 0) : legacy
 }
 
@@ -116,7 +118,7 @@ async function whileSuspended(
   // Check again: charts, definitions and Roles may have changed during the wait.
   const { recorded } = rotation
   if (!hasSwitched(suspended, recorded)) return ok({ is: 'skipped', skip: notSwitched(suspended, recorded) })
-  const legacy = await readLegacySecret(services, rotation)
+  const legacy = await readLegacySecrets(services.kube, rotation)
   if (!legacy.ok) return legacy
   const readable = await stillReadable(services, legacy.value, suspended)
   if (!readable.ok) return readable
@@ -138,7 +140,7 @@ async function pendingPasswords(services: JobServices, rotation: Rotation): Retu
   const existing = await readPending(services, rotation.release)
   if (!existing.ok || existing.value !== undefined) return existing
   // Read after the suspension, because an upgrade may have changed the Secret until then.
-  const legacy = await readLegacySecret(services, rotation)
+  const legacy = await readLegacySecrets(services.kube, rotation)
   if (!legacy.ok) return legacy
   const accounts = unrotatedUsers(rotation, legacy.value).due.map((username) => ({
     username,
@@ -156,7 +158,7 @@ type Obstacle = Result<Stopped> | undefined
 async function apply(services: JobServices, rotation: Rotation, pending: Pending): Promise<Obstacle> {
   for (let tries = 0; tries < MAX_CONFLICTS; tries += 1) {
     // Read again: if another run has just finished, its passwords win.
-    const legacy = await readLegacySecret(services, rotation)
+    const legacy = await readSharedSecret(services.kube, rotation)
     if (!legacy.ok) return legacy
     if (legacy.value === undefined) {
       return rotationFailed(rotation, `Secret ${legacyNameOf(rotation)} is gone`)
@@ -208,7 +210,7 @@ async function finish(
     const upgraded = await resumeAndUpgrade(services, rotation, read.value)
     if (!upgraded.ok) return upgraded
     if (upgraded.value?.is !== 'reached') return ok(upgraded.value)
-    const legacy = await readLegacySecret(services, rotation)
+    const legacy = await readSharedSecret(services.kube, rotation)
     if (!legacy.ok) return legacy
     if (legacy.value === undefined || !isApplied(legacy.value, pending)) {
       return rotationFailed(rotation, `its chart has overwritten Secret ${legacyNameOf(rotation)}`)

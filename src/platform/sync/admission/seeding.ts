@@ -6,7 +6,7 @@ import { mayBeKnown } from '../../../credentials/secret/origin.ts'
 import { resolveDeclared } from '../../../definitions/resolve.ts'
 import type { KubeCallOptions } from '../../../k8s/kube.ts'
 import type { StoredSecret } from '../../../k8s/objects.ts'
-import { legacyPasswordCheck } from '../../accounts/legacy.ts'
+import { legacySecretLookup } from '../../accounts/legacy.ts'
 import { type NamedAccount, nameAccounts } from '../../accounts/release-accounts.ts'
 import {
   adoptedSecret,
@@ -105,8 +105,7 @@ export async function seedAccounts(
   accounts: readonly NamedAccount[],
   options: AuthoredOptions,
 ): Promise<AdmissionVerdict> {
-  const hasLegacyPassword = legacyPasswordCheck(services.kube, seeding, options)
-  const legacySecret = JSON.stringify(seeding.rules.legacy.secretName(seeding.release.metadata.name))
+  const findLegacySecret = legacySecretLookup(services.kube, seeding, options)
   const conflicts: string[] = []
   const warnings: string[] = []
 
@@ -120,11 +119,11 @@ export async function seedAccounts(
   async function write(account: NamedAccount, planned: Result<Decision>): Promise<Result<unknown>> {
     if (!planned.ok || planned.value.do === 'nothing' || planned.value.do === 'reject') return planned
     const decision = planned.value
-    const legacy = decision.do === 'adopt' ? ok(false) : await hasLegacyPassword(account.username)
+    const legacy = decision.do === 'adopt' ? ok(undefined) : await findLegacySecret(account.username)
     if (!legacy.ok) return legacy
     if (legacy.value) {
       const user = JSON.stringify(account.username)
-      warnings.push(`user ${user} has a legacy password in Secret ${legacySecret}: convert it`)
+      warnings.push(`user ${user} has a legacy password in Secret "${legacy.value}": convert it`)
       return ok(undefined)
     }
     const written =

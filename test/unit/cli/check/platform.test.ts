@@ -136,6 +136,15 @@ describe('check', () => {
     expect(await warnings([definition, legacyOf({ postgres: 'hunter2' })], ordersWith())).toEqual([])
   })
 
+  test('warns of a legacy Secret that belongs to one user', async () => {
+    const definition = definitionOf({ ...postgres, legacy: { secretName: '{release}-user-{user}' } })
+    const secret = legacyOf({ password: 'hunter2' })
+    set(secret.metadata, { name: `${RELEASE}-user-web` })
+    expect(await warnings([definition, secret], ordersWith())).toEqual([
+      expect.stringContaining(`Secret ${RELEASE}-user-web still holds a password for user "web"`),
+    ])
+  })
+
   test('warns of a release that is not wired, but only if it was read from a cluster', async () => {
     const files = [definitionOf(BY_VALUES)]
     const valuesFrom = wiringOf(RELEASE, ['web'])

@@ -47,6 +47,14 @@ describe.each([
     expect(await warning()).toContain(`Secret ${RELEASE}-auth still holds`)
   })
 
+  test('warns only of the Secret of this user, if each user has one', async () => {
+    await setRules({ legacy: { secretName: '{release}-user-{user}' } })
+    await putLegacy({ password: encode('hunter2') }, `${RELEASE}-user-report`)
+    expect(await warning()).toBeNull()
+    await putLegacy({ password: encode('hunter2') }, `${RELEASE}-user-web`)
+    expect(await warning()).toContain(`Secret ${RELEASE}-user-web still holds`)
+  })
+
   test.each([
     ['is gone', undefined],
     ['holds only other users', { root: encode('hunter2'), report: encode('hunter2') }],

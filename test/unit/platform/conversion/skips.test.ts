@@ -8,12 +8,14 @@ import {
 import {
   Cluster,
   FILES,
+  merged,
   NEIGHBOUR,
   ORDERS,
   SECRETS,
   SHOP,
   TENANT,
 } from '../../../support/in-memory/conversion-cluster.ts'
+import { secretOf } from '../../../support/in-memory/per-user-charts.ts'
 import type { Anything } from '../../../support/kube.ts'
 
 let cluster: Cluster
@@ -35,6 +37,13 @@ async function terminating() {
   await seed({ metadata: { finalizers: ['example.org/hold'] } })()
   await cluster.admin.remove(`${SECRETS}/${ACCOUNT}`)
 }
+async function duplicateSecret() {
+  const definition = { spec: { credentials: { legacy: { secretName: '{release}-user-{user}' } } } }
+  cluster.files = FILES.map((each) => (each.file === 'postgres.yaml' ? merged(each, { definition }) : each))
+  const usernames = [...Object.keys((await cluster.values(ORDERS)).users), 'web']
+  for (const [index, username] of usernames.entries())
+    await cluster.createSecret(secretOf(`${ORDERS}-user-${index}`, { username, password: 'hunter2' }, ORDERS))
+}
 const removeLegacy = () => cluster.admin.remove(`${SECRETS}/${ORDERS}-credentials`)
 const keepChanging = () => cluster.before(/^GET \S+orders-credentials/, (n) => password(`v${n}`)(), Infinity)
 const fillQuota = () =>
@@ -51,6 +60,7 @@ const CASES: [CauseName, RegExp, number, () => unknown][] = [
   ['CredentialsMissing', /^Secret "postgres-orders-credentials": .*\(users .*"web"/, 0, removeLegacy],
   ['PasswordMissing', WEB, 1, password('')],
   ['PasswordMissing', WEB, 1, encoded(null)],
+  ['PasswordAmbiguous', /^user "web": .*"postgres-orders-user-2"/, 1, duplicateSecret],
   ['PasswordUnreadable', WEB, 1, encoded('/w==')],
   ['PasswordUnconvertible', /^user "web": .*NUL/, 1, password('a\0b')],
   ['PasswordLooksStored', WEB, 1, password(`md5${'0'.repeat(32)}`)],

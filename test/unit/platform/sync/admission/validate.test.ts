@@ -135,6 +135,13 @@ describe.each(['a create', 'an update'])('%s that adds accounts', (operation) =>
     expect(reads().filter((name) => name.endsWith('-auth'))).toHaveLength(1)
   })
 
+  test('seeds only the users without a legacy Secret of their own', async () => {
+    await setRules({ legacy: { secretName: '{release}-user-{user}' } })
+    await putLegacy({ password: encode('hunter2') }, `${RELEASE}-user-web`)
+    expect(await admit(adding(users('web', 'report')))).toMatchObject(warns(`${RELEASE}-user-web`))
+    expect(cluster.writes()).toEqual([`POST secrets/${RELEASE}.report.account`])
+  })
+
   test('finds a legacy password under the key that the definition gives', async () => {
     await setRules({ legacy: { key: 'password' } })
     await putLegacy({ password: encode('hunter2') })
