@@ -99,20 +99,38 @@ export function testHandoverChecks(setting: Setting) {
     ['a_check', 'ALTER TABLE theirs ADD CHECK (f() > id)'],
     ['a_default', 'ALTER TABLE theirs ALTER id SET DEFAULT f()'],
     ['a_trigger', 'CREATE TRIGGER t BEFORE INSERT ON theirs EXECUTE FUNCTION on_insert()'],
-  ])("it stops if another superuser's table uses a function that moves in %s", async (name, sql) => {
+    ['a_rule', 'CREATE RULE r AS ON INSERT TO theirs DO ALSO SELECT f()'],
+    ['a_column', 'ALTER TABLE theirs ADD x amount'],
+    ['an_array', 'ALTER TABLE theirs ADD x amount[]'],
+    ['a_row_type', 'ALTER TABLE theirs ADD x t'],
+    ['a_domain', 'CREATE DOMAIN own AS amount; ALTER TABLE theirs ADD x own'],
+    ['a_domain_check', 'CREATE DOMAIN own AS int CHECK (VALUE > f()); ALTER TABLE theirs ADD x own'],
+    ['a_composite', 'CREATE TYPE own AS (a amount); ALTER TABLE theirs ADD x own'],
+    ['a_multirange', 'CREATE TYPE own AS RANGE (subtype = amount); ALTER TABLE theirs ADD x own_multirange'],
+    ['a_child', 'ALTER TABLE t ADD id int; ALTER TABLE t INHERIT theirs'],
+    ['a_partition_key', 'DROP TABLE theirs; CREATE TABLE theirs (id int) PARTITION BY LIST ((id + f()))'],
+    [
+      'a_policy',
+      `CREATE ROLE manager CREATEROLE; CREATE POLICY p ON theirs USING (id = f());
+      ALTER TABLE theirs OWNER TO manager, ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY`,
+    ],
+  ])("it stops if another admin user's table uses an object that moves in %s", async (name, sql) => {
     const database = `in_${name}`
     await createDatabase(
       database,
       `CREATE TABLE t (); CREATE SEQUENCE numbers; CREATE TYPE state AS ENUM ('open'); ${FUNCTION};
+      CREATE DOMAIN amount AS int; CREATE TYPE span AS RANGE (subtype = int); CREATE COLLATION bytes FROM "C";
+      CREATE TABLE parent (key int PRIMARY KEY, own amount); CREATE TABLE base ();
       CREATE FUNCTION on_insert() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'`,
     )
     const imported = await importAsAdmin(setting, database)
     const superuser = await enter(database, await setting.createSuperuser(database))
     await superuser.query(`CREATE TABLE theirs (id int); ${sql};
-      CREATE TABLE harmless (id int DEFAULT nextval('numbers'), s state DEFAULT 'open' CHECK (s = 'open'))`)
+      CREATE TABLE harmless (id int DEFAULT nextval('numbers'), s state DEFAULT 'open' CHECK (s = 'open'),
+        states state[], during span, name text COLLATE bytes, key int REFERENCES parent) INHERITS (base)`)
     expect((await handOver(imported)).stderr).toContain('as an admin user through: public.theirs\n')
 
-    await superuser.query('DROP TABLE theirs')
+    await superuser.query('DROP TABLE theirs CASCADE')
     expect((await handOver(imported)).code).toBe(0)
   })
 
@@ -170,6 +188,19 @@ export function testHandoverPrivileges(setting: Setting) {
     await runtime.query('INSERT INTO app.later DEFAULT VALUES; TABLE app.later')
     for (const sql of ['DELETE FROM app.later', 'TABLE public.elsewhere', 'SELECT app.f()'])
       await expect(runtime.query(sql)).rejects.toThrow('permission denied')
+  })
+
+  test('the new owner can create only trusted extensions, and cannot alter existing ones', async () => {
+    await createDatabase('powers', 'CREATE TABLE t (); CREATE EXTENSION citext')
+    expect((await handOver(await importAsAdmin(setting, 'powers'))).code).toBe(0)
+    const owner = await connectAs(setting, 'powers_owner', 'powers')
+    await owner.query('CREATE EXTENSION hstore')
+    for (const sql of ['CREATE EXTENSION dblink', 'CREATE ROLE other', 'CREATE DATABASE other'])
+      await expect(owner.query(sql)).rejects.toThrow('permission denied')
+    await expect(owner.query('ALTER EXTENSION citext UPDATE')).rejects.toThrow('must be owner')
+
+    await setting.asSuperuser('powers', 'CREATE EXTENSION dblink')
+    await owner.query('CREATE EXTENSION IF NOT EXISTS dblink')
   })
 
   const createLevels = (database: string) =>

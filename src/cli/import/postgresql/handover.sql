@@ -261,8 +261,9 @@ BEGIN
 END $$;
 
 -- REFRESH runs a materialized view's query as its owner, and ANALYZE does the same for the expressions of indexes and
--- statistics. A table's checks, defaults and triggers run whenever its owner writes. The new owner could put its own code
--- into any function, table or view that it gets, so none of these may depend on one if it stays with an admin user.
+-- statistics. A table's checks, defaults, triggers and rules run whenever its owner writes, as do those of its partitions
+-- and of the domains in its columns. The new owner could put its own code into any function, domain, table or view that it
+-- gets, so a relation that stays with an admin user must not depend on one.
 DO $$
 DECLARE
   exposed text;
@@ -270,10 +271,14 @@ BEGIN
   WITH RECURSIVE stays AS MATERIALIZED (
     TABLE staying
   ), of_admins AS (
-    SELECT c.oid, relkind FROM pg_class c JOIN pg_roles r ON r.oid = relowner, names
+    SELECT c.oid, relkind, relforcerowsecurity AND NOT rolsuper AS obeys_policies
+    FROM pg_class c JOIN pg_roles r ON r.oid = relowner, names
     WHERE c.oid >= 16384 AND CASE WHEN rolname = old_owner THEN c.oid IN (TABLE stays) ELSE rolsuper OR rolcreaterole END
   ), expressions (relation, classid, objid) AS (
-    SELECT oid, 'pg_class'::regclass::oid, oid FROM of_admins WHERE relkind = 'm'
+    SELECT oid, 'pg_class'::regclass::oid, oid FROM of_admins WHERE relkind IN ('r', 'p', 'f', 'm')
+    UNION ALL SELECT inhparent, 'pg_class'::regclass, inhrelid FROM pg_inherits
+    UNION ALL SELECT ev_class, tableoid, oid FROM pg_rewrite
+    UNION ALL SELECT polrelid, tableoid, oid FROM pg_policy WHERE polrelid IN (SELECT oid FROM of_admins WHERE obeys_policies)
     UNION ALL SELECT indrelid, 'pg_class'::regclass, indexrelid FROM pg_index WHERE indexprs IS NOT NULL OR indpred IS NOT NULL
     UNION ALL SELECT stxrelid, tableoid, oid FROM pg_statistic_ext
     UNION ALL SELECT conrelid, tableoid, oid FROM pg_constraint WHERE contype = 'c'
@@ -281,14 +286,22 @@ BEGIN
     UNION ALL SELECT tgrelid, tableoid, oid FROM pg_trigger WHERE NOT tgisinternal
   ), dependencies (root, classid, objid) AS (
     -- The trigger or default of a plain view runs as whoever writes to it.
-    SELECT * FROM expressions WHERE relation IN (SELECT oid FROM of_admins WHERE relkind <> 'v')
+    SELECT * FROM expressions WHERE relation IN (SELECT oid FROM of_admins WHERE relkind NOT IN ('v', 'I'))
     UNION
     SELECT root, next.* FROM dependencies known, LATERAL (
       SELECT refclassid, refobjid FROM pg_depend
-      WHERE (classid, objid) = (known.classid, known.objid) AND deptype = 'n' AND refclassid <> 'pg_namespace'::regclass
+      WHERE (classid, objid) = (known.classid, known.objid) AND refclassid <> 'pg_namespace'::regclass
+        -- An array or a multirange depends internally on the type of its elements.
+        AND (deptype = 'n' OR (deptype = 'i' AND classid = 'pg_type'::regclass))
+        -- The owner of a table cannot alter the tables that inherit from it.
+        AND NOT (classid = 'pg_class'::regclass AND refclassid = classid)
       UNION ALL
-      -- The query of a view is a separate object.
+      -- The query of a view, the checks of a domain and the attributes of a composite type are separate objects.
       SELECT tableoid, oid FROM pg_rewrite WHERE known.classid = 'pg_class'::regclass AND ev_class = known.objid AND ev_type = '1'
+      UNION ALL
+      SELECT tableoid, oid FROM pg_constraint WHERE known.classid = 'pg_type'::regclass AND contypid = known.objid
+      UNION ALL
+      SELECT 'pg_class'::regclass, typrelid FROM pg_type WHERE (tableoid, oid) = (known.classid, known.objid) AND typrelid <> 0
     ) next
   )
   SELECT string_agg(DISTINCT pg_temp.printable(pg_temp.name_of(root)), ', ')
@@ -297,12 +310,14 @@ BEGIN
   WHERE NOT (classid = 'pg_class'::regclass AND objid IN (TABLE stays))
     -- These hold no code.
     AND (classid, objid) NOT IN (
-      SELECT tableoid, oid FROM pg_class WHERE relkind = 'S' UNION ALL SELECT tableoid, oid FROM pg_type WHERE typtype = 'e');
+      SELECT tableoid, oid FROM pg_class WHERE relkind = 'S'
+      UNION ALL SELECT tableoid, oid FROM pg_type WHERE typtype IN ('e', 'r', 'm')
+      UNION ALL SELECT tableoid, oid FROM pg_collation);
 
   IF exposed IS NOT NULL THEN
     RAISE 'Nothing has moved, because the new owner could run code as an admin user through: %', exposed
       USING
-        DETAIL = 'These relations would stay with an admin user, but their queries, expressions or triggers use objects that would move.',
+        DETAIL = 'These relations would stay with an admin user, but their columns, partitions, queries, expressions or triggers use objects that would move.',
         HINT = 'Give each of them to an ordinary role that can read what it uses, or remove that dependency. Then start again.';
   END IF;
 END $$;
