@@ -12,6 +12,8 @@ export interface ConnectionString {
   readonly options: string | undefined
   /** For a Login's `spec.secret.data`. Undefined if it could hold another secret, or would not mean the same there. */
   readonly template: string | undefined
+  /** The names of the options that prevent a template. */
+  readonly rejectedOptions?: readonly string[]
 }
 
 /** Longer text is a configuration file. */
@@ -25,17 +27,19 @@ const GO_DSN = /^(?<start>)(?<user>[^:@/]+):(?<password>.*)@(?<place>tcp\([^@?]*
 /** A line of a .pgpass file. */
 const PGPASS = /^(?<host>[-.\w*]+):(?:\d+|\*):(?<database>[^:\s]+):(?<user>[^:\s]+):(?<password>[^\n]+)$/
 
-/** Only options with these names are copied, because any other text could be a secret, or the rest of a password. */
-const KNOWN_OPTION = new RegExp(
+/** The options whose text is copied. Any other text could be a secret. */
+const TEXT_OPTION = new RegExp(
   `^(${[
     'host|server|port|dbname|database|schema|currentSchema|search_?path',
-    'ssl|ssl[-_ ]?(mode|ca|rootcert|cert|key|accept|factory)|tls|useSSL|requireSSL|verifyServerCertificate|channel_binding',
-    'application_?name|target_session_attrs|targetServerType|charset|collation|(client_|character)?encoding|useUnicode',
-    '(server)?timezone|loc|parseTime|serverVersion|pool|pooling|pgbouncer|connection_limit|(auto)?reconnect',
-    'allowPublicKeyRetrieval|multiStatements|binary_parameters|\\w*timeout|pool_\\w+|(max|min)(imum)? ?pool ?size',
+    'ssl|ssl[-_ ]?(mode|ca|rootcert|cert|key|accept|factory)|tls|channel_binding',
+    'application_?name|target_session_attrs|targetServerType|charset|collation|(client_|character)?encoding',
+    '(server)?timezone|loc|serverVersion|\\w*timeout|pool(_\\w+)?',
   ].join('|')})$`,
   'i',
 )
+/** A boolean, or a short number with an optional unit of time. */
+const SCALAR = /^(true|false|yes|no|on|off|-?\d{1,8}(\.\d{1,3})?(ms|s|m|min|h)?)$/i
+const SECRET_NAME = /pass|pw|secret|token|cred|salt|otp|(auth|pin|(?<!uni)code|(?<!^ssl.?)key)(?![a-z])/i
 const OPTION_NAMES = {
   username: /^(user|username|user id|uid)$/i,
   password: /^(password|pwd)$/i,
@@ -81,7 +85,7 @@ export function findConnectionStrings(text: string): readonly ConnectionString[]
   ]
   return parts.flatMap((part) => {
     const found = parseConnectionString(part)
-    return found ? { ...found, template: undefined } : []
+    return found ? { ...found, template: undefined, rejectedOptions: [] } : []
   })
 }
 
@@ -95,7 +99,7 @@ function parseUri(text: string): ConnectionString | undefined {
   if (!groups) return undefined
   const { start = '', user, password, place = '', query = '' } = groups
   const [authority = '', ...path] = place.replace(/^tcp\((.*)\)/, '$1').split('/')
-  const options = parseOptions(query.slice(1), /[&;]/)
+  const options = readOptions(splitOptions(query.slice(1), URI_SYNTAX))
 
   const userInfo =
     user === undefined ? '' : `${user && '{username}'}${password === undefined ? '' : ':{password}'}@`
@@ -109,6 +113,7 @@ function parseUri(text: string): ConnectionString | undefined {
     hosts: [...authority.split(',').filter(Boolean).map(withoutPort), ...options.hosts],
     database: percentDecode(path.join('/')) || options.database,
     options: options.options,
+    rejectedOptions: options.rejectedOptions,
     template:
       isPlainPlace && !hasTwoPasswords && options.template !== undefined ? withPassword(template) : undefined,
   }
@@ -117,7 +122,9 @@ function parseUri(text: string): ConnectionString | undefined {
 /** libpq's list with spaces, and that of .NET with semicolons. */
 function parseKeywords(text: string): ConnectionString | undefined {
   if (!/^\w[\w ]{0,30}=/.test(text)) return undefined
-  const found = parseOptions(text, text.includes(';') ? /;/ : /\s+/)
+  const unquoted = text.replace(/=\s*'(?:\\.|[^'\\])*'/g, '=')
+  const hasSemicolons = /;\s*(\w+|[A-Z][\w ]*|user id|data source)\s*=|;$/.test(unquoted)
+  const found = readOptions(splitOptions(text, hasSemicolons ? DOTNET_SYNTAX : LIBPQ_SYNTAX))
   if (found.hosts.length === 0 && found.username === undefined) return undefined
   return { scheme: '', ...found, template: withPassword(found.template ?? '') }
 }
@@ -137,47 +144,77 @@ function parsePgpass(text: string): ConnectionString | undefined {
   }
 }
 
-/** `template` is the same text with placeholders. It is undefined unless every other option is known to be harmless. */
-function parseOptions(text: string, separator: RegExp): Omit<ConnectionString, 'scheme'> {
-  // The odd items are the separators.
-  const items = text.split(new RegExp(`(${separator.source})`))
-  const options = items.map((item) => /^(\s*)([^=]+)=(.*)$/s.exec(item) ?? [])
-  const valuesOf = (name: RegExp) =>
-    options.flatMap(([, , key = '', value = '']) => (name.test(key) ? value : []))
-  const firstOf = (name: RegExp) => valuesOf(name).map(percentDecode)[0]
+interface Syntax {
+  /** Matches one option. Failing that, it matches a separator or malformed text, so that nothing is skipped. */
+  readonly item: RegExp
+  /** What a value without its quotes can mean, with the most likely meaning first. */
+  readonly decode: (value: string) => readonly string[]
+}
 
-  const parts = items.map((item, index) => {
-    const [, space, key, value = ''] = options[index] ?? []
-    if (index % 2 === 1 || item.trim() === '') return item
-    if (key === undefined || /[\s'"]/.test(value)) return undefined
-    if (OPTION_NAMES.username.test(key)) return `${space}${key}={username}`
-    if (OPTION_NAMES.password.test(key)) return `${space}${key}={password}`
-    const isHarmless = OPTION_NAMES.options.test(key)
-      ? hasOnlyHarmlessSettings(value)
-      : KNOWN_OPTION.test(key)
-    return isHarmless && !/[{}\p{C}]|\$\(/u.test(value) ? item : undefined
+const URI_SYNTAX: Syntax = {
+  item: /(?<key>[a-z][-\w.]{0,63})=(?<bare>[^&;]*)|(?<separator>[&;])|[^&;]+/gi,
+  decode: (value) => readings(value),
+}
+const LIBPQ_SYNTAX: Syntax = {
+  item: /(?<key>[a-z][-\w.]{0,63})\s*=\s*(?:(?<quote>')(?<quoted>(?:\\.|[^'\\])*)'|(?<bare>(?:\\.|\S)*))|(?<separator>\s+)|\S+/gi,
+  decode: (value) => [value.replace(/\\(.)/g, '$1'), value],
+}
+const DOTNET_SYNTAX: Syntax = {
+  item: /(?<key>[a-z][-\w. ]{0,63}?)\s*=\s*(?:(?<quote>['"])(?<quoted>.*?)\k<quote>(?=\s*(?:;|$))|(?<bare>[^;]*))|(?<separator>[;\s]+)|[^;]+/gi,
+  decode: (value) => [value, value.replace(/(['"])\1/g, '$1')],
+}
+
+interface Item {
+  /** Empty unless the item is an option. */
+  readonly key: string
+  readonly values: readonly string[]
+  /** Its text, with a placeholder for a credential. Undefined unless it is known to be harmless. */
+  readonly template: string | undefined
+}
+
+function splitOptions(text: string, { item, decode }: Syntax): readonly Item[] {
+  return [...text.matchAll(item)].map(({ 0: whole, groups = {} }) => {
+    const { key, quote = '', quoted, bare = '', separator } = groups
+    if (key === undefined) return { key: '', values: [], template: separator }
+    const values = [...new Set(decode(quoted ?? bare))]
+    // Drivers disagree on where such a value ends.
+    if (/(?<!\\)[\s'"]/.test(bare)) return { key, values, template: undefined }
+    const credential = (['username', 'password'] as const).find((name) => OPTION_NAMES[name].test(key))
+    if (credential) return { key, values, template: `${key}=${quote}{${credential}}${quote}` }
+    return { key, values, template: isHarmless(key, quoted ?? bare) ? whole : undefined }
   })
+}
+
+function isHarmless(key: string, value: string): boolean {
+  if (SECRET_NAME.test(key) || /[{}\p{C}]|\$\(/u.test(value)) return false
+  if (!OPTION_NAMES.options.test(key)) return TEXT_OPTION.test(key) || SCALAR.test(value)
+  return decodeForm(value).replace(HARMLESS_SETTING, '').trim() === ''
+}
+
+function readOptions(items: readonly Item[]): Required<Omit<ConnectionString, 'scheme'>> {
+  const valuesOf = (name: RegExp) => items.filter(({ key }) => name.test(key)).map(({ values }) => values)
   const passwords = valuesOf(OPTION_NAMES.password)
+  const rejected = items.filter(({ template }) => template === undefined)
+  const isCopied = passwords.length <= 1 && rejected.length === 0
   return {
-    username: firstOf(OPTION_NAMES.username),
-    passwords: passwords.flatMap((value) => readings(value.replace(/^(['"])(.*)\1$/, '$2'))),
-    hosts: valuesOf(OPTION_NAMES.host).flatMap((value) => value.split(',').map(withoutPort)),
-    database: firstOf(OPTION_NAMES.database),
-    options: valuesOf(OPTION_NAMES.options).map(decodeOptions)[0],
-    template: passwords.length <= 1 && !parts.includes(undefined) ? parts.join('') : undefined,
+    username: valuesOf(OPTION_NAMES.username)[0]?.[0],
+    passwords: passwords.flat(),
+    hosts: valuesOf(OPTION_NAMES.host).flatMap(([value = '']) => value.split(',').map(withoutPort)),
+    database: valuesOf(OPTION_NAMES.database)[0]?.[0],
+    // Some drivers read a plus sign as a space.
+    options: valuesOf(OPTION_NAMES.options)[0]?.[0]?.replace(/(?<=-c)\+|\+(?=-)/g, ' '),
+    template: isCopied ? items.map(({ template }) => template).join('') : undefined,
+    rejectedOptions: rejected.map(({ key }) => key).filter((key) => key && !OPTION_NAMES.password.test(key)),
   }
 }
 
-const decodeOptions = (value: string): string => percentDecode(value.replaceAll('+', ' '))
-
-const hasOnlyHarmlessSettings = (value: string): boolean =>
-  decodeOptions(value).replace(HARMLESS_SETTING, '').trim() === ''
+const decodeForm = (value: string): string => percentDecode(value.replaceAll('+', ' '))
 
 const withPassword = (template: string): string | undefined =>
   template.includes('{password}') ? template : undefined
 
 const readings = (password: string): readonly string[] => [
-  ...new Set([percentDecode(password), password, percentDecode(password.replaceAll('+', ' '))]),
+  ...new Set([percentDecode(password), password, decodeForm(password)]),
 ]
 
 export const withoutPort = (address: string): string =>

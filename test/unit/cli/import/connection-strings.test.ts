@@ -42,7 +42,7 @@ test.each([
   'postgres://app:pw@db/shop?sslpassword=other',
   'postgres://app:pw@db/shop?password=other',
   'postgres://app:pw@db/shop?options=-c%20app.key%3Dother',
-  "host=db user=app password='two words'",
+  "host=db user=app password='two words",
   'Server=db;User ID=app;Password=two words',
   'Server=db;User ID=app;Password=two;parts',
   'jdbc:postgresql://db/shop?user=app&password=two&parts',
@@ -53,6 +53,42 @@ test.each([
 ])('%j is not copied', (value) => {
   const [found] = findConnectionStrings(value)
   expect(found).toMatchObject({ username: 'app', template: undefined })
+})
+
+test.each([
+  'sslmode=disable&max_conns=20',
+  'keepalives=1&prepareThreshold=0',
+  'reWriteBatchedInserts=true&max_conn_lifetime=30m',
+  'useUnicode=yes&allowPublicKeyRetrieval=true&sslkey=/tls/key&pool_pre_ping=True',
+])('the options %s are copied', (options) => {
+  expect(parseConnectionString(`postgres://app:pw@db/shop?${options}`)?.template).toBe(
+    `postgres://{username}:{password}@db/shop?${options}`,
+  )
+})
+
+test.each(['pin=1234', 'apiKey=1', 'sslpassword=1234', 'pool_secret=x', 'tenant=acme', 'id=123456789012'])(
+  'the option %s is rejected by name',
+  (option) => {
+    expect(parseConnectionString(`postgres://app:pw@db/shop?max_conns=2&${option}`)).toMatchObject({
+      template: undefined,
+      rejectedOptions: [option.split('=')[0]],
+    })
+  },
+)
+
+test.each([
+  ["host=a user=app password='p w'", 'p w', "host=a user={username} password='{password}'"],
+  [
+    "host = a password = 'p;user=x' user='app'",
+    'p;user=x',
+    "host = a password='{password}' user='{username}'",
+  ],
+  [String.raw`user=app password='p\'\\'`, "p'\\", "user={username} password='{password}'"],
+  [String.raw`password=p\ w;%41 user=app`, 'p w;%41', 'password={password} user={username}'],
+  ['User ID=app; Password="p;w"', 'p;w', 'User ID={username}; Password="{password}"'],
+])('the quoting of %s is followed', (value, password, template) => {
+  const found = parseConnectionString(value)
+  expect([found?.username, found?.passwords[0], found?.template]).toEqual(['app', password, template])
 })
 
 test.each([
@@ -112,6 +148,7 @@ test('no template keeps a piece of the password, whatever characters that has', 
     (password: string) => `postgres://app:${password}@db/shop?sslmode=require`,
     (password: string) => `jdbc:postgresql://db/shop?user=app&password=${password}`,
     (password: string) => `host=db password=${password} user=app`,
+    (password: string) => `host=db password='${password.replace(/['\\]/g, '\\$&')}' user=app`,
     (password: string) => `Server=db;Password=${password};User ID=app`,
     (password: string) => `app:${password}@tcp(db)/shop`,
     (password: string) => `db:5432:shop:app:${password}`,
