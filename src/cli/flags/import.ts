@@ -4,7 +4,7 @@ import { TLS_MODES } from '../../core/client-tls.ts'
 import type { ServerSpec } from '../../k8s/crds/account-set.ts'
 import type { ImportAction } from '../import/commands.ts'
 import type { ImportOptions } from '../import/import.ts'
-import type { StrategyChoice } from '../import/plan.ts'
+import type { AppName, StrategyChoice } from '../import/plan.ts'
 import type { ClusterOptions } from '../shared/cluster/connect.ts'
 import {
   addClusterCommand,
@@ -34,6 +34,12 @@ export function declareImport(program: Parser, onParsed: OnParsed<ImportCommand>
       label,
     )
     .option('--name <NAME>', 'name of the AccountSet (default: the database name)', label)
+    .addOption(
+      listOption(
+        '--app-name <[USER=]NAME>',
+        'name of the entry for the application that logs in as USER or NAMESPACE/USER; its Login is NAME-login (default: from the workload name)',
+      ).argParser(addAppName),
+    )
     .option('-o, --output <FOLDER>', 'output directory (default: the AccountSet name)')
     .addOption(
       listOption(
@@ -45,17 +51,29 @@ export function declareImport(program: Parser, onParsed: OnParsed<ImportCommand>
     .helpCommand(false)
     .allowExcessArguments()
   for (const option of serverOptions()) parser.addOption(option)
+  const mistakes = collectInvalidValues(parser)
 
   parser.action(
-    ({ namespace, name, output, strategy = [], accept = [], kubeconfig, context, ...serverFlags }) => {
+    ({
+      namespace,
+      name,
+      output,
+      appName = [],
+      strategy = [],
+      accept = [],
+      kubeconfig,
+      context,
+      ...serverFlags
+    }) => {
       const [word] = parser.args
       if (word !== undefined)
         parser.error(`unknown command '${word}': the commands are prepare, verify and finish`)
       // With makeOptionMandatory, the subcommands would require them too.
-      const missing = parser.options.find(
+      const missing = parser.options.filter(
         (each) => REQUIRED_FLAGS.includes(each.name()) && !serverFlags[each.attributeName()],
       )
-      if (missing) parser.error(`required option '${missing.flags}' not specified`)
+      mistakes.push(...missing.map(({ flags }) => `required option '${flags}' not specified`))
+      if (mistakes.length > 0) parser.error(mistakes.join('\n'))
       const cluster = clusterOf({ kubeconfig, context })
       const server = toServerSpec(serverFlags)
       onParsed({
@@ -66,12 +84,32 @@ export function declareImport(program: Parser, onParsed: OnParsed<ImportCommand>
         name,
         output,
         server,
+        appNames: appName,
         strategies: strategy,
         accepted: accept,
       })
     },
   )
   declareFolderCommands(parser, onParsed)
+}
+
+/** Commander would stop at the first invalid value. The returned list fills up during parsing instead. */
+function collectInvalidValues({ options }: Parser): string[] {
+  const mistakes: string[] = []
+  for (const option of options) {
+    const { parseArg, flags, variadic } = option
+    if (!parseArg) continue
+    option.argParser((text, before: unknown) => {
+      try {
+        return parseArg(text, before)
+      } catch (error) {
+        if (!(error instanceof InvalidArgumentError)) throw error
+        mistakes.push(`option '${flags}' argument '${text}' is invalid. ${error.message}`)
+        return variadic ? [] : text
+      }
+    })
+  }
+  return mistakes
 }
 
 const DEFAULT_TIMEOUT_MS = 900_000
@@ -135,8 +173,16 @@ const acceptOption = (): Option => listOption('--accept <ID>', 'accept the findi
 
 const STRATEGY_CHOICES: readonly StrategyChoice[] = ['new', 'keep', 'skip']
 
+/** [USER=]VALUE. A username may contain an equals sign. */
+const VALUE_FOR_USER = /^(?:(.+)=)?([^=]*)$/s
+
+function addAppName(text: string, before: readonly AppName[] = []): readonly AppName[] {
+  const [, selector, name = ''] = VALUE_FOR_USER.exec(text) ?? []
+  return [...before, { selector, name: label(name) }]
+}
+
 function addStrategy(text: string, before: ImportOptions['strategies'] = []): ImportOptions['strategies'] {
-  const [, username, word] = /^(?:(.+)=)?([^=]*)$/s.exec(text) ?? []
+  const [, username, word] = VALUE_FOR_USER.exec(text) ?? []
   const choice = STRATEGY_CHOICES.find((each) => each === word)
   if (!choice)
     throw new InvalidArgumentError(

@@ -15,6 +15,7 @@ import type { Secret } from '../../k8s/objects.ts'
 import type { ClusterReader } from '../shared/cluster/reader.ts'
 import { findEndpointPods, findServiceOf, requireTunnelService } from './cluster/service.ts'
 import { ImportError } from './findings.ts'
+import { runAll, stopFor } from './stops.ts'
 
 export type OpenTunnel = (route: Route) => Promise<{ host: string; port: number; close: () => void }>
 
@@ -51,23 +52,34 @@ export async function findTarget(
       `the namespace ${namespace} has no Secret "${name}": correct ${flag} or --namespace`,
     )
   }
-  const adminSecret = await readSecret(server.adminSecret, '--admin-secret')
   const caName = server.tls?.caSecret
-  const ca = caName === undefined ? undefined : await readSecret(caName, '--tls-ca-secret')
+  const [adminSecret, ca] = await runAll([
+    () => readSecret(server.adminSecret, '--admin-secret'),
+    async () => (caName === undefined ? undefined : readSecret(caName, '--tls-ca-secret')),
+  ])
   const endpoint = readEndpoint({ metadata: { namespace }, spec: { server } } as AccountSet, adminSecret, ca)
 
-  if (!endpoint.database)
-    throw new ImportError(
-      `Secret "${server.adminSecret}" names no database: give the application's in --database`,
-    )
-  const others = (server.additionalDatabases ?? []).filter((name) => name !== endpoint.database)
-  const databases = [endpoint.database, ...others] as const
-  const own = databases.find(isOwnDatabase)
-  if (own) throw new ImportError(`"${own}" is one of the server's own databases: give the application's`)
-  const { service, route } = await findServerPath(reader, namespace, server, endpoint)
+  const [databases, { service, route }] = await runAll([
+    async () => listDatabases(server, endpoint),
+    () => findServerPath(reader, namespace, server, endpoint),
+  ])
   const endpointPods = service ? await findEndpointPods(reader, service, endpoint.port) : []
   const clientHost = server.clientHost?.replace(/:\d+$/, '')
   return { namespace, endpoint, databases, adminSecret, service, route, endpointPods, clientHost }
+}
+
+function listDatabases(server: ServerSpec, { database }: Endpoint): Target['databases'] {
+  if (!database)
+    throw new ImportError(
+      `Secret "${server.adminSecret}" names no database: give the application's in --database`,
+    )
+  const databases = [
+    database,
+    ...(server.additionalDatabases ?? []).filter((name) => name !== database),
+  ] as const
+  const own = databases.filter(isOwnDatabase)
+  stopFor(own.map((name) => `"${name}" is one of the server's own databases: give the application's`))
+  return databases
 }
 
 /** Prefers `server.tunnel` to the Service that the host names. In a pod, the connection is always direct. */

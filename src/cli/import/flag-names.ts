@@ -1,6 +1,7 @@
 /** Maps the fields of `spec.server` to the flags that set them, because users of `import` provide only flags. */
 import { formatForCommand, type Message } from '../../core/message.ts'
 import { shellWord } from '../../core/text.ts'
+import type { StrategyChoice } from './plan.ts'
 
 const kebabCase = (name: string): string => name.replace(/[A-Z]+/g, (letters) => `-${letters.toLowerCase()}`)
 
@@ -14,5 +15,8 @@ function toFlag(path: string): string {
 
 export const inTermsOfFlags = (message: Message): string => formatForCommand(message, toFlag)
 
+export const strategyFlag = (username: string, choice: StrategyChoice): string =>
+  `--strategy ${shellWord(`${username}=${choice}`)}`
+
 export const skipAdvice = (username: string): string =>
-  `To leave that user and its clients alone, add --strategy ${shellWord(`${username}=skip`)}`
+  `To leave that user and its clients alone, add ${strategyFlag(username, 'skip')}`

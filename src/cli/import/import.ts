@@ -12,12 +12,13 @@ import { planWithDeployments } from './deployment/planning.ts'
 import { setAsideSavingClients } from './deployment/saved-passwords.ts'
 import type { Findings } from './findings.ts'
 import { inTermsOfFlags } from './flag-names.ts'
+import { MAX_LABEL, toLabel } from './names.ts'
 import { toFiles } from './output/files.ts'
 import { writeFolder } from './output/folder.ts'
 import { describeDoubts, describeFindings, describeProposal, describeUnmanaged } from './output/report.ts'
 import { toSteps } from './output/steps.ts'
 import { requireValid } from './output/validate.ts'
-import { type Plan, toLabel } from './plan.ts'
+import type { Plan } from './plan.ts'
 import type { Proposal, ServerPod } from './proposal.ts'
 import { type Choices, surveyClients, toRequest } from './request.ts'
 import type { ImportServer } from './server.ts'
@@ -36,11 +37,9 @@ export interface ImportOptions extends Choices {
 
 /** Returns the exit code. */
 export async function runImport(command: ImportOptions, services: ImportServices): Promise<number> {
-  const mistake = findMistake(command)
-  if (mistake !== undefined) {
-    services.complain(oneLine(inTermsOfFlags(mistake)))
-    return 2
-  }
+  const mistakes = findMistakes(command)
+  for (const mistake of mistakes) services.complain(oneLine(inTermsOfFlags(mistake)))
+  if (mistakes.length > 0) return 2
   async function run(): Promise<number> {
     const reader = createClusterReader(services.fetch)
     const target = await findTarget(reader, command.namespace ?? services.namespace, command.server)
@@ -54,17 +53,23 @@ export async function runImport(command: ImportOptions, services: ImportServices
 }
 
 /** The flags must make an AccountSet that the API server accepts, and commands that fit on a line. */
-function findMistake({ server, output = '' }: ImportOptions): Message | undefined {
+function findMistakes({ server, appNames, output = '' }: ImportOptions): readonly Message[] {
   const texts = [output, server.database ?? '', ...(server.additionalDatabases ?? [])]
-  if (texts.some((text) => oneLine(text) !== text))
-    return '--output, --database and --additional-databases must not contain control characters'
   const object = {
     apiVersion: ACCOUNT_SET_API_VERSION,
     kind: 'AccountSet',
     metadata: { name: 'x' },
     spec: { server },
   }
-  return validate('AccountSet', object)[0]
+  return [
+    ...(texts.some((text) => oneLine(text) !== text)
+      ? ['--output, --database and --additional-databases must not contain control characters']
+      : []),
+    ...appNames
+      .filter(({ name }) => name.length > MAX_LABEL)
+      .map(({ name }) => `--app-name: shorten ${name} to ${MAX_LABEL} characters`),
+    ...validate('AccountSet', object),
+  ]
 }
 
 interface Sources {
@@ -114,7 +119,7 @@ async function importDatabase(
   const saving = setAsideSavingClients(request.clients, found.users)
   const plan = await planWithDeployments({ ...request, clients: saving.clients }, { reader, server, survey })
   const denied = survey.inventory.listDenied()
-  const gap = `Some clients may be missing here, because you may not ${listOf(denied)}. "import finish" will stop for that.`
+  const gap = `Some clients may be missing here, because you may not ${listOf(denied)}. Ask for that permission, or "import finish" will stop.`
   const proposal: Proposal = {
     ...request,
     ...plan,

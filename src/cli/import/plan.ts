@@ -27,6 +27,13 @@ export const changesUsername = (strategy: Strategy): boolean =>
 /** What `--strategy` asks for: new users, the existing user, or no change. */
 export type StrategyChoice = 'new' | 'keep' | 'skip'
 
+/** From `--app-name`. */
+export interface AppName {
+  /** USER or NAMESPACE/USER. Undefined stands for the only application. */
+  readonly selector: string | undefined
+  readonly name: string
+}
+
 /** An entry of `spec.accounts`, with the comments that stand above it. */
 export interface Entry {
   readonly account: AccountSpec
@@ -45,12 +52,16 @@ export interface ClientGroup {
   readonly name: string
   /** The name of its Login, and of that Login's Secret. */
   readonly login: string
+  /** The name is neither that of its workload nor one from `--app-name`. */
+  readonly hasGeneratedName?: boolean
 }
 
 export interface Application extends ClientGroup {
   readonly strategy: Strategy
   /** Why it does not get the usual strategy of its engine, as a clause. */
   readonly reason?: string | undefined
+  /** The edits to its clients that would allow the usual strategy, from `describeEdits`. */
+  readonly remedy?: string | undefined
   /** Its user is an admin user, whose powers it is meant to lose. */
   readonly dropsAdminPowers?: boolean
 }
@@ -108,6 +119,7 @@ export interface Request {
   /** Without those of users that are excluded for a reason that has nothing to do with the engine. */
   readonly clients: readonly Client[]
   readonly choiceFor: (username: string) => StrategyChoice | undefined
+  readonly appNames: readonly AppName[]
   /** The ids in `--accept`. */
   readonly accepted: ReadonlySet<string>
   /** By username, the controllers that also set a password. */
@@ -118,83 +130,37 @@ export interface Request {
   readonly takenLogins: ReadonlySet<string>
 }
 
-/** Leaves room for the endings that entries, users and Logins get. MySQL allows 32 characters. */
-const MAX_LABEL = 24
-
-export function toLabel(text: string, fallback: string): string {
-  const label = text.toLowerCase().replace(/[^a-z0-9]+/g, '-')
-  return label.slice(0, MAX_LABEL).replace(/^-|-$/g, '') || fallback
-}
-
-export type Namer = (wanted: string) => string
-
-/** Hands out each name once. With two users, an entry also takes NAME-a and NAME-b. */
-export function createNamer(takenNames: Iterable<string> = []): Namer {
-  const taken = new Set(takenNames)
-  const formsOf = (name: string) => [name, `${name}-a`, `${name}-b`]
-  return (wanted) => {
-    let name = wanted
-    for (let number = 2; formsOf(name).some((form) => taken.has(form)); number++) name = `${wanted}-${number}`
-    for (const form of formsOf(name)) taken.add(form)
-    return name
-  }
-}
-
-/**
- * Each group is named after its first workload. If that workload has other credentials too, the name also includes the
- * user or the AccountSet, so that neither this import nor another one gives two Logins the same name.
- *
- * Returns the groups of each username.
- */
-export function groupClients(
-  clients: readonly Client[],
-  request: Request,
-  nameEntry: Namer,
-): ReadonlyMap<string, readonly ClientGroup[]> {
-  const nameLogin = createNamer(request.takenLogins)
-  const groups = Map.groupBy(clients, ({ workload, username }) => `${workload.namespace}/${username}`)
-  const named = [...groups.values()].map((group) => {
-    const { workload, username, hasOtherCredentials } = group[0] as Client
-    const { namespace } = workload
-    const hasSeveralUsers = clients.some(
-      (other) => other.workload === workload && other.username !== username,
-    )
-    // Usernames are shared by the whole server, and another database's application may have the same name.
-    const hasNamesake = request.clients.some(
-      (other) =>
-        other.workload.name === workload.name && other.workload !== workload && !clients.includes(other),
-    )
-    let wanted = workload.name
-    if (hasSeveralUsers) wanted = `${workload.name}-${username}`
-    else if (hasOtherCredentials || hasNamesake) wanted = withSuffix(workload.name, request.name)
-    const name = nameEntry(toLabel(wanted, 'app'))
-    const login = nameLogin(`${namespace}/${name}-login`).slice(namespace.length + 1)
-    return { namespace, username, clients: group, name, login }
-  })
-  return Map.groupBy(named, ({ username }) => username)
-}
-
-/** Shortens the name rather than lose the suffix. */
-function withSuffix(name: string, suffix: string): string {
-  const ending = `-${suffix.slice(-MAX_LABEL / 2)}`
-  return `${name.slice(0, MAX_LABEL - ending.length)}${ending}`
-}
-
 export const deliveryOf = ({ namespace, login }: Pick<ClientGroup, 'namespace' | 'login'>): string =>
   `${namespace}/${login}`
 
 export const titlesOf = ({ clients }: Pick<ClientGroup, 'clients'>): readonly string[] =>
   distinct(clients.map(({ workload }) => titleOf(workload)))
 
-/** Why the group cannot take a new username from a Secret, as a clause. A client that a person moves can take one. */
-export function findFixedUsername({ clients }: ClientGroup): string | undefined {
-  const client = clients.find(
-    ({ changes }) => changes.fixedUsername !== undefined && changes.manual.length === 0,
+/** What keeps one workload from getting a new user. */
+export interface ClientObstacle {
+  readonly title: string
+  /** A clause. */
+  readonly reason: string
+  /** An imperative clause. */
+  readonly edit: string
+}
+
+/** A client that a person moves can take a new username. */
+export const findFixedUsernames = ({ clients }: ClientGroup): readonly ClientObstacle[] =>
+  clients
+    .filter(({ changes }) => changes.fixedUsername !== undefined && changes.manual.length === 0)
+    .map(({ workload, changes }) => ({
+      title: titleOf(workload),
+      reason: `${titleOf(workload)} cannot take the username from a Secret: ${changes.fixedUsername}`,
+      edit: changes.usernameEdit ?? 'take the username only from a dedicated variable, such as DB_USER',
+    }))
+
+/** Sentences without the last period. They list every edit, so that the next run finds no further obstacle. */
+export function describeEdits(obstacles: readonly ClientObstacle[]): string {
+  const edits = [...Map.groupBy(obstacles, ({ title }) => title)].map(
+    ([title, own]) => `In ${title}, ${own.map(({ edit }) => edit).join(', and ')}.`,
   )
-  return (
-    client &&
-    `${titleOf(client.workload)} cannot take the username from a Secret: ${client.changes.fixedUsername}`
-  )
+  return `${edits.join(' ')} Then import again`
 }
 
 /** One for each distinct way in which the clients log in. `fallback` is the database of a client that names none. */

@@ -10,19 +10,21 @@ import { trackPermissions } from './cluster/permissions.ts'
 import { titleOf } from './cluster/workloads.ts'
 import type { Target } from './connect.ts'
 import { type Client, findClients, type Suspect } from './evidence/clients.ts'
-import { addressOf, findOutsideSessions, isFromOperator } from './evidence/outside-sessions.ts'
+import { addressOf, findOutsideSessions, isFromOperator, isFromSidecar } from './evidence/outside-sessions.ts'
 import { findPasswords } from './evidence/passwords.ts'
 import { toSubjects } from './evidence/search.ts'
 import { readTopology, type Topology } from './evidence/topology.ts'
-import { type Findings, ImportError } from './findings.ts'
+import type { Findings } from './findings.ts'
 import type { Clients } from './output/report.ts'
-import type { Exclusion, Request, StrategyChoice } from './plan.ts'
+import type { AppName, Exclusion, Request, StrategyChoice } from './plan.ts'
 import type { ImportServer } from './server.ts'
+import { stopFor } from './stops.ts'
 import { distinct, listOf } from './wording.ts'
 
 export interface Choices {
   /** From `--strategy`. A choice without a username is for all users that have none of their own. */
   readonly strategies: readonly { readonly username: string | undefined; readonly choice: StrategyChoice }[]
+  readonly appNames: readonly AppName[]
   readonly accepted: readonly string[]
 }
 
@@ -72,13 +74,13 @@ export async function toRequest(
   found: Findings,
   { inventory, topology, clients: evidence }: Survey,
 ): Promise<{ request: Request; exclusions: readonly Exclusion[]; suspects: readonly Suspect[] }> {
-  const { name, server, strategies } = options
+  const { name, server, strategies, appNames } = options
   const choiceFor = (username: string) =>
     (
       strategies.findLast((each) => each.username === username) ??
       strategies.findLast((each) => each.username === undefined)
     )?.choice
-  requireKnownUsers(options, found)
+  stopFor([...findUnknownUsers(options, found), ...findUnknownOwners(server, found)])
 
   // An abandoned import leaves the marker of an AccountSet that no longer exists.
   const isManagedElsewhere = (username: string) =>
@@ -101,7 +103,9 @@ export async function toRequest(
   const accepted = new Set(options.accepted)
   const outsideAddresses = new Map<string, readonly string[]>()
   for (const [username, own] of Map.groupBy(clients, (client) => client.username)) {
-    const sessions = found.sessions.filter((each) => each.username === username)
+    const sessions = found.sessions.filter(
+      (each) => each.username === username && !isFromSidecar(each, evidence.suspects, topology),
+    )
     const outside = findOutsideSessions(
       sessions,
       own.map(({ workload }) => workload),
@@ -116,6 +120,7 @@ export async function toRequest(
     databases: target.databases,
     clients,
     choiceFor,
+    appNames,
     accepted,
     outsideAddresses,
     passwordManagers: clients.length > 0 ? await findPasswordManagers(reader, target) : new Map(),
@@ -127,13 +132,19 @@ export async function toRequest(
   return { request, exclusions, suspects }
 }
 
-function requireKnownUsers({ strategies }: Choices, { users }: Findings): void {
+function findUnknownUsers({ strategies }: Choices, { users }: Findings): readonly string[] {
   const names = distinct(users.map(({ name }) => name))
-  const unknown = strategies.find(({ username }) => username !== undefined && !names.includes(username))
-  if (unknown)
-    throw new ImportError(
-      `this database has no user "${unknown.username}", only ${listOf(names)}: correct --strategy`,
+  return strategies
+    .filter(({ username }) => username !== undefined && !names.includes(username))
+    .map(
+      ({ username }) => `this database has no user "${username}", only ${listOf(names)}: correct --strategy`,
     )
+}
+
+function findUnknownOwners({ owners = [] }: ServerSpec, { takenNames }: Findings): readonly string[] {
+  return owners
+    .filter((name) => !takenNames.includes(name))
+    .map((name) => `the server has no role "${name}": correct --owners`)
 }
 
 /** Why the user's clients stay as they are, as sentences. */

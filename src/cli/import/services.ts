@@ -6,6 +6,7 @@ import type { ClusterOptions } from '../shared/cluster/connect.ts'
 import type { Target } from './connect.ts'
 import { inTermsOfFlags } from './flag-names.ts'
 import type { ImportServer } from './server.ts'
+import { problemsIn } from './stops.ts'
 import { oneLine } from './wording.ts'
 
 export type WithServer = <T>(target: Target, work: (server: ImportServer) => Promise<T>) => Promise<T>
@@ -36,7 +37,7 @@ export async function exitCodeOf(
     return await command
   } catch (error) {
     if (!(error instanceof ExplainedError)) throw error
-    complain(oneLine(describe(error)))
+    for (const problem of problemsIn(error)) complain(oneLine(describe(problem)))
     return 1
   }
 }

@@ -255,7 +255,7 @@ describe('the last step stops', () => {
     [
       'the options hold a secret',
       ({ urlOf }: Shop) => toEnv({ URL: `${urlOf()}?options=-c%20app.key%3Dthe-key` }),
-      'among other text',
+      'sets options, which could hold a secret',
     ],
   ])('if %s, and the manual step is skipped', async (_, envOf, reason) => {
     const shop = await createShop()

@@ -173,6 +173,21 @@ function testHosts(layout: NewLayout): void {
     await expect(asOldUser('SELECT 1')).rejects.toThrow('locked')
   })
 
+  test('reports the hosts of all users in one run', async () => {
+    const [first, second] = [await layout(), await layout()]
+    for (const { sql, user } of [first, second]) {
+      await sql("CREATE USER $U@'10.%' IDENTIFIED BY $PASSWORD")
+      await first.sql(`GRANT SELECT ON $EXACT.* TO ${user}@'10.%'`)
+    }
+    const objects = [
+      ...first.workload(),
+      ...second.workload({ where: 'shop/jobs', database: first.database }),
+    ]
+    const { stderr } = await first.migrate(objects)
+    const flags = stderr.match(/any-host:\w+/g)?.map((id) => `--accept=${id}`)
+    expect(await first.migrate(objects, flags)).toMatchObject({ strategies: ['replace', 'replace'] })
+  })
+
   test('is not copied if an anonymous user would take the logins of the copy', async () => {
     const { sql, user, workload, migrate, forThisTest } = await layout()
     await sql("CREATE USER $U@'10.244.%' IDENTIFIED BY $PASSWORD; GRANT SELECT ON $EXACT.* TO $U@'10.244.%'")

@@ -2,13 +2,13 @@
 import { percentEncode } from '../../../core/template.ts'
 import { referencesIn } from '../../../k8s/pods/variables.ts'
 import { type Container, describeInput, findRecipients, findVariable, type Input } from '../cluster/inputs.ts'
-import { distinct } from '../wording.ts'
+import { distinct, listOf } from '../wording.ts'
 import { parseConnectionString } from './connection-strings.ts'
 import { type Copy, describeCopy, isIncluded } from './copies.ts'
 import { findOtherPasswordUse, findOtherUsernameUse } from './other-uses.ts'
 import { findSibling, isForDatabase, isForOtherService, type Parameter } from './parameters.ts'
 import type { SubjectContainer } from './search.ts'
-import { namesUser, withShellDefaults } from './text.ts'
+import { namesUser, runsLibpqTool, withShellDefaults } from './text.ts'
 
 /** A variable or a file that will come from the Login's Secret. */
 export interface Redirection {
@@ -31,6 +31,8 @@ export interface Changes {
   readonly hasOtherUses?: boolean
   /** Why it cannot take the username from a Secret, as a clause. */
   readonly fixedUsername: string | undefined
+  /** The edit that removes this obstacle, as an imperative clause. Undefined if no specific one is known. */
+  readonly usernameEdit?: string | undefined
 }
 
 /** `copies` are those without a doubt. */
@@ -50,7 +52,7 @@ export function findChanges(
   })
   const manual = [...shared]
   for (const copy of copies.filter((each) => needsRedirection(each, username))) {
-    const redirection = redirect(copy.container, copy.input, templateOf(copy))
+    const redirection = redirect(copy.container, copy.input, templateOf(copy), copy.string?.rejectedOptions)
     if (typeof redirection === 'string') manual.push(redirection)
     else ofPassword.push(redirection)
   }
@@ -60,12 +62,14 @@ export function findChanges(
     (container) => findUsernameChanges(container, byHolder.get(container) ?? [], username),
   )
   const isSeen = usernames.some(({ hasUsername }) => hasUsername)
+  const fixed = usernames.find(({ obstacle }) => obstacle)
   return {
     ofPassword,
     ofUsername: usernames.flatMap(({ redirections }) => redirections),
     manual: distinct(manual),
     hasOtherUses: shared.length > 0,
-    fixedUsername: usernames.find(({ obstacle }) => obstacle)?.obstacle ?? (isSeen ? undefined : NO_USERNAME),
+    fixedUsername: fixed?.obstacle ?? (isSeen ? undefined : NO_USERNAME),
+    usernameEdit: fixed?.edit,
   }
 }
 
@@ -93,10 +97,13 @@ function redirect(
   { name, isInit }: Container,
   input: Input,
   template: string | undefined,
+  rejectedOptions: readonly string[] = [],
 ): Redirection | string {
   const container = { name, isInit }
   const where = `${describeInput(input)} of the container ${name}`
   if (input.type === 'command') return `${where} has the password`
+  if (rejectedOptions.length > 0)
+    return `${where} sets ${listOf(rejectedOptions)}, which could hold a secret. If not, add the connection string to spec.secret.data of the Login, with {username} and {password} as placeholders`
   if (template === undefined) return `${where} has the password among other text, which import does not copy`
   if (input.type === 'file') {
     const { volume, pathInVolume } = input
@@ -110,6 +117,7 @@ interface UsernameChanges {
   readonly redirections: readonly Redirection[]
   readonly hasUsername: boolean
   readonly obstacle?: string | undefined
+  readonly edit?: string | undefined
 }
 
 /**
@@ -157,6 +165,10 @@ function findUsernameChanges(
     redirections: redirections.filter((each) => typeof each !== 'string'),
     hasUsername,
     obstacle: obstacles[0],
+    edit:
+      written && runsLibpqTool(written.literal)
+        ? `remove the username from the command and set PGUSER=${username}`
+        : undefined,
   }
 }
 

@@ -125,6 +125,9 @@ function findBystander(
   return { kind: 'sidecar', reason: `it is a database server, and ${describeCopy(used)} has the password` }
 }
 
+export const SIDECAR_ADVICE =
+  'Give that sidecar its own user: see docs/existing-database.md#a-metrics-sidecar.'
+
 function findDoubtfulCopy(copies: readonly Copy[]): Reason | undefined {
   const copy = copies.find(({ doubt }) => doubt)
   return (

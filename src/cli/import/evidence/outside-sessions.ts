@@ -1,6 +1,7 @@
 /** Finds the sessions that none of a user's known clients accounts for. A revocation would lock such a client out. */
 import type { Workload } from '../cluster/workloads.ts'
 import type { Sessions } from '../findings.ts'
+import type { Suspect } from './clients.ts'
 import { isOperator, isPooler, type Topology } from './topology.ts'
 
 /** A pooler's sessions belong to its clients, and outlast them for a while. */
@@ -10,6 +11,21 @@ export const isFromPooler = ({ address }: Sessions, topology: Topology): boolean
 export function isFromOperator({ address }: Sessions, topology: Topology): boolean {
   const workload = topology.workloadAt(address)
   return workload !== undefined && isOperator(workload)
+}
+
+/** The sidecar is reported as a suspect. Once it has another user, any local session that remains counts again. */
+export function isFromSidecar(
+  { username, address }: Sessions,
+  suspects: readonly Suspect[],
+  { isOpaque }: Topology,
+): boolean {
+  const runsThisServer = ({ pods }: Workload) => pods.some(({ addresses }) => addresses.some(isOpaque))
+  return (
+    ['127.0.0.1', '::1', 'localhost'].includes(address ?? '') &&
+    suspects.some(
+      (each) => each.kind === 'sidecar' && each.username === username && runsThisServer(each.workload),
+    )
+  )
 }
 
 /** `sessions` are those of one user. */

@@ -1,5 +1,5 @@
 /** What the search for clients works with. */
-import type { Container } from '../cluster/inputs.ts'
+import { type Container, findVariable, type Input } from '../cluster/inputs.ts'
 import type { Workload } from '../cluster/workloads.ts'
 import type { Sessions } from '../findings.ts'
 import { findConnectionStrings, parseConnectionString, withoutPort } from './connection-strings.ts'
@@ -32,7 +32,12 @@ export function toSubject(
   all: readonly Container[] = workload.containers,
 ): Subject {
   // The server has the passwords with which it created its users. Only a sidecar, such as an exporter, logs in.
-  const containers = topology.isServer(workload) ? all.filter(({ isInit }) => !isInit).slice(1) : all
+  const containers = topology.isServer(workload)
+    ? all
+        .filter(({ isInit }) => !isInit)
+        .slice(1)
+        .map(withoutIgnoredCredentials)
+    : all
   return {
     workload,
     sessions,
@@ -42,6 +47,16 @@ export function toSubject(
     ),
     classifyHost: (host) => topology.classifyHost(host, workload.namespace),
   }
+}
+
+/** postgres_exporter prefers DATA_SOURCE_NAME to its other variables, which Bitnami's chart always sets. */
+function withoutIgnoredCredentials(sidecar: Container): Container {
+  if (!findVariable(sidecar, 'DATA_SOURCE_NAME')?.value) return sidecar
+  const passwordFile = findVariable(sidecar, 'DATA_SOURCE_PASS_FILE')?.value
+  const isIgnored = (input: Input) =>
+    (input.type === 'variable' && /^DATA_SOURCE_(URI|USER|PASS)(_FILE)?$/.test(input.name)) ||
+    (input.type === 'file' && input.path === passwordFile)
+  return { ...sidecar, inputs: sidecar.inputs.filter((input) => !isIgnored(input)) }
 }
 
 /** On MySQL and MariaDB, only its address tells the operator's session from an application's. */

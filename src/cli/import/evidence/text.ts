@@ -31,6 +31,10 @@ export const BEFORE_USERNAME = String.raw`(?:\s-u\s*|(?:user|user_?name|login|ui
 /** pg_isready takes a username, but does not log in. */
 export const withoutReadinessChecks = (text: string): string => text.replace(/pg_isready[^;|&\n]*/g, '')
 
+/** These programs take their defaults from PGUSER and PGDATABASE. */
+export const runsLibpqTool = (text: string): boolean =>
+  /\b(psql|pg_dump|pg_restore|vacuumdb|reindexdb)(\s|$)/.test(text)
+
 /** Replaces each `${NAME:-default}` with its default, unless the container sets that variable. */
 export const withShellDefaults = (text: string, isSet: (name: string) => boolean): string =>
   text.replace(/\$\{(\w+):?[-=]([^}]{1,256})\}/g, (whole, name: string, fallback: string) =>

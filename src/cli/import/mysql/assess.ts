@@ -7,15 +7,17 @@ import { findUsernameProblem } from '../../../databases/index.ts'
 import { isAdminTool } from '../evidence/admin-tools.ts'
 import type { Client } from '../evidence/clients.ts'
 import { type Findings, ImportError } from '../findings.ts'
-import { skipAdvice } from '../flag-names.ts'
+import { skipAdvice, strategyFlag } from '../flag-names.ts'
 import {
   addressesOf,
   type ClientGroup,
+  describeEdits,
   type Exclusion,
-  findFixedUsername,
+  findFixedUsernames,
   type Request,
   type StrategyChoice,
 } from '../plan.ts'
+import { stopFor } from '../stops.ts'
 import { distinct, listOf } from '../wording.ts'
 import { isAdministrator, toSql, toTitle } from './accounts.ts'
 import type { Catalog } from './catalog.ts'
@@ -60,7 +62,7 @@ export async function findExclusions(
   const has = (privilege: RegExp) => facts.some(({ what }) => privilege.test(what))
   const purpose = (has(REPLICATION) && 'replication') || (has(MONITORING) && !has(WRITING) && 'monitoring')
   if (!purpose) return []
-  const reason = `${username} is a ${purpose} user. To import it anyway, add --strategy ${shellWord(`${username}=keep`)}.`
+  const reason = `${username} is a ${purpose} user. To import it anyway, add ${strategyFlag(username, 'keep')}.`
   return [{ username, clients, reason }]
 }
 
@@ -74,13 +76,14 @@ function findAdminExclusion(
   const subject = `${client.username} is an admin user`
   const used = client.databases.map((name) => (catalog.lowersDatabaseNames ? name.toLowerCase() : name))
   if (!used.some((name) => catalog.databases.includes(name)))
-    return `${subject}, and nothing shows that it uses ${listOf(catalog.databases)} here.`
+    return `${subject}, and nothing shows that it uses ${listOf(catalog.databases)} here. To move it, name the database in its settings, or import while it is connected.`
   const lost = findUnnamedDatabases(catalog, target, used)
   if (lost.length > 0)
     return `${subject}, and also uses ${listOf(lost)} here. To move it, name those in --additional-databases.`
-  if (choice === 'keep') return `${subject}, which the operator never adopts.`
+  if (choice === 'keep')
+    return `${subject}, which the operator never adopts. To move it, add ${strategyFlag(client.username, 'new')}.`
   return choice !== 'new' && isAdminTool(client)
-    ? `${subject}, and backups and monitoring need its powers.`
+    ? `${subject}, and backups and monitoring need its powers. If this client does not, add ${strategyFlag(client.username, 'new')}.`
     : undefined
 }
 
@@ -117,25 +120,28 @@ export async function findProfileToCopy(
   const originals = await readProfiles(catalog, username, addresses)
   const profiles = isAdmin ? originals.map((each) => withoutAdminPowers(catalog, each)) : originals
   const matched = listOf(distinct(profiles.map(({ account }) => toTitle(account))))
-  const stop = (problem: string) =>
-    new ImportError(`nothing was written, because ${problem}. ${skipAdvice(username)}`)
 
-  const [profile] = profiles
-  if (!profile || (await haveDifferentFacts(catalog, profiles)))
-    throw stop(
+  // `findExclusions` has checked that the user exists.
+  const [profile] = profiles as readonly [Profile]
+  const problems: string[] = []
+  if (await haveDifferentFacts(catalog, profiles))
+    problems.push(
       `the pods can log in as ${matched}, with different privileges or options, so one copy cannot replace them. Make those accounts equal, or drop the unused ones`,
     )
   if (profile.ambiguousDatabases.length > 0)
-    throw stop(
+    problems.push(
       `several grants of ${username} overlap on ${listOf(profile.ambiguousDatabases)}, and the server could apply another one to a copy. Grant ${toTitle(profile.account)} the intended privileges on the exact name, with _ and % escaped`,
     )
   const anonymous = findShadowingAccounts(catalog, catalog.accounts, '', addresses)
   if (anonymous.length > 0)
-    throw stop(
+    problems.push(
       `the server would log the pods in as an anonymous user instead of a new user at '%'. If nothing needs it, run as an administrator: DROP USER ${anonymous.map(toSql).join(', ')}`,
     )
-  const fixedUsername = findFixedUsername(group)
-  if (fixedUsername) throw stop(`${username} must be replaced by a new user, but ${fixedUsername}`)
+  const fixed = findFixedUsernames(group)
+  if (fixed[0])
+    problems.push(
+      `${username} must be replaced by a new user, but ${fixed[0].reason}. ${describeEdits(fixed)}`,
+    )
 
   const acceptance = `any-host:${username}`
   // An admin user is never locked, so its other accounts do not matter.
@@ -143,9 +149,10 @@ export async function findProfileToCopy(
   if (affected.some(({ host }) => host !== '%') && !request.accepted.has(acceptance)) {
     const all = listOf(accountsOf(catalog, username).map(toTitle))
     const lock = isAdmin ? '' : `, and finish will lock ${username} at every host`
-    throw stop(
+    problems.push(
       `the operator manages only users at the host '%', but the server has ${all}, and the pods log in as ${matched}. With --accept ${shellWord(acceptance)}, they get a copy of that account with its grants, roles, TLS requirement and limits. The copy can log in from any address${lock}`,
     )
   }
+  stopFor(problems.map((problem) => `nothing was written, because ${problem}. ${skipAdvice(username)}`))
   return profile
 }

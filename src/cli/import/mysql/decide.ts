@@ -1,23 +1,22 @@
 /** Chooses the entries for MySQL or MariaDB. An application keeps its user wherever the operator can adopt it. */
-import { shellWord } from '../../../core/text.ts'
 import type { PrivilegeSpec } from '../../../k8s/crds/account-set.ts'
 import { ImportError } from '../findings.ts'
+import { strategyFlag } from '../flag-names.ts'
+import { createNamer, groupClients, type Namer } from '../names.ts'
 import {
   type Application,
   addressesOf,
   type ClientGroup,
-  createNamer,
   deliveryOf,
   type Entry,
   type Exclusion,
-  findFixedUsername,
-  groupClients,
-  type Namer,
+  findFixedUsernames,
   type Plan,
   type Request,
   type Retirement,
   titlesOf,
 } from '../plan.ts'
+import { runAll } from '../stops.ts'
 import { distinct, listOf } from '../wording.ts'
 import { toTitle } from './accounts.ts'
 import { findExclusions, findKeepObstacle, findProfileToCopy, isAdminUser } from './assess.ts'
@@ -51,7 +50,6 @@ export async function decideForMysql(
   found: MysqlFindings,
   request: Request,
 ): Promise<Plan> {
-  if (request.server.owners) throw new ImportError('--owners is only for PostgreSQL')
   const exclusions: Exclusion[] = []
   for (const [username, clients] of Map.groupBy(request.clients, (client) => client.username))
     exclusions.push(...(await findExclusions(catalog, request, username, clients)))
@@ -60,13 +58,15 @@ export async function decideForMysql(
   )
 
   const context = { catalog, found, request, nameUser: createNamer(found.takenNames) }
-  const decisions: Decision[] = []
-  const retirements: Retirement[] = []
-  for (const [username, groups] of groupClients(clients, request, createNamer())) {
-    const own = await decideForUser(context, username, groups)
-    decisions.push(...own)
-    if (!isAdminUser(catalog, username)) retirements.push(toRetirement(request, username, own))
-  }
+  const choices = [...groupClients(clients, request, createNamer())].map(
+    ([username, groups]) =>
+      () =>
+        decideForUser(context, username, groups),
+  )
+  const decisions = (await runAll(choices)).flat()
+  const retirements = [...Map.groupBy(decisions, ({ application }) => application.username)]
+    .filter(([username]) => !isAdminUser(catalog, username))
+    .map(([username, own]) => toRetirement(request, username, own))
 
   const entries = decisions.map(({ entry }) => entry)
   const completions = decisions.flatMap((decision) => decision.completions)
@@ -92,18 +92,20 @@ async function decideForUser(
   const obstacle = findKeepObstacle(catalog, found, request, username)
   if (choice === 'keep' && obstacle)
     throw new ImportError(
-      `the application cannot keep its user, because ${obstacle}. Use --strategy ${shellWord(`${username}=new`)}`,
+      `the application cannot keep its user, because ${obstacle}. Use ${strategyFlag(username, 'new')}`,
     )
   const reason = obstacle ?? (choice === 'new' ? '--strategy asks for a new user' : undefined)
   // Only one Login can deliver a user's passwords.
-  const keeper = reason ? undefined : (groups.find((group) => findFixedUsername(group)) ?? groups[0])
+  const keeper = reason
+    ? undefined
+    : (groups.find((group) => findFixedUsernames(group).length > 0) ?? groups[0])
 
-  const decisions: Decision[] = []
-  for (const group of groups) {
-    const whyNew = reason ?? `the application in the namespace ${keeper?.namespace} keeps ${username}`
-    decisions.push(await (group === keeper ? keepUser(catalog, group) : replaceUser(context, group, whyNew)))
-  }
-  return decisions
+  const whyNew = reason ?? `the application in the namespace ${keeper?.namespace} keeps ${username}`
+  return runAll(
+    groups.map(
+      (group) => () => (group === keeper ? keepUser(catalog, group) : replaceUser(context, group, whyNew)),
+    ),
+  )
 }
 
 function toRetirement(

@@ -1,9 +1,11 @@
 /** The sentences that explain a plan. The screen and the folder's README share them. */
 
 import { PROTECTED_LABEL } from '../../../core/labels.ts'
+import { shellWord } from '../../../core/text.ts'
 import { titleOf } from '../cluster/workloads.ts'
-import type { Suspect } from '../evidence/clients.ts'
+import { SIDECAR_ADVICE, type Suspect } from '../evidence/clients.ts'
 import { UNKNOWN_HOST } from '../evidence/copies.ts'
+import { selectorOf } from '../names.ts'
 import { type Application, titlesOf } from '../plan.ts'
 import type { Proposal } from '../proposal.ts'
 import { listOf } from '../wording.ts'
@@ -12,7 +14,7 @@ export const QUERY_CANCELLATION =
   'With two users, pg_cancel_backend and pg_terminate_backend need SET ROLE NONE first, and reach only the sessions of the same user.'
 
 function describeStrategy(application: Application, { entries }: Proposal): string {
-  const { username, strategy, reason, name } = application
+  const { username, strategy, reason, remedy, name } = application
   const who = listOf(titlesOf(application))
   const because = reason === undefined ? '' : `, because ${reason}`
   switch (strategy) {
@@ -20,8 +22,10 @@ function describeStrategy(application: Application, { entries }: Proposal): stri
       const warning = reason === undefined ? '' : ` Without --strategy it would keep its user${because}.`
       return `${who}: the users ${name}-a and ${name}-b replace ${username}, and rotate with zero downtime.${warning}`
     }
-    case 'keep':
-      return `${who}: keeps the user ${username}${because}. Each rotation rejects new connections until the pods have restarted.`
+    case 'keep': {
+      const advice = remedy === undefined ? '' : ` You can avoid that. ${remedy} into an empty folder.`
+      return `${who}: keeps the user ${username}${because}. Each rotation rejects new connections until the pods have restarted.${advice}`
+    }
     case 'dual-password':
       return `${who}: keeps the user ${username}, which gets a second password and rotates with zero downtime.`
     case 'replace': {
@@ -31,12 +35,16 @@ function describeStrategy(application: Application, { entries }: Proposal): stri
   }
 }
 
+const describeGeneratedName = (application: Application): string =>
+  `The name ${application.name} is permanent. To choose another, import again with --app-name ${shellWord(`${selectorOf(application)}=NAME`)}.`
+
 export function describeStrategies(proposal: Proposal): readonly string[] {
   const { applications } = proposal
   const alternates = applications.some(({ strategy }) => strategy === 'alternate')
   const cancellation = `${QUERY_CANCELLATION} If the application calls them, import again with --strategy keep.`
   return [
     ...applications.map((application) => describeStrategy(application, proposal)),
+    ...applications.filter(({ hasGeneratedName }) => hasGeneratedName).map(describeGeneratedName),
     ...(alternates ? [cancellation] : []),
   ]
 }
@@ -57,7 +65,8 @@ export function describeLeftOut({ exclusions, suspects, retirements, server }: P
       const { workload, username, kind, reason } = suspect
       const stops = kind !== 'wrong-password' && isRetired(username)
       const advice = adviseOn(suspect, server)
-      return `${titleOf(workload)} may use ${username}, but ${reason}.${advice}${stops ? ' "import finish" will stop for it.' : ''}`
+      const action = kind === 'sidecar' ? SIDECAR_ADVICE : 'If it logs in as that user, move it manually.'
+      return `${titleOf(workload)} may use ${username}, but ${reason}.${advice}${stops ? ` "import finish" will stop for it. ${action}` : ''}`
     }),
   ]
 }

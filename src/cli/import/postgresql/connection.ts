@@ -93,7 +93,9 @@ export async function logIn(
     try {
       return (await withTimeout(host, QUERY_MS, client.query(sql, [...values]))).rows
     } catch (error) {
-      throw new ImportError(`a query of the catalog failed in a session of ${username}: ${describe(error)}`)
+      throw new ImportError(
+        `a query of the catalog failed in a session of ${username}: ${describe(error)}. Check that this user can read pg_catalog, and run the command again`,
+      )
     }
   }
 

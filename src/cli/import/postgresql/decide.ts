@@ -4,20 +4,18 @@ import { readDatabaseMarker } from '../../../databases/ownership-marker.ts'
 import { roleNameOf } from '../../../databases/postgresql/level-roles.ts'
 import type { PrivilegeSpec } from '../../../k8s/crds/account-set.ts'
 import { ImportError } from '../findings.ts'
+import { createNamer, groupClients, type Namer, toLabel } from '../names.ts'
 import {
   type Application,
-  createNamer,
   deliveryOf,
   type Entry,
-  groupClients,
   type Handover,
-  type Namer,
   type Plan,
   type Request,
   type Retirement,
   titlesOf,
-  toLabel,
 } from '../plan.ts'
+import { runAll } from '../stops.ts'
 import { distinct, listOf } from '../wording.ts'
 import { writeHandover } from './handover.ts'
 import type { PostgresqlFindings, Role } from './inspect.ts'
@@ -56,9 +54,12 @@ export async function decideForPostgresql(
     ...ordinary.map(({ name }) => name),
     ...found.takenNames.filter((name) => /-[ab]$/.test(name)),
   ])
-  const applications: Application[] = []
-  for (const [username, groups] of groupClients(clients, request, nameEntry))
-    applications.push(...(await chooseStrategies(roleOf(username), groups, { found, request, predict })))
+  const choices = [...groupClients(clients, request, nameEntry)].map(
+    ([username, groups]) =>
+      () =>
+        chooseStrategies(roleOf(username), groups, { found, request, predict }),
+  )
+  const applications = (await runAll(choices)).flat()
 
   const { owners, ownerRole, handover } = planOwnership(found, request, roles, users)
   const newRoleOf = (user: Role) => findNewRole(user, roles) ?? ownerRole
@@ -179,10 +180,6 @@ function toAdoption(retirement: Retirement, { outsideAddresses }: Request): read
 
 /** Ordinary roles come first, because `owner` acts as the first of them. */
 function findOwners(found: PostgresqlFindings, { server }: Request, roles: Roles) {
-  const unknown = server.owners?.find((name) => !roles.has(name))
-  if (unknown !== undefined)
-    throw new ImportError(`the server has no role ${quoteName(unknown)}: correct --owners`)
-
   const toRoles = (names: readonly string[]) => names.flatMap((name) => roles.get(name) ?? [])
   if (server.owners) return toRoles(server.owners)
   const isLevel = ({ comment }: Role) => ['read', 'write'].includes(readDatabaseMarker(comment)?.is ?? '')

@@ -5,10 +5,10 @@ import { roleNameOf } from '../../../databases/postgresql/level-roles.ts'
 import { isAdminTool } from '../evidence/admin-tools.ts'
 import type { Client } from '../evidence/clients.ts'
 import { ImportError } from '../findings.ts'
-import { skipAdvice } from '../flag-names.ts'
-import type { Exclusion, Request } from '../plan.ts'
+import { skipAdvice, strategyFlag } from '../flag-names.ts'
+import { describeEdits, type Exclusion, type Request } from '../plan.ts'
 import { distinct, listOf } from '../wording.ts'
-import { findImplicitDatabase } from './implicit-database.ts'
+import { findImplicitDatabases } from './implicit-database.ts'
 import type { PostgresqlFindings, Role } from './inspect.ts'
 
 export interface Selection {
@@ -66,13 +66,15 @@ function judgeUser(
   if (!usesDatabase && !isOwner && reads + writes === 0) return UNRELATED
 
   const problem = findUsernameProblem('postgresql', name)
-  if (problem !== undefined) return `The operator cannot manage a user whose name ${problem}.`
+  if (problem !== undefined)
+    return `The operator cannot manage a user whose name ${problem}. Rename the user, and import again.`
   const isApplication = writes + owns > 0 || request.choiceFor(name) === 'keep'
-  if (!isApplication && role.replicates) return `${name} is a replication user.`
-  if (!isApplication && role.monitors) return `${name} is a monitoring user.`
+  const purpose = (role.replicates && 'replication') || (role.monitors && 'monitoring')
+  if (!isApplication && purpose)
+    return `${name} is a ${purpose} user. To import it anyway, add ${strategyFlag(name, 'keep')}.`
   const isBeyondAdminUser = role.replicates && !found.admin.isSuperuser && !found.admin.needsAdmin
   return isBeyondAdminUser
-    ? `${name} has REPLICATION, so only a superuser can change its password.`
+    ? `${name} has REPLICATION, so only a superuser can change its password. To import it, give the credentials of a superuser in --admin-secret.`
     : undefined
 }
 
@@ -84,16 +86,19 @@ function judgeAdminClient(client: Client, role: Role, found: PostgresqlFindings,
   if (others.length === client.databases.length)
     return others.length > 0
       ? UNRELATED
-      : `${name} is an admin user, and nothing shows which database it uses here.`
+      : `${name} is an admin user, and nothing shows which database it uses here. To move it, name the database in its settings, or import while it is connected.`
   if (others.some((each) => each !== 'postgres'))
     return `${name} is an admin user, and also uses ${listOf(others)} here. To move it, name those in --additional-databases.`
   if (request.choiceFor(name) === 'new') return undefined
-  if (request.choiceFor(name) === 'keep') return `${name} is an admin user, which the operator never adopts.`
+  if (request.choiceFor(name) === 'keep')
+    return `${name} is an admin user, which the operator never adopts. To move it, add ${strategyFlag(name, 'new')}.`
   if (request.server.owners?.includes(name))
     return `${name} is an admin user, and --owners lets it keep its objects.`
-  if (isAdminTool(client)) return `${name} is an admin user, and backups and monitoring need its powers.`
-  const implicit = findImplicitDatabase([client], found)
-  if (implicit !== undefined) return `${implicit}. If it does name one, add --strategy ${name}=new.`
+  if (isAdminTool(client))
+    return `${name} is an admin user, and backups and monitoring need its powers. If this client does not, add ${strategyFlag(name, 'new')}.`
+  const [implicit] = findImplicitDatabases([client], found)
+  if (implicit)
+    return `${implicit.reason}. ${describeEdits([implicit])}. If it already names the database, add ${strategyFlag(name, 'new')}.`
 
   const isOrdinary = (roleName: string | null) =>
     found.roles.some((each) => each.name === roleName && !each.isAdministrator)
@@ -106,7 +111,7 @@ function judgeAdminClient(client: Client, role: Role, found: PostgresqlFindings,
   const isHandedOver =
     role.inheritsNewOwner && found.owners.some((owner) => owner.name === roleNameOf(databases[0], 'owner'))
   if (handoverApplies || isHandedOver || isOrdinary(actsAs)) return undefined
-  return `${name} is an admin user that owns nothing in this database. If its client needs only the tables, add --strategy ${name}=new.`
+  return `${name} is an admin user that owns nothing in this database. If its client needs only the tables, add ${strategyFlag(name, 'new')}.`
 }
 
 /** A handover creates one owner for the database, which would give each application the other's tables. */

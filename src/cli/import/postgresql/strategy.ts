@@ -6,13 +6,14 @@ import {
   addressesOf,
   type ClientGroup,
   connectionsOf,
-  findFixedUsername,
+  describeEdits,
+  findFixedUsernames,
   type Request,
 } from '../plan.ts'
 import type { Difference } from '../server.ts'
 import { listOf, summarize } from '../wording.ts'
 import type { Prediction } from './compare.ts'
-import { findImplicitDatabase, requireNamedDatabase } from './implicit-database.ts'
+import { findImplicitDatabases, requireNamedDatabase } from './implicit-database.ts'
 import type { PostgresqlFindings, Role } from './inspect.ts'
 import { findSearchPathToCopy } from './preparations.ts'
 
@@ -39,8 +40,8 @@ export async function chooseStrategies(
   if (user.managesUsers)
     return groups.map((group) => ({ ...group, strategy: 'alternate', dropsAdminPowers: true }))
 
-  const judged = []
-  for (const group of groups) judged.push({ ...group, reason: await findReasonToKeep(user, group, context) })
+  const judged: Judged[] = []
+  for (const group of groups) judged.push({ ...group, ...(await findReasonToKeep(user, group, context)) })
   if (choice === 'new' && !actsAsAdministrativeRole(user, context.found))
     return judged.map((group) => ({ ...group, strategy: 'alternate' }))
 
@@ -54,9 +55,15 @@ const actsAsAdministrativeRole = ({ name, actsAs }: Role, { roles }: PostgresqlF
   roles.some((role) => role.name === (actsAs ?? name) && role.isAdministrator)
 
 /** Undefined if new users would work. */
-async function findReasonToKeep(user: Role, group: ClientGroup, { found, request, predict }: Context) {
+async function findReasonToKeep(
+  user: Role,
+  group: ClientGroup,
+  { found, request, predict }: Context,
+): Promise<Judgment | undefined> {
   if (actsAsAdministrativeRole(user, found))
-    return `${user.name} has BYPASSRLS, REPLICATION or a predefined role, and the operator gives those to no new user`
+    return {
+      reason: `${user.name} has BYPASSRLS, REPLICATION or a predefined role, and the operator gives those to no new user`,
+    }
 
   const role = user.actsAs ?? user.name
   const [database] = request.databases
@@ -73,28 +80,38 @@ async function findReasonToKeep(user: Role, group: ClientGroup, { found, request
     addresses: addressesOf(group),
   })
   if (differences.length > 0)
-    return `a new user would not be equivalent: ${summarize(differences.map(({ text }) => text))}`
-  return findImplicitDatabase(group.clients, found) ?? findFixedUsername(group)
+    return { reason: `a new user would not be equivalent: ${summarize(differences.map(({ text }) => text))}` }
+  const obstacles = [...findFixedUsernames(group), ...findImplicitDatabases(group.clients, found)]
+  return obstacles[0] && { reason: obstacles[0].reason, remedy: describeEdits(obstacles) }
 }
 
-type Judged = ClientGroup & Pick<Application, 'reason'>
+type Judgment = Pick<Application, 'reason' | 'remedy'>
+type Judged = ClientGroup & Judgment
 
 function requireKeepable(kept: Judged, all: readonly Judged[], request: Request): void {
   const { username, reason = '--strategy asks for that' } = kept
-  const stop = (obstacle: string) =>
+  // An edit that allows new users is the easiest way out.
+  const edits = all.every(({ remedy }) => remedy) && all.map(({ remedy }) => remedy).join('. ')
+  const stop = (obstacle: string, action: string) =>
     new ImportError(
-      `nothing was written. The application must keep the user ${username}, because ${reason}. But ${obstacle}. ${skipAdvice(username)}`,
+      `nothing was written. The application must keep the user ${username}, because ${reason}. But ${obstacle}. ${edits || action}. ${skipAdvice(username)}`,
     )
   if (all.length > 1) {
     const namespaces = listOf(all.map(({ namespace }) => namespace))
     throw stop(
-      `a user's password can be delivered to only one namespace, and its clients are in ${namespaces}. Give each its own user`,
+      `a user's password can be delivered to only one namespace, and its clients are in ${namespaces}`,
+      'Give each its own user',
     )
   }
   const manager = request.passwordManagers.get(username)
-  if (manager) throw stop(`${manager.title} also sets that user's password, and would undo a rotation`)
+  if (manager)
+    throw stop(
+      `${manager.title} also sets that user's password, and would undo a rotation`,
+      'Stop managing the password there, and import again',
+    )
   if (kept.clients.every(({ copies }) => copies.length === 0))
     throw stop(
-      "import has not found that user's password, which the Login's Secret needs first. Put it into a Secret that the application reads",
+      "import has not found that user's password, which the Login's Secret needs first",
+      'Put it into a Secret that the application reads',
     )
 }

@@ -135,3 +135,11 @@ describe('a container that shares a volume with the one that has the password', 
     expect([strategy, pod.containers]).toEqual(['alternate', undefined])
   })
 })
+
+test('names the options that it does not copy, but not their values', async () => {
+  const { text, files } = await plan(
+    web({ URL: `postgres://app:${PASSWORD}@${HOST}/shop?tenant=acme&max_conns=20&token=acme` }),
+  )
+  expect(text).toContain('sets tenant and token,')
+  expect(text + Object.values(files).join()).not.toContain('acme')
+})

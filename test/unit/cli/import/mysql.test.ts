@@ -102,7 +102,7 @@ describe('SHOW GRANTS', () => {
   })
 
   test('rejects an unknown statement without quoting it', () => {
-    expect(() => parseGrants([`DENY '${VERIFIER}'`], [])).toThrow(/^SHOW GRANTS returned [a-z ,]+$/)
+    expect(() => parseGrants([`DENY '${VERIFIER}'`], [])).toThrow(/^SHOW GRANTS returned [^*\d]+$/)
   })
 })
 
