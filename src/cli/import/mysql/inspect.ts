@@ -3,7 +3,8 @@ import { Rejection } from '../../../databases/errors.ts'
 import { identifier, type Query } from '../../../databases/mysql/client.ts'
 import { PRIVILEGES, patternOf } from '../../../databases/mysql/names.ts'
 import { readMarker } from '../../../databases/ownership-marker.ts'
-import { type Findings, ImportError, type Sessions, type User } from '../findings.ts'
+import type { Findings, Sessions, User } from '../findings.ts'
+import { stopFor } from '../stops.ts'
 import { countOf, listOf } from '../wording.ts'
 import { type Account, expandRoles, heldIn, isAdministrator, toSql, toTitle } from './accounts.ts'
 import { type Catalog, coversDatabase } from './catalog.ts'
@@ -83,13 +84,12 @@ export async function inspectMysql(catalog: Catalog): Promise<MysqlFindings> {
 
 function requireDatabases(catalog: Catalog): void {
   const { databases, visibleDatabases, admin } = catalog
-  const missing = databases.find((name) => !visibleDatabases.includes(name))
-  if (missing === undefined) return
   const others = visibleDatabases.length > 0 ? `, only ${listOf(visibleDatabases)}` : ''
-  const grant = `GRANT ALL ON ${identifier(patternOf(catalog, missing))}.* TO ${toSql(admin)} WITH GRANT OPTION;`
-  throw new ImportError(
-    `the admin user sees no database ${identifier(missing)}${others}: correct --database or --additional-databases. If it exists, run as an administrator: ${grant}`,
-  )
+  function describe(missing: string): string {
+    const grant = `GRANT ALL ON ${identifier(patternOf(catalog, missing))}.* TO ${toSql(admin)} WITH GRANT OPTION;`
+    return `the admin user sees no database ${identifier(missing)}${others}: correct --database or --additional-databases. If it exists, run as an administrator: ${grant}`
+  }
+  stopFor(databases.filter((name) => !visibleDatabases.includes(name)).map(describe))
 }
 
 export const readSessions = async (query: Query): Promise<readonly Sessions[]> =>

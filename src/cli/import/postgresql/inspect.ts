@@ -9,6 +9,7 @@ import { DEFINER_CODE, openFunctionsFor } from '../../../databases/postgresql/pr
 import { locksOutCurrentUser } from '../../../databases/postgresql/rds-iam.ts'
 import type { ConnectedServer } from '../connect.ts'
 import { type Findings, ImportError, type Sessions, type User } from '../findings.ts'
+import { runAll } from '../stops.ts'
 import { countOf, listOf } from '../wording.ts'
 import { APPLICATION_NAME, asAdmin } from './connection.ts'
 import { readHbaRules, trustsNetwork } from './hba.ts'
@@ -217,7 +218,7 @@ async function inspectServer(query: Query, names: readonly [string, ...string[]]
   const verifiers = await readVerifiers(query)
   return {
     admin,
-    databases: names.map((name) => requireDatabase(all, name, admin)),
+    databases: await runAll(names.map((name) => async () => requireDatabase(all, name, admin))),
     allDatabases: all.map(({ name }) => name),
     roles: await query<Role>(ROLES, [
       names,
