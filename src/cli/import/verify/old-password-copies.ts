@@ -2,7 +2,7 @@
 
 import { capitalize } from '../../../core/text.ts'
 import { isLeaving, readsSecret, resourceOf, titleOf, type Workload } from '../cluster/workloads.ts'
-import type { Suspect } from '../evidence/clients.ts'
+import { SIDECAR_ADVICE, type Suspect } from '../evidence/clients.ts'
 import { type Copy, describeCopy, findCopies } from '../evidence/copies.ts'
 import { containsPassword } from '../evidence/escapes.ts'
 import { type Subject, toSubject } from '../evidence/search.ts'
@@ -90,10 +90,12 @@ export function checkOldPassword(
   }
 }
 
-const adviseOn = ({ kind }: Suspect, { set }: State): string =>
-  kind === 'pooler' && set.spec.server.poolerAuth
+function adviseOn({ kind }: Suspect, { set }: State): string {
+  if (kind === 'sidecar') return SIDECAR_ADVICE
+  return kind === 'pooler' && set.spec.server.poolerAuth
     ? 'See "Unmanaged users and imports" in docs/pgbouncer.md for when to remove the user from auth_file and restart PgBouncer.'
     : 'Move it too, or accept this finding if it does not log in as that user here.'
+}
 
 /** A workload that uses the Login's Secret may keep the old username in a setting that the Secret overrides. */
 function isEndangered({ kind, workload }: Suspect, { applications }: UserState): boolean {

@@ -1,6 +1,12 @@
 /** Checks an old user's sessions. No session of a new user is required, because an idle application or a CronJob has none. */
 import { isLeaving, titleOf } from '../cluster/workloads.ts'
-import { addressOf, findOutsideSessions, isFromOperator, isFromPooler } from '../evidence/outside-sessions.ts'
+import {
+  addressOf,
+  findOutsideSessions,
+  isFromOperator,
+  isFromPooler,
+  isFromSidecar,
+} from '../evidence/outside-sessions.ts'
 import { countSessions, type Sessions } from '../findings.ts'
 import { countOf, distinct, listOf } from '../wording.ts'
 import type { Check, Finding } from './check.ts'
@@ -11,8 +17,9 @@ export function checkSessions(state: State, user: UserState): readonly Check[] {
   const { username, retirement, isRetired } = user
   if (!retirement || isRetired) return []
   const { server, topology } = state
+  const isOfSidecar = (each: Sessions) => isFromSidecar(each, state.evidence.suspects, topology)
   const all = server.found.sessions.filter(
-    (each) => each.username === username && !isFromOperator(each, topology),
+    (each) => each.username === username && !isFromOperator(each, topology) && !isOfSidecar(each),
   )
   const workloads = user.applications.flatMap((application) => workloadsOf(state, application))
   const isKept = retirement.by === 'rotation'
@@ -33,6 +40,11 @@ export function checkSessions(state: State, user: UserState): readonly Check[] {
       isTransient: hasLeavingPods || areIdleInPooler,
     })
   }
+  // The sidecar has its own finding, and its sessions keep this check from passing.
+  const hasSidecarSession = server.found.sessions.some(
+    (each) => each.username === username && isOfSidecar(each),
+  )
+  if (hasSidecarSession && findings.length === 0) return []
   const title = isKept
     ? `Every session of ${username} comes from the application.`
     : `${username} has no session.`
