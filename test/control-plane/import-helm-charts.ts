@@ -17,7 +17,9 @@ const ADDRESS =
   '{name: DB_HOST, value: "{{ .Values.host }}"}, {name: DB_NAME, value: "{{ .Values.database }}"}'
 const LITERAL_USER = '{name: DB_USER, value: "{{ .Values.user }}"}'
 
-const hook = (name: string) => `---
+const LITERAL_CREDENTIALS = `${LITERAL_USER}, {name: DB_PASSWORD, value: "{{ .Values.password }}"}`
+
+const hook = (name: string, credentials = LITERAL_CREDENTIALS) => `---
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -30,7 +32,7 @@ spec:
       containers:
         - name: migrate
           image: shop
-          env: [${ADDRESS}, ${LITERAL_USER}, {name: DB_PASSWORD, value: "{{ .Values.password }}"}]
+          env: [${ADDRESS}, ${credentials}]
 `
 
 /** A literal username, a password file, hooks whose names change, and a second database for another import. */
@@ -58,6 +60,24 @@ stringData: {password: "{{ .Values.password }}"}
     hook('name: {{ .Release.Name }}-seed-{{ randAlpha 8 | lower }}'),
     `{{ if .Values.generatesName }}\n${hook('generateName: {{ .Release.Name }}-check-')}{{ end }}`,
   ].join(''),
+}
+
+const FROM_EXISTING_SECRET = ['DB_USER', 'DB_PASSWORD']
+  .map(
+    (name) =>
+      `{name: ${name}, valueFrom: {secretKeyRef: {name: "{{ .Values.existingSecret }}", key: ${name}}}}`,
+  )
+  .join(', ')
+
+/** Its Deployment and its hook read the Secret that a value names, with keys that a Login does not have by default. */
+export const EXISTING_SECRET = {
+  'Chart.yaml': SHOP['Chart.yaml'],
+  'templates/web.yaml': workload(
+    'Deployment',
+    'web',
+    `{containers: [{name: web, image: shop, env: [${ADDRESS}, ${FROM_EXISTING_SECRET}]}]}`,
+  ),
+  'templates/hook.yaml': hook('name: migrate', FROM_EXISTING_SECRET),
 }
 
 /** It has the name and the few values by which `import` knows the chart of MLflow, and bundles a database by default. */

@@ -1,29 +1,34 @@
 /** Finds the tool that deploys a workload. That tool would undo a change to the live object. */
 import type { V1ObjectMeta } from '@kubernetes/client-node'
-import type { Name } from '../../../k8s/crds/login.ts'
+import { fullName, type Name } from '../../../k8s/crds/login.ts'
 
 export type Manager =
   /** `flux` is the HelmRelease, if Flux runs Helm. */
   | { readonly tool: 'helm'; readonly release: Name; readonly flux?: Name | undefined }
-  | { readonly tool: 'flux' | 'argo-cd'; readonly name: string }
+  /** `release` is the Helm release from which the tool has taken over the object. */
+  | { readonly tool: 'flux' | 'argo-cd'; readonly name: string; readonly release?: Name | undefined }
 
 export const FIELD_MANAGERS = { flux: 'kustomize-controller', 'argo-cd': 'argocd-controller' } as const
 
-export function findManager({ annotations, labels, managedFields }: V1ObjectMeta): Manager | undefined {
-  const release = toNamed(annotations, 'meta.helm.sh/release-')
-  if (release) return { tool: 'helm', release, flux: toNamed(labels, 'helm.toolkit.fluxcd.io/') }
+/** GitOps tracking takes precedence, because Helm's annotations stay on an object that another tool has taken over. */
+export function findManager(metadata: V1ObjectMeta): Manager | undefined {
+  const release = toNamed(metadata.annotations, 'meta.helm.sh/release-')
+  const flux = release && toNamed(metadata.labels, 'helm.toolkit.fluxcd.io/')
+  const kustomization = toNamed(metadata.labels, 'kustomize.toolkit.fluxcd.io/')
+  if (kustomization && !flux) return { tool: 'flux', name: fullName(kustomization), release }
 
-  const kustomization = toNamed(labels, 'kustomize.toolkit.fluxcd.io/')
-  if (kustomization) return { tool: 'flux', name: `${kustomization.namespace}/${kustomization.name}` }
+  const application = findArgoApplication(metadata)
+  if (application !== undefined) return { tool: 'argo-cd', name: application, release }
+  return release && { tool: 'helm', release, flux }
+}
 
-  const application =
+function findArgoApplication({ annotations, labels, managedFields }: V1ObjectMeta): string | undefined {
+  const tracked =
     annotations?.['argocd.argoproj.io/tracking-id']?.split(':')[0] ?? labels?.['argocd.argoproj.io/instance']
-  if (application) return { tool: 'argo-cd', name: application }
+  if (tracked) return tracked
   // Before version 3, Argo CD tracks its objects with a label that charts set too.
-  const isAppliedByArgoCd = managedFields?.some(({ manager }) => manager === FIELD_MANAGERS['argo-cd'])
-  return isAppliedByArgoCd
-    ? { tool: 'argo-cd', name: labels?.['app.kubernetes.io/instance'] ?? '' }
-    : undefined
+  const isApplied = managedFields?.some(({ manager }) => manager === FIELD_MANAGERS['argo-cd'])
+  return isApplied ? (labels?.['app.kubernetes.io/instance'] ?? '') : undefined
 }
 
 function toNamed(map: Readonly<Record<string, string>> | undefined, prefix: string): Name | undefined {

@@ -11,11 +11,12 @@ import type { FullRelease } from '../helm/releases.ts'
 import { block, comment, item, textOf, under } from '../output/yaml.ts'
 import { componentFolderOf, listPatches, writeComponent } from './kustomize.ts'
 import type { Patch } from './patches.ts'
+import type { SecretSwap } from './secret-swap.ts'
 
 interface Change {
   /** Those that it changes. */
   readonly workloads: readonly Workload[]
-  /** Empty if values make the change. */
+  /** They are written even if values make the change, because scripts name their files. */
   readonly patches: readonly Patch[]
 }
 
@@ -24,23 +25,25 @@ export interface HelmDeployment extends Change {
   readonly release: FullRelease
   /** The HelmRelease, if Flux runs Helm. */
   readonly flux: Name | undefined
-  /** A known chart's values for the credentials. Undefined if a post-renderer applies the patches instead. */
-  readonly values: Json | undefined
-  /** For scripts that run `kubectl patch`, even if values make the change. No step uses them, because Helm can revert them. */
-  readonly livePatches: readonly Patch[]
-  /** Why a known chart gets the post-renderer, as a clause. */
-  readonly reason: string | undefined
-  /** The paths of the values that hold the old password. */
+  /** The chart's values for the credentials. Undefined if a post-renderer applies the patches instead. */
+  readonly values?: Json | undefined
+  /** Why there are no such values, as a clause. */
+  readonly reason?: string | undefined
+  /** The paths of the values that hold a password that `finish` revokes. */
   readonly oldValues: readonly string[]
   /** The Deployments that must restart afterwards, because they get the credentials from another pod. */
   readonly indirectClients: readonly Workload[]
 }
 
-export type Deployment =
-  | (Change & { readonly by: 'kubectl' })
-  /** A person changes the source. The manager is Helm only if its record of the release cannot be read. */
-  | (Change & { readonly by: 'source'; readonly manager: Manager })
-  | HelmDeployment
+/** A person changes the source. The manager is Helm only if its record of the release cannot be read. */
+interface SourceDeployment extends Change {
+  readonly by: 'source'
+  readonly manager: Manager
+  /** For Argo CD, whose source may be a chart: the Secrets that a value can replace, or a clause on why none can. */
+  readonly swap?: SecretSwap | string
+}
+
+export type Deployment = (Change & { readonly by: 'kubectl' }) | SourceDeployment | HelmDeployment
 
 export const fluxFileOf = ({ namespace, name }: Name): string => `flux/${namespace}.${name}.yaml`
 
@@ -61,7 +64,7 @@ export function writeDeploymentFiles(deployments: readonly Deployment[]): Readon
   const patches = deployments.flatMap((each) => (each.by === 'helm' ? [] : each.patches))
   for (const { file, body } of patches)
     files.set(file, textOf([comment('A strategic merge patch.'), ...block(body)]))
-  for (const { file, body } of deployments.flatMap((each) => (each.by === 'helm' ? each.livePatches : [])))
+  for (const { file, body } of deployments.flatMap((each) => (each.by === 'helm' ? each.patches : [])))
     files.set(file, textOf([comment(HELM_PATCH_NOTE), ...block(body)]))
   for (const [namespace, own] of Map.groupBy(patches, ({ workload }) => workload.namespace))
     files.set(`${componentFolderOf(namespace)}/kustomization.yaml`, writeComponent(own))
@@ -70,19 +73,27 @@ export function writeDeploymentFiles(deployments: readonly Deployment[]): Readon
 
 function writeHelmFiles(deployment: HelmDeployment, all: readonly Deployment[]): ReadonlyMap<string, string> {
   const { release, flux, values, patches } = deployment
-  if (flux) return new Map([[fluxFileOf(flux), writeHelmReleasePart(deployment)]])
-  if (!values) return writePostRenderer(release, patches)
+  if (flux) {
+    const files = new Map([[fluxFileOf(flux), writeHelmReleasePart(deployment)]])
+    if (!values || patches.length === 0) return files
+    return files.set(
+      `post-renderers/${fluxFileOf(flux)}`,
+      writeHelmReleasePart({ ...deployment, values: undefined }),
+    )
+  }
+  const files = new Map(patches.length > 0 ? writePostRenderer(release, patches) : [])
+  if (!values) return files
   const lines = [
     comment("These values change only the credentials. Merge them into the release's values."),
     ...block(values),
   ]
-  return new Map([[valuesFileOf(deployment, all), textOf(lines)]])
+  return files.set(valuesFileOf(deployment, all), textOf(lines))
 }
 
 function writeHelmReleasePart({ release, values, patches }: HelmDeployment): string {
   if (values)
     return textOf([
-      comment('Merge these values into the HelmRelease.'),
+      comment('Merge these values into the HelmRelease, or into the valuesFrom source that sets them now.'),
       ...under('spec', under('values', block(values))),
     ])
   const postRenderer = item(under('kustomize', listPatches(toTargetedPatches(release, patches))))

@@ -1,16 +1,20 @@
 /** Plans the users together with their deployment, because a chart's values can move a client that no patch can. */
+
+import type { Data } from '../../../k8s/pods/variables.ts'
 import type { ClusterReader } from '../../shared/cluster/reader.ts'
 import { describeManager } from '../cluster/managers.ts'
+import type { Workload } from '../cluster/workloads.ts'
 import type { Client } from '../evidence/clients.ts'
-import { findOldValues, type HelmTarget, readHelmTargets, toHelmDeployment } from '../helm/targets.ts'
+import { chooseRoute, findOldValues, type HelmTarget, readHelmTargets } from '../helm/targets.ts'
 import { warnOfRelease } from '../helm/upgrade.ts'
-import { type Application, changesUsername, type Plan, type Request } from '../plan.ts'
+import { type Application, deliveryOf, type Plan, type Request } from '../plan.ts'
 import type { Survey } from '../request.ts'
 import type { ImportServer } from '../server.ts'
 import type { Deployment, HelmDeployment } from './deployments.ts'
 import { type Patch, toPatches } from './patches.ts'
 import { warnOfSavedPasswords } from './saved-passwords.ts'
 import type { DeployedApplication } from './secret-keys.ts'
+import { planSecretSwap } from './secret-swap.ts'
 
 interface Sources {
   readonly reader: ClusterReader
@@ -41,31 +45,66 @@ export async function planWithDeployments(request: Request, sources: Sources): P
     return { ...application, clients: clients.filter(({ workload }) => !indirect.has(workload)) }
   })
 
-  const ofHelm: HelmDeployment[] = []
-  const chartKeys = new Map<Application, Readonly<Record<string, string>>>()
-  for (const target of targets) {
-    const isInRelease = (client: Client) => targetOf.get(client) === target
-    const own = planned.filter(({ clients }) => clients.some(isInRelease))
-    const [application] = own
-    if (!application) continue
-    const usable = withStrategy(target, application)
-    const patches = toPatches(own).filter(({ workload }) =>
-      target.clients.some((each) => each.workload === workload),
-    )
-    if (!usable.recipe && patches.length === 0) continue
-    chartKeys.set(application, { ...chartKeys.get(application), ...usable.recipe?.secretData })
-    const oldValues = await findOldValues(target, own, server.checkPassword)
-    ofHelm.push(toHelmDeployment(usable, application.login, patches, oldValues))
+  return addDeployments({ ...plan, applications: planned }, targets, sources)
+}
+
+async function addDeployments(
+  plan: Plan,
+  targets: readonly HelmTarget[],
+  { server, survey }: Sources,
+): Promise<DeployedPlan> {
+  const planned = plan.applications
+  // Several releases can share a Login, so each one sees the keys that the earlier ones have added.
+  const chartKeys = new Map<string, Data>()
+  const withKeys = (each: Application) => ({ ...each, chartKeys: chartKeys.get(deliveryOf(each)) ?? {} })
+  const addKeys = (each: Application, keys: Data = {}) =>
+    chartKeys.set(deliveryOf(each), { ...withKeys(each).chartKeys, ...keys })
+  const applicationsOf = (workloads: readonly Workload[]) =>
+    planned
+      .filter(({ clients }) => clients.some(({ workload }) => workloads.includes(workload)))
+      .map(withKeys)
+  const isRevoked = ({ username }: Application) =>
+    plan.retirements.some((each) => each.username === username && each.by !== 'source')
+  const allPatches = toPatches(planned)
+
+  async function planRelease(target: HelmTarget): Promise<HelmDeployment | undefined> {
+    const { release, flux, indirectClients, clients } = target
+    const inRelease = clients.map(({ workload }) => workload)
+    const [first, ...more] = applicationsOf(inRelease)
+    if (!first) return undefined
+    const { values, reason, keys } = chooseRoute(target, [first, ...more], survey)
+    const patches = allPatches.filter(({ workload }) => inRelease.includes(workload))
+    if (!values && patches.length === 0) return undefined
+    addKeys(first, keys)
+    const workloads = values && target.recipe ? inRelease : patches.map(({ workload }) => workload)
+    const oldValues = await findOldValues(target, [first, ...more].filter(isRevoked), server)
+    return { by: 'helm', release, flux, indirectClients, workloads, patches, values, reason, oldValues }
   }
 
-  const inReleases = new Set([...targetOf.keys()].map(({ workload }) => workload))
-  const others = groupByManager(toPatches(planned).filter(({ workload }) => !inReleases.has(workload)))
+  /** The workloads of these patches have the same manager. */
+  function planOthers(patches: readonly Patch[]): Deployment {
+    const workloads = patches.map(({ workload }) => workload)
+    const manager = workloads[0]?.manager
+    if (!manager) return { by: 'kubectl', workloads, patches }
+    if (manager.tool !== 'argo-cd') return { by: 'source', manager, workloads, patches }
+    const managed = survey.inventory.workloads.filter((each) => managerOf(each) === describeManager(manager))
+    const own = applicationsOf(managed)
+    const swap = planSecretSwap(own, managed, survey)
+    if (own[0] && typeof swap !== 'string') addKeys(own[0], swap.keys)
+    return { by: 'source', manager, workloads, patches, swap }
+  }
+
+  const ofHelm: HelmDeployment[] = []
+  for (const target of targets) {
+    const deployment = await planRelease(target)
+    if (deployment) ofHelm.push(deployment)
+  }
+  const inReleases = new Set(targets.flatMap(({ clients }) => clients).map(({ workload }) => workload))
+  const remaining = allPatches.filter(({ workload }) => !inReleases.has(workload))
+  const others = [...Map.groupBy(remaining, ({ workload }) => managerOf(workload)).values()].map(planOthers)
   return {
     ...plan,
-    applications: planned.map((application) => ({
-      ...application,
-      chartKeys: chartKeys.get(application) ?? {},
-    })),
+    applications: planned.map(withKeys),
     deployments: [...others, ...ofHelm],
     warnings: [...plan.warnings, ...warnOfSavedPasswords(planned), ...ofHelm.flatMap(warnOfRelease)],
   }
@@ -81,16 +120,4 @@ function asMovedByValues(client: Client, target: HelmTarget | undefined, request
   return { ...client, connections, changes: { ...client.changes, manual: [], fixedUsername } }
 }
 
-function withStrategy(target: HelmTarget, { strategy }: Application): HelmTarget {
-  if (!target.recipe || target.recipe.setsUsername || !changesUsername(strategy)) return target
-  return { ...target, recipe: undefined, reason: 'no value makes the chart take the username from a Secret' }
-}
-
-function groupByManager(all: readonly Patch[]): readonly Deployment[] {
-  const groups = Map.groupBy(all, ({ workload: { manager } }) => manager && describeManager(manager))
-  return [...groups.values()].map((patches) => {
-    const workloads = patches.map(({ workload }) => workload)
-    const manager = workloads[0]?.manager
-    return manager ? { by: 'source', manager, workloads, patches } : { by: 'kubectl', workloads, patches }
-  })
-}
+const managerOf = ({ manager }: Workload): string | undefined => manager && describeManager(manager)

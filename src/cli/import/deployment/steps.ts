@@ -87,7 +87,7 @@ function describeSourceChange(manager: Manager, components: string): string {
     case 'flux':
       return `Copy ${components} into the repository of ${title}, and list it under "components" in the kustomization.yaml there. ${COMMIT}`
     case 'argo-cd':
-      return `Copy ${components} into the repository of ${title}, and list it under "components" in the kustomization.yaml there. Argo CD has no post-renderer: if the source is a Helm chart, replace it with a kustomization that has the chart and its values under "helmCharts", and add --enable-helm to kustomize.buildOptions in the ConfigMap argocd-cm. Change any sync hook that logs in too, because import cannot see those. ${COMMIT}`
+      return `Copy ${components} into the repository of ${title}, and list it under "components" in the kustomization.yaml there. If the source is a Helm chart, change a value or use "helmCharts", as README.md describes. Change any sync hook that logs in too, because import cannot see those. ${COMMIT}`
   }
 }
 

@@ -6,7 +6,6 @@ import { describeInput } from '../cluster/inputs.ts'
 import { titleOf } from '../cluster/workloads.ts'
 import type { Client } from '../evidence/clients.ts'
 import type { Copy } from '../evidence/copies.ts'
-import { readAppliedPatches } from './applied-patches.ts'
 import type { FullRelease } from './releases.ts'
 import { effectiveValue, hasValue, isEmpty, leavesOf } from './values.ts'
 
@@ -22,15 +21,11 @@ interface Situation {
 
 /** Why the recipe must not be used, as a clause. */
 export function findRecipeObstacle(recipe: Recipe, situation: Situation): string | undefined {
-  return (
-    recipe.postRendererReason ?? findValuesObstacle(recipe, situation.release) ?? findGap(recipe, situation)
-  )
+  return findValuesObstacle(recipe, situation.release) ?? findGap(recipe, situation)
 }
 
 function findValuesObstacle(recipe: Recipe, release: FullRelease): string | undefined {
   const { bundledIf = {}, requiresEmpty = [], credentials } = recipe
-  if (readAppliedPatches(release).length > 0)
-    return 'the release already needs the post-renderer of an earlier import'
   if (Object.entries(bundledIf).some(([path, value]) => effectiveValue(release, path) === value))
     return 'the release runs its own database server'
   // Clearing a value that the chart lacks does no harm.

@@ -32,6 +32,8 @@ export interface FullRelease extends Release {
   /** The text of the chart's templates, and the paths of its hooks. Helm does not store the templates of subcharts. */
   readonly source: string
   readonly manifest: Rendered
+  /** The YAML of each object of the manifest and the hooks, except for CRDs. */
+  readonly documents: readonly string[]
   readonly isFromHelm4: boolean
 }
 
@@ -117,8 +119,23 @@ export async function readRelease(reader: ClusterReader, ref: ReleaseRef): Promi
     defaults: record.chart.values,
     source: [...templates, ...record.hooks.map(({ path }) => path)].join('\n'),
     manifest,
+    documents: [record, ...record.hooks]
+      .flatMap((each) => splitDocuments(each.manifest))
+      .filter((text) => !/^kind: *CustomResourceDefinition/m.test(text)),
     isFromHelm4: record.apply_method !== '',
   }
+}
+
+/** Helm's record stays behind when a GitOps tool takes over a release, and no longer describes what is deployed. */
+export function withoutTakenOver(
+  releases: readonly Release[],
+  live: readonly Template[],
+): readonly Release[] {
+  const managers = live.flatMap(({ manager }) => manager ?? [])
+  const toolsByRelease = Map.groupBy(managers, ({ release }) => release && fullName(release))
+  return releases.filter(
+    (each) => toolsByRelease.get(fullName(each))?.some(({ tool }) => tool === 'helm') ?? true,
+  )
 }
 
 export function findRelease<R extends ReleaseRef>(

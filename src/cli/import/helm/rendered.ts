@@ -1,6 +1,6 @@
 /** The workloads, Secrets and ConfigMaps in a chart's rendered manifests. */
 import { parse } from 'yaml'
-import { isObject } from '../../../core/json.ts'
+import { isObject, type Json } from '../../../core/json.ts'
 import { read } from '../../../core/shape.ts'
 import { WORKLOAD_KINDS } from '../../../k8s/pods/kinds.ts'
 import { type Data, dataOf, type Lookup } from '../../../k8s/pods/variables.ts'
@@ -14,7 +14,7 @@ export interface Rendered {
   readonly overlay: (namespace: string, live: Lookup) => Lookup
 }
 
-const TEMPLATE_KINDS = WORKLOAD_KINDS.filter((each) => each.import).map(({ kind }) => kind)
+export const TEMPLATE_KINDS = WORKLOAD_KINDS.filter((each) => each.import).map(({ kind }) => kind)
 
 /** Large charts are mostly CRDs, which take seconds to parse. */
 const IS_RELEVANT = new RegExp(
@@ -35,6 +35,9 @@ function parseDocument(text: string): unknown {
   }
 }
 
+export const parseObjects = (documents: readonly string[]): readonly Json[] =>
+  documents.map(parseDocument).filter(isObject)
+
 export const splitDocuments = (manifest: string): readonly string[] => manifest.split(/^---.*$/m)
 
 /** `namespace` is the release's, for the objects that name none. */
@@ -47,7 +50,7 @@ export function parseRendered(
   const templates: Template[] = []
   const annotations: [string, unknown][] = []
   const dataById = new Map<string, Data>()
-  for (const object of documents.map(parseDocument).filter(isObject)) {
+  for (const object of parseObjects(documents)) {
     const { kind, metadata } = read(OBJECT, object)
     const ownNamespace = metadata.namespace || namespace
     const id = `${kind}/${ownNamespace}/${metadata.name}`

@@ -1,23 +1,28 @@
 /** Finds the Helm releases that contain clients, and decides whether to change each through values or a post-renderer. */
+
+import type { Data } from '../../../k8s/pods/variables.ts'
 import type { Recipe } from '../../shared/charts/chart.ts'
 import type { ClusterReader } from '../../shared/cluster/reader.ts'
 import type { Workload } from '../cluster/workloads.ts'
-import type { CheckPassword } from '../credentials.ts'
 import type { HelmDeployment } from '../deployment/deployments.ts'
-import type { Patch } from '../deployment/patches.ts'
+import type { DeployedApplication } from '../deployment/secret-keys.ts'
+import { planSecretSwap } from '../deployment/secret-swap.ts'
 import type { Client } from '../evidence/clients.ts'
 import { findPasswordValues } from '../evidence/text.ts'
-import type { Application } from '../plan.ts'
+import { type Application, changesUsername } from '../plan.ts'
 import type { Survey } from '../request.ts'
+import type { ImportServer } from '../server.ts'
 import { distinct } from '../wording.ts'
+import { readAppliedPatches } from './applied-patches.ts'
 import { findChart, findRecipeObstacle } from './recipes.ts'
 import { type FullRelease, findRelease, readRelease } from './releases.ts'
+import { toSecretValues } from './secret-values.ts'
 import { findValuesWith } from './values.ts'
 
 export interface HelmTarget extends Pick<HelmDeployment, 'release' | 'flux' | 'reason' | 'indirectClients'> {
   /** Those of any user of the server, without the indirect ones. */
   readonly clients: readonly Client[]
-  /** Undefined if the release needs a post-renderer. */
+  /** Undefined unless the chart is known, and its recipe fits the release. */
   readonly recipe: Recipe | undefined
 }
 
@@ -47,34 +52,51 @@ function toTarget(release: FullRelease, workloads: readonly Workload[], all: rea
     ({ workload }) => workloads.includes(workload) && !indirectClients.includes(workload),
   )
   const otherClients = chart?.recipe ? all.filter(({ workload }) => !workloads.includes(workload)) : []
-  const reason = chart?.recipe && findRecipeObstacle(chart.recipe, { release, clients, otherClients })
+  const reason =
+    findPostRendererNeed(release) ??
+    (chart?.recipe && findRecipeObstacle(chart.recipe, { release, clients, otherClients }))
   // A hook has none of the labels that Flux puts on the release's objects.
   const [flux] = workloads.flatMap(({ manager }) => (manager?.tool === 'helm' && manager.flux) || [])
   return { release, flux, clients, indirectClients, reason, recipe: reason ? undefined : chart?.recipe }
 }
 
-export function toHelmDeployment(
-  { recipe, clients, ...target }: HelmTarget,
-  secret: string,
-  patches: readonly Patch[],
-  oldValues: readonly string[],
-): HelmDeployment {
-  return {
-    ...target,
-    by: 'helm',
-    oldValues,
-    values: recipe?.credentials(secret),
-    patches: recipe ? [] : patches,
-    livePatches: patches,
-    workloads: (recipe ? clients : patches).map(({ workload }) => workload),
-  }
+/** Why no values can replace the post-renderer, as a clause. */
+const findPostRendererNeed = (release: FullRelease): string | undefined =>
+  readAppliedPatches(release).length > 0
+    ? 'the release already needs the post-renderer of an earlier import'
+    : findChart(release)?.recipe?.postRendererReason
+
+type Route = Pick<HelmDeployment, 'values' | 'reason'> & {
+  /** The keys that the values need in the Login's Secret. */
+  readonly keys?: Data | undefined
 }
 
-/** The paths of the values that hold the passwords of these applications. */
+/** Prefers the recipe of a known chart, then the values that name the current Secret, and then the post-renderer. */
+export function chooseRoute(
+  { release, recipe, reason }: HelmTarget,
+  applications: readonly [DeployedApplication, ...DeployedApplication[]],
+  survey: Survey,
+): Route {
+  const [{ namespace, login, strategy }] = applications
+  if (recipe && (recipe.setsUsername || !changesUsername(strategy)))
+    return { values: recipe.credentials(login), keys: recipe.secretData }
+  if (findPostRendererNeed(release)) return { reason }
+
+  const swap = planSecretSwap(
+    applications,
+    [...release.manifest.templates, ...release.hooks.templates],
+    survey,
+  )
+  if (typeof swap === 'string') return { reason: reason ?? swap }
+  const values = toSecretValues(release, swap, survey.inventory.data.lookupIn(namespace))
+  return typeof values === 'string' ? { reason: reason ?? values } : { values, keys: swap.keys }
+}
+
+/** The paths of the values that hold the passwords of these applications. The admin user's password stays valid. */
 export async function findOldValues(
   { release, clients }: HelmTarget,
   applications: readonly Application[],
-  checkPassword: CheckPassword,
+  { checkPassword, endpoint }: ImportServer,
 ): Promise<readonly string[]> {
   const paths: string[] = []
   for (const { username } of applications) {
@@ -84,7 +106,8 @@ export async function findOldValues(
     const inFiles = passwords.length > 0 ? [] : copies.flatMap(({ input }) => findPasswordValues(input.value))
     for (const password of distinct(inFiles))
       if (await checkPassword({ username, password }, false)) passwords.push(password)
-    paths.push(...findValuesWith(release, username, distinct(passwords)))
+    const revoked = distinct(passwords).filter((password) => password !== endpoint.password)
+    paths.push(...findValuesWith(release, username, revoked))
   }
   return distinct(paths)
 }

@@ -1,12 +1,13 @@
 /** Reads the values of a release. They can hold passwords, so only their paths may be shown. */
 
-import { at, isObject } from '../../../core/json.ts'
+import { at, isObject, type Json } from '../../../core/json.ts'
 import type { ValuePath } from '../../shared/charts/chart.ts'
 import { containsPassword } from '../evidence/escapes.ts'
+import { OTHER_SERVICE_NAME } from '../evidence/parameters.ts'
 import { hasPasswordValue, isCommonPassword } from '../evidence/text.ts'
 import type { FullRelease } from './releases.ts'
 
-interface Leaf {
+export interface Leaf {
   /** With a number for an item of a list. */
   readonly path: readonly (string | number)[]
   readonly value: unknown
@@ -22,6 +23,21 @@ export function leavesOf(value: unknown, path: Leaf['path'] = []): readonly Leaf
 export function effectiveValue({ values, defaults }: FullRelease, path: ValuePath): unknown {
   const supplied = at(values, ...path.split('.'))
   return supplied === undefined ? at(defaults, ...path.split('.')) : supplied
+}
+
+/** The user's values, and the defaults that they do not override. */
+export const effectiveLeaves = ({ values, defaults }: FullRelease): readonly Leaf[] => [
+  ...leavesOf(values),
+  ...leavesOf(defaults).filter(({ path }) => at(values, ...path.map(String)) === undefined),
+]
+
+/** Values that set each of these paths, none of which leads through a list. */
+export function toValues(paths: readonly Leaf['path'][], value: string): Json {
+  const entries = [...Map.groupBy(paths, ([key]) => key)].map(([key, own]) => {
+    const nested = own.map((path) => path.slice(1)).filter((path) => path.length > 0)
+    return [key, nested.length > 0 ? toValues(nested, value) : value]
+  })
+  return Object.fromEntries(entries)
 }
 
 export const isEmpty = (value: unknown): boolean =>
@@ -40,11 +56,16 @@ export function hasValue({ defaults, source }: FullRelease, path: Leaf['path']):
 }
 
 /** In the syntax of `helm --set`. */
-const formatPath = (path: Leaf['path']): string =>
+export const formatPath = (path: Leaf['path']): string =>
   path
     .map((key) => (typeof key === 'number' ? `[${key}]` : `.${key.replaceAll('.', '\\.')}`))
     .join('')
     .slice(1)
+
+/** People reuse a password for other accounts, where it stays valid. */
+const isForOtherAccount = (path: string): boolean =>
+  OTHER_SERVICE_NAME.test(path.toUpperCase()) ||
+  /(admin|root|superuser|replication)[._]?pass|auth\.postgresPassword/i.test(path)
 
 /** The paths of the user's values that have one of these passwords. */
 export function findValuesWith(
@@ -61,4 +82,5 @@ export function findValuesWith(
   return leavesOf(values)
     .filter((leaf) => passwords.some((password) => holds(leaf, password)))
     .map(({ path }) => formatPath(path))
+    .filter((path) => !isForOtherAccount(path))
 }

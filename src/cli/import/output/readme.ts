@@ -1,6 +1,8 @@
 /** The README of the import folder: the plan, its steps and how to roll back. */
 import { ACCOUNT_SET_LABEL } from '../../../core/labels.ts'
 import { listCredentials } from '../../../k8s/crds/account-set.ts'
+import { describeManager } from '../cluster/managers.ts'
+import type { Deployment } from '../deployment/deployments.ts'
 import { toRollbackSteps } from '../deployment/steps.ts'
 import { toLabel } from '../names.ts'
 import { deliveryOf } from '../plan.ts'
@@ -44,6 +46,7 @@ export function writeReadme(proposal: Proposal, steps: readonly Step[]): string 
     ...section('Not moved', bullets(describeLeftOut(proposal))),
     ...section('Before you start', bullets(warnings)),
     ...section('Steps', numbered(steps)),
+    ...section('Helm charts in Argo CD', proposal.deployments.flatMap(describeArgoChart)),
     ...section('Finishing with GitOps', ifMoving(describeGitOps)),
     ...section(
       'Protecting the AccountSet',
@@ -53,6 +56,28 @@ export function writeReadme(proposal: Proposal, steps: readonly Step[]): string 
     ...section('Changing the strategy', ifMoving(describeStrategyChange)),
     ...section('A forgotten client', ifMoving(describeForgottenClient)),
   ].join('\n')
+}
+
+function describeArgoChart(deployment: Deployment): readonly string[] {
+  if (deployment.by !== 'source' || deployment.swap === undefined) return []
+  const { manager, swap } = deployment
+  const start = `If the source of ${describeManager(manager)} is a Helm chart,`
+  const useComponent =
+    'replace the source with a kustomization that has the chart and its values under "helmCharts" and the component under "components". Add --enable-helm to kustomize.buildOptions in the ConfigMap argocd-cm.'
+  if (typeof swap === 'string')
+    return paragraph(
+      `${start} do not just point a value such as existingSecret at the Login's Secret, because ${swap}. Instead, ${useComponent}`,
+    )
+  return [
+    ...paragraph(
+      `${start} find the values that name the Secret ${swap.secrets.join(' or ')}, such as existingSecret, and set them to ${swap.login}. The Login supplies every key that the workloads read. Argo CD keeps no release record for import to check, so compare the output of "helm template" before and after the change:`,
+    ),
+    ...bullets([
+      'Only references to the Secret in the workloads that move, and in their hooks, may differ. Never change a value that a bundled database reads, or one that names a Secret that the chart creates.',
+      `Each hook may read only keys that ${swap.login} has. It must read its username there too, unless the application keeps its user.`,
+    ]),
+    ...paragraph(`If no value passes these checks, ${useComponent}`),
+  ]
 }
 
 function waitForAccountSet(proposal: Proposal): string {

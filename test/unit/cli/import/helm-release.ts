@@ -10,6 +10,7 @@ export interface ReleaseSpec {
   readonly version?: string
   readonly revision?: number
   readonly defaults?: object
+  readonly template?: string
   readonly values?: object
   /** The container of the Deployment shop/web. */
   readonly container?: object
@@ -42,7 +43,7 @@ export function helmRecord(spec: ReleaseSpec): object {
     chart: {
       metadata: { name: chart, version },
       values: spec.defaults,
-      templates: [{ data: btoa('name: {{ .Release.Name }}-db-migrate, -db-seed') }],
+      templates: [{ data: btoa(spec.template ?? 'name: {{ .Release.Name }}-db-migrate, -db-seed') }],
     },
     config: spec.values,
     manifest: [web, ...(spec.others ?? [])].map((object) => stringify(object)).join('---\n'),

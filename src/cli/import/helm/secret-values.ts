@@ -1,0 +1,84 @@
+/**
+ * Finds the values, such as `database.existingSecret`, with which any chart can be pointed at the Login's Secret. A
+ * release lacks the templates of its subcharts, so it cannot be rendered again to test them. Instead, the old name must
+ * appear nowhere in the release except where a pod refers to the Secret.
+ */
+import { type Json, textAt } from '../../../core/json.ts'
+import { dataOf, type Lookup } from '../../../k8s/pods/variables.ts'
+import type { SecretSwap } from '../deployment/secret-swap.ts'
+import type { FullRelease } from './releases.ts'
+import { parseObjects, TEMPLATE_KINDS } from './rendered.ts'
+import { effectiveLeaves, formatPath, type Leaf, leavesOf, toValues } from './values.ts'
+
+/** Returns the values that make the swap, or a clause on why there are none. */
+export function toSecretValues(release: FullRelease, swap: SecretSwap, lookup: Lookup): Json | string {
+  const objects = parseObjects(release.documents).map(toRenderedObject)
+  const paths: Leaf['path'][] = []
+  for (const secret of swap.secrets) {
+    const naming = effectiveLeaves(release).filter((leaf) => mentions(leaf, secret))
+    const obstacle =
+      findValueObstacle(naming, secret) ??
+      findOtherMention(objects, secret) ??
+      findTemplateObstacle(release, objects, secret, lookup)
+    if (obstacle) return obstacle
+    paths.push(...naming.map(({ path }) => path))
+  }
+  return toValues(paths, swap.login)
+}
+
+const asWord = (name: string): string => `(?<![-.\\w])${RegExp.escape(name)}(?![-.\\w])`
+
+const mentions = ({ value }: Leaf, name: string): boolean => new RegExp(asWord(name)).test(String(value))
+
+function findValueObstacle(naming: readonly Leaf[], secret: string): string | undefined {
+  if (naming.length === 0) return `no value names the Secret ${secret}`
+  for (const { path, value } of naming) {
+    const title = `the value ${formatPath(path)}`
+    if (value !== secret || !/secret|credential|envFrom/i.test(path.join()))
+      return `${title} contains the name of the Secret ${secret}, and may have another purpose`
+    if (path.some((key) => typeof key === 'number'))
+      return `${title} is in a list, which a values file can only replace as a whole`
+  }
+  return undefined
+}
+
+type RenderedObject = ReturnType<typeof toRenderedObject>
+
+function toRenderedObject(object: Json) {
+  const kind = textAt(object, 'kind') ?? ''
+  const decoded = kind === 'Secret' ? { ...object, data: dataOf(kind, object) } : object
+  return { kind, name: textAt(object, 'metadata', 'name') ?? '', leaves: leavesOf(decoded) }
+}
+
+/** In a workload: a reference to a Secret, the name of a volume, or Reloader's list of the Secrets to watch. */
+const HARMLESS_PATH =
+  /\/(secretKeyRef|secretRef|secret|volumes\/\d+|volumeMounts\/\d+)\/(name|secretName)$|reloader\.stakater\.com/
+
+/** For example, an ExternalSecret would overwrite the Login's Secret, and a database operator would read it. */
+function findOtherMention(objects: readonly RenderedObject[], secret: string): string | undefined {
+  if (objects.some(({ kind, name }) => kind === 'Secret' && name === secret))
+    return `the chart creates the Secret ${secret} itself`
+  const isHarmless = (kind: string, { path }: Leaf) =>
+    TEMPLATE_KINDS.includes(kind) && HARMLESS_PATH.test(path.join('/'))
+  const other = objects.find(({ kind, leaves }) =>
+    leaves.some((leaf) => mentions(leaf, secret) && !isHarmless(kind, leaf)),
+  )
+  return other && `the ${other.kind} ${other.name} has another use for the name of the Secret ${secret}`
+}
+
+function findTemplateObstacle(
+  { source }: FullRelease,
+  objects: readonly RenderedObject[],
+  secret: string,
+  lookup: Lookup,
+): string | undefined {
+  const literal = new RegExp(`(secretName|secret(Key)?Ref:[\\s{]*(key:.*\\s*)?name): *["']?${asWord(secret)}`)
+  if (literal.test(source)) return `a template of the chart has the name of the Secret ${secret} built in`
+
+  // With `lookup`, or Bitnami's helpers for it, a chart can copy a key and generate a new value once that is missing.
+  const contents: readonly unknown[] = Object.values(lookup({ kind: 'Secret', name: secret }))
+  const hasCopy = ({ kind, leaves }: RenderedObject) =>
+    kind === 'Secret' && leaves.some(({ path, value }) => path[0] === 'data' && contents.includes(value))
+  const copy = /\blookup\b|common\.secrets\./.test(source) ? objects.find(hasCopy) : undefined
+  return copy && `the chart may copy a key of the Secret ${secret} into the Secret ${copy.name}`
+}
