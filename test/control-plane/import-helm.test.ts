@@ -18,7 +18,7 @@ import { command } from '../support/processes/command.ts'
 import { type Running, startProgram } from '../support/processes/program.ts'
 import { timeFor } from '../support/soak.ts'
 import { program } from '../support/tools/programs.ts'
-import { BUNDLING, SHOP } from './import-helm-charts.ts'
+import { BUNDLING, EXISTING_SECRET, SHOP } from './import-helm-charts.ts'
 import { buildPlugins, type Plugins } from './plugins.ts'
 
 const LONG = { timeout: timeFor(900_000) }
@@ -212,6 +212,33 @@ test('the post-renderer patches a hook with a generateName, and leaves it withou
   expect(JSON.stringify(spec)).toContain('secretKeyRef')
   expect(JSON.stringify(objects.filter((object) => object?.kind === 'Job'))).not.toContain(old.password)
 })
+
+test(
+  "a chart's own value lasts through a rotation and an upgrade without a post-renderer",
+  LONG,
+  async () => {
+    const { user, password, ...address } = await createDatabase('named')
+    const { run, prepare, userOf } = await install('named', EXISTING_SECRET, {
+      ...address,
+      existingSecret: 'db',
+    })
+    const secrets = '/api/v1/namespaces/named/secrets'
+    await place.admin.create(secrets, {
+      metadata: { name: 'db' },
+      stringData: { DB_USER: user, DB_PASSWORD: password },
+    })
+    const cluster = `-n named --kubeconfig ${place.plane.kubeconfig}`
+    const { deploy, finish } = await prepare('named')
+    await run(deploy)
+    await run(finish)
+    await place.admin.remove(`${secrets}/db`)
+
+    const entry = (await userOf('web')).replace(/-a$/, '')
+    await run(`mintonce rotate ${entry}-login --wait ${cluster}`)
+    const { hookUsers } = await run(`helm upgrade store ./chart --reset-then-reuse-values ${cluster}`)
+    expect([...hookUsers, await userOf('web')]).toEqual([`${entry}-b`, `${entry}-b`])
+  },
+)
 
 test.for([
   ['bundled', true, '--post-renderer'],

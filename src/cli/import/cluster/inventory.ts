@@ -2,7 +2,7 @@
 import type { V1Service } from '@kubernetes/client-node'
 import { WORKLOAD_KINDS } from '../../../k8s/pods/kinds.ts'
 import type { ClusterReader } from '../../shared/cluster/reader.ts'
-import { listReleases, type Release } from '../helm/releases.ts'
+import { listReleases, type Release, withoutTakenOver } from '../helm/releases.ts'
 import { listReferences } from './inputs.ts'
 import { createObjectData, type ObjectData } from './object-data.ts'
 import { type Permissions, trackPermissions } from './permissions.ts'
@@ -47,7 +47,8 @@ export async function readInventory(
     reader.collect('v1/services', namespace, {}, withoutBookkeeping),
   )
   progress('Reading Helm releases')
-  const releases = await listEverywhere((namespace) => listReleases(reader, namespace))
+  const recorded = await listEverywhere((namespace) => listReleases(reader, namespace))
+  const releases = withoutTakenOver(recorded, live)
 
   // A hook that is running now is also a live Job. Its template in the release is the one that counts.
   const hooks = releases.flatMap((release) => release.hooks.templates.map((hook) => ({ hook, release })))

@@ -47,7 +47,7 @@ export function describeUpgrade(deployment: HelmDeployment): string {
   const { release, values, patches } = deployment
   const start = `Upgrade ${releaseTitleOf(deployment)}, with CHART set to the source of the chart ${release.chart.name}.`
   if (values)
-    return `${start} Add these values to your own. Omitting them later, or rolling back past this revision, brings the old password back.`
+    return `${start} If you already use a post-renderer, pass it too. Add these values to your own. Omitting them later, or rolling back past this revision, brings the old password back.`
   const version = needsHelm4(release, patches)
     ? 'This needs Helm 4, because Helm 3 does not pass hooks to a post-renderer.'
     : `The command is for Helm ${versionOf(deployment)}, and README.md has the one for Helm ${versionOf(deployment) === 4 ? 3 : 4}.`
