@@ -20,6 +20,7 @@ import { openLogOutput } from './node/log.ts'
 import type { MetricsServing } from './node/metrics.ts'
 import { type Serving, serve } from './node/server.ts'
 import type { PlatformServices } from './platform/services.ts'
+import { withAdmissionIfOn } from './platform/sync/routes/hosted-admission.ts'
 import { createServices } from './services.ts'
 import { VERSION } from './version.ts'
 
@@ -55,7 +56,8 @@ async function main(): Promise<void> {
     ...front,
   }
   const services = createServices(config, runtime)
-  const app = output.guard(await withWebUiIfOn(createApp(services), config, log))
+  const api = await withWebUiIfOn(createApp(services), config, log)
+  const app = output.guard(await withAdmissionIfOn(api, config, services))
   const { group, port, listenAddress: address, drainMs } = config
   const admission = await openAdmission(config, services)
   const serving = serve({ app, group, port, address, drainMs, log, tls })

@@ -14,6 +14,7 @@ import type { Api } from './handlers/web-ui.ts'
 import { sendOver } from './k8s/send.ts'
 import type { PlatformServices } from './platform/services.ts'
 import { sweepOnce } from './platform/sweep-once.ts'
+import { withAdmissionIfOn } from './platform/sync/routes/hosted-admission.ts'
 import { createServices } from './services.ts'
 
 interface WorkerEnv {
@@ -108,7 +109,8 @@ async function build(env: WorkerEnv): Promise<Built> {
     instance: 'worker',
     canShareWatches: false,
   })
-  return { app: await withWebUiIfOn(createApp(services), config, deps.log), services }
+  const api = await withWebUiIfOn(createApp(services), config, deps.log)
+  return { app: await withAdmissionIfOn(api, config, services), services }
 }
 
 function kubeOf({ KUBE, KUBE_TOKEN }: WorkerEnv): Fetch {

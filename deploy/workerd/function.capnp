@@ -34,5 +34,6 @@ const function :Workerd.Worker = (
     (name = "MINTONCE_TRUST_ANCHOR_NAMES", fromEnvironment = "MINTONCE_TRUST_ANCHOR_NAMES"),
     (name = "MINTONCE_LOG_LEVEL", fromEnvironment = "MINTONCE_LOG_LEVEL"),
     (name = "MINTONCE_UI", fromEnvironment = "MINTONCE_UI"),
+    (name = "MINTONCE_ADMISSION_TOKENS", fromEnvironment = "MINTONCE_ADMISSION_TOKENS"),
   ]
 );

@@ -50,6 +50,8 @@ export interface Config {
   /** Undefined if metrics are off. */
   readonly metricsPort: number | undefined
   readonly admission: AdmissionConfig | undefined
+  /** The bearer tokens for the admission webhooks on the main port. Empty if they are not served there. */
+  readonly admissionTokens: readonly string[]
   /** The hosts that a definition's webhooks may name. */
   readonly webhookHosts: readonly string[]
   /** The enabled ways to declare a CA for publishing. Undefined if publishing is off. */
@@ -59,6 +61,7 @@ export interface Config {
   readonly fluxKeys: readonly string[]
 }
 
+const ADMISSION_TOKENS = 'MINTONCE_ADMISSION_TOKENS'
 const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount'
 /** Checks only the syntax. Listening fails later if the machine lacks the address. */
 const LISTEN_ADDRESS = /^(localhost|[\d.]+|[\da-fA-F:.]*:[\da-fA-F:.%a-z]*)$/
@@ -103,6 +106,7 @@ export async function readConfig(variables: Variables, host: Host = {}): Promise
     requestHeaderMaxAgeMs: read.whole('MINTONCE_REQUEST_HEADER_MAX_AGE_SECONDS', 30, 1, 300) * 1000,
     metricsPort: read.port('MINTONCE_METRICS_PORT'),
     admission: readAdmission(read),
+    admissionTokens: readKeys(read, ADMISSION_TOKENS),
     webhookHosts: readWebhookHosts(read),
     anchors: readAnchors(read),
     eventSenders: readEventSenders(read),
@@ -120,11 +124,23 @@ export async function readConfig(variables: Variables, host: Host = {}): Promise
   if (config.deadlineMs <= 2 * config.kubeTimeoutMs) {
     read.reject('MINTONCE_DEADLINE_SECONDS', 'must be more than twice MINTONCE_KUBE_TIMEOUT_SECONDS')
   }
+  checkAdmissionTokens(read, config)
   // A misspelled variable would silently leave a default in force.
   for (const name of read.unread())
     if (name.startsWith('MINTONCE_')) read.reject(name, 'there is no such setting')
   read.throwIfRejected()
   return config
+}
+
+function checkAdmissionTokens(
+  read: VariableReader,
+  { admissionTokens, admission, eventSenders, fluxKeys }: Config,
+): void {
+  // These keys only trigger syncs, and an event source keeps its key in a manifest.
+  if ([...eventSenders.keys, ...fluxKeys].some((key) => admissionTokens.includes(key)))
+    read.reject(ADMISSION_TOKENS, 'must differ from MINTONCE_EVENTS_KEYS and MINTONCE_FLUX_KEYS')
+  if (admissionTokens.length > 0 && admission !== undefined)
+    read.reject(ADMISSION_TOKENS, 'does not protect MINTONCE_ADMISSION_PORT: set only one of them')
 }
 
 const NAME = '[a-z0-9]([-a-z0-9]*[a-z0-9])?'

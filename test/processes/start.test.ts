@@ -71,6 +71,8 @@ describe('without a code cache', () => {
     'src/formats/saslprep.ts',
     'src/platform/trust-anchor/certificates.ts',
     'src/node/admission.ts',
+    'src/platform/sync/admission/',
+    'src/platform/sync/routes/admission',
     'src/handlers/openapi.json',
   ])('it does not load %s', (source) => {
     const chunks = Object.entries(outputs)
@@ -79,6 +81,15 @@ describe('without a code cache', () => {
     expect(chunks).not.toEqual([])
     expect(chunks.filter((name) => loaded.includes(name))).toEqual([])
   })
+})
+
+test.each([
+  [{}, 404],
+  [{ MINTONCE_ADMISSION_TOKENS: 'the-admission-token' }, 401],
+])('with %j, an anonymous admission review on the main port gets %i', async (settings, status) => {
+  const entry = await startEntry(api, settings, { file: join(folder, 'node.js') })
+  const response = await fetch(`http://127.0.0.1:${entry.port}/admission/validate`, { method: 'POST' })
+  expect(await response.json().finally(entry.stop)).toMatchObject({ code: status })
 })
 
 describe('with a code cache', () => {

@@ -73,6 +73,7 @@ test('every setting is read in the unit in its name', async () => {
     },
     fluxKeys: ['key-of-the-alerts+/~_.='],
     admission: { port: 9443, clientCaFile: '/client-ca.crt' },
+    admissionTokens: [],
     webhookHosts: ['.svc', 'hooks.example.org', '[::1]'],
   })
 })
@@ -101,6 +102,7 @@ test.each([
     'a-key-with-a-comma,in-it',
   ],
   ['MINTONCE_FLUX_KEYS', 'short', 'a-key-with-\u00fcmlauts'],
+  ['MINTONCE_ADMISSION_TOKENS', 'short', 'the-first-token-of-3 the-second-token-of-3 the-third-token-of-3'],
   ['MINTONCE_ADMISSION_PORT', '9443', '65536'],
   ['MINTONCE_ADMISSION_CLIENT_CA_FILE', '/ca.crt'],
   ['MINTONCE_KEY_SET_URLS', 'https://idp.example'],
@@ -112,6 +114,8 @@ test.each([
 })
 
 const FILES = { MINTONCE_TLS_CERT_FILE: '/tls.crt', MINTONCE_TLS_KEY_FILE: '/tls.key' }
+const TOKEN = 'the-admission-token'
+const WITH_TOKEN = { MINTONCE_ADMISSION_TOKENS: TOKEN }
 const SELF_SIGNED = { ...FILES, MINTONCE_TLS_CA_SECRET: 'a/b', MINTONCE_TLS_DNS_NAMES: 'a.svc' }
 
 test.each([
@@ -127,6 +131,9 @@ test.each([
   [{ ...SELF_SIGNED, MINTONCE_TLS_DNS_NAMES: '' }, 'TLS_DNS_NAMES: must be the DNS names'],
   [{ ...SELF_SIGNED, MINTONCE_TLS_DNS_NAMES: 'https://a.svc' }, 'TLS_DNS_NAMES: must be the DNS names'],
   [{ ...SELF_SIGNED, MINTONCE_TLS_LIFETIME_SECONDS: '59' }, 'TLS_LIFETIME_SECONDS: must be a whole number'],
+  [{ ...WITH_TOKEN, MINTONCE_EVENTS_KEYS: TOKEN }, 'ADMISSION_TOKENS: must differ'],
+  [{ ...WITH_TOKEN, MINTONCE_FLUX_KEYS: TOKEN }, 'ADMISSION_TOKENS: must differ'],
+  [{ ...WITH_TOKEN, ...FILES, MINTONCE_ADMISSION_PORT: '9443' }, 'ADMISSION_TOKENS: does not protect'],
 ])('rejects %j', async (env, problem) => {
   expect(await problemsOf(env)).toEqual([expect.stringContaining(`MINTONCE_${problem}`)])
 })
@@ -137,7 +144,7 @@ test('reports all errors together', async () => {
 })
 
 test('does not print a rejected key', async () => {
-  for (const variable of ['MINTONCE_EVENTS_KEYS', 'MINTONCE_FLUX_KEYS']) {
+  for (const variable of ['MINTONCE_EVENTS_KEYS', 'MINTONCE_FLUX_KEYS', 'MINTONCE_ADMISSION_TOKENS']) {
     expect((await problemsOf({ [variable]: 'tooShort' })).join()).not.toContain('tooShort')
   }
 })
@@ -211,6 +218,7 @@ test('everything that opens a port or trusts a caller is off by default', async 
     frontProxyPins: { fingerprints: [], names: [] },
     metricsPort: undefined,
     admission: undefined,
+    admissionTokens: [],
     eventSenders: { keys: [], oidc: undefined },
     fluxKeys: [],
     webhookHosts: ['.svc'],
