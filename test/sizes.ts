@@ -27,6 +27,7 @@ const LOCAL_FILES = {
     'logins-process',
     'operations',
     'operator-install',
+    'worker-admission',
   ],
 } as const
 

@@ -101,6 +101,13 @@ test.each([
 })
 
 test.each([
+  ['knative/sweep', ['CronJob', 'NetworkPolicy']],
+  ['deploy/webhooks-by-url', ['MutatingWebhookConfiguration', 'ValidatingWebhookConfiguration']],
+])('%s takes only %j from deploy/apiserver', async (folder, kinds) => {
+  expect(objectsIn(await built(folder)).map(({ kind }) => kind)).toEqual(kinds)
+})
+
+test.each([
   ...HELPERS.map((folder) => [folder, 'deploy/logins/chosen-namespaces']),
   ['deploy/operator', 'deploy/operator/chosen-namespaces'],
 ])('%s: %s omits only the cluster-wide permissions', async (folder, component) => {

@@ -9,18 +9,22 @@ import { sendLines } from './send-lines.ts'
 import { SETTINGS } from './settings.ts'
 
 export interface Workerd extends Backend {
+  readonly origin: string
   /** Fires the cron trigger and returns its outcome: `ok` or `exception`. */
   readonly cron: () => Promise<string>
 }
 
 /** Runs the bundled worker in workerd, with `KUBE` bound to a function in this process. */
-export async function workerd(api: ApiServer): Promise<Workerd> {
+export async function workerd(
+  api: ApiServer,
+  settings: Readonly<Record<string, string>> = {},
+): Promise<Workerd> {
   let output = ''
   const config = workerConfig({
     name: 'mintonce',
     script: await bundleWorker(),
     compatibilityFlags: RUNTIME.compatibilityFlags,
-    variables: SETTINGS,
+    variables: { ...SETTINGS, ...settings },
     services: { KUBE: { type: 'fetcher', handler: bindingTo(api.asFunction) } },
   })
   const worker = new Miniflare({
@@ -32,6 +36,7 @@ export async function workerd(api: ApiServer): Promise<Workerd> {
   })
   const origin = (await worker.ready).origin
   return {
+    origin,
     // Uses HTTP, because `dispatchFetch` requires Miniflare's own Request class.
     call: (path, init = {}) => fetch(`${origin}${path}`, isLarge(init) ? lastOfItsConnection(init) : init),
     callWithLines: sendLines(origin),

@@ -4,6 +4,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { NODE_ADMISSION, writeAdmissionConfig } from '../control-plane/admission-by-url.ts'
 import { startControlPlane, until } from '../control-plane/start.ts'
 import { succeed } from '../processes/command.ts'
 import { type Daemon, startDaemon } from '../processes/daemon.ts'
@@ -87,6 +88,7 @@ const [plane] = await Promise.all([
       `--service-cluster-ip-range=${SERVICES}`,
       '--endpoint-reconciler-type=lease',
       '--kubelet-preferred-address-types=InternalIP',
+      await writeAdmissionConfig(NODE_ADMISSION),
     ],
     controllerManagerFlags: ['--controllers=*'],
   }),

@@ -97,6 +97,8 @@ export async function installOnKnative(): Promise<Followed> {
     '#knative-grant-access',
   ] as const)
     await page.run(step)
+  // A scheduled sweep would race with the tests that seed an account.
+  await patch('-n mintonce cronjob mintonce-sweep', { spec: { suspend: true } })
   return page
 }
 

@@ -30,6 +30,12 @@ test('kube-apiserver waits longer than an admission review can take', async () =
     for (const { timeoutSeconds } of webhooks) expect(timeoutSeconds * 1000).toBeGreaterThan(DEADLINE_MS)
 })
 
+test('the policy for suspended releases covers the same kinds as the webhooks', async () => {
+  const [{ spec }] = await readObjects('deploy/suspended-policy/admission-policy.yaml')
+  const [{ webhooks }] = await readObjects('deploy/apiserver/webhooks.yaml')
+  expect(spec.matchConstraints.objectSelector).toEqual(webhooks[0].objectSelector)
+})
+
 test("cert-manager's certificate is mounted and injected, and its CA keeps its key", async () => {
   const objects = await readObjects('deploy/apiserver/certificates.yaml')
   const specOf = (kind: string, name: string) =>

@@ -1,0 +1,31 @@
+# The admission webhooks of deploy/apiserver, for a worker or a Knative Service behind HTTPS.
+# Requires an overlay that sets the URLs. See docs/platform/serverless-admission.md.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - ../apiserver
+patches:
+  - target: {labelSelector: credentials.cozystack.io/stage!=webhooks}
+    patch: |
+      $patch: delete
+      kind: Any
+      metadata: {name: any}
+  # 30 seconds, the maximum that Kubernetes allows, leave time for a cold start.
+  - target: {kind: ValidatingWebhookConfiguration}
+    patch: |
+      - {op: replace, path: /webhooks/0/clientConfig, value: &to {url: "https://mintonce.invalid/admission/validate"}}
+      - {op: replace, path: /webhooks/1/clientConfig, value: *to}
+      - {op: replace, path: /webhooks/2/clientConfig, value: *to}
+      - {op: replace, path: /webhooks/0/timeoutSeconds, value: 30}
+      - {op: replace, path: /webhooks/1/timeoutSeconds, value: 30}
+      - {op: replace, path: /webhooks/2/timeoutSeconds, value: 30}
+  - target: {kind: MutatingWebhookConfiguration}
+    patch: |
+      - {op: replace, path: /webhooks/0/clientConfig, value: &to {url: "https://mintonce.invalid/admission/mutate"}}
+      - {op: replace, path: /webhooks/1/clientConfig, value: *to}
+      - {op: replace, path: /webhooks/0/timeoutSeconds, value: 30}
+      - {op: replace, path: /webhooks/1/timeoutSeconds, value: 30}
+  - target: {kind: (Validating|Mutating)WebhookConfiguration}
+    patch: |
+      - {op: remove, path: /metadata/annotations/cert-manager.io~1inject-ca-from}
+      - {op: replace, path: /metadata/labels/app.kubernetes.io~1component, value: admission}
