@@ -13,6 +13,7 @@ import { bindingTo, guardedBy } from './kube-binding.ts'
 import { openKubernetes } from './kubernetes.ts'
 import { parseOptions } from './options.ts'
 import { run } from './run.ts'
+import { createSweepOnChange, isDevelopmentCluster } from './sweep-on-change.ts'
 import { ISOLATED, workerConfig } from './worker-config.ts'
 
 const HELP = `Runs the worker in workerd (Miniflare), in front of a Kubernetes API, until interrupted
@@ -23,6 +24,13 @@ const HELP = `Runs the worker in workerd (Miniflare), in front of a Kubernetes A
       uses that cluster, with your own permissions
 
 It reads PORT, MINTONCE_LISTEN_ADDRESS and the worker's settings: see docs/worker.md.
+`
+
+/** Without the cache, an edited definition applies to the next request. */
+const DEFAULTS = { MINTONCE_EXPIRY: 'tick', MINTONCE_DEFINITIONS_MAX_AGE_SECONDS: '0' }
+
+const DEVELOPMENT_NOTICE = `This cluster has the development CRDs: account Secrets are synced when a definition or a release changes.
+For examples/local-development, use NAMESPACE=mintonce-dev NAME=example-orders.web in the commands below.
 `
 
 run(async (started) => {
@@ -38,7 +46,7 @@ run(async (started) => {
     name: 'mintonce',
     script: await bundleWorker(),
     compatibilityFlags: RUNTIME.compatibilityFlags,
-    variables: { MINTONCE_EXPIRY: 'tick', ...settings(), KUBE_TOKEN: secret },
+    variables: { ...DEFAULTS, ...settings(), KUBE_TOKEN: secret },
     services: { KUBE: { type: 'fetcher', handler: bindingTo(guardedBy(secret, fetch)) } },
   })
   const miniflare = new Miniflare({
@@ -53,17 +61,24 @@ run(async (started) => {
   const origin = originOf({ address: hostname.replace(/^\[|\]$/g, ''), port: Number(port) })
   const { group, audiences } = config
   process.stdout.write('src/worker.ts, bundled, in workerd.\n')
+  if (cluster !== undefined && (await isDevelopmentCluster(fetch))) {
+    const sweep = createSweepOnChange(fetch, async () => (await fireCron(miniflare, '*/5 * * * *')) === 'ok')
+    await sweep()
+    void repeat(1000, sweep)
+    process.stdout.write(DEVELOPMENT_NOTICE)
+  }
   process.stdout.write(`${invitationOf({ origin, group, audiences, cluster })}\n`)
   // Ctrl-C also reaches workerd, and can stop it during this probe.
   await warnUnlessReady(origin, complain).catch(() => undefined)
-  if ((process.env.MINTONCE_EXPIRY || 'tick') === 'tick') void tickEveryFewSeconds(miniflare)
+  if ((process.env.MINTONCE_EXPIRY || 'tick') === 'tick')
+    void repeat(3000, () => fireCron(miniflare, '* * * * *'))
 })
 
 /** The worker logs its own failures. */
-async function tickEveryFewSeconds(miniflare: Miniflare): Promise<never> {
+async function repeat(pauseMs: number, work: () => Promise<unknown>): Promise<never> {
   for (;;) {
-    await sleep(3000, undefined, { ref: false })
-    await fireCron(miniflare, '* * * * *').catch(() => undefined)
+    await sleep(pauseMs, undefined, { ref: false })
+    await work().catch(() => undefined)
   }
 }
 

@@ -76,7 +76,7 @@ test('wrangler dev mints through npm run dev:kube', async () => {
   await expectMints(backendOf(await startListening(project, 'npx wrangler dev --port 8080 --local')))
 })
 
-test('"A worker against kind" goes from an empty cluster to a password', { timeout: 300_000 }, async () => {
+test('the commands that dev:worker prints work on an empty cluster', { timeout: 300_000 }, async () => {
   const plane = await startControlPlane({ isPlain: true })
   onTestFinished(plane.stop)
   const path = dirname(plane.binaries.kubectl)
@@ -84,8 +84,9 @@ test('"A worker against kind" goes from an empty cluster to a password', { timeo
   const project = await createWorkerProject({ path, env })
   onTestFinished(project.remove)
   await symlink(join(ROOT, 'examples'), join(project.folder, 'examples'))
-  const block = codeOf('#worker-kind')
-  const { output } = await project.start(block.replaceAll('kind-kind', 'mintonce-test'), /\/revoke\n/)
+  const lines = `sed '/^---/,$d' examples/any-cluster/postgres.yaml | kubectl --kubeconfig "$KUBECONFIG" apply -f -
+    npm run dev:worker -- --context mintonce-test`
+  const { output } = await project.start(lines, /\/revoke\n/)
   const [printed = ''] = /^NAMESPACE=.*\/mint\n/ms.exec(output()) ?? []
   const [rest = ''] = /(?<=\/mint\n).*\/revoke\n/s.exec(output()) ?? []
   const { code, stdout, stderr } = await runInShell(`
