@@ -1,4 +1,4 @@
-# Not tested: based on the source code of the Altinity operator 0.25.6.
+# The users files are tested on ClickHouse. The rest is not, and is based on the source code of the Altinity operator 0.25.6.
 # A Login needs `settleSeconds: 150`: the kubelet takes a minute or two to update the file.
 apiVersion: v1
 kind: Secret

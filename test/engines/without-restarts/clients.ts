@@ -5,12 +5,10 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
 import { onTestFinished } from 'vitest'
-import { succeed } from '../../support/processes/command.ts'
 import { bareEnv } from '../../support/processes/program.ts'
 import { ROOT } from '../../support/root.ts'
-import { cachedFolder } from '../../support/tools/cache.ts'
 import { installHikari, installJava, SHORT_LIVED } from '../../support/tools/java.ts'
-import { requirePython } from '../../support/tools/python.ts'
+import { pythonWith } from '../../support/tools/python.ts'
 
 export type Command = readonly [program: string, ...args: string[]]
 
@@ -37,16 +35,6 @@ export function startClient([program, ...args]: Command, env: Readonly<Record<st
   }
 }
 
-async function installPythonDrivers(): Promise<string> {
-  const requirements = join(import.meta.dirname, 'requirements.txt')
-  const folder = await cachedFolder('python-drivers', [requirements], async (folder) => {
-    await requirePython()
-    await succeed('python3', ['-m', 'venv', folder])
-    await succeed(join(folder, 'bin/python'), ['-m', 'pip', 'install', '--quiet', '-r', requirements])
-  })
-  return join(folder, 'bin/python')
-}
-
 /** `code` defines the function `query`. */
 async function python(code: string): Promise<Command> {
   const program = `${code}
@@ -57,7 +45,12 @@ for line in sys.stdin:
     except Exception as error:
         print("error:", *str(error).split())
 `
-  return [await installPythonDrivers(), '-u', '-c', program]
+  return [
+    await pythonWith('python-drivers', join(import.meta.dirname, 'requirements.txt')),
+    '-u',
+    '-c',
+    program,
+  ]
 }
 
 /** `connect` is one line that sets the variable `connection`. It runs for each query. */

@@ -1,8 +1,19 @@
 import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { command } from '../processes/command.ts'
+import { command, succeed } from '../processes/command.ts'
+import { cachedFolder } from './cache.ts'
 import { fromDebian } from './debian.ts'
+
+/** Returns the interpreter of a cached virtual environment that has the packages of a requirements file. */
+export async function pythonWith(name: string, requirements: string): Promise<string> {
+  const folder = await cachedFolder(name, [requirements], async (folder) => {
+    await requirePython()
+    await succeed('python3', ['-m', 'venv', folder])
+    await succeed(join(folder, 'bin/python'), ['-m', 'pip', 'install', '--quiet', '-r', requirements])
+  })
+  return join(folder, 'bin/python')
+}
 
 /** Makes sure that `python3 -m venv` works, after installing from Debian what is missing. Throws what to do where it cannot. */
 export async function requirePython(): Promise<void> {
