@@ -1,4 +1,5 @@
 /** The examples for NATS, Prometheus and SeaweedFS, from the manifest to a login. */
+import { hash } from 'node:crypto'
 import { once } from 'node:events'
 import { readdir, readFile, rm } from 'node:fs/promises'
 import { connect } from 'node:net'
@@ -16,9 +17,14 @@ import { fromCondaForge } from '../support/tools/conda.ts'
 import { installEngines } from '../support/tools/debian.ts'
 import { createPod, type Host } from './pod-as-processes.ts'
 
+interface Credentials {
+  readonly user: string
+  readonly pass: string
+}
+
 interface Server extends Host {
   /** Returns false if the server refuses, and throws on other errors. */
-  readonly login: (credentials?: { user: string; pass: string }) => Promise<boolean>
+  readonly login: (credentials?: Credentials) => Promise<boolean>
   /** Ports that need no password. */
   readonly unprotected?: readonly number[]
   readonly clean?: () => Promise<unknown>
@@ -70,7 +76,17 @@ async function prometheus(): Promise<Server> {
   }
 }
 
-async function seaweedfs(): Promise<Server> {
+interface S3Server extends Server {
+  /** Returns the response body. The request is anonymous without a key. */
+  readonly request: (
+    key: Credentials | undefined,
+    method: string,
+    path: string,
+    body?: string,
+  ) => Promise<string>
+}
+
+async function seaweedfs(): Promise<S3Server> {
   const { curl } = await installEngines()
   const programs = [await fromCondaForge('seaweedfs=4.18'), await fromCondaForge('socat=1.8.0.0')]
   const others = ['master', 'volume', 'filer'].flatMap((part) => [`${part}.port`, `${part}.port.grpc`])
@@ -79,19 +95,25 @@ async function seaweedfs(): Promise<Server> {
   const ports = flags.map((flag, index) => `-${flag}=${unprotected[index]}`).join(' ')
   // Its Unix sockets are always in /tmp, named after their ports.
   const sockets = new RegExp(`^seaweedfs-.*-(${[s3, ...unprotected].join('|')})\\.sock$`)
+  const request: S3Server['request'] = (key, method, path, body) =>
+    succeed(curl, [
+      ...['-sS', '--noproxy', '*', '-X', method, `http://127.0.0.1:${published}${path}`],
+      ...(key ? ['--aws-sigv4', 'aws:amz:us-east-1:s3', '--user', `${key.user}:${key.pass}`] : []),
+      ...['-H', `X-Amz-Content-Sha256: ${hash('sha256', body ?? '')}`],
+      ...(body ? ['-H', 'Content-Type: text/plain', '--data-raw', body] : []),
+    ])
   return {
     programs,
+    request,
     unprotected,
     readdress: (text) =>
       text
         .replace(/\b833[34]\b/, (port) => `${port === '8333' ? published : s3}`)
         .replace('bind=0.0.0.0', 'bind=127.0.0.1')
+        .replace('-volume.max=0', '-volume.max=50') // 0 depends on the free disk space
         .replace('weed server', `weed server -master.telemetry=false ${ports}`),
     async login(credentials) {
-      const signed = credentials
-        ? ['--aws-sigv4', 'aws:amz:us-east-1:s3', '--user', `${credentials.user}:${credentials.pass}`]
-        : []
-      const xml = await succeed(curl, ['-sS', '--noproxy', '*', ...signed, `http://127.0.0.1:${published}/`])
+      const xml = await request(credentials, 'GET', '/')
       if (xml.includes(`<Code>${credentials ? 'SignatureDoesNotMatch' : 'AccessDenied'}</Code>`)) return false
       if (xml.includes('<ListAllMyBucketsResult')) return true
       throw new Error(xml)
@@ -179,3 +201,79 @@ test.concurrent.for(['nats', 'prometheus', 'seaweedfs'])(
     ])
   },
 )
+
+test.concurrent('seaweedfs: a bucket key can use only its own bucket', { timeout: 600_000 }, async ({
+  expect,
+  onTestFinished,
+}) => {
+  const { request, login, clean, ...host } = await seaweedfs()
+  const documents = parseAllDocuments(await readFile('examples/any-cluster/seaweedfs-bucket.yaml', 'utf8'))
+  const [adminSecret, uploaderSecret, manifest] = documents.map((document) => document.toJS())
+  const tenant = await createTenant(backend)
+  const pod = await createPod(manifest, undefined, host)
+  onTestFinished(async () => {
+    await pod.stop()
+    await clean?.()
+  })
+  const sync = async () => pod.sync(await tenant.secret('media.admin'), await tenant.secret('media.uploader'))
+  const createKey = async (user: string, secret: object): Promise<Credentials> => {
+    await tenant.admin.create(`/api/v1/namespaces/${tenant.namespace}/secrets`, secret)
+    return { user, pass: (await tenant.mint(`media.${user}`)).body.status.password }
+  }
+  const admin = await createKey('admin', adminSecret)
+  const uploader = await createKey('uploader', uploaderSecret)
+  await sync()
+  await expect.poll(() => login(admin), PATIENTLY).toBe(true)
+
+  // The name of the other bucket starts with that of the allowed one.
+  for (const bucket of ['/uploads', '/uploads-private']) expect(await request(admin, 'PUT', bucket)).toBe('')
+  expect(await request(admin, 'PUT', '/uploads-private/a/note', 'private')).toBe('')
+  expect(await request(uploader, 'PUT', '/uploads/a/note', 'hello')).toBe('')
+  expect(await request(uploader, 'GET', '/uploads/a/note')).toBe('hello')
+  expect(await request(uploader, 'GET', '/uploads')).toContain('<Key>a/note</Key>')
+  expect(await request(uploader, 'GET', '/')).not.toContain('uploads-private')
+
+  // Clients upload large objects in parts.
+  const started = await request(uploader, 'POST', '/uploads/large?uploads=')
+  const upload = `uploadId=${/<UploadId>(.+?)</.exec(started)?.[1]}`
+  expect(await request(uploader, 'PUT', `/uploads/large?partNumber=1&${upload}`, 'part')).toBe('')
+  const part = `<Part><PartNumber>1</PartNumber><ETag>${hash('md5', 'part')}</ETag></Part>`
+  await request(
+    uploader,
+    'POST',
+    `/uploads/large?${upload}`,
+    `<CompleteMultipartUpload>${part}</CompleteMultipartUpload>`,
+  )
+  expect(await request(uploader, 'GET', '/uploads/large')).toBe('part')
+
+  const DENIED = '<Code>AccessDenied</Code>'
+  for (const [key, bucket] of [
+    [uploader, '/uploads-private'],
+    [undefined, '/uploads'],
+  ] as const) {
+    expect(await request(key, 'GET', bucket), `list ${bucket}`).toContain(DENIED)
+    for (const method of ['GET', 'PUT', 'DELETE'])
+      expect(await request(key, method, `${bucket}/a/note`), `${method} in ${bucket}`).toContain(DENIED)
+  }
+  const everyoneReads = {
+    Effect: 'Allow',
+    Principal: '*',
+    Action: 's3:GetObject',
+    Resource: 'arn:aws:s3:::uploads/*',
+  }
+  const policy = JSON.stringify({ Version: '2012-10-17', Statement: [everyoneReads] })
+  expect(await request(uploader, 'PUT', '/uploads?policy=', policy), 'publish its bucket').toContain(DENIED)
+  expect(await request(uploader, 'PUT', '/another'), 'create a bucket').toContain(DENIED)
+  expect(await request(uploader, 'DELETE', '/uploads'), 'delete its bucket').toContain(DENIED)
+  expect(await request(uploader, 'DELETE', '/uploads/a/note')).toBe('')
+
+  const batch = '<Delete><Object><Key>large</Key></Object></Delete>'
+  expect(await request(uploader, 'POST', '/uploads?delete=', batch), 'the documented limitation').toContain(
+    DENIED,
+  )
+
+  await tenant.revoke('media.uploader')
+  await sync()
+  await expect.poll(() => login(uploader), PATIENTLY).toBe(false)
+  expect(await login(admin), 'the other key').toBe(true)
+})
