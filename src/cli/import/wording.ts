@@ -3,9 +3,6 @@
 import { firstFew, shortList } from '../../core/lists.ts'
 import { visible } from '../../core/text.ts'
 
-export const countOf = (count: number, noun: string): string =>
-  `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`
-
 const NAMED = 4
 
 /** "a, b and c", or the first few and how many more there are. */

@@ -1,11 +1,12 @@
 /** Lists the users of MySQL or MariaDB that can reach the application's databases, and their sessions. */
+import { countOf } from '../../../core/text.ts'
 import { Rejection } from '../../../databases/errors.ts'
 import { identifier, type Query } from '../../../databases/mysql/client.ts'
 import { PRIVILEGES, patternOf } from '../../../databases/mysql/names.ts'
 import { readMarker } from '../../../databases/ownership-marker.ts'
 import type { Findings, Sessions, User } from '../findings.ts'
 import { stopFor } from '../stops.ts'
-import { countOf, listOf } from '../wording.ts'
+import { listOf } from '../wording.ts'
 import { type Account, expandRoles, heldIn, isAdministrator, toSql, toTitle } from './accounts.ts'
 import { type Catalog, coversDatabase } from './catalog.ts'
 import { bestOf, rankPattern } from './patterns.ts'

@@ -1,7 +1,8 @@
 /** The report that `import` prints. It should fit on about one screen. */
+
 import { formatColumns } from '../../../core/columns.ts'
 import { andMore } from '../../../core/lists.ts'
-import { shellWord } from '../../../core/text.ts'
+import { countOf, shellWord } from '../../../core/text.ts'
 import { readsSecret, titleOf } from '../cluster/workloads.ts'
 import type { Redirection } from '../evidence/changes.ts'
 import type { Evidence } from '../evidence/clients.ts'
@@ -9,7 +10,7 @@ import { addressOf } from '../evidence/outside-sessions.ts'
 import { countSessions, type Findings, type Sessions, type User } from '../findings.ts'
 import { type Plan, type Request, titlesOf } from '../plan.ts'
 import type { Proposal } from '../proposal.ts'
-import { countOf, distinct, listOf, oneLine } from '../wording.ts'
+import { distinct, listOf, oneLine } from '../wording.ts'
 import { commandsFor, type Step } from './commands.ts'
 import { describeLeftOut, describeStrategies, PROTECTION_ADVICE } from './explanations.ts'
 import type { Files } from './files.ts'

@@ -1,4 +1,5 @@
 /** Checks an old user's sessions. No session of a new user is required, because an idle application or a CronJob has none. */
+import { countOf } from '../../../core/text.ts'
 import { isLeaving, titleOf } from '../cluster/workloads.ts'
 import {
   addressOf,
@@ -8,7 +9,7 @@ import {
   isFromSidecar,
 } from '../evidence/outside-sessions.ts'
 import { countSessions, type Sessions } from '../findings.ts'
-import { countOf, distinct, listOf } from '../wording.ts'
+import { distinct, listOf } from '../wording.ts'
 import type { Check, Finding } from './check.ts'
 import { workloadsOf } from './consumers.ts'
 import type { State, UserState } from './state.ts'
