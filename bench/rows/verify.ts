@@ -163,7 +163,7 @@ async function measure(site: Site, database: string) {
   const start = performance.now()
   const printed = await succeed(process.execPath, [`--import=${PRINT_STATUS_AT_EXIT}`, ...args])
   const milliseconds = performance.now() - start
-  if (!printed.includes(`equivalent to ${database}_user`) || printed.includes('Skipped'))
+  if (!printed.includes(`equivalent to ${database}_user`) || printed.includes('skipped'))
     throw new Error(`verify has not compared the credentials:\n${printed}`)
   return { milliseconds, mebibytes: Number(/VmHWM:\s+(\d+)/.exec(printed)?.[1]) / 1024 }
 }

@@ -16,8 +16,8 @@ vi.setConfig({ testTimeout: timeFor(600_000) })
 const releasedCli = join(await buildRelease('4e1a3021'), 'dist/cli.js')
 const start = setUpMigrations()
 
-/** Follows the folder's steps until the application has moved. Returns what `finish` prints then. */
-async function finishReleasedImport({ shop, lineOf }: Migration): Promise<string> {
+/** Follows the folder's steps until the application has moved. */
+async function moveWithReleasedImport({ shop, lineOf }: Migration): Promise<void> {
   const steps = stepsIn(await run(shop, `${process.execPath} ${releasedCli} ${importLineOf(shop)}`))
   expect(existsSync(pathOf(shop, 'import.json'))).toBe(false)
   const move = steps.findIndex(({ title }) => title.startsWith('Move the applications'))
@@ -29,12 +29,30 @@ async function finishReleasedImport({ shop, lineOf }: Migration): Promise<string
   expect(early.code).toBe(1)
 
   await follow(shop, steps.slice(move, move + 1))
-  return run(shop, lineOf('finish'))
 }
 
-test('an ordinary owner on PostgreSQL is revoked', async () => {
+async function finishReleasedImport(migration: Migration): Promise<string> {
+  await moveWithReleasedImport(migration)
+  return run(migration.shop, migration.lineOf('finish'))
+}
+
+test('an ordinary owner on PostgreSQL is revoked, but not while a job has its password in PGPASSWORD', async () => {
   const migration = await start('alternate')
-  expect(await finishReleasedImport(migration)).toContain('can no longer log in')
+  const { shop, lineOf, oldCredentials } = migration
+  await moveWithReleasedImport(migration)
+  const env = [{ name: 'PGPASSWORD', value: oldCredentials.password }]
+  const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'main', image: 'backup', env }] } }
+  await shop.cluster.place.admin.create(`/apis/batch/v1/namespaces/${shop.name}/cronjobs`, {
+    metadata: { name: 'backup' },
+    spec: { schedule: '@daily', jobTemplate: { spec: { template } } },
+  })
+  expect(await attempt(shop, lineOf('finish'))).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining(`[old-password:${shop.name}/cronjob/backup]`),
+  })
+
+  await run(shop, `kubectl -n ${shop.name} delete cronjob/backup ${shop.cluster.flags}`)
+  expect(await run(shop, lineOf('finish'))).toContain('can no longer log in')
   await migration.expectFinished()
 })
 

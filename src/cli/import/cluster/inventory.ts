@@ -1,5 +1,7 @@
 /** Reads everything in the cluster that could hold a password: workloads, their pods, and the hooks of Helm releases. */
+
 import type { V1Service } from '@kubernetes/client-node'
+import type { StoredSecret } from '../../../k8s/objects.ts'
 import { WORKLOAD_KINDS } from '../../../k8s/pods/kinds.ts'
 import type { ClusterReader } from '../../shared/cluster/reader.ts'
 import { listReleases, type Release, withoutTakenOver } from '../helm/releases.ts'
@@ -12,14 +14,19 @@ import {
   type Manifest,
   type Template,
   titleOf,
+  toPastRun,
   toPod,
   toTemplate,
   toWorkload,
   type Workload,
 } from './workloads.ts'
 
+export const SEARCHED_KINDS = WORKLOAD_KINDS.filter((each) => each.import)
+
 export interface Inventory {
   readonly workloads: readonly Workload[]
+  /** The completed pods and Jobs of unknown controllers. `data` has not loaded their references. */
+  readonly pastRuns: readonly Template[]
   readonly services: readonly V1Service[]
   /** The deployed revision of each Helm release. */
   readonly releases: readonly Release[]
@@ -27,6 +34,7 @@ export interface Inventory {
   readonly data: ObjectData
   /** Undefined if the call is forbidden, which `listDenied` then includes. */
   readonly attempt: Permissions['attempt']
+  readonly listEverywhere: Permissions['listEverywhere']
   /** The permissions that the search lacked, such as "list pods in the cluster". */
   readonly listDenied: () => readonly string[]
 }
@@ -38,11 +46,19 @@ export async function readInventory(
   progress: (text: string) => void,
 ): Promise<Inventory> {
   const permissions = trackPermissions(namespaces)
-  const { listEverywhere, attempt, listDenied } = permissions
+  const { listEverywhere } = permissions
 
   progress('Listing pods and workloads')
-  const pods = await listEverywhere((namespace) => reader.collect('v1/pods', namespace, {}, toPod))
-  const live = await listTemplates(reader, permissions)
+  const listed = await listEverywhere((namespace) =>
+    reader.collect('v1/pods', namespace, {}, (object) => {
+      const pod = toPod(object)
+      return { pod, pastRun: pod.isFinished ? toPastRun('Pod', object) : undefined }
+    }),
+  )
+  const pods = listed.map(({ pod }) => pod)
+  const controllers = await listTemplates(reader, permissions)
+  const live = controllers.flatMap(({ template }) => template ?? [])
+  const pastRuns = [...listed, ...controllers].flatMap(({ pastRun }) => pastRun ?? [])
   const services = await listEverywhere((namespace) =>
     reader.collect('v1/services', namespace, {}, withoutBookkeeping),
   )
@@ -63,30 +79,44 @@ export async function readInventory(
     const release = releaseOfHook.get(titleOf(template))
     return toWorkload(template, release?.hooks.overlay(template.namespace, lookup) ?? lookup, template.pods)
   })
-  return { workloads, services, releases, data, attempt, listDenied }
+  return { workloads, pastRuns, services, releases, data, ...permissions }
+}
+
+interface Listed {
+  readonly template?: Template
+  readonly pastRun?: Template | undefined
 }
 
 async function listTemplates(
   reader: ClusterReader,
   { listEverywhere }: Permissions,
-): Promise<readonly Template[]> {
-  const lists: (readonly Template[])[] = []
-  const kinds = WORKLOAD_KINDS.filter((each) => each.import && each.kind !== 'Pod')
-  for (const { apiVersion, kind, plural, isCustom } of kinds) {
+): Promise<readonly Listed[]> {
+  const lists: (readonly Listed[])[] = []
+  for (const { apiVersion, kind, plural, isCustom } of SEARCHED_KINDS.filter((each) => each.kind !== 'Pod')) {
     const resource = `${apiVersion}/${plural}`
     if (isCustom && !(await reader.serves(resource))) continue
     const keep = (object: Manifest) =>
-      kind === 'Job' && !isStandaloneJob(object) ? undefined : toTemplate(kind, object)
+      kind === 'Job' ? toListedJob(object) : { template: toTemplate(kind, object) }
     lists.push(
-      await listEverywhere((namespace) => reader.collect<string, Template>(resource, namespace, {}, keep)),
+      await listEverywhere((namespace) => reader.collect<string, Listed>(resource, namespace, {}, keep)),
     )
   }
   return lists.flat()
 }
 
 /** The pods of a CronJob's Job count as those of the CronJob. */
-const isStandaloneJob = (job: Manifest): boolean =>
-  !isFinishedJob(job) && !job.metadata?.ownerReferences?.some(({ kind }) => kind === 'CronJob')
+function toListedJob(job: Manifest): Listed | undefined {
+  if (job.metadata?.ownerReferences?.some(({ kind }) => kind === 'CronJob')) return undefined
+  return isFinishedJob(job) ? { pastRun: toPastRun('Job', job) } : { template: toTemplate('Job', job) }
+}
+
+/** Lists Secrets without the records of Helm, which are large. */
+export const collectSecrets = <Kept>(
+  reader: ClusterReader,
+  namespace: string | undefined,
+  keep: (secret: StoredSecret) => Kept | undefined,
+): Promise<readonly Kept[]> =>
+  reader.collect('v1/secrets', namespace, { fieldSelector: 'type!=helm.sh/release.v1' }, keep)
 
 function withoutBookkeeping({ metadata = {}, spec = {} }: V1Service): V1Service {
   const { name = '', namespace = '', labels = {} } = metadata

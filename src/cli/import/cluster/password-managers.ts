@@ -16,6 +16,8 @@ export interface PasswordManager {
    * although the password would be set again.
    */
   readonly advice: string | undefined
+  /** Only for a user of Cozystack's Postgres chart: the databases that list it as an admin. */
+  readonly chartAdminOf?: readonly string[]
 }
 
 type ManagedUser = readonly [username: string, manager: PasswordManager]
@@ -206,7 +208,7 @@ const RELEASE = {
   metadata: {
     labels: { 'apps.cozystack.io/application.kind': String, 'apps.cozystack.io/application.name': String },
   },
-  spec: { values: { users: Object } },
+  spec: { values: { users: Object, databases: Object } },
 }
 
 /** Cozystack's charts set the password of each entry of `users` again at every upgrade. */
@@ -222,8 +224,11 @@ async function findCozystackUsers(reader: ClusterReader, server: object): Promis
   if (!kind) return []
 
   const title = `the Cozystack application ${kind} ${namespace}/${metadata.labels['apps.cozystack.io/application.name']}`
-  return Object.keys(spec.values.users).map((username) => {
-    const advice = `In ${title}, replace the password of "${username}" with a random one that no application has: in "users" if it is set there, and otherwise in the Secret ${releaseName}-credentials, followed by an upgrade of the release. Removing the entry would drop the user, which breaks the objects that depend on it.`
-    return [username, { title, advice }]
+  const { users, databases } = spec.values
+  const adminsOf = (database: string) => read({ roles: { admin: [String] } }, databases[database]).roles.admin
+  return Object.keys(users).map((username) => {
+    const advice = `In ${title}, replace the password of "${username}" with a random one that no application has: in the Secret ${releaseName}-credentials, and also in "users" if it is set there, followed by an upgrade of the release. Removing the entry would drop the user, which breaks the objects that depend on it.`
+    const chartAdminOf = Object.keys(databases).filter((name) => adminsOf(name).includes(username))
+    return [username, { title, advice, ...(kind === 'Postgres' && { chartAdminOf }) }]
   })
 }

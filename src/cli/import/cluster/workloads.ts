@@ -137,6 +137,16 @@ export function isFinishedJob({ status }: Manifest): boolean {
   return conditions.some(({ type, status }) => ['Complete', 'Failed'].includes(type) && status === 'True')
 }
 
+/**
+ * A completed pod or Job is the only trace of an idle controller of an unknown kind, such as an Argo CronWorkflow.
+ * The result is named after its owner. Undefined if the owner is of a known kind, or there is none.
+ */
+export function toPastRun(kind: 'Pod' | 'Job', object: k8s.KubernetesObject): Template | undefined {
+  const owner = findOwner(object) ?? object.metadata?.ownerReferences?.[0]
+  if (!owner || findKind(owner.kind)) return undefined
+  return { ...toTemplate(kind, object), kind: owner.kind, name: owner.name }
+}
+
 export function toPod(pod: k8s.V1Pod): Pod {
   const { metadata = {}, spec = { containers: [] }, status = {} } = pod
   const isFinished = status.phase === 'Succeeded' || status.phase === 'Failed'

@@ -1,11 +1,13 @@
 /** `mintonce import finish`: verifies again, and revokes the old passwords only if nothing needs them. */
+
 import { wrap } from '../output/layout.ts'
 import { exitCodeOf, type ImportServices } from '../services.ts'
 import { assess, type FolderOptions } from '../verify/assess.ts'
-import { describeChecks, WAIVER } from '../verify/checklist.ts'
+import { describeChecks, describeLockouts, describeStop, WAIVER } from '../verify/checklist.ts'
 import { readRecord } from '../verify/folder.ts'
 import { type State, withState } from '../verify/state.ts'
 import { requireRetirable, retire } from './retire.ts'
+import { describeMissingSchedules } from './schedule.ts'
 
 export interface FinishOptions extends FolderOptions {
   /** For the findings that go away by themselves, and again for the revocation. */
@@ -32,7 +34,7 @@ export function runFinish(options: FinishOptions, services: ImportServices): Pro
     services.print(describeChecks(state, assessment, accepted).join('\n'))
     if (first) {
       services.complain(
-        `nothing was changed, because ${blockers.length === 1 ? 'a finding is' : `${blockers.length} findings are`} unresolved. ${WAIVER}`,
+        `nothing was changed, because ${blockers.length === 1 ? 'a finding is' : `${blockers.length} findings are`} unresolved. Follow the advice above, and run this command again. ${WAIVER}`,
       )
       return 1
     }
@@ -44,6 +46,12 @@ export function runFinish(options: FinishOptions, services: ImportServices): Pro
       const sentences = await retire(user, { ...context, deadline: services.now() + timeoutMs })
       services.print(sentences.flatMap((sentence) => wrap('', sentence)).join('\n'))
     }
+    const applications = state.users.flatMap((user) => user.applications)
+    const closing =
+      assessment.lockouts.length > 0
+        ? describeLockouts(assessment, folder)
+        : await describeMissingSchedules(folder, applications)
+    if (closing.length > 0) services.print(closing.join('\n'))
     return 0
   }
 
@@ -55,5 +63,5 @@ export function runFinish(options: FinishOptions, services: ImportServices): Pro
       await services.sleep(Math.min(pause, Math.max(deadline - services.now(), 0)))
     }
   }
-  return exitCodeOf(services, run(), ({ message }) => message)
+  return exitCodeOf(services, run(), describeStop)
 }

@@ -60,7 +60,7 @@ export async function updateLoginsFile(folder: string, application: ApplicationS
   } catch (error) {
     await rm(temporary, { force: true }).catch(() => undefined)
     throw new ImportError(
-      `${path} cannot be written (${codeOf(error)}), so the old password of ${application.oldUsername} was not revoked`,
+      `${path} cannot be written (${codeOf(error)}), so the old password of ${application.oldUsername} was not revoked. Make the folder writable, and run this command again`,
     )
   }
 }

@@ -8,6 +8,7 @@ import { createClusterWriter } from '../cluster/writer.ts'
 import type { UserCredentials } from '../credentials.ts'
 import { ImportError } from '../findings.ts'
 import { exitCodeOf, type ImportServices } from '../services.ts'
+import { describeStop } from '../verify/checklist.ts'
 import { readRecord } from '../verify/folder.ts'
 import { type ApplicationState, type State, type UserState, withState } from '../verify/state.ts'
 import { oneLine } from '../wording.ts'
@@ -29,7 +30,7 @@ export function runPrepare(
     return 0
   }
   const run = async () => withState(folder, await readRecord(folder), services, prepareAll)
-  return exitCodeOf(services, run(), ({ message }) => message)
+  return exitCodeOf(services, run(), describeStop)
 }
 
 /** Returns the line to print. */

@@ -1,4 +1,5 @@
 /** Revokes one old password and waits for the server to confirm it. Each method can be interrupted and repeated. */
+
 import { capitalize } from '../../../core/text.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../../k8s/crds/account-set.ts'
 import { findCondition, LOGIN_API_VERSION, readyCondition } from '../../../k8s/crds/login.ts'
@@ -7,6 +8,7 @@ import { createClusterWriter } from '../cluster/writer.ts'
 import { ImportError } from '../findings.ts'
 import { pathIn } from '../output/commands.ts'
 import { LOGINS_FILE } from '../output/manifests.ts'
+import { withRetry } from '../verify/checklist.ts'
 import { type ApplicationState, hasOldPassword, keptApplicationOf, type UserState } from '../verify/state.ts'
 import { editLoginsFile, updateLoginsFile } from './logins-file.ts'
 import { createPostponedLogin, type FolderContext, requireSafeToCreate } from './postponed-login.ts'
@@ -31,13 +33,15 @@ export async function requireRetirable(user: UserState, context: FolderContext):
     username === server.endpoint.username ||
     server.found.users.some(({ name, isAdministrator }) => name === username && isAdministrator)
   if (retirement?.by === 'lock' && isAdminUser)
-    throw new ImportError(`${username} is an admin user, which this command never locks. Nothing was changed`)
+    throw new ImportError(
+      `${username} is an admin user, which this command never locks. Nothing was changed. Change its password manually instead`,
+    )
   const account = set.spec.accounts?.find(
     ({ name }) => retirement?.by === 'revoke' && name === retirement.entry,
   )
   if (account && (account.username ?? account.name) !== username)
     throw new ImportError(
-      `the entry ${account.name} of the AccountSet is not for ${username}, so nothing was changed`,
+      `the entry ${account.name} of the AccountSet is not for ${username}, so nothing was changed. Restore that entry as import wrote it, and apply the folder`,
     )
 }
 
@@ -57,7 +61,9 @@ export async function retire(user: UserState, context: RetireContext): Promise<r
 
   await context.state.server.lock?.(username)
   if (await context.state.server.canLogIn(username))
-    throw new ImportError(`${username} can still log in, although it was locked at every host`)
+    throw new ImportError(
+      `${username} can still log in, although it was locked at every host. Find out what unlocks it, and run this command again`,
+    )
   return [`${username} is locked at every host.`]
 }
 
@@ -81,7 +87,9 @@ async function revoke(username: string, entry: string, context: RetireContext): 
   const { set, server } = context.state
   const { mintonce } = context.services
   if (!set.spec.accounts?.some(({ name }) => name === entry))
-    return [`The old password of ${username} still works, because the AccountSet has no entry ${entry}.`]
+    return [
+      `The old password of ${username} still works, because the AccountSet has no entry ${entry}. To revoke it, restore that entry in accountset.yaml, apply the folder, and run this command again.`,
+    ]
 
   const credential = { namespace: set.metadata.namespace, name: `${set.metadata.name}.${entry}` }
   const answer = await mintonce.revoke(credential)
@@ -92,7 +100,7 @@ async function revoke(username: string, entry: string, context: RetireContext): 
   }
   if (!answer.ok && !(await isRevoked()))
     throw new ImportError(
-      `${credential.namespace}/${credential.name} cannot be revoked: ${answer.failure.message}`,
+      `${credential.namespace}/${credential.name} cannot be revoked: ${withRetry(answer.failure.message)}`,
     )
   await waitUntil(`the operator has locked ${username}`, context, async () => {
     if (!(await server.canLogIn(username))) return undefined
@@ -120,7 +128,7 @@ async function rotate(
     if (!current || ready?.observedGeneration !== current.metadata.generation)
       return 'the Login controller has not seen it yet'
     if (findCondition(current, 'Stalled')?.status === 'True')
-      throw new ImportError(`the Login ${namespace}/${login} is stalled: ${ready.message}`)
+      throw new ImportError(`the Login ${namespace}/${login} is stalled: ${withRetry(ready.message)}`)
     if (ready.status !== 'True') return ready.message
     const set = await state.reader.get(
       `${ACCOUNT_SET_API_VERSION}/accountsets`,
@@ -141,7 +149,7 @@ async function rotate(
   )
   if (verdicts.includes(true))
     throw new ImportError(
-      `the Login ${namespace}/${login} has rotated, but the server still accepts the old password of ${user.username}`,
+      `the Login ${namespace}/${login} has rotated, but the server still accepts the old password of ${user.username}. Stop whatever else sets that password, such as a chart or an operator, and rotate the Login again`,
     )
   return [
     `The Login ${namespace}/${login} has replaced the password of ${user.username}.${verdicts.includes(false) ? ' The server rejects the old one.' : ''}`,

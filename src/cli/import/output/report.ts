@@ -9,6 +9,7 @@ import type { Evidence } from '../evidence/clients.ts'
 import { addressOf } from '../evidence/outside-sessions.ts'
 import { countSessions, type Findings, type Sessions, type User } from '../findings.ts'
 import { type Plan, type Request, titlesOf } from '../plan.ts'
+import { describeChartRoles } from '../postgresql/cozystack.ts'
 import type { Proposal } from '../proposal.ts'
 import { distinct, listOf, oneLine } from '../wording.ts'
 import { commandsFor, type Step } from './commands.ts'
@@ -79,11 +80,13 @@ const hasPlace = (redirections: readonly Redirection[], type: Redirection['place
 
 /** What the search for applications has left open. */
 export function describeDoubts(
-  { applications, retirements }: Plan,
-  { server, outsideAddresses }: Request,
+  plan: Plan,
+  request: Request,
   { unclear }: Evidence,
   namespace: string,
 ): readonly string[] {
+  const { applications, retirements } = plan
+  const { server, outsideAddresses } = request
   const withAdminSecret = applications
     .flatMap(({ clients }) => clients.map(({ workload }) => workload))
     .filter(
@@ -113,6 +116,7 @@ export function describeDoubts(
     withPasswordFile.length > 0 &&
       `In ${listOf(titlesOf({ clients: withPasswordFile }))}, a rotation updates the password file of the old pods, but not their username variable. If the application reads that file again after it has started, import with --strategy keep.`,
     ...outside,
+    ...describeChartRoles(plan, request),
   ].filter((doubt) => typeof doubt === 'string')
 }
 
@@ -140,8 +144,10 @@ function describeFollowUp(proposal: Proposal): readonly string[] {
   const [first] = proposal.applications
   if (first === undefined) return []
   const rotate = commandsFor(proposal).mintonce('rotate', first.login, '-n', first.namespace, '--wait')
+  const revoked = proposal.retirements.filter(({ by }) => by !== 'source').map(({ username }) => username)
+  const removal = `Remove the old password of ${listOf(revoked)} from the Secrets that no pod reads anymore.`
   return [
-    '  Remove the old passwords from their Secrets.',
+    ...(revoked.length > 0 ? wrap('  ', removal) : []),
     ...wrap('  ', PROTECTION_ADVICE),
     `  To rotate a Login: ${oneLine(rotate)}`,
   ]

@@ -1,10 +1,12 @@
 /** Runs every check, and judges the findings. */
+
 import { commandsFor } from '../output/commands.ts'
 import type { ImportServices } from '../services.ts'
 import type { Check, Finding } from './check.ts'
 import { checkConsumers } from './consumers.ts'
 import { checkCredentials, checkReadiness } from './credentials.ts'
-import { checkOldPassword, checkSearch, checkStoredConnections } from './old-password-copies.ts'
+import { checkOldPassword, checkStoredConnections } from './old-password-copies.ts'
+import { checkSearch } from './search-coverage.ts'
 import { checkSessions } from './sessions.ts'
 import { checkSourceOfTruth } from './source-of-truth.ts'
 import type { State } from './state.ts'
@@ -21,7 +23,13 @@ export interface Assessment {
   readonly isEquivalent: boolean
   /** The findings that stop `finish`. */
   readonly blockers: readonly Finding[]
+  /** The findings that it is too late to stop for, because the old password is revoked. */
+  readonly leftovers: readonly Finding[]
+  /** The leftovers that are about a client with that password. */
+  readonly lockouts: readonly Finding[]
 }
+
+const ABOUT_PASSWORD = /^(old|saved|stored)-password:/
 
 export async function assess(
   state: State,
@@ -48,16 +56,19 @@ export async function assess(
     ofClients.push(...checkSessions(state, user))
   }
 
-  const checks = [checkReadiness(state), ...ofCredentials, ...ofClients, ...checkSearch(state)]
+  const checks = [checkReadiness(state), ...ofCredentials, ...ofClients, await checkSearch(state)]
   const openIn = (some: readonly Check[]) =>
     some.flatMap(({ findings }) => findings).filter(({ id }) => !accepted.includes(id))
   // Nothing can protect a password that is revoked already.
   const pending = state.users.filter(({ isRetired }) => !isRetired).map(({ username }) => username)
   const matters = ({ username }: Finding) =>
     username === undefined ? pending.length > 0 : pending.includes(username)
+  const leftovers = openIn(checks).filter((finding) => !matters(finding))
   return {
     checks,
     isEquivalent: openIn(checks.filter(({ subject }) => subject === 'credentials')).length === 0,
     blockers: openIn(checks).filter(matters),
+    leftovers,
+    lockouts: leftovers.filter(({ id }) => ABOUT_PASSWORD.test(id)),
   }
 }

@@ -19,6 +19,12 @@ export interface Check {
   /** A finding about the credentials makes it unsafe to deploy. One about the clients makes it unsafe to finish. */
   readonly subject: 'credentials' | 'clients'
   readonly findings: readonly Finding[]
-  /** Intended differences and skipped checks, as sentences. */
+  /** The check could not run. `title` then explains why. */
+  readonly isSkipped?: boolean
+  /** The parts of the check that could not run, as sentences. */
+  readonly skipped?: readonly string[]
+  /** Risks that do not stop `finish`. */
+  readonly warnings?: readonly string[]
+  /** Intended differences. `finish` does not repeat them. */
   readonly notes?: readonly string[]
 }

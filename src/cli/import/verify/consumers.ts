@@ -40,7 +40,13 @@ export function checkConsumers(
       return findProblems(state, application, workload).map((finding) => ({ ...finding, username }))
     return reported.has(title)
       ? []
-      : [{ id: `not-moved:${title}`, message: `${title} does not use the Secret ${secret}.`, username }]
+      : [
+          {
+            id: `not-moved:${title}`,
+            message: `${title} does not use the Secret ${secret}. Deploy the change to it.`,
+            username,
+          },
+        ]
   })
   if (consumers.length === 0)
     findings.push({

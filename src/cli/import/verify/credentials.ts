@@ -3,13 +3,14 @@
 import type { AccountSet } from '../../../k8s/crds/account-set.ts'
 import { fullName, type Login, type LoginCondition, readyCondition } from '../../../k8s/crds/login.ts'
 import type { UserCredentials } from '../credentials.ts'
-import { QUERY_CANCELLATION } from '../output/explanations.ts'
 import { changesUsername } from '../plan.ts'
 import type { ComparisonResult } from '../server.ts'
 import { distinct, listOf, summarize } from '../wording.ts'
 import type { Check, Finding } from './check.ts'
 import { workloadsOf } from './consumers.ts'
-import type { ApplicationState, State, UserState } from './state.ts'
+import { type ApplicationState, hasPlannedUsers, type State, type UserState } from './state.ts'
+
+const IF_NOT_READY = 'If that persists, run "mintonce doctor".'
 
 /** `prepare` is the command that fills a kept user's Secret. */
 export async function checkCredentials(
@@ -54,6 +55,8 @@ function findSetupProblem({ set }: State, application: ApplicationState): string
   const { namespace, login, entry, strategy, loginObject, accounts, credentials } = application
   const name = `${namespace}/${login}`
   if (accounts.length === 0) return `The AccountSet has no entry ${entry}. Apply the folder.`
+  if (!hasPlannedUsers(application))
+    return `The entry ${entry} of the AccountSet has other users than this folder plans. Use the folder that was applied, or abandon that import before you apply this one.`
   if (!loginObject && strategy !== 'keep') return `The Login ${name} does not exist. Apply the folder.`
 
   const { names = [], namespace: source = namespace } = loginObject?.spec.credentials ?? {}
@@ -66,12 +69,12 @@ function findSetupProblem({ set }: State, application: ApplicationState): string
   if (!credentials && !loginObject) return undefined
   if (!credentials) {
     const { message = 'no Login controller has seen it' } = (loginObject && readyCondition(loginObject)) ?? {}
-    return `The Login ${name} has delivered no password yet: ${withPeriod(message)}`
+    return `The Login ${name} has delivered no password yet: ${withPeriod(message)} ${IF_NOT_READY}`
   }
   const isOfEntry = accounts.some(({ username }) => username === credentials.username)
   return isOfEntry
     ? undefined
-    : `The Secret ${namespace}/${application.secretName} has the credentials of another user than that of the entry ${entry}.`
+    : `The Secret ${namespace}/${application.secretName} has the credentials of another user than that of the entry ${entry}. Check what else writes that Secret, and then rotate the Login.`
 }
 
 function compare(
@@ -97,26 +100,24 @@ function compare(
 function describe(
   { differences, skipped }: ComparisonResult,
   { username, isRetired }: UserState,
-  { namespace, login, intendedDifferences }: ApplicationState,
-): Pick<Check, 'findings' | 'notes'> {
+  { namespace, login }: ApplicationState,
+): Pick<Check, 'findings' | 'notes' | 'skipped'> {
   const unintended = differences.filter(({ isIntended }) => !isIntended)
   const findings = [...Map.groupBy(unintended, ({ topic }) => topic)].map(
     ([topic, own]): Finding => ({
       id: `${topic}:${namespace}/${login}`,
-      message: `The credentials differ: ${summarize(own.map(({ text }) => text))}.`,
+      message: `The credentials differ: ${summarize(own.map(({ text }) => text))}. Remove the difference on the server, or accept this finding if it is harmless.`,
       username,
     }),
   )
   const intended = differences.filter(({ isIntended }) => isIntended).map(({ text }) => text)
   return {
     findings,
-    notes: [
-      ...(intended.length > 0
+    notes:
+      intended.length > 0
         ? [`As planned, the application loses the powers of an admin user: ${intended.join('; ')}.`]
-        : []),
-      ...(intendedDifferences.includes('query-cancellation') ? [QUERY_CANCELLATION] : []),
-      ...(isRetired ? [] : skipped.map((sentence) => `Skipped: ${sentence}`)),
-    ],
+        : [],
+    skipped: isRetired ? [] : skipped,
   }
 }
 
@@ -141,7 +142,7 @@ function findNotReady(
 ): Finding | undefined {
   if (ready?.status === 'True' && ready.observedGeneration === metadata.generation) return undefined
   const name = fullName(metadata)
-  const message = `The ${kind} ${name} is not ready: ${withPeriod(ready?.message ?? 'no controller has seen it')}`
+  const message = `The ${kind} ${name} is not ready: ${withPeriod(ready?.message ?? 'no controller has seen it')} ${IF_NOT_READY}`
   const isStalled = status?.conditions?.some((each) => each.type === 'Stalled' && each.status === 'True')
   return { id: `not-ready:${name}`, message, isTransient: ready !== undefined && !isStalled }
 }

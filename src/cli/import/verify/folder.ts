@@ -19,7 +19,9 @@ export async function readIfPresent(path: string): Promise<string | undefined> {
   } catch (error) {
     if (error instanceof InputTooLargeError) throw new ImportError(`${path} ${error.message}`)
     if (['ENOENT', 'ENOTDIR'].includes(codeOf(error) ?? '')) return undefined
-    throw new ImportError(`${path} cannot be read (${codeOf(error)})`)
+    throw new ImportError(
+      `${path} cannot be read (${codeOf(error)}): check that it is a file that you may read`,
+    )
   }
 }
 
@@ -57,12 +59,14 @@ export function parseFile(text: string, path: string): readonly Json[] {
   try {
     return parseManifests(text, () => undefined).filter(isObject)
   } catch (error) {
-    throw new ImportError(`${path} ${error instanceof Error ? error.message : 'is not valid YAML'}`)
+    throw new ImportError(
+      `${path} ${error instanceof Error ? error.message : 'is not valid YAML'}. Correct the file`,
+    )
   }
 }
 
 /** Empty if the file does not exist. */
-const readManifests = async (path: string): Promise<readonly Json[]> =>
+export const readManifests = async (path: string): Promise<readonly Json[]> =>
   parseFile((await readIfPresent(path)) ?? '', path)
 
 export const isLoginOf = (

@@ -55,46 +55,70 @@ export function checkOldPassword(
     if (left.length === 0 || !isAffected(user, workload)) continue
     const where = listOf(distinct(left.map(describeCopy)))
     problems.set(titleOf(workload), {
-      message: `${workload.isHook ? 'The Helm hook ' : ''}${titleOf(workload)} has ${password} in ${where}.`,
+      message: `${workload.isHook ? 'The Helm hook ' : ''}${titleOf(workload)} has ${password} in ${where}. ${adviseOnMove(workload, user)}`,
     })
   }
-  const suspects = user.retirement
-    ? state.evidence.suspects.filter((suspect) => suspect.username === username)
-    : []
-  for (const suspect of suspects.filter((each) => isEndangered(each, user))) {
-    const title = titleOf(suspect.workload)
-    const advice = adviseOn(suspect, state)
-    if (!problems.has(title))
-      problems.set(title, {
-        message: `${title} may need ${password}. ${capitalize(suspect.reason)}. ${advice}`,
-      })
-  }
+  for (const [title, message] of user.retirement ? findPossibleClients(state, user, password) : [])
+    if (!problems.has(title)) problems.set(title, { message })
   for (const { workload } of state.subjects) {
     const problem = problems.has(titleOf(workload)) ? undefined : findInPods(state, user, workload, password)
     if (problem) problems.set(titleOf(workload), problem)
   }
 
-  const skipped = `Skipped: the cluster no longer has the old password of ${username}, so only values in the usual places of a password were checked against the server.`
+  const isSkipped = user.oldPasswords.length === 0
+  const skipped = `The search for copies of ${password}, because that password was not found in the cluster.`
+  const passed = user.retirement
+    ? `No workload has ${password}.`
+    : `The application no longer has the password of ${username}.`
   return {
-    title: user.retirement
-      ? `No workload has ${password}.`
-      : `The application no longer has the password of ${username}.`,
+    title: isSkipped ? skipped : passed,
+    isSkipped,
     subject: 'clients',
     findings: [...problems].map(([title, problem]) => ({
       id: `old-password:${title}`,
       username,
       ...problem,
     })),
-    notes: user.oldPasswords.length === 0 && !isRetired ? [skipped] : [],
     reported: new Set(problems.keys()),
   }
 }
+
+function adviseOnMove({ namespace }: Workload, { applications }: UserState): string {
+  const secret = applications.find((each) => each.namespace === namespace)?.secretName
+  return secret
+    ? `Make it use the Secret ${secret}.`
+    : 'Give it its own entry in the AccountSet, and a Login in its namespace.'
+}
+
+type Problem = readonly [title: string, message: string]
+
+/** The workloads whose password or next pod template cannot be confirmed. */
+function findPossibleClients(state: State, user: UserState, password: string): readonly Problem[] {
+  const mayNeed = (workload: Workload, reason: string, advice: string): Problem => [
+    titleOf(workload),
+    `${titleOf(workload)} may need ${password}. ${capitalize(reason)}. ${advice}`,
+  ]
+  // Each run has another name, and the id of a finding must stay the same.
+  const describeRun = ({ workload }: Subject): Problem => [
+    `${workload.namespace}/${workload.kind.toLowerCase()}`,
+    `A completed pod of ${titleOf(workload)} has ${password}. Find the resource that starts it. ${adviseOnMove(workload, user)} Then delete the completed runs, or accept this finding.`,
+  ]
+  return [
+    ...state.evidence.suspects
+      .filter((suspect) => suspect.username === user.username && isEndangered(suspect, user))
+      .map((suspect) => mayNeed(suspect.workload, suspect.reason, adviseOn(suspect, state))),
+    ...user.unchecked.map((workload) => mayNeed(workload, 'its password cannot be checked', MOVE_OR_ACCEPT)),
+    ...state.pastRuns.filter((run) => findOldCopies(run, user).length > 0).map(describeRun),
+  ]
+}
+
+const MOVE_OR_ACCEPT = 'Move it too, or accept this finding if it does not log in as that user here.'
 
 function adviseOn({ kind }: Suspect, { set }: State): string {
   if (kind === 'sidecar') return SIDECAR_ADVICE
   return kind === 'pooler' && set.spec.server.poolerAuth
     ? 'See "Unmanaged users and imports" in docs/pgbouncer.md for when to remove the user from auth_file and restart PgBouncer.'
-    : 'Move it too, or accept this finding if it does not log in as that user here.'
+    : MOVE_OR_ACCEPT
 }
 
 /** A workload that uses the Login's Secret may keep the old username in a setting that the Secret overrides. */
@@ -122,7 +146,7 @@ function findInPods(state: State, user: UserState, workload: Workload, password:
   })
   if (pods.length === 0) return undefined
   return {
-    message: `These pods of ${titleOf(workload)} have ${password}: ${listOf(pods.map(({ name }) => name))}.`,
+    message: `These pods of ${titleOf(workload)} have ${password}: ${listOf(pods.map(({ name }) => name))}. Replace them, or wait until they have terminated.`,
     isTransient: pods.every(isLeaving),
   }
 }
@@ -142,17 +166,4 @@ export function checkStoredConnections(
   const message = `The server itself connects as ${username} through ${listOf(places)}. Give that connection its own user, or accept this finding if it leads to another server.`
   const findings = [{ id: `stored-password:${username}`, message, username }]
   return [{ title: `The server does not store the password of ${username}.`, subject: 'clients', findings }]
-}
-
-export function checkSearch({ inventory }: State): readonly Check[] {
-  const denied = inventory.listDenied()
-  if (denied.length === 0) return []
-  const message = `A client may have been missed, because you may not ${listOf(denied)}. Run this command with more permissions.`
-  return [
-    {
-      title: 'The whole cluster was searched.',
-      subject: 'clients',
-      findings: [{ id: 'incomplete-search:cluster', message }],
-    },
-  ]
 }

@@ -33,7 +33,7 @@ export function checkSessions(state: State, user: UserState): readonly Check[] {
     const hasLeavingPods = workloads.some(({ pods }) => pods.some(isLeaving))
     const areIdleInPooler = sessions.every((each) => each.isIdle !== false && isFromPooler(each, topology))
     const advice = areIdleInPooler
-      ? 'A pooler closes its idle connections after a while.'
+      ? 'A pooler closes its idle connections after a while. Wait, or restart it.'
       : 'Move or stop those clients.'
     findings.push({
       id: `sessions:${username}`,

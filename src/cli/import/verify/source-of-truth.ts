@@ -74,7 +74,7 @@ async function checkManagers(
   const workloads = workloadsOf(state, application).filter(({ isHook }) => !isHook)
   const moved = workloads.filter(({ containers }) => readsSecret(containers, application.secretName))
   const findings: Finding[] = []
-  const notes: string[] = []
+  const warnings: string[] = []
 
   for (const release of distinct(
     workloads.flatMap(({ manager }) => findRelease(state.inventory.releases, manager) ?? []),
@@ -89,14 +89,14 @@ async function checkManagers(
     if (await isChangeInSource(state, workload, application.secretName)) continue
     if (workload.manager) findings.push(toLivePatchFinding(workload))
     else
-      notes.push(
+      warnings.push(
         `The manifest that was last applied for ${titleOf(workload)} lacks the change. Update it, or the next "kubectl apply" brings the old password back.`,
       )
   }
 
   const managers = distinct(moved.flatMap(({ manager }) => (manager ? describeManager(manager) : [])))
   const unreported = findings.filter(({ id }) => !reported.has(id.replace(/^[^:]*:/, '')))
-  if (managers.length + unreported.length + notes.length === 0) return []
+  if (managers.length + unreported.length + warnings.length === 0) return []
   const title =
     managers.length > 0
       ? `The change is part of ${listOf(managers)}.`
@@ -106,7 +106,7 @@ async function checkManagers(
       title,
       subject: 'clients',
       findings: unreported.map((finding) => ({ ...finding, username: user.username })),
-      notes,
+      warnings,
     },
   ]
 }
@@ -154,7 +154,7 @@ async function checkRelease(
         : []
     if (copies.length === 0) return []
     const where = listOf(distinct(copies.map(describeCopy)))
-    const message = `In the Helm release ${ref.namespace}/${ref.name}, ${title} has the old password of ${user.username} in ${where}.`
+    const message = `In the Helm release ${ref.namespace}/${ref.name}, ${title} has the old password of ${user.username} in ${where}. Upgrade the release with the change.`
     return { id: `old-password:${title}`, message }
   })
 }

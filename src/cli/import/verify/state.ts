@@ -4,7 +4,9 @@ import { ACCOUNT_SET_API_VERSION, type AccountSet, listCredentials } from '../..
 import { LOGIN_API_VERSION, type Login, secretName } from '../../../k8s/crds/login.ts'
 import { dataOf } from '../../../k8s/pods/variables.ts'
 import { type ClusterReader, createClusterReader } from '../../shared/cluster/reader.ts'
+import { listReferences } from '../cluster/inputs.ts'
 import { type Inventory, readInventory } from '../cluster/inventory.ts'
+import { toWorkload, type Workload } from '../cluster/workloads.ts'
 import { findTarget, type Target } from '../connect.ts'
 import type { UserCredentials } from '../credentials.ts'
 import { type Evidence, findClients } from '../evidence/clients.ts'
@@ -13,9 +15,11 @@ import { type Subject, toSubjects } from '../evidence/search.ts'
 import { readTopology, type Topology } from '../evidence/topology.ts'
 import { ImportError } from '../findings.ts'
 import { commandsFor } from '../output/commands.ts'
+import { changesUsername } from '../plan.ts'
 import type { ImportRecord, RecordedApplication, RecordedUser } from '../record.ts'
 import type { ImportServer } from '../server.ts'
 import type { ImportServices } from '../services.ts'
+import { findLostPassword } from './lost-password.ts'
 import { recallPasswords } from './old-passwords.ts'
 
 export interface ApplicationState extends RecordedApplication {
@@ -34,6 +38,8 @@ export interface UserState extends RecordedUser {
   readonly isRetired: boolean
   /** Empty if the cluster no longer has one. */
   readonly oldPasswords: readonly string[]
+  /** Without `oldPasswords`: the workloads with a password that the server could not rule out. */
+  readonly unchecked: readonly Workload[]
 }
 
 export interface State {
@@ -46,6 +52,8 @@ export interface State {
   readonly inventory: Inventory
   readonly topology: Topology
   readonly subjects: readonly Subject[]
+  /** The completed pods and Jobs of unknown controllers. */
+  readonly pastRuns: readonly Subject[]
   /** Who has the old passwords, or a session of the old users. */
   readonly evidence: Evidence
 }
@@ -66,7 +74,12 @@ export async function withState<T>(
       `the cluster has no AccountSet ${namespace}/${name}, so there are no new credentials yet. Next step: ${apply}`,
     )
   }
-  const target = await findTarget(reader, namespace, set.spec.server)
+  const target = await findTarget(reader, namespace, set.spec.server).catch((error) => {
+    if (!(error instanceof ImportError)) throw error
+    throw new ImportError(
+      `${error.message}. This command takes those settings from spec.server of the AccountSet ${namespace}/${name}`,
+    )
+  })
   return services.withServer(target, async (server) =>
     work(await readState({ reader, target, server, set }, record, services)),
   )
@@ -90,6 +103,9 @@ async function readState(
   const sessions = await server.readSessions()
   const topology = readTopology(inventory, target, sessions)
   const subjects = toSubjects(inventory.workloads, topology, sessions)
+  await inventory.data.load(inventory.pastRuns.flatMap(listReferences))
+  const completed = inventory.pastRuns.map((run) => toWorkload(run, inventory.data.lookupIn(run.namespace)))
+  const pastRuns = toSubjects(completed, topology, [])
 
   const users = []
   for (const user of record.users) {
@@ -97,7 +113,7 @@ async function readState(
     users.push({ ...user, applications: own, isRetired: await isRetired(user, own, base) })
   }
   const retired = users.filter((user) => user.isRetired).map(({ username }) => username)
-  const passwords = await findPasswords({
+  const found = await findPasswords({
     subjects,
     progress,
     usernames: users.map(({ username }) => username),
@@ -109,6 +125,24 @@ async function readState(
     checkPassword: async (credentials, mayLogIn) =>
       retired.includes(credentials.username) ? undefined : server.checkPassword(credentials, mayLogIn),
   })
+  const passwords = new Map(found)
+  const userStates: UserState[] = []
+  for (const user of users) {
+    const { username } = user
+    const { current = [], rejected = new Set<string>() } = found.get(username) ?? {}
+    const search = {
+      ...base,
+      inventory,
+      username,
+      subjects: [...subjects, ...pastRuns],
+      namespaces: user.applications.map(({ namespace }) => namespace),
+      ignored: [...rejected, ...applications.flatMap(({ credentials }) => credentials?.password ?? [])],
+    }
+    const lost = current.length === 0 && !user.isRetired ? await findLostPassword(search) : undefined
+    const oldPasswords = lost?.password ? [lost.password] : current
+    passwords.set(username, { current: oldPasswords, rejected })
+    userStates.push({ ...user, oldPasswords, unchecked: lost?.unchecked ?? [] })
+  }
   return {
     ...base,
     record,
@@ -116,7 +150,8 @@ async function readState(
     inventory,
     topology,
     subjects,
-    users: users.map((user) => ({ ...user, oldPasswords: passwords.get(user.username)?.current ?? [] })),
+    pastRuns,
+    users: userStates,
     evidence: findClients(subjects, passwords, topology, server.found),
   }
 }
@@ -142,6 +177,10 @@ async function readApplication(
 
 export const keptApplicationOf = (applications: readonly ApplicationState[]): ApplicationState | undefined =>
   applications.find(({ strategy }) => strategy === 'keep' || strategy === 'dual-password')
+
+/** Another folder may have created an entry and a Login of the same names, with another strategy. */
+export const hasPlannedUsers = ({ strategy, accounts, oldUsername }: ApplicationState): boolean =>
+  accounts.every(({ username }) => (username !== oldUsername) === changesUsername(strategy))
 
 /** Whether the Login of a kept user lists every Credential, and has been asked to replace the old password. */
 function hasRotationBegun({ strategy, loginObject, accounts }: ApplicationState, set: AccountSet): boolean {
@@ -169,6 +208,6 @@ async function isRetired(
   if (!retirement) return false
   const kept = keptApplicationOf(applications)
   return retirement.by === 'rotation' && kept
-    ? hasRotationBegun(kept, set)
+    ? hasPlannedUsers(kept) && hasRotationBegun(kept, set)
     : !(await server.canLogIn(username))
 }

@@ -4,7 +4,7 @@ import { wrap } from '../output/layout.ts'
 import { exitCodeOf, type ImportServices } from '../services.ts'
 import { oneLine } from '../wording.ts'
 import { type Assessment, assess, type FolderOptions } from './assess.ts'
-import { describeChecks, WAIVER } from './checklist.ts'
+import { describeChecks, describeLockouts, describeStop, WAIVER } from './checklist.ts'
 import { readRecord } from './folder.ts'
 import { hasOldPassword, keptApplicationOf, type State, type UserState, withState } from './state.ts'
 
@@ -17,33 +17,43 @@ export interface VerifyOptions extends FolderOptions {
 export function runVerify(options: VerifyOptions, services: ImportServices): Promise<number> {
   async function verify(state: State): Promise<number> {
     const assessment = await assess(state, options, services)
+    const notes = assessment.checks.flatMap((check) => check.notes ?? [])
     const lines = [
-      ...describeChecks(state, assessment, options.accepted),
-      ...describeNextStep(state, assessment, options, services),
+      ...describeChecks(state, assessment, options.accepted, notes),
+      ...(await describeNextStep(state, assessment, options, services)),
     ]
     services.print(lines.join('\n'))
     const hasPassed = options.requiresReady ? assessment.blockers.length === 0 : assessment.isEquivalent
     return hasPassed ? 0 : 1
   }
   const run = async () => withState(options.folder, await readRecord(options.folder), services, verify)
-  return exitCodeOf(services, run(), ({ message }) => message)
+  return exitCodeOf(services, run(), describeStop)
 }
 
-/** A kept user's old password works until the rotation has replaced it. */
-function isFinished({ isRetired, applications }: UserState, set: State['set']): boolean {
+/** A kept user can always log in, so the server is asked about the old password itself. */
+async function isFinished(user: UserState, { set, server }: State): Promise<boolean> {
+  const { username, isRetired, applications, oldPasswords } = user
   const kept = keptApplicationOf(applications)
-  return isRetired && !(kept && hasOldPassword(kept.accounts, set))
+  if (!isRetired || !kept) return isRetired
+  if (hasOldPassword(kept.accounts, set)) return false
+  const checks = oldPasswords.map((password) => server.checkPassword({ username, password }, true))
+  return !(await Promise.all(checks)).includes(true)
 }
 
-function describeNextStep(
-  { users, set }: State,
-  { isEquivalent, blockers }: Assessment,
+async function describeNextStep(
+  state: State,
+  assessment: Assessment,
   { folder, accepted }: FolderOptions,
   services: ImportServices,
-): readonly string[] {
+): Promise<readonly string[]> {
+  const { isEquivalent, blockers, leftovers, lockouts } = assessment
   const readme = pathIn(folder, 'README.md')
-  if (users.length === 0) return ['This import moves no application, so there is nothing to finish.']
-  if (users.every((user) => isFinished(user, set))) return ['The import is finished.']
+  if (state.users.length === 0) return ['This import moves no application, so there is nothing to finish.']
+  if (lockouts.length > 0) return describeLockouts(assessment, folder)
+  if ((await Promise.all(state.users.map((user) => isFinished(user, state)))).every(Boolean))
+    return leftovers.length > 0
+      ? ['The old passwords are revoked. Next step: resolve the findings above.']
+      : ['The import is finished.']
   if (!isEquivalent)
     return wrap(
       '',

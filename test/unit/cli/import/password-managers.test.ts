@@ -148,6 +148,7 @@ describe('Cozystack', () => {
     expect(web).toEqual({
       title: 'the Cozystack application Postgres tenant-a/shop',
       advice: expect.stringContaining('postgres-shop-credentials'),
+      chartAdminOf: [],
     })
   })
 

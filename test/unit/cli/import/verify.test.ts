@@ -1,9 +1,12 @@
 /** What `verify` and `finish` make of the cluster's state. test/engines/import has the comparison of credentials. */
+import { appendFile, readFile } from 'node:fs/promises'
 import { describe, expect, test } from 'vitest'
 import { parseCommandLine } from '../../../../src/cli/command-line.ts'
+import type { CheckPassword } from '../../../../src/cli/import/credentials.ts'
 import type { Sessions } from '../../../../src/cli/import/findings.ts'
 import type { Difference } from '../../../../src/cli/import/server.ts'
 import type { ImportServices } from '../../../../src/cli/import/services.ts'
+import { parseManifests } from '../../../../src/k8s/node-yaml.ts'
 import {
   deployment,
   fetchOver,
@@ -12,7 +15,7 @@ import {
   toEnv,
 } from '../../../support/in-memory/import-world.ts'
 import type { Anything } from '../../../support/kube.ts'
-import { HOST, importWith, PASSWORD, postgresql, role, SERVER, serverWith } from './findings.ts'
+import { HOST, importWith, loggedInAs, PASSWORD, postgresql, role, SERVER, serverWith } from './findings.ts'
 
 const FOUND = postgresql([role('app')], ['app'])
 const NEW_PASSWORD = 'minted-by-the-login'
@@ -44,6 +47,8 @@ async function afterDeploying(found = FOUND, flags: readonly string[] = []) {
   const [web, pod] = deployment('shop/web', { env: NEW_ENV }) as Anything[]
   const applied = [...read('accountset.yaml'), ...read('logins.yaml')].map(asReady)
   const world = {
+    folder,
+    checkPassword: (async ({ password }) => password === PASSWORD) as CheckPassword,
     web,
     pod,
     objects: [
@@ -64,13 +69,14 @@ async function afterDeploying(found = FOUND, flags: readonly string[] = []) {
     async run(...args: readonly string[]) {
       const [name = '', ...more] = args
       const withServer = serverWith(found, {
+        checkPassword: world.checkPassword,
         readSessions: async () => world.sessions,
         compare: async () => ({ differences: world.differences, skipped: [] }),
         canLogIn: async () => world.revoked.length === 0,
       })
       const revoke = async ({ name }: { name: string }) => ({ ok: world.revoked.push(name) > 0 })
       let now = 0
-      const { code, stdout, stderr } = await runInProcess(['import', name, folder, ...more], {
+      const { code, stdout, stderr } = await runInProcess(['import', name, world.folder, ...more], {
         withServer,
         fetch: (request) => fetchOver(world.objects, world.forbidden)(request),
         mintonce: { revoke } as unknown as ImportServices['mintonce'],
@@ -83,7 +89,7 @@ async function afterDeploying(found = FOUND, flags: readonly string[] = []) {
       })
       const text = `${stdout} ${stderr}`.replace(/\s+/g, ' ').replaceAll(folder, 'shop')
       for (const password of [PASSWORD, NEW_PASSWORD]) expect(text).not.toContain(password)
-      return { code, text, ids: [...text.matchAll(/\[([-\w]+:\S+)\]/g)].map(([, id]) => id) }
+      return { code, text, stdout, ids: [...text.matchAll(/\[([-\w]+:\S+)\]/g)].map(([, id]) => id) }
     },
   }
   return world
@@ -105,6 +111,19 @@ const remove = (world: World, kind: string, name: string) =>
   Object.assign(world, {
     objects: world.objects.filter((each) => each.kind !== kind || each.metadata.name !== name),
   })
+
+const ONLY_PASSWORD = { containers: [{ name: 'main', env: [fromSecret('PGPASSWORD', 'db', 'password')] }] }
+const ownedBy = (kind: string, name: string) => ({
+  namespace: 'shop',
+  name,
+  ownerReferences: [{ kind, name, controller: true }],
+})
+const workflowPod = (name: string, spec: object = ONLY_PASSWORD) => ({
+  kind: 'Pod',
+  metadata: ownedBy('Workflow', name),
+  spec,
+  status: { phase: 'Succeeded' },
+})
 
 test('when everything has moved, verify prints the last step, and finish revokes once', async () => {
   const world = await afterDeploying()
@@ -177,6 +196,22 @@ const OBSTACLES: readonly [string, string, (world: World) => unknown][] = [
     'unused-secret:shop/web-login',
     (world) => remove(remove(world, 'Deployment', 'web'), 'Pod', world.pod.metadata.name),
   ],
+  [
+    'the completed pods of an Argo CronWorkflow read the old Secret',
+    'old-password:shop/workflow',
+    (world) => world.objects.push(workflowPod('nightly-1'), workflowPod('nightly-2')),
+  ],
+  [
+    'a completed Job of an unknown controller reads the old Secret',
+    'old-password:shop/scaledjob',
+    (world) =>
+      world.objects.push({
+        kind: 'Job',
+        metadata: ownedBy('ScaledJob', 'mail'),
+        spec: { template: { spec: ONLY_PASSWORD } },
+        status: { conditions: [{ type: 'Complete', status: 'True' }] },
+      }),
+  ],
   ['the old user has a session', 'sessions:app', (world) => world.sessions.push(sessionFrom('192.0.2.1'))],
   [
     'a part of the cluster cannot be read',
@@ -213,6 +248,7 @@ test('an overridden key, a finished pod and an unused Secret do not count', asyn
   const overridden = secret('shop', 'all', { DB_PASSWORD: PASSWORD })
   Object.assign(world.web.spec.template.spec.containers[0], { envFrom: [{ secretRef: { name: 'all' } }] })
   world.objects.push(overridden, { ...oldPod(), status: { phase: 'Succeeded' } })
+  world.objects.push(workflowPod('moved', { containers: [{ name: 'main', env: NEW_ENV }] }))
   expect(await world.run('finish')).toMatchObject({ code: 0, ids: [] })
 })
 
@@ -235,13 +271,137 @@ test('a difference fails verify, unless it is intended or accepted', async () =>
   })
 })
 
-test('without the old password, verify reports what it has skipped', async () => {
-  const world = remove(await afterDeploying(), 'Secret', 'db')
-  expect(await world.run('verify', '--ready')).toMatchObject({
-    code: 0,
-    text: expect.stringContaining('Skipped: the cluster no longer has the old password'),
+test('warns about an unmounted Secret with the old password, but not about its recorded source', async () => {
+  const world = await afterDeploying()
+  world.objects.push(
+    secret('grafana', 'source', { 'shop.yaml': `user: app\nsecureJsonData:\n  password: ${PASSWORD}\n` }),
+    secret('grafana', 'admin', { password: 'something-else' }),
+  )
+  for (const command of ['verify', 'finish']) {
+    const { code, text } = await world.run(command)
+    expect([code, text.match(/(?<=WARNING The Secret )\S+/g)]).toEqual([0, ['grafana/source']])
+    expect(text).toContain('CronJobs, Jobs, Rollouts, Pods, Helm hooks and Secrets')
+  }
+})
+
+describe('without a recorded source of the old password', () => {
+  const ID = 'old-password:shop/deployment/job'
+  async function withJob(env: Record<string, string>) {
+    const world = remove(await afterDeploying(), 'Secret', 'db')
+    world.objects.push(...deployment('shop/job', { env: toEnv(env) }))
+    return world
+  }
+
+  test('finish reports the search as skipped, and proceeds if the server rules out the other passwords', async () => {
+    const { code, text } = await (await withJob({ PGPASSWORD: 'of-another-user' })).run('finish')
+    expect([code, text]).toEqual([0, expect.stringContaining('skipped The search for copies')])
+    expect(text).not.toContain('No workload has')
+  })
+
+  test('finish stops for a job with only PGPASSWORD', async () => {
+    const world = await withJob({ PGPASSWORD: PASSWORD })
+    expect(await world.run('finish')).toMatchObject({ code: 1, ids: [ID] })
+  })
+
+  test("finish follows a password from any Secret in the application's namespace", async () => {
+    const world = await withJob({ TOKEN: PASSWORD })
+    world.objects.push(secret('shop', 'earlier', { url: `postgres://app:${PASSWORD}@${HOST}/shop` }))
+    expect(await world.run('finish')).toMatchObject({ code: 1, ids: [ID] })
+  })
+
+  test.each([
+    [{ PGPASSWORD: 'of-any-user' }, [ID]],
+    [{ PGPASSWORD: 'of-any-user', PGUSER: 'other' }, []],
+    [{ SMTP_PASSWORD: 'of-any-user' }, []],
+  ])('if the verifier is unreadable, %j has the findings %j and causes no login', async (env, ids) => {
+    const world = await withJob(env)
+    const logins: string[] = []
+    world.checkPassword = async ({ password }, mayLogIn) => void (mayLogIn && logins.push(password))
+    expect(await world.run('finish')).toMatchObject({ code: ids.length, ids })
+    expect(logins).toEqual([])
   })
 })
+
+function reportUsers(world: World, ...credentials: readonly string[]): void {
+  const { status } = world.objects.find(({ kind }) => kind === 'AccountSet')
+  status.users = credentials.map((credential) => ({ credential }))
+}
+
+test('a second folder with another strategy is not ready if it was never applied', async () => {
+  const world = await afterDeploying()
+  reportUsers(world, 'shop.web-a', 'shop.web-b')
+  world.folder = (await afterDeploying(FOUND, ['--strategy=keep'])).folder
+  const stop = { code: 1, text: expect.stringContaining('Use the folder that was applied') }
+  expect(await world.run('verify', '--ready')).toMatchObject(stop)
+  expect(await world.run('finish')).toMatchObject(stop)
+})
+
+test('the import of a kept user is finished only when the server rejects the old password', async () => {
+  const world = remove(await afterDeploying(FOUND, ['--strategy=keep']), 'Secret', 'web-login')
+  const [login] = parseManifests(
+    await readFile(`${world.folder}/last-step/logins.yaml`, 'utf8'),
+    () => undefined,
+  )
+  world.objects.push(asReady(login), secret('shop', 'web-login', { username: 'app', password: NEW_PASSWORD }))
+  reportUsers(world, 'shop.web')
+  expect((await world.run('verify')).text).toContain('Next step: mintonce import finish')
+  world.checkPassword = async ({ password }) => password === NEW_PASSWORD
+  expect((await world.run('verify')).text).toContain('The import is finished.')
+})
+
+test.each(['verify', 'finish'])(
+  '%s ends with the remedy for a workload that is enabled after the revocation',
+  async (command) => {
+    const world = await afterDeploying()
+    await world.run('finish')
+    world.objects.push(...deployment('shop/worker', { env: OLD_ENV }))
+    const { ids, text } = await world.run(command)
+    expect(ids).toEqual(['old-password:shop/deployment/worker'])
+    expect(text).toMatch(/cannot log in\. Next step: .* mint its own password\. $/)
+    expect(text).not.toContain('finished')
+  },
+)
+
+test.each(['', '  rotation:\n    timeZone: UTC\n'])(
+  'finish prints the line that adds a schedule to a Login that ends with %j',
+  async (ending) => {
+    const world = await afterDeploying()
+    const path = `${world.folder}/logins.yaml`
+    await appendFile(path, ending)
+    const { text, stdout } = await world.run('finish')
+    expect(text).toContain('The Login shop/web-login has no schedule yet.')
+
+    const edited = `${await readFile(path, 'utf8')}${stdout.trimEnd().split('\n').at(-1)}\n`
+    const [login] = parseManifests(edited, () => undefined)
+    expect(login).toMatchObject({ spec: { rotation: { schedule: '0 3 1 * *' } } })
+    remove(world, 'Login', 'web-login').objects.push(asReady(login))
+    expect((await world.run('finish')).text).not.toContain('schedule')
+  },
+)
+
+test('a routine note is not repeated by the later commands', async () => {
+  const world = await afterDeploying()
+  world.differences = [{ topic: 'privileges', text: 'only app has CREATEROLE', isIntended: true }]
+  expect((await world.run('verify')).text).not.toContain('pg_cancel_backend')
+  expect((await world.run('finish')).text).not.toMatch(/pg_cancel_backend|CREATEROLE/)
+})
+
+test('import does not advise removing the password of an admin user', async () => {
+  const { text } = await importWith(postgresql([], ['postgres']), loggedInAs('postgres'))
+  expect(text).toContain('Afterwards')
+  expect(text).not.toContain('Remove the old password')
+})
+
+test.each(['verify', 'prepare', 'finish'])(
+  '%s names the next action after an error from the cluster',
+  async (command) => {
+    const world = Object.assign(await afterDeploying(), { forbidden: /accountsets/ })
+    expect(await world.run(command)).toMatchObject({
+      code: 1,
+      text: expect.stringMatching(/403.*run this command again/),
+    })
+  },
+)
 
 test.each([
   [
