@@ -169,6 +169,9 @@ async function install(namespace: string, chart: Readonly<Record<string, string>
   }
 }
 
+const laterUpgradeIn = (readme: string): string =>
+  /^.*helm upgrade.*$/m.exec(readme.split('## Later upgrades')[1] ?? '')?.[0] ?? 'false'
+
 test('the post-renderer lasts through a rotation, later upgrades and a second import', LONG, async () => {
   const [old, reports] = [await createDatabase('shop'), await createDatabase('reports')]
   const reportsUrl = `postgres://${reports.user}:${reports.password}@${HOST}/reports`
@@ -185,8 +188,7 @@ test('the post-renderer lasts through a rotation, later upgrades and a second im
   await run(finish)
   await expect(server.connect(old.user, old.password, { database: 'shop' })).rejects.toThrow()
   await run(`mintonce rotate web-login --wait ${cluster}`)
-  const [later = ''] =
-    /^.*helm upgrade.*$/m.exec((await read('shop/README.md')).split('## Later upgrades')[1] ?? '') ?? []
+  const later = laterUpgradeIn(await read('shop/README.md'))
   expect((await run(later)).hookUsers).toEqual(['web-b', 'web-b'])
   expect(await userOf('web')).toBe('web-b')
 
@@ -194,6 +196,26 @@ test('the post-renderer lasts through a rotation, later upgrades and a second im
   expect((await run(second.deploy)).hookUsers).toEqual(['web-b', 'web-b'])
   expect([await userOf('web'), await userOf('reports')]).toEqual(['web-b', 'reports-a'])
   expect((await readdir(join(folder, 'tmp'))).filter((name) => name.startsWith('tmp.'))).toEqual([])
+})
+
+test("a later upgrade takes the defaults of the chart's new version", LONG, async () => {
+  const version = (tag: string) => ({
+    ...SHOP,
+    'Chart.yaml': `{apiVersion: v2, name: shop, version: ${tag}}`,
+    'values.yaml': `image: shop:${tag}`,
+    'templates/web.yaml': SHOP['templates/web.yaml'].replace('image: shop', 'image: "{{ .Values.image }}"'),
+  })
+  const { folder, run, prepare, get, userOf, read } = await install(
+    'later',
+    version('1.0.0'),
+    await createDatabase('later'),
+  )
+  await run((await prepare('later')).deploy)
+
+  await writeFiles(join(folder, 'chart'), version('2.0.0'))
+  await run(laterUpgradeIn(await read('later/README.md')).replace('--version 1.0.0', '--version 2.0.0'))
+  expect((await get('deployments/web')).spec.template.spec.containers[0].image).toBe('shop:2.0.0')
+  expect(await userOf('web')).toMatch(/^web.*-a$/)
 })
 
 test('the post-renderer patches a hook with a generateName, and leaves it without a name', LONG, async () => {

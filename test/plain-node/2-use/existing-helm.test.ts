@@ -110,7 +110,9 @@ describe('with two alternating users', () => {
   async function upgradeAgain(): Promise<void> {
     const readme = await readFile(join(folder, 'shop/README.md'), 'utf8')
     const upgrade = readme.split('\n').findLast((line) => line.includes('helm upgrade '))
-    expect(upgrade).toBe(codeOf('#existing-helm').trim())
+    expect(upgrade).toBe(
+      codeOf('#existing-helm').trim().replace('--reuse-values', '--reset-then-reuse-values'),
+    )
     await run(`${upgrade} --set-string migration=0002`, 'kubectl -n shop rollout status deployment/web')
   }
 

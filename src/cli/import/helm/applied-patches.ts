@@ -12,10 +12,11 @@ const PREFIX = 'delivery.credentials.cozystack.io/import-patch-'
 
 const STORED = { target: { kind: String, name: String }, body: Object }
 
-export function withAnnotation(patch: TargetedPatch, position: number): TargetedPatch {
-  const annotations = { [`${PREFIX}${position}`]: JSON.stringify(patch) }
-  const metadata = { ...read(Object, at(patch.body, 'metadata')), annotations }
-  return { ...patch, body: { ...patch.body, metadata } }
+export function withAnnotation<T extends TargetedPatch>(patch: T, position: number): T {
+  const { target, body } = patch
+  const annotations = { [`${PREFIX}${position}`]: JSON.stringify({ target, body }) }
+  const metadata = { ...read(Object, at(body, 'metadata')), annotations }
+  return { ...patch, body: { ...body, metadata } }
 }
 
 /** In the order in which they were applied. */

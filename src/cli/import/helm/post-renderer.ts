@@ -1,28 +1,42 @@
 /** A Helm post-renderer that applies patches with kustomize. Helm 4 loads its folder as a plugin, and Helm 3 runs its script. */
 
 import { WORKLOAD_KINDS } from '../../../k8s/pods/kinds.ts'
-import { listPatches, type TargetedPatch, withTarget } from '../deployment/kustomize.ts'
+import {
+  type KustomizePatch,
+  listPatches,
+  MOVED_CONTAINER_ADVICE,
+  type TargetedPatch,
+  withTarget,
+} from '../deployment/kustomize.ts'
 import type { Patch } from '../deployment/patches.ts'
 import { block, fields, textOf } from '../output/yaml.ts'
 import { readAppliedPatches, withAnnotation } from './applied-patches.ts'
-import { toHookPattern } from './hook-names.ts'
+import { matches, toHookPattern } from './hook-names.ts'
+import { LOADER_FILE, LOADER_SCRIPT, PLUGINS_FOLDER } from './plugin-loader.ts'
 import type { FullRelease, ReleaseRef } from './releases.ts'
-
-/** For HELM_PLUGINS, so that nothing needs to be installed. */
-export const PLUGINS_FOLDER = 'post-renderers'
 
 export const pluginNameOf = ({ namespace, name }: ReleaseRef): string =>
   `${namespace}-${name}`.replaceAll('.', '-')
 
 export const scriptOf = (release: ReleaseRef): string => `${PLUGINS_FOLDER}/${pluginNameOf(release)}/run.sh`
 
+/** A post-renderer gets the rendered workload, which can have other containers than the live one. */
+function withRenderedSpec({ manifest, hooks }: FullRelease, patch: TargetedPatch): KustomizePatch {
+  const template = [...manifest.templates, ...hooks.templates].find(
+    ({ kind, name }) => kind === patch.target.kind && matches(patch.target.name, name),
+  )
+  return { ...patch, podSpec: template?.spec }
+}
+
 export const toTargetedPatches = (
   release: FullRelease,
   patches: readonly Patch[],
-): readonly TargetedPatch[] =>
-  patches.map((patch) =>
-    withTarget(patch, patch.workload.isHook ? toHookPattern(patch.workload, release) : undefined),
-  )
+): readonly KustomizePatch[] =>
+  patches
+    .map((patch) =>
+      withTarget(patch, patch.workload.isHook ? toHookPattern(patch.workload, release) : undefined),
+    )
+    .map((patch) => withRenderedSpec(release, patch))
 
 /** Helm 3 does not pass hooks to a post-renderer. */
 export const needsHelm4 = (release: FullRelease, patches: readonly Patch[]): boolean =>
@@ -39,6 +53,7 @@ const PATCHED_KINDS = WORKLOAD_KINDS.filter((each) => each.import === 'patch' ||
 
 const writeScript = (guard: string): string => String.raw`#!/bin/sh
 # Applies the patches in kustomization.yaml to the manifests that Helm has rendered.
+if [ -n "$POST_RENDERER_LOG" ]; then exec 2>> "$POST_RENDERER_LOG"; fi
 set -eu
 ${guard}
 # The manifests can hold passwords, so only this user can read the temporary folder.
@@ -67,7 +82,11 @@ WORKLOADS="$folder/workloads.yaml" awk '
   { document = document $0 "\n" }
   END { flush() }
 '
-kubectl kustomize "$folder" > "$folder/patched.yaml"
+if ! kubectl kustomize "$folder" > "$folder/patched.yaml"; then
+  echo "Cannot apply $(cd -P "$(dirname "$0")" && pwd)/kustomization.yaml." >&2
+  echo '${MOVED_CONTAINER_ADVICE}' >&2
+  exit 1
+fi
 echo ---
 sed '/^  name: .*unnamed[0-9]*x$/d' "$folder/patched.yaml"
 `
@@ -93,8 +112,10 @@ export function writePostRenderer(
     kind: 'Kustomization',
     resources: ['workloads.yaml'],
   }
-  const all = [...readAppliedPatches(release), ...toTargetedPatches(release, patches)].map(withAnnotation)
+  const earlier = readAppliedPatches(release).map((patch) => withRenderedSpec(release, patch))
+  const all = [...earlier, ...toTargetedPatches(release, patches)].map(withAnnotation)
   return new Map([
+    [LOADER_FILE, LOADER_SCRIPT],
     [`${PLUGINS_FOLDER}/${name}/plugin.yaml`, textOf(block(plugin))],
     [scriptOf(release), writeScript(needsHelm4(release, patches) ? REQUIRE_HELM_4 : '')],
     [`${PLUGINS_FOLDER}/${name}/kustomization.yaml`, textOf([...fields(kustomization), ...listPatches(all)])],

@@ -6,7 +6,8 @@ import { commandsFor, pathIn } from '../output/commands.ts'
 import type { Proposal } from '../proposal.ts'
 import { listOf, oneLine } from '../wording.ts'
 import { readAppliedPatches } from './applied-patches.ts'
-import { needsHelm4, PLUGINS_FOLDER, pluginNameOf, scriptOf } from './post-renderer.ts'
+import { LOADER_FILE } from './plugin-loader.ts'
+import { needsHelm4, pluginNameOf, scriptOf } from './post-renderer.ts'
 
 export const releaseTitleOf = ({ release }: HelmDeployment): string =>
   `the Helm release ${release.namespace}/${release.name}`
@@ -15,11 +16,15 @@ export const releaseTitleOf = ({ release }: HelmDeployment): string =>
 const versionOf = ({ release, patches }: HelmDeployment): 3 | 4 =>
   release.isFromHelm4 || needsHelm4(release, patches) ? 4 : 3
 
-/** The release does not record where its chart came from, so the command takes that from $CHART. */
+/**
+ * The release does not record where its chart came from, so the command takes that from $CHART. `--reuse-values` also
+ * keeps the installed defaults, such as the image tag. That suits the import, but not an upgrade to another version.
+ */
 export function toUpgradeCommand(
   proposal: Proposal,
   deployment: HelmDeployment,
   helm = versionOf(deployment),
+  valuesFlag = '--reuse-values',
 ): string {
   const { folder, deployments } = proposal
   const { release, values } = deployment
@@ -33,14 +38,13 @@ export function toUpgradeCommand(
         release.namespace,
         '--version',
         release.chart.version,
-        '--reuse-values',
+        valuesFlag,
         ...flags,
       )
       .replace(' CHART ', ' "$CHART" ')
   if (values) return upgrade('-f', pathIn(folder, valuesFileOf(deployment, deployments)))
   if (helm === 3) return upgrade('--post-renderer', pathIn(folder, scriptOf(release)))
-  const plugins = shellWord(pathIn(folder, PLUGINS_FOLDER))
-  return `HELM_PLUGINS=${plugins} ${upgrade('--post-renderer', pluginNameOf(release))}`
+  return `sh ${shellWord(pathIn(folder, LOADER_FILE))} ${upgrade('--post-renderer', pluginNameOf(release))}`
 }
 
 export function describeUpgrade(deployment: HelmDeployment): string {
@@ -82,7 +86,8 @@ export function describeLaterUpgrades(proposal: Proposal): readonly string[] {
     if (deployment.by !== 'helm' || deployment.flux) return []
     const { release, values, patches } = deployment
     const title = oneLine(releaseTitleOf(deployment))
-    const command = (helm?: 3 | 4) => toUpgradeCommand(proposal, deployment, helm)
+    const command = (helm?: 3 | 4) =>
+      toUpgradeCommand(proposal, deployment, helm, '--reset-then-reuse-values')
     if (values) return block(`Keep the new values in every upgrade of ${title}:`, command())
     const first = block(
       `Pass the post-renderer to every upgrade of ${title}. It needs kubectl. With Helm ${versionOf(deployment)}:`,
@@ -104,7 +109,7 @@ export function describeLaterUpgrades(proposal: Proposal): readonly string[] {
     '> **Warning:** An upgrade without this change brings the revoked password back. So does a rollback to a revision from before the import.',
     '',
     ...blocks,
-    'You can change `--version` and the other values as usual. A patch or a value has no effect once the chart renames its target, so check the output of `helm template` with the same flags before you deploy a new major version.',
+    'You can change `--version` and the other values as usual. `--reset-then-reuse-values` requires Helm 3.14. Unlike `--reuse-values`, it takes the defaults of the new version, such as its image tag. A patch or a value has no effect once the chart renames its target, so check the output of `helm template` with the same flags before you deploy a new major version.',
     '',
   ]
 }

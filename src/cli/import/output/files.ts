@@ -1,5 +1,6 @@
 /** The files in the import folder. None of them contains a password. */
 import { writeDeploymentFiles } from '../deployment/deployments.ts'
+import { COMPONENT_ADVICE } from '../deployment/kustomize.ts'
 import { describeLaterUpgrades } from '../helm/upgrade.ts'
 import { type Proposal, toRecord } from '../proposal.ts'
 import { RECORD_FILE, writeRecord } from '../record.ts'
@@ -7,7 +8,7 @@ import type { Step } from './commands.ts'
 import { FINAL_LOGINS_FILE, keepsUser, LOGINS_FILE, writeAccountSet, writeLogins } from './manifests.ts'
 import { writePsqlScript } from './psql-script.ts'
 import { writeReadme } from './readme.ts'
-import { fields, textOf } from './yaml.ts'
+import { comment, fields, textOf } from './yaml.ts'
 
 /** The contents by their paths within the folder. */
 export type Files = ReadonlyMap<string, string>
@@ -24,8 +25,20 @@ export function toFiles(proposal: Proposal, steps: readonly Step[]): Files {
     files.set('psql.sh', writePsqlScript(proposal, proposal.handover.runsAs))
   }
   files.set(RECORD_FILE, writeRecord(toRecord(proposal)))
-  return files.set('README.md', [writeReadme(proposal, steps), ...describeLaterUpgrades(proposal)].join('\n'))
+  files.set(
+    '.gitattributes',
+    textOf([comment('The scripts fail with CRLF line endings.'), '* text=auto eol=lf']),
+  )
+  const readme = [
+    writeReadme(proposal, steps),
+    ...describeComponents(proposal),
+    ...describeLaterUpgrades(proposal),
+  ]
+  return files.set('README.md', readme.join('\n'))
 }
+
+const describeComponents = ({ deployments }: Proposal): readonly string[] =>
+  deployments.some(({ by }) => by !== 'helm') ? ['## Using the component', '', COMPONENT_ADVICE, ''] : []
 
 const writeKustomization = (resources: readonly string[]): string =>
   textOf(fields({ apiVersion: 'kustomize.config.k8s.io/v1beta1', kind: 'Kustomization', resources }))

@@ -24,6 +24,9 @@ const fromSecret = (name: string, key: string, secretName = 'web-login') => ({
   valueFrom: { secretKeyRef: { name: secretName, key } },
 })
 
+const mergePatchesIn = ({ patches = [] }: Anything = {}): Anything[] =>
+  patches.filter(({ patch }: Anything) => !Array.isArray(parse(patch)))
+
 async function plan(
   objects: readonly object[],
   found: Parameters<typeof importWith>[0] = FOUND,
@@ -35,7 +38,7 @@ async function plan(
   return {
     ...result,
     upgrade: result.steps.flatMap(({ lines }) => lines).find((line) => line.includes('helm upgrade')),
-    patches: (result.read(KUSTOMIZATION)[0]?.patches ?? []) as Anything[],
+    patches: mergePatchesIn(result.read(KUSTOMIZATION)[0]),
     strategy: JSON.parse(result.files['import.json'] ?? '').applications[0]?.strategy,
   }
 }
@@ -194,7 +197,9 @@ describe('the post-renderer', () => {
     expect(plain.files['README.md']).toContain('--post-renderer shop-store')
 
     const withHook = await plan(helmRelease({ isFromHelm3: true, hooks: [job('migrate')] }))
-    expect(withHook.upgrade).toBe(`HELM_PLUGINS=shop/post-renderers ${UPGRADE} --post-renderer shop-store`)
+    expect(withHook.upgrade).toBe(
+      `sh shop/post-renderers/with-plugins.sh ${UPGRADE} --post-renderer shop-store`,
+    )
     expect(withHook.text).toContain('This needs Helm 4')
   })
 
@@ -262,7 +267,7 @@ describe('an application that saves its password', () => {
     const { patches } = await plan(helmRelease({ container }))
     const { read } = await plan(deployment('shop/web', container))
     const [component] = read('components/shop/kustomization.yaml')
-    for (const patch of [patches[0], component.patches[0]])
+    for (const patch of [patches[0], mergePatchesIn(component)[0]])
       expect(envOf(patch).slice(0, overrides.length)).toMatchObject(overrides)
   })
 
