@@ -9,7 +9,7 @@ import { importFrom, runInProcess } from '../../support/in-memory/import-world.t
 import type { Anything } from '../../support/kube.ts'
 import { type PrintedStep, stepsIn } from '../../support/pages/import-steps.ts'
 import type { Kit } from '../account-sets/kit.ts'
-import { createCluster } from './cluster.ts'
+import { type Cluster, createCluster } from './cluster.ts'
 import { flagsOf, type Run, serverObjectsOf, tunnelTo } from './kit.ts'
 
 interface Setup extends Omit<Run, 'server'> {
@@ -23,6 +23,7 @@ interface Setup extends Omit<Run, 'server'> {
     steps: readonly PrintedStep[]
     folder: string
   }) => Promise<{ code: number | null; stderr: string }>
+  readonly upgradeRelease?: (imported: { cluster: Cluster; folder: string }) => Promise<void>
 }
 
 export type Migration = Awaited<ReturnType<typeof startMigration>>
@@ -56,6 +57,7 @@ export async function startMigration(setup: Setup) {
   expectNoPassword([imported.stdout, imported.stderr, ...Object.values(imported.files)].join())
   expect(cluster.writes).toEqual([])
   const { folder } = imported
+  const outputs = [imported.stdout]
   const steps = stepsIn(imported.stdout)
   const read = async (file: string): Promise<readonly Anything[]> =>
     parseManifests(await readFile(join(folder, file), 'utf8').catch(() => ''), () => undefined)
@@ -64,6 +66,7 @@ export async function startMigration(setup: Setup) {
   async function command(name: string, ...flags: readonly string[]) {
     const result = await runInProcess(['import', name, folder, ...flags], services)
     expectNoPassword(result.stdout + result.stderr)
+    outputs.push(result.stdout)
     return { ...result, text: `${result.stdout} ${result.stderr}`.replace(/\s+/g, ' ') }
   }
 
@@ -78,12 +81,18 @@ export async function startMigration(setup: Setup) {
     const [program, ...words] = line.split(' ')
     if (program === 'mintonce')
       return command(words[1] ?? '').then(({ code, text }) => (code === 0 ? undefined : text))
+    if (setup.upgradeRelease && line.includes('helm upgrade'))
+      return setup.upgradeRelease({ cluster, folder }).then(() => undefined)
     if (program === 'sh')
       return setup
         .runScript?.({ steps, folder })
         .then(({ code, stderr }) => (code === 0 ? undefined : stderr))
     if (line.startsWith('kubectl apply -k')) return apply().then(() => undefined)
-    const [, namespace = '', verb, ...rest] = words
+    return runKubectl(line)
+  }
+
+  async function runKubectl(line: string): Promise<string | undefined> {
+    const [, , namespace = '', verb, ...rest] = line.split(' ')
     if (verb === 'patch') await cluster.patch(namespace, rest[0] ?? '', rest[2] ?? '')
     else if (verb === 'wait') {
       const [kind = '', name = ''] = rest.at(-1)?.split('/') ?? []
@@ -118,7 +127,7 @@ export async function startMigration(setup: Setup) {
     /** These leave the application untouched. */
     stepsBeforeVerify: comparison < 0 ? steps : steps.slice(0, comparison),
     stepsFromVerify: comparison < 0 ? [] : steps.slice(comparison),
-    ...{ cluster, steps, read, command, apply, follow, rotateAll },
+    ...{ cluster, outputs, steps, read, command, apply, follow, rotateAll },
   }
 }
 

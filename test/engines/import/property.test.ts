@@ -5,7 +5,10 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { IS_USUAL_RUN } from '../../sizes.ts'
 import { pick, type Random, seeded } from '../../support/fuzz/http.ts'
+import { secret } from '../../support/in-memory/import-world.ts'
+import { decode } from '../../support/kube.ts'
 import { sized } from '../../support/soak.ts'
+import { type Cluster, templateOf } from './cluster.ts'
 import { startContainer } from './kubelet.ts'
 import { type Migration, startMigration } from './migration.ts'
 import { type Observations, observe } from './postgresql-application.ts'
@@ -19,6 +22,8 @@ import {
   WAYS_TO_VAULT,
 } from './property/database.ts'
 import { PLACES, type Place } from './property/places.ts'
+import { withoutInputs } from './property/pods.ts'
+import { install, PASSWORD_VALUE, upgraderOf } from './property/release.ts'
 import {
   drawApplication,
   drawBystanders,
@@ -44,6 +49,7 @@ function drawLayout(random: Random, database: string, { state, isMaster }: Setti
       ? { sql: drawDrift(random), user: pick(random, ['"web-a"', '"web-b"']) }
       : undefined,
     latecomer: chance(random, 0.08) ? drawLatecomer(random, user) : undefined,
+    isRelease: chance(random, 0.5),
   }
 }
 
@@ -136,6 +142,40 @@ function expectNoDeadPassword({ cluster }: Migration, holders: readonly Holder[]
   }
 }
 
+/** The pod of each container, and the options of its URL. */
+const readSurroundings = (cluster: Cluster, holders: readonly Holder[]) =>
+  holders.map(({ title, container }) => {
+    const [namespace = '', kind = '', name = ''] = title.split('/')
+    const { DATABASE_URL = '' } = startContainer(cluster, title, container).variables
+    return {
+      pod: withoutInputs(templateOf(cluster.find(kind, namespace, name)).spec),
+      options: URL.parse(DATABASE_URL)?.search,
+    }
+  })
+
+/** A chart with a bundled database also writes the password to the Secret of its server. */
+const SERVER_SECRET = 'store-postgresql'
+
+/** Does what the commands have recommended for the time after `finish`. */
+async function followClosingAdvice(
+  { kit, state }: Setting,
+  { user, isRelease, isAdminUser }: Layout,
+  migration: Migration,
+  upgradeRelease: ReturnType<typeof upgraderOf>,
+): Promise<void> {
+  const advice = migration.outputs.join(' ').replace(/\s+/g, ' ')
+  const suggestsPlaceholder = advice.includes(PASSWORD_VALUE) && advice.includes('or set a placeholder')
+  if (isRelease && !isAdminUser) expect(suggestsPlaceholder, 'the advice for the old value').toBe(true)
+  if (suggestsPlaceholder) await upgradeRelease(migration, 'placeholder')
+  if (isRelease && isAdminUser) {
+    const password = decode(migration.cluster.find('Secret', 'shop', SERVER_SECRET).data.password)
+    expect(await observe(state.server, { ...user, password }, []), "the server's Secret").toEqual({})
+  }
+  if (isAdminUser) await kit.asAdmin(`ALTER USER ${user.username} PASSWORD 'changed-after-the-import'`)
+  // A GitOps tool applies the folder again, with any changes that `finish` has made.
+  await migration.apply()
+}
+
 type Outcome = 'stopped' | 'kept its user' | 'got new users'
 
 async function play(setting: Setting, layout: Layout, log: string[]): Promise<Outcome> {
@@ -143,13 +183,16 @@ async function play(setting: Setting, layout: Layout, log: string[]): Promise<Ou
   const { user, application, bystanders, drift, latecomer } = layout
   await createDatabase(setting, layout)
   let expectSame = await recordBehavior(setting, layout)
+  const chart = [...application.objects, secret('shop', SERVER_SECRET, { password: user.password })]
+  const upgradeRelease = upgraderOf(chart, user.password)
   const migration = await startMigration({
-    ...{ kit, admin: state.admin, database: user.database, flags: layout.flags },
-    objects: [...application.objects, ...bystanders],
+    ...{ kit, admin: state.admin, database: user.database, flags: layout.flags, upgradeRelease },
+    objects: [...(layout.isRelease ? install(chart, user.password) : application.objects), ...bystanders],
     passwords: [user.password],
     runScript: (imported) => handOver(imported, { PGPASSWORD: user.password }),
   })
   const { cluster } = migration
+  const surroundings = readSurroundings(cluster, application.holders)
   log.push(migration.stdout, migration.stderr)
 
   let stop = await migration.follow(migration.stepsBeforeVerify)
@@ -165,6 +208,7 @@ async function play(setting: Setting, layout: Layout, log: string[]): Promise<Ou
 
   const holders = [...application.holders, ...(latecomer?.holders ?? [])]
   await expectSame(migration, holders, 'after the steps')
+  expect(readSurroundings(cluster, application.holders)).toEqual(surroundings)
   for (const { kind, metadata, spec, data } of bystanders) {
     const now = cluster.find(kind, metadata.namespace, metadata.name)
     expect({ spec: now.spec, data: now.data }, `the bystander ${metadata.name}`).toEqual({ spec, data })
@@ -178,6 +222,8 @@ async function play(setting: Setting, layout: Layout, log: string[]): Promise<Ou
     expect(await observe(state.server, user, []), 'the old password').toEqual({ login: 'error 28P01' })
     expectNoDeadPassword(migration, holders, user.password)
   }
+  await followClosingAdvice(setting, layout, migration, upgradeRelease)
+  await expectSame(migration, holders, 'after the closing advice')
   const replaced = moved.map((each) => credentialsOf(migration, each).password)
   await migration.rotateAll()
   await expectSame(migration, holders, 'after a rotation')

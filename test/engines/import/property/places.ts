@@ -10,6 +10,8 @@ export interface Context extends Credentials {
   readonly namespace: string
   /** For the container's own Secret and volume. */
   readonly name: string
+  /** The query of a URL. */
+  readonly options: string
 }
 
 interface Placement {
@@ -25,6 +27,7 @@ export interface Place {
   readonly isManual?: boolean
   /** It cannot take another username. */
   readonly fixesUsername?: boolean
+  readonly isBackup?: boolean
 }
 
 const fromSecret = (variable: string, name: string, key: string) => ({
@@ -62,6 +65,23 @@ const readLibpq: Place['read'] = ({ variables: v }) => credentials(v.PGUSER, v.P
 const readDb: Place['read'] = ({ variables: v }) => credentials(v.DB_USER, v.DB_PASSWORD, v.DB_NAME)
 const readUrl: Place['read'] = ({ variables }) => parseUrl(variables.DATABASE_URL)
 
+const backup = (
+  script: string,
+  variables: Record<string, string>,
+  { name, password }: Context,
+): Placement => ({
+  data: { password },
+  container: {
+    command: ['sh', '-c', script],
+    env: [...toEnv(variables), fromSecret('PGPASSWORD', name, 'password')],
+  },
+})
+
+const readBackup: Place['read'] = ({ variables, commandLine }) => {
+  const [, username = variables.PGUSER, database] = /(?:-U (\S+) )?(\S+)$/.exec(commandLine.join(' ')) ?? []
+  return credentials(username, variables.PGPASSWORD, database)
+}
+
 export const PLACES = {
   'literal variables': {
     put: ({ username, password, database }) => ({
@@ -92,7 +112,7 @@ export const PLACES = {
   },
   'a URL in a Secret': {
     put: (context) => ({
-      data: { url: urlOf(context, `/${context.database}?sslmode=prefer`) },
+      data: { url: urlOf(context, `/${context.database}?${context.options}`) },
       container: { env: [fromSecret('DATABASE_URL', context.name, 'url')] },
     }),
     read: readUrl,
@@ -197,6 +217,28 @@ export const PLACES = {
       const { username, password, database } = JSON.parse(files['/etc/app/config.json'] ?? '').db
       return credentials(username, password, database)
     },
+  },
+  'pg_dump with a URL': {
+    isBackup: true,
+    put: (context) => ({
+      data: { url: urlOf(context, `/${context.database}?${context.options}`) },
+      container: {
+        command: ['sh', '-c', 'pg_dump "$DATABASE_URL"'],
+        env: [fromSecret('DATABASE_URL', context.name, 'url')],
+      },
+    }),
+    read: readUrl,
+  },
+  'pg_dump with no database in its variables': {
+    isBackup: true,
+    put: (context) => backup(`pg_dump -h ${HOST} ${context.database}`, { PGUSER: context.username }, context),
+    read: readBackup,
+  },
+  'pg_dump -U': {
+    isBackup: true,
+    fixesUsername: true,
+    put: (context) => backup(`pg_dump -h ${HOST} -U ${context.username} ${context.database}`, {}, context),
+    read: readBackup,
   },
 } satisfies Record<string, Place>
 

@@ -5,6 +5,7 @@ import type { Anything } from '../../../support/kube.ts'
 import type { Credentials } from '../postgresql-application.ts'
 import { chance } from './database.ts'
 import { PLACES, type Place, type PlaceName, place } from './places.ts'
+import { drawPodSpec } from './pods.ts'
 
 export interface Holder {
   /** NAMESPACE/KIND/NAME */
@@ -21,7 +22,29 @@ export interface Workloads {
 
 type User = Credentials & { readonly database: string }
 
-const NAMES = Object.keys(PLACES) as [PlaceName, ...PlaceName[]]
+const namesOf = (isWanted: (place: Place) => unknown) =>
+  (Object.keys(PLACES) as PlaceName[]).filter((name) => isWanted(PLACES[name])) as [PlaceName, ...PlaceName[]]
+
+const NAMES = namesOf(({ isBackup }) => !isBackup)
+const BACKUPS = namesOf(({ isBackup }) => isBackup)
+
+const URL_OPTIONS = [
+  'max_conns=20',
+  'keepalives=1',
+  'prepareThreshold=0',
+  'tcpKeepAlive=true',
+  'pgbouncer=false',
+]
+const drawOptions = (random: Random) =>
+  ['sslmode=prefer', ...URL_OPTIONS.filter(() => chance(random, 0.3))].join('&')
+
+const INIT_CONTAINERS = ['migrate', 'seed']
+
+/** The containers that have the credentials. */
+function drawContainers(random: Random): string[] {
+  const others = [...INIT_CONTAINERS, 'worker'].filter(() => chance(random, 0.3))
+  return others.length > 0 && chance(random, 0.25) ? others : ['main', ...others]
+}
 
 /** A manual place stops the whole import, so those are rarer. */
 function drawPlace(random: Random): PlaceName {
@@ -36,7 +59,6 @@ function drawStructuredPlace(random: Random): PlaceName {
   return isManual || fixesUsername ? drawStructuredPlace(random) : name
 }
 
-/** The first container is the main one, and a second is an init container. */
 function drawWorkload(
   random: Random,
   title: string,
@@ -47,11 +69,19 @@ function drawWorkload(
   const holders = containers.map((container) => ({ title, container, place: draw(random) }))
   const placed = holders.map((each) => ({
     name: each.container,
-    ...place(each.place, { ...user, namespace, name: `${name}-${each.container}` }),
+    ...place(each.place, {
+      ...user,
+      namespace,
+      name: `${name}-${each.container}`,
+      options: drawOptions(random),
+    }),
   }))
-  const [main, ...initContainers] = placed.map(({ name, container }) => ({ name, ...container }))
-  const more = { initContainers, volumes: placed.flatMap(({ volumes }) => volumes) }
-  const template = { spec: { containers: [main], ...more } }
+  const { initContainers = [], others = [{ name: 'main' }] } = Object.groupBy(
+    placed.map(({ name, container }) => ({ name, ...container })),
+    ({ name }) => (INIT_CONTAINERS.includes(name) ? 'initContainers' : 'others'),
+  )
+  const volumes = placed.flatMap((each) => each.volumes)
+  const template = { spec: drawPodSpec(random, { initContainers, containers: others, volumes }) }
   const podIP = `10.244.${Math.floor(random() * 250)}.${1 + Math.floor(random() * 250)}`
   const objects =
     kind === 'cronjob'
@@ -62,7 +92,7 @@ function drawWorkload(
             spec: { suspend: chance(random, 0.5), jobTemplate: { spec: { template } } },
           },
         ]
-      : deployment(`${namespace}/${name}`, main, { ...more, podIP })
+      : deployment(`${namespace}/${name}`, {}, { ...template.spec, podIP })
   return { holders, objects: [...objects, ...placed.flatMap(({ secrets }) => secrets)] }
 }
 
@@ -73,12 +103,20 @@ const merge = (all: readonly Workloads[]): Workloads => ({
 
 export const drawApplication = (random: Random, user: User): Workloads =>
   merge([
-    drawWorkload(random, 'shop/deployment/web', user, {
-      containers: chance(random, 0.3) ? ['main', 'migrate'] : ['main'],
-    }),
+    drawWorkload(random, 'shop/deployment/web', user, { containers: drawContainers(random) }),
+    ...(chance(random, 0.3)
+      ? [drawWorkload(random, 'shop/cronjob/backup', user, { draw: () => pick(random, BACKUPS) })]
+      : []),
     ...(chance(random, 0.35) ? [drawWorkload(random, 'shop/cronjob/nightly', user)] : []),
     ...(chance(random, 0.2) ? [drawWorkload(random, 'reports/deployment/reports', user)] : []),
   ])
+
+/** One workload, in which a patch can change every username and password. */
+export const drawPatchable = (random: Random, user: User): Workloads =>
+  drawWorkload(random, pick(random, ['shop/deployment/web', 'shop/cronjob/web']), user, {
+    containers: drawContainers(random),
+    draw: drawStructuredPlace,
+  })
 
 /** Somebody deploys it with the old password after the plan. */
 export const drawLatecomer = (random: Random, user: User): Workloads =>
