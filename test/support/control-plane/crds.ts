@@ -9,12 +9,15 @@ import { definitionsAreServed } from './established.ts'
 /** The definitions of HelmRelease, ApplicationDefinition, CredentialTemplate and TenantProjection, as YAML. */
 export async function platformCrds(): Promise<string> {
   return readManifests(
-    await goSource('helm-controller', 'github.com/fluxcd/helm-controller', 'config/crd/bases'),
+    await helmReleaseCrd(),
     join(import.meta.dirname, 'crd-applicationdefinition.yaml'),
     join(import.meta.dirname, 'crd-credentialtemplate.yaml'),
     join(import.meta.dirname, 'crd-tenantprojection.yaml'),
   )
 }
+
+export const helmReleaseCrd = (): Promise<string> =>
+  goSource('helm-controller', 'github.com/fluxcd/helm-controller', 'config/crd/bases')
 
 /** Pinned here, because no go.mod in this project requires it. */
 const CERT_MANAGER = 'github.com/cert-manager/cert-manager@v1.21.0'

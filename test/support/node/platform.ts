@@ -10,7 +10,7 @@ import {
   stockDefinitions,
   tenantAccess,
 } from '../control-plane/cozystack.ts'
-import { certManagerCrds, platformCrds, readManifests } from '../control-plane/crds.ts'
+import { certManagerCrds, helmReleaseCrd, platformCrds, readManifests } from '../control-plane/crds.ts'
 import type { Anything } from '../kube.ts'
 import { succeed } from '../processes/command.ts'
 import { goSource } from '../tools/go.ts'
@@ -58,16 +58,10 @@ export async function installPlatform(): Promise<void> {
   await installCloudNativePg()
   const { platform, certManager } = await downloadManifests()
   await apply([platform, await readManifests(...certManager)].join('\n---\n'))
-  // source-controller does not run, so the tests write the status of its objects.
-  const sources = ['OCIRepository', 'HelmChart', 'ExternalArtifact'].map((kind) =>
-    crdWithoutSchema('source.toolkit.fluxcd.io/v1', kind),
-  )
-  await apply([namespace('toolbox'), namespace(TENANT), ...sources])
-  await established()
+  await apply([namespace(TENANT)])
   await inTemporaryFolder(serveCharts)
   await apply([...stockDefinitions(), ...tenantAccess(), platformValues()])
-  await Promise.all(['cnpg-system', 'toolbox'].map(rolledOut))
-  await kubectl('-n toolbox wait --for=condition=Ready --timeout=5m pod/toolbox')
+  await rolledOut('cnpg-system')
   await order('Postgres', 'orders', ['web'])
 }
 
@@ -124,6 +118,21 @@ async function serveCharts(folder: string): Promise<void> {
   await helm('package', '--destination', folder, ...CHARTS.map(exampleChart))
   await packageLogins(folder)
   for (const name of CHARTS) await packageStock(name, folder)
+  await installFlux(folder)
+  for (const name of [...CHARTS, 'logins']) await publish(name, folder, name, '0.1.0')
+  for (const name of CHARTS) await publish(`${name}-stock`, folder, name, STOCK_VERSION)
+}
+
+/** source-controller does not run, so the tests write the status of its objects. */
+const SOURCE_CRDS = ['OCIRepository', 'HelmChart', 'ExternalArtifact'].map((kind) =>
+  crdWithoutSchema('source.toolkit.fluxcd.io/v1', kind),
+)
+
+/** Starts helm-controller, and the toolbox, which serves the packaged charts in `folder`. */
+export async function installFlux(folder: string): Promise<void> {
+  await apply(await readManifests(await helmReleaseCrd()))
+  await apply([namespace('toolbox'), ...SOURCE_CRDS])
+  await established()
   await apply(
     await kubectl(
       '-n toolbox create configmap toolbox --dry-run=client -o yaml',
@@ -132,12 +141,17 @@ async function serveCharts(folder: string): Promise<void> {
     ),
   )
   await retry(async () => apply(await readManifests(here('toolbox.yaml'))))
-  for (const name of [...CHARTS, 'logins']) await publish(name, folder, name, '0.1.0')
-  for (const name of CHARTS) await publish(`${name}-stock`, folder, name, STOCK_VERSION)
+  await rolledOut('toolbox')
+  await kubectl('-n toolbox wait --for=condition=Ready --timeout=5m pod/toolbox')
+}
+
+export async function uninstallFlux(): Promise<void> {
+  await kubectl('delete --ignore-not-found -f', await helmReleaseCrd(), '-f', here('toolbox.yaml'))
+  await kubectl('delete --ignore-not-found crd', ...SOURCE_CRDS.map(({ metadata }) => metadata.name))
 }
 
 /** Creates the OCIRepository `name` for a chart that was packaged into `folder`. */
-async function publish(name: string, folder: string, chart: string, version: string): Promise<void> {
+export async function publish(name: string, folder: string, chart: string, version: string): Promise<void> {
   const file = `${chart}-${version}.tgz`
   const digest = `sha256:${hash('sha256', await readFile(join(folder, file)))}`
   const artifact = { url: `http://toolbox.toolbox.svc:81/${file}`, digest, revision: `${version}@${digest}` }

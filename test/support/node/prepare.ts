@@ -17,7 +17,7 @@ const USUAL_IMAGES = [IMAGES.mintonce, IMAGES.released, IMAGES.plainPostgres18, 
 
 /** The images that a suite never starts, and neither do the rows of the benchmark that CI runs after it. */
 const UNUSED_BY: Readonly<Record<string, readonly string[]>> = {
-  'plain-node': [IMAGES.helmController, ...KNATIVE_PARTS.map(IMAGES.knative)],
+  'plain-node': KNATIVE_PARTS.map(IMAGES.knative),
   'platform-node': [
     IMAGES.postgres18,
     IMAGES.pgbouncer,
