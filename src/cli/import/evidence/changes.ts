@@ -94,7 +94,7 @@ function needsRedirection(copy: Copy, username: string): boolean {
 
 /** The redirection, or why there is none. */
 function redirect(
-  { name, isInit }: Container,
+  { name, isInit, inputs }: Container,
   input: Input,
   template: string | undefined,
   rejectedOptions: readonly string[] = [],
@@ -109,7 +109,14 @@ function redirect(
     const { volume, pathInVolume } = input
     return { container, place: { type: 'file', volume, pathInVolume }, template }
   }
-  if (input.isRepeated) return `the container ${name} lists the variable ${input.name} twice`
+  // A patch moves a repeated variable to its first position, which can change what $(NAME) expands to.
+  const referenced = inputs.filter(({ type }) => type === 'variable').flatMap(referencesIn)
+  const repeated = inputs
+    .flatMap((each) => (each.type === 'variable' && each.isRepeated ? each : []))
+    .find(
+      (each) => each.name === input.name || referencesIn(each).length > 0 || referenced.includes(each.name),
+    )
+  if (repeated) return `the container ${name} lists the variable ${repeated.name} twice`
   return { container, place: { type: 'variable', name: input.name }, template }
 }
 

@@ -4,6 +4,13 @@ import { deployment, secret, toEnv } from '../../../support/in-memory/import-wor
 import { HOST, PASSWORD } from './findings.ts'
 import { plan, VARIABLES, web } from './planning.ts'
 
+test('a container is not patched if a repeated variable refers to its earlier value', async () => {
+  const env = [...toEnv({ ...VARIABLES, OPTS: '-a' }), ...toEnv({ OPTS: '$(OPTS) -b' })]
+  const { pod, text } = await plan(deployment('shop/web', { env }))
+  expect(pod).toBeUndefined()
+  expect(text).toContain('lists the variable OPTS twice')
+})
+
 describe('the username', () => {
   test.each([
     [
