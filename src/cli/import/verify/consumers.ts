@@ -24,6 +24,8 @@ export const workloadsOf = (
 export const containersOf = ({ inventory }: State, pod: Pod) =>
   readContainers(pod.spec, inventory.data.lookupIn(pod.namespace))
 
+const COMPONENT_HINT = ' If the component has no effect, check for a namePrefix: see README.md.'
+
 /** `reported` has the titles of the workloads that another check has already listed. */
 export function checkConsumers(
   state: State,
@@ -51,7 +53,7 @@ export function checkConsumers(
   if (consumers.length === 0)
     findings.push({
       id: `unused-secret:${secret}`,
-      message: `Nothing uses the Secret ${secret} yet.`,
+      message: `Nothing uses the Secret ${secret} yet.${workloads.some(({ manager }) => manager?.tool !== 'helm') ? COMPONENT_HINT : ''}`,
       username,
     })
   return {
