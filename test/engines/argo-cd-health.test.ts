@@ -1,4 +1,4 @@
-/** The health checks for Argo CD in docs/deploying-a-login.md. Argo CD runs them in Lua 5.1, with the resource in the global `obj`. */
+/** The health check for Argo CD in docs/deploying-a-login.md. Argo CD runs it in Lua 5.1, with the resource in the global `obj`. */
 import { beforeAll, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { nextStatus, type State, state } from '../../src/controllers/logins/status.ts'
@@ -9,8 +9,6 @@ import { codeOf } from '../support/pages/code.ts'
 import { succeed } from '../support/processes/command.ts'
 import { fromDebian } from '../support/tools/debian.ts'
 import { installed } from '../support/tools/path.ts'
-
-const BLOCKS = { Login: '#logins-argo-cd-health', AccountSet: '#sets-argo-cd-health' } as const
 
 const login: Login = {
   metadata: { namespace: 'shop', name: 'orders', uid: 'one', generation: 2, resourceVersion: '7' },
@@ -28,8 +26,8 @@ function toLua(value: unknown): string {
   return `{${fields.join(', ')}}`
 }
 
-async function healthOf(kind: keyof typeof BLOCKS, object: object): Promise<string> {
-  const script = parse(codeOf(BLOCKS[kind])).data[`resource.customizations.health.${GROUP}_${kind}`]
+async function healthOf(object: object): Promise<string> {
+  const script = parse(codeOf('#logins-argo-cd-health')).data[`resource.customizations.health.${GROUP}_Login`]
   const program = `obj = ${toLua(object)}
     local health = (function() ${script} end)()
     io.write(health.status, ": ", health.message)`
@@ -49,7 +47,7 @@ test.each([
   ['WaitingForAccount', 'Progressing'],
   ['RotationBlocked', 'Degraded'],
 ] as const)('a Login with the reason %s is %s', async (reason, health) => {
-  expect(await healthOf('Login', { ...login, status: statusFor(reason) })).toBe(`${health}: the message`)
+  expect(await healthOf({ ...login, status: statusFor(reason) })).toBe(`${health}: the message`)
 })
 
 test.each([
@@ -57,8 +55,8 @@ test.each([
   ['the default status', { observedGeneration: -1 }],
   ['the status of an earlier generation', { ...statusFor('Delivered'), observedGeneration: 1 }],
 ])('a Login with %s is Progressing', async (_, status) => {
-  expect(await healthOf('Login', { ...login, status })).toBe(
-    'Progressing: the Login controller has not seen this change yet',
+  expect(await healthOf({ ...login, status })).toBe(
+    'Progressing: the controller has not seen this change yet',
   )
 })
 
@@ -81,7 +79,7 @@ test.each([
   ['no admin Secret', 'Progressing', setStatusFor('Pending', 'AdminSecretUnusable')],
 ])('an AccountSet with %s is %s', async (_, health, status) => {
   const message = status.conditions?.[0]?.message
-  expect(await healthOf('AccountSet', { ...accountSet, status })).toBe(`${health}: ${message}`)
+  expect(await healthOf({ ...accountSet, status })).toBe(`${health}: ${message}`)
 })
 
 test.each([
@@ -89,7 +87,7 @@ test.each([
   ['the default status', { observedGeneration: -1 }],
   ['the status of an earlier generation', { ...setStatusFor('Applied'), observedGeneration: 1 }],
 ])('an AccountSet with %s is Progressing', async (_, status) => {
-  expect(await healthOf('AccountSet', { ...accountSet, status })).toBe(
-    'Progressing: the operator has not seen this change yet',
+  expect(await healthOf({ ...accountSet, status })).toBe(
+    'Progressing: the controller has not seen this change yet',
   )
 })

@@ -79,7 +79,7 @@ test("the README's application comes up, logs in, and is rotated", async () => {
   expect(await kubectl('-n shop get login orders -o wide')).toMatch(
     /holds the password of db\/orders.web-b\s/,
   )
-  expect(await page.run('#logins-check')).toMatch(/^(.*: ok: .*\n){3}$/)
+  expect(await page.run('#logins-check')).toMatch(/^(.*: ok: .*\n){2}$/)
 })
 
 test('manifests that are applied in reverse order rotate without failed connections to PostgreSQL', async () => {

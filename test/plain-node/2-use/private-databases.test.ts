@@ -73,9 +73,8 @@ afterAll(async () => {
   await server?.stop()
 })
 
-test('the page shows the files of the example, and the Cloud SQL variant is valid', async () => {
+test('the page shows the AccountSet of the example, and the Cloud SQL variant is valid', async () => {
   expect(codeOf('#relay-account-set')).toBe(await readText(`${EXAMPLE}/orders.yaml`))
-  expect(codeOf('#relay-rbac')).toBe(await readText(`${EXAMPLE}/team-rbac.yaml`))
   await kubectl(`apply --dry-run=server -f ${EXAMPLE}/cloud-sql-proxy.yaml`)
   const set = { ...parse(codeOf('#relay-account-set')), ...parse(codeOf('#relay-cloud-sql')) }
   await retry(() => apply([set], '--dry-run=server'))

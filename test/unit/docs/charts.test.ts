@@ -47,8 +47,3 @@ test.for(recipes)('$title: its Login is valid, and writes the keys that it names
     warnings: null,
   })
 })
-
-test("Flux's patch for a fixed username is the one that the tests apply with kustomize and Helm", () => {
-  const [{ kustomize }] = parse(codeOf('#rotation-username-flux')).spec.postRenderers
-  expect(kustomize.patches).toEqual(parse(codeOf('#rotation-username-patch')).patches)
-})

@@ -26,7 +26,7 @@ test.each([
 })
 
 test('docs/logins.md shows the Login and the variable of its example', async () => {
-  const [, login, deployment] = await readObjects('examples/logins/shop.yaml')
+  const [, login, deployment] = await readObjects('examples/getting-started/shop.yaml')
   const [{ env }] = deployment.spec.template.spec.containers
   expect(parse(codeOf('#logins-example'))).toEqual(login)
   expect(parse(codeOf('#logins-example-variable'))).toEqual({ env })
