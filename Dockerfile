@@ -37,7 +37,7 @@ WORKDIR /app
 # package.json only says that the bundles are modules.
 COPY package.json LICENSE ./
 COPY --from=build /src/third-party third-party
-# With 256Mi, V8 picks a small young generation, which slows mints (docs/performance.md). The minimum is set in the
+# With 256Mi, V8 picks a small young generation, which slows mints (docs/reference/performance.md). The minimum is set in the
 # entry point, because NODE_OPTIONS does not allow that flag.
 ENV PATH=/usr/local/bin NODE_ENV=production NODE_OPTIONS=--max-semi-space-size=8 PORT=8080
 # glibc would raise this threshold by itself, and then keep the memory of large request bodies after they are freed.

@@ -11,7 +11,7 @@ interface Suite {
   readonly exclude?: string[]
 }
 
-/** A suite is a folder of `test/`. docs/testing.md says what each one needs. */
+/** A suite is a folder of `test/`. docs/contributing/testing.md says what each one needs. */
 const suite = (name: string, options: object = {}): Suite => ({
   name,
   include: [`test/${name}/**/*.test.ts`],

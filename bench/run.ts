@@ -1,5 +1,5 @@
 /**
- * `npm run bench [-- --only mint,start] [--except pods] [--quick]` prints the figures behind docs/performance.md, and its progress on stderr.
+ * `npm run bench [-- --only mint,start] [--except pods] [--quick]` prints the figures behind docs/reference/performance.md, and its progress on stderr.
  * `--quick` only shows that the rows run. The exit code is 1 if a row fails, but never because of a missed goal.
  */
 import { spawn } from 'node:child_process'

@@ -23,7 +23,7 @@ const HELP = `Runs the worker in workerd (Miniflare), in front of a Kubernetes A
   npm run dev:worker -- [--kubeconfig PATH] [--context NAME]
       uses that cluster, with your own permissions
 
-It reads PORT, MINTONCE_LISTEN_ADDRESS and the worker's settings: see docs/worker.md.
+It reads PORT, MINTONCE_LISTEN_ADDRESS and the worker's settings: see docs/installation/running-as-a-worker.md.
 `
 
 /** Without the cache, an edited definition applies to the next request. */

@@ -1,7 +1,6 @@
 /** The manual's Markdown, as the site's generator needs it. The pages themselves are written for a Git host. */
 import { globSync, readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
-import { anchorOf } from '../dev/reference/markdown.ts'
 
 export const ROOT = join(import.meta.dirname, '..')
 
@@ -19,25 +18,17 @@ export const readSource = (source: string): string => readFileSync(join(ROOT, so
 /** A Git host shows a folder's README.md, and a web server its index. */
 export const fileOnSite = (source: string): string => source.replace(/README\.md$/, 'index.md')
 
-/** A renamed heading keeps its old anchor in an element, which the generator's link check does not see. */
-function currentAnchor(source: string, anchor: string): string {
-  const [, afterElement = ''] = readSource(source).split(`<a id="${anchor}"></a>\n`)
-  const [, heading] = /^(?:\s|<a id=.*)*#+ (.*)/.exec(afterElement) ?? []
-  return heading === undefined ? anchor : anchorOf(heading)
-}
-
 /** Where a link in the page `from` leads on the site. */
 export function linkOnSite(from: string, link: string): string {
   const [path = '', anchor] = link.split('#')
-  if (path === '' && anchor !== undefined) return `#${currentAnchor(from, anchor)}`
   const isLocal = path !== '' && !/^\w+:/.test(path)
   if (!isLocal) return link
   const target = posix.join(posix.dirname(from), path)
-  if (target.startsWith('docs/images/')) return link.startsWith('.') ? link : `./${link}`
+  if (target.endsWith('.png')) return link.startsWith('.') ? link : `./${link}`
 
   const page = [target, posix.join(target, 'README.md')].find((each) => SOURCES.includes(each))
   const address = page ? `/${fileOnSite(page)}` : `${REPOSITORY}/tree/main/${target}`
-  return anchor === undefined ? address : `${address}#${page ? currentAnchor(page, anchor) : anchor}`
+  return anchor === undefined ? address : `${address}#${anchor}`
 }
 
 const FENCE = /(^```\w*\n[\s\S]*?^```$)/m

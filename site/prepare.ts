@@ -1,17 +1,23 @@
 /** Writes the generator's input into site/input. */
-import { cp, mkdir, rm, writeFile } from 'node:fs/promises'
+import { cp, glob, mkdir, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { convertPage, fileOnSite, ROOT, readSource, SOURCES } from './pages.ts'
+import { REDIRECTS, redirectPage, toHtmlPath } from './redirects.ts'
 
 const INPUT = join(ROOT, 'site/input')
 
-await rm(INPUT, { recursive: true, force: true })
-for (const source of SOURCES) {
-  const file = join(INPUT, fileOnSite(source))
+async function write(path: string, text: string): Promise<void> {
+  const file = join(INPUT, path)
   await mkdir(dirname(file), { recursive: true })
-  await writeFile(file, convertPage(source, readSource(source)))
+  await writeFile(file, text)
 }
-await cp(join(ROOT, 'docs/images'), join(INPUT, 'docs/images'), { recursive: true })
+
+await rm(INPUT, { recursive: true, force: true })
+for (const source of SOURCES) await write(fileOnSite(source), convertPage(source, readSource(source)))
+for (const [from, to] of Object.entries(REDIRECTS))
+  await write(`public/${toHtmlPath(from)}`, redirectPage(from, to))
+for await (const image of glob('docs/**/*.png', { cwd: ROOT }))
+  await cp(join(ROOT, image), join(INPUT, image))
 await cp(
   join(ROOT, 'site/node_modules/@mermaid-js/tiny/dist/mermaid.tiny.js'),
   join(INPUT, 'public/mermaid.js'),

@@ -1,6 +1,6 @@
 /**
  * CI has two sizes. `.ci/run full` runs every test file, and `.ci/run` runs the ones that are listed here.
- * docs/testing.md says how to choose.
+ * docs/contributing/testing.md says how to choose.
  */
 
 /** `npm run test:databases` and `npm run test:api-server` run a part of the usual run. */

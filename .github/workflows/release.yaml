@@ -1,4 +1,4 @@
-# See docs/releasing.md.
+# See docs/contributing/releasing.md.
 name: release
 
 on:

@@ -1,4 +1,4 @@
-# A push or a pull request gets the usual run. The full one runs every night, and before a release. See docs/testing.md.
+# A push or a pull request gets the usual run. The full one runs every night, and before a release. See docs/contributing/testing.md.
 name: test
 
 on:

@@ -1,4 +1,4 @@
-/** The bundled helper or operator as a process, with the command and the memory limit of its manifest. Needs Linux. */
+/** The bundled Login controller or operator as a process, with the command and the memory limit of its manifest. Needs Linux. */
 import { existsSync } from 'node:fs'
 import { mkdir, readFile, rmdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -28,12 +28,12 @@ async function createCgroup(bench: Bench, mebibytes: number): Promise<string | u
   }
 }
 
-export async function startLimitedHelper(
+export async function startLimitedController(
   bench: Bench,
   kubeconfig: string,
   component: 'logins' | 'operator' = 'logins',
 ) {
-  const program = component === 'logins' ? 'the helper' : 'the operator'
+  const program = component === 'logins' ? 'the Login controller' : 'the operator'
   const [manifest] = parseAllDocuments(
     await readFile(join(ROOT, `deploy/${component}/deployment.yaml`), 'utf8'),
   )
@@ -45,9 +45,9 @@ export async function startLimitedHelper(
     : [process.execPath]
   // The manifest's command replaces the image's entry point, so only the image's variables count.
   const [imageOptions = ''] = await imageFlags()
-  // A resync would open the helper's watches at a random point of the row.
+  // A resync would open the Login controller's watches at a random point of the row.
   const flags = component === 'logins' ? ['--resync=1h'] : []
-  const helper = await startProgram(
+  const controller = await startProgram(
     [...node, ...command.slice(1), `--kubeconfig=${kubeconfig}`, '--port=0', ...flags],
     {
       cwd: await workFolder(bench),
@@ -61,12 +61,12 @@ export async function startLimitedHelper(
       ready: /"started"/,
     },
   )
-  bench.atEnd(helper.stop)
-  const status = `/proc/${helper.pid}/status`
+  bench.atEnd(controller.stop)
+  const status = `/proc/${controller.pid}/status`
 
   async function awaitDeath(): Promise<never> {
     while (existsSync(status)) await sleep(500)
-    throw new Error(`${program} has ended, perhaps out of memory:\n${helper.output().slice(-2000)}`)
+    throw new Error(`${program} has ended, perhaps out of memory:\n${controller.output().slice(-2000)}`)
   }
 
   /** Throws above the limit. Resident memory also counts the shared pages of Node's binary, so it is the stricter test. */

@@ -37,7 +37,7 @@ async function openNamespace({ admin }: Place, namespace: string) {
   await admin.create(`${core}/serviceaccounts`, { metadata: { name: 'app' } })
   let request = 0
 
-  /** Waits until the Login is ready. It deletes the pod of the same name when the helper waits for it. */
+  /** Waits until the Login is ready. It deletes the pod of the same name when the Login controller waits for it. */
   async function finish(name: string, pollMs: number): Promise<void> {
     let hasPod = true
     for (; ; await sleep(pollMs)) {
@@ -88,7 +88,7 @@ async function openNamespace({ admin }: Place, namespace: string) {
   }
 }
 
-/** For five minutes after a rotation, the helper's reviews keep its watches open. They end within a further 70 seconds. */
+/** For five minutes after a rotation, the Login controller's reviews keep its watches open. They end within a further 70 seconds. */
 const UNTIL_WATCHES_END_MS = 380_000
 
 /** Many rotations at once, before and after their namespace fills up. */
@@ -116,7 +116,7 @@ export async function measureCrowd({ isQuick, doing }: Bench, place: Place): Pro
     await crowd.addWorkload('deployments', name, podSpec(name))
     await crowd.addPod(name, podSpec(name))
   })
-  doing('waiting until the helper has no watch open')
+  doing('waiting until the Login controller has no watch open')
   await sleep(Math.max(watchesEndAt - performance.now(), 0))
   const what = `${rotations} rotations at once, beside ${size} pods and ${size} Deployments`
   const comparison = { against: 'without them', goal: 2, baseline }
@@ -161,7 +161,7 @@ export async function measureNeighbour({ isQuick, doing }: Bench, place: Place):
   })
   while (isRotating) beside.push(await sample())
   await rotation
-  // Otherwise the helper would go on checking that Login during the baseline.
+  // Otherwise the Login controller would go on checking that Login during the baseline.
   await place.admin.remove(`/apis/${API_VERSION}/namespaces/heavy/logins/app`)
   const baseline = [...before, ...(await sampleAlone(isQuick ? 0 : 20))]
   // As many as the baseline has, spread evenly over the other namespace's rotation.

@@ -1,4 +1,4 @@
-/** The helper for Logins, as its manifest starts it: how soon it delivers, and how it bears large namespaces. */
+/** The Login controller, as its manifest starts it: how soon it delivers, and how it bears large namespaces. */
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -9,13 +9,13 @@ import { openShop, type Place, startPlace } from '../../test/support/control-pla
 import { type Anything, decode } from '../../test/support/kube.ts'
 import type { Figure } from '../figures.ts'
 import { type Bench, inPairs, type Row, until } from '../measure.ts'
-import { startLimitedHelper } from './logins-controller.ts'
+import { startLimitedController } from './logins-controller.ts'
 import { deliverLargeLogins, measureCrowd, measureNeighbour } from './logins-scale.ts'
 
 export const logins: Row = async (bench) => {
   const place = await startPlace({ MINTONCE_LOG_LEVEL: 'info' })
   bench.atEnd(place.stop)
-  const helper = await startLimitedHelper(bench, place.kubeconfig)
+  const controller = await startLimitedController(bench, place.kubeconfig)
   const measureAll = async () => {
     const figures = [
       await measureDelivery(bench, place),
@@ -23,9 +23,9 @@ export const logins: Row = async (bench) => {
       ...(await measureCrowd(bench, place)),
     ]
     await deliverLargeLogins(bench, place)
-    return [...figures, await helper.measureMemory()]
+    return [...figures, await controller.measureMemory()]
   }
-  return Promise.race([measureAll(), helper.death])
+  return Promise.race([measureAll(), controller.death])
 }
 
 /** From the engine's report to the Secret. The benchmark plays CloudNativePG. */
@@ -65,7 +65,7 @@ async function measureDelivery(bench: Bench, place: Place): Promise<Figure> {
   async function ours(): Promise<number> {
     await shop.edit({ rotation: { request: ++request } })
     await until('a mint', () => says('WaitingForEngine'))
-    // Vary the pause, so that the report does not always meet one of the helper's polls.
+    // Vary the pause, so that the report does not always meet one of the Login controller's polls.
     await sleep(100 + request * 37)
     const versions = (await admin.get(shop.paths.accounts)).items.map(({ data, metadata }: Anything) => [
       decode(data.username),

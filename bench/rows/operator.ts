@@ -11,7 +11,7 @@ import { startPostgresql } from '../../test/support/databases/postgresql.ts'
 import type { DatabaseServer } from '../../test/support/databases/server.ts'
 import type { Figure } from '../figures.ts'
 import { type Bench, numbered, type Row, timed } from '../measure.ts'
-import { startLimitedHelper } from './logins-controller.ts'
+import { startLimitedController } from './logins-controller.ts'
 
 const ACCOUNTS_PER_SET = 10
 /** Longer than the operator's default for --resync. */
@@ -27,7 +27,7 @@ export const operator: Row = async (bench) => {
     bench.atEnd(server.stop)
     servers.push(server)
   }
-  const program = await startLimitedHelper(bench, place.kubeconfig, 'operator')
+  const program = await startLimitedController(bench, place.kubeconfig, 'operator')
 
   async function measureAll(): Promise<readonly Figure[]> {
     const [few, many] = bench.isQuick ? [1, 2] : [10, 100]

@@ -6,7 +6,7 @@ import { asAdministrator, createLookupUser } from '../../test/support/databases/
 import { startPostgresql } from '../../test/support/databases/postgresql.ts'
 import { codeOf } from '../../test/support/pages/code.ts'
 import { inPairs, numbered, type Row, timed, until } from '../measure.ts'
-import { startLimitedHelper } from './logins-controller.ts'
+import { startLimitedController } from './logins-controller.ts'
 
 const NAMESPACE = 'pooler'
 const ACCOUNTS = numbered('u', 10)
@@ -21,7 +21,7 @@ export const pooler: Row = async (bench) => {
   const lookupUser = await createLookupUser(server)
   await asAdministrator(server, codeOf('#pgbouncer-schema'))
   await place.createNamespace(NAMESPACE, server.endpoint)
-  const program = await startLimitedHelper(bench, place.kubeconfig, 'operator')
+  const program = await startLimitedController(bench, place.kubeconfig, 'operator')
 
   /** Returns a function that mints the next account's password, and measures the time until the server accepts it. */
   async function prepareSet(set: string, fields: object): Promise<() => Promise<number>> {

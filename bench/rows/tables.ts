@@ -15,7 +15,7 @@ import { succeed } from '../../test/support/processes/command.ts'
 import type { Figure } from '../figures.ts'
 import { type Bench, field, inPairs, type Row, timed, until } from '../measure.ts'
 import { workFolder } from '../servers.ts'
-import { startLimitedHelper } from './logins-controller.ts'
+import { startLimitedController } from './logins-controller.ts'
 
 const NAMESPACE = 'tables'
 const PLAN = { rounds: 5, warmUp: 0 }
@@ -34,7 +34,7 @@ export const tables: Row = async (bench) => {
   const server = await startPostgresql('debian', { settings: DEFAULT_SETTINGS })
   bench.atEnd(server.stop)
   await place.createNamespace(NAMESPACE, server.endpoint)
-  const program = await startLimitedHelper(bench, place.kubeconfig, 'operator')
+  const program = await startLimitedController(bench, place.kubeconfig, 'operator')
   const site = { place, server }
 
   async function measureAll(): Promise<readonly Figure[]> {

@@ -5,7 +5,7 @@ import { startPostgresql } from '../../test/support/databases/postgresql.ts'
 import type { DatabaseServer } from '../../test/support/databases/server.ts'
 import type { Figure } from '../figures.ts'
 import { inPairs, type Row, timed } from '../measure.ts'
-import { startLimitedHelper } from './logins-controller.ts'
+import { startLimitedController } from './logins-controller.ts'
 import { createTeam } from './team.ts'
 
 const NAMESPACE = 'teams'
@@ -16,7 +16,7 @@ export const teams: Row = async (bench) => {
   const server = await startPostgresql('debian')
   bench.atEnd(server.stop)
   await place.createNamespace(NAMESPACE, server.endpoint)
-  const program = await startLimitedHelper(bench, place.kubeconfig, 'operator')
+  const program = await startLimitedController(bench, place.kubeconfig, 'operator')
 
   async function measureAll(): Promise<readonly Figure[]> {
     const [few, many] = bench.isQuick ? [1, 2] : [10, 1000]

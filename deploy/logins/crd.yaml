@@ -35,7 +35,7 @@ spec:
         openAPIV3Schema:
           description: >-
             A Login delivers a working password to an application's Secret and rotates it. Its name is limited to 63 characters
-            because it is used as a label value. See docs/logins.md.
+            because it is used as a label value. See docs/applications/logins-and-rotation.md.
           type: object
           required: [spec]
           x-kubernetes-validations:
@@ -155,7 +155,7 @@ spec:
                     caFile:
                       description: >-
                         The path at which the application's pods mount the `ca.crt` key. If the TLS mode of the account verifies
-                        the certificate, the `uri` and `jdbc-uri` keys reference this file. See docs/tls.md.
+                        the certificate, the `uri` and `jdbc-uri` keys reference this file. See docs/databases/tls-for-clients.md.
                       type: string
                       maxLength: 256
                       x-kubernetes-validations:
@@ -199,14 +199,14 @@ spec:
                     skipChecks:
                       description: >-
                         If true, the controller rotates without checking whether the rotation can finish, and omits the
-                        `Rotatable` condition and its warnings. See docs/rotation-problems.md.
+                        `Rotatable` condition and its warnings. See docs/applications/rotation-problems.md.
                       type: boolean
                 restart:
                   description: >-
                     Whether the controller restarts the workloads that reference the Secret. Defaults to true. It restarts
                     Deployments, StatefulSets and DaemonSets by setting the `login.credentials.cozystack.io/LOGIN` annotation on
                     their pod templates, where `LOGIN` is the name of the Login. It restarts Argo Rollouts by setting
-                    `spec.restartAt`. See docs/logins.md#without-restarts.
+                    `spec.restartAt`. See docs/applications/logins-and-rotation.md#disabling-restarts.
                   type: boolean
                 overlapSeconds:
                   description: >-
@@ -217,7 +217,7 @@ spec:
                 settleSeconds:
                   description: >-
                     How many seconds the controller waits between minting a password and writing the Secret, if the engine does
-                    not report when the password is applied. Defaults to 10. See docs/engines.md.
+                    not report when the password is applied. Defaults to 10. See docs/databases/engines.md.
                   type: integer
                   minimum: 0
                   maximum: 3600
@@ -228,7 +228,7 @@ spec:
                 standbyLagSeconds:
                   description: >-
                     An additional delay between the engine applying the new password and the controller writing the Secret, which
-                    gives a standby time to catch up. Defaults to 0. See docs/rotation-problems.md#a-standby-that-lags.
+                    gives a standby time to catch up. Defaults to 0. See docs/applications/rotation-problems.md#the-application-connects-to-a-lagging-standby.
                   type: integer
                   minimum: 0
                   maximum: 3600

@@ -1,5 +1,5 @@
 # Installs the Login controller, which delivers passwords to applications: kubectl apply -k deploy/logins
-# Requires the mint service behind the APIService. On Knative, use knative/logins instead. See docs/logins.md.
+# Requires the mint service behind the APIService. On Knative, use knative/logins instead. See docs/applications/logins-and-rotation.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

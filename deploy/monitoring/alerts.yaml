@@ -14,7 +14,7 @@ spec:
             summary: Prometheus cannot reach any pod of the mint service.
             description: >-
               Run `mintonce doctor`. If the pods are ready, check that their NetworkPolicy allows traffic from the namespace of Prometheus.
-              See docs/operations.md#when-something-is-wrong.
+              See docs/operations/troubleshooting.md.
         # Requires kube-apiserver metrics. If there are no pods, MintonceDown fires instead.
         - alert: MintonceUnavailable
           expr: |-
@@ -26,7 +26,7 @@ spec:
             summary: The mint service pods are running, but kube-apiserver cannot use them.
             description: >-
               Mint requests fail and namespaces cannot be deleted. Run `mintonce doctor`.
-              See docs/operations.md#when-something-is-wrong.
+              See docs/operations/troubleshooting.md.
         # Uses a count, because mint requests are too infrequent for a ratio.
         - alert: MintonceMintsFailing
           expr: sum(increase(mintonce_failed_mints_total[15m])) >= 3
@@ -36,7 +36,7 @@ spec:
             summary: Mint requests are failing with server errors.
             description: >-
               Run `mintonce doctor` and check the pod logs.
-              See docs/operations.md#when-something-is-wrong.
+              See docs/operations/troubleshooting.md.
         # Every replica reports the same passwords.
         - alert: MintoncePasswordsOverdue
           expr: max(mintonce_overdue_passwords) > 0
@@ -46,7 +46,7 @@ spec:
             summary: "Passwords that still work after their expiry time: {{ $value }}."
             description: >-
               Run `mintonce doctor`. The expiry_failed log event identifies each password.
-              See docs/operations.md#when-something-is-wrong.
+              See docs/operations/troubleshooting.md.
         # One replica that scans is enough. In the other expiry modes, the pods are not required to scan.
         - alert: MintonceExpiryStopped
           expr: |-
@@ -58,7 +58,7 @@ spec:
             summary: The mint service has stopped scanning for expired passwords.
             description: >-
               Passwords may keep working after their expiry time. Run `mintonce doctor` and search the log for expiry_failed.
-              See docs/operations.md#when-something-is-wrong.
+              See docs/operations/troubleshooting.md.
         # Renewal is due long before the last sixth of the validity period, however short that period is.
         - alert: MintonceCertificateEnding
           expr: |-
@@ -72,7 +72,7 @@ spec:
             summary: "The {{ $labels.certificate }} certificate of mintonce has not been renewed."
             description: >-
               When it expires, kube-apiserver stops trusting the mint service. Run `mintonce doctor`, and check cert-manager if you use it.
-              See docs/operations.md#when-something-is-wrong.
+              See docs/operations/troubleshooting.md.
     - name: mintonce-logins
       rules:
         # The reason label is dropped so that a new reason does not restart the alert.
@@ -84,7 +84,7 @@ spec:
             summary: "Login {{ $labels.namespace }}/{{ $labels.login }} is stuck."
             description: >-
               Run `kubectl describe login -n {{ $labels.namespace }} {{ $labels.login }}`, then `mintonce doctor`.
-              See docs/operations.md#when-something-is-wrong.
+              See docs/operations/troubleshooting.md.
         # Without pods, there are no series. One day after the last sample, the Login controller is considered
         # uninstalled.
         - alert: MintonceLoginsDown
@@ -97,7 +97,7 @@ spec:
             summary: Prometheus cannot reach the Login controller.
             description: >-
               Passwords may not be rotated, and stuck Logins go unnoticed. Run `mintonce doctor`.
-              See docs/operations.md#when-something-is-wrong.
+              See docs/operations/troubleshooting.md.
         # The Login controller still responds to scrapes when it cannot watch. One instance that can watch is enough.
         - alert: MintonceLoginsNotWatched
           expr: max(mintonce_login_helper_ready) == 0
@@ -107,7 +107,7 @@ spec:
             summary: The Login controller cannot list or watch Logins or their Secrets.
             description: >-
               Passwords may not be delivered or rotated. Run `mintonce doctor` and search the controller log for watch_failed.
-              See docs/operations.md#when-something-is-wrong.
+              See docs/operations/troubleshooting.md.
         # The delay allows for a release that updates its Login and its workloads one after the other.
         - alert: MintonceLoginRotationBlocked
           expr: max by (namespace, login) (mintonce_login_rotation_blocked) == 1
@@ -118,7 +118,7 @@ spec:
             description: >-
               The password keeps working, but the Login controller will not rotate it. See the Rotatable condition in
               `kubectl describe login -n {{ $labels.namespace }} {{ $labels.login }}`, or run `mintonce doctor`.
-              See docs/operations.md#when-something-is-wrong.
+              See docs/operations/troubleshooting.md.
         - alert: MintonceLoginDegraded
           expr: max by (namespace, login) (mintonce_login_degraded) == 1
           for: 2m
@@ -128,7 +128,7 @@ spec:
             description: >-
               It may have saved the old password. See the Degraded condition in
               `kubectl describe login -n {{ $labels.namespace }} {{ $labels.login }}`, then run `mintonce doctor`.
-              See docs/operations.md#when-something-is-wrong.
+              See docs/operations/troubleshooting.md.
     - name: mintonce-operator
       rules:
         # The reason label is dropped so that a new reason does not restart the alert.
@@ -141,7 +141,7 @@ spec:
             description: >-
               Password changes and revocations may not reach the database.
               Run `kubectl describe accountset -n {{ $labels.namespace }} {{ $labels.accountset }}`, then `mintonce doctor`.
-              See docs/operations.md#when-something-is-wrong.
+              See docs/operations/troubleshooting.md.
         # Without pods, there are no series. One day after the last sample, the operator is considered uninstalled.
         - alert: MintonceOperatorDown
           expr: |-
@@ -153,7 +153,7 @@ spec:
             summary: The AccountSet operator is down or cannot watch AccountSets.
             description: >-
               Password changes and revocations do not reach the databases, so revoked passwords still work. Run `mintonce doctor`.
-              See docs/operations.md#when-something-is-wrong.
+              See docs/operations/troubleshooting.md.
         # Team members do not affect the readiness of the AccountSet.
         - alert: MintoncePersonNotApplied
           expr: max by (namespace, accountset, team) (mintonce_accountset_unapplied_people) > 0
@@ -164,7 +164,7 @@ spec:
             description: >-
               A revoked password may still work. See status.teams in
               `kubectl describe accountset -n {{ $labels.namespace }} {{ $labels.accountset }}`, then run `mintonce doctor`.
-              See docs/operations.md#when-something-is-wrong.
+              See docs/operations/troubleshooting.md.
         # Such a user does not affect readiness either, because it may belong to another cluster.
         - alert: MintonceStrayUser
           expr: max by (namespace, accountset) (mintonce_accountset_stray_users) > 0
@@ -175,7 +175,7 @@ spec:
             description: >-
               Revocation and expiry do not apply to its password. See status.strayUsers in
               `kubectl describe accountset -n {{ $labels.namespace }} {{ $labels.accountset }}`, then run `mintonce doctor`.
-              See docs/account-sets.md#restoring-the-database and docs/operations.md#when-something-is-wrong.
+              See docs/databases/accountsets.md#restoring-the-database and docs/operations/troubleshooting.md.
         # The AccountSet stays ready, because each repair succeeds.
         - alert: MintonceRepeatedRepairs
           expr: max by (namespace, accountset) (mintonce_accountset_repeated_repairs) > 0
@@ -186,7 +186,7 @@ spec:
               A revoked password may work between repairs. The likely cause is a second writer, such as an operator in
               another cluster or a chart's init job. See status.repairs in
               `kubectl describe accountset -n {{ $labels.namespace }} {{ $labels.accountset }}`, then run `mintonce doctor`.
-              See docs/guarantees.md#repeated-repairs and docs/operations.md#when-something-is-wrong.
+              See docs/reference/guarantees-and-edge-cases.md#repeated-repairs and docs/operations/troubleshooting.md.
         # The delay allows for a Login that is moving to a renamed entry.
         - alert: MintonceRemovedAccountNotRevoked
           expr: max by (namespace, accountset) (mintonce_accountset_removed_accounts) > 0
@@ -198,7 +198,7 @@ spec:
               The operator keeps a password that a Login may be using. Find the account in status.users of
               `kubectl describe accountset -n {{ $labels.namespace }} {{ $labels.accountset }}`, or run `mintonce doctor`.
               If its application is gone, revoke it with `kubectl revoke`.
-              See docs/logins.md#deleting-a-login and docs/operations.md#when-something-is-wrong.
+              See docs/applications/logins-and-rotation.md#deleting-a-login and docs/operations/troubleshooting.md.
     # These alerts cover only passwords whose rotation someone has set up.
     - name: mintonce-password-age
       rules:
@@ -212,7 +212,7 @@ spec:
             description: >-
               Its schedule may be suspended, or a rotation may be blocked or abandoned.
               Run `kubectl describe login -n {{ $labels.namespace }} {{ $labels.login }}`, then `mintonce doctor`.
-              See docs/operations.md#when-something-is-wrong.
+              See docs/operations/troubleshooting.md.
         # The shipped CronJob runs weekly. The limit also allows for a monthly one.
         - alert: MintonceAdminPasswordOld
           expr: max by (namespace, accountset) (mintonce_accountset_admin_password_age_seconds{source="rotation"}) > 35 * 86400
@@ -222,4 +222,4 @@ spec:
             summary: "The admin password of AccountSet {{ $labels.namespace }}/{{ $labels.accountset }} was last rotated {{ $value | humanizeDuration }} ago."
             description: >-
               Check the CronJob that runs `mintonce rotate-admin` and the logs of its last Job, then run `mintonce doctor`.
-              See docs/admin-password.md#monitoring and docs/operations.md#when-something-is-wrong.
+              See docs/databases/rotating-the-admin-password.md#monitoring and docs/operations/troubleshooting.md.

@@ -29,7 +29,7 @@ spec:
         openAPIV3Schema:
           description: >-
             An AccountSet manages users in a PostgreSQL, MySQL or MariaDB server and provides a Credential for each user. Its name
-            is limited to 63 characters. See docs/account-sets.md.
+            is limited to 63 characters. See docs/databases/accountsets.md.
           type: object
           required: [spec]
           x-kubernetes-validations:
@@ -183,12 +183,12 @@ spec:
                     createDatabase:
                       description: >-
                         If true, the operator creates `spec.server.database` if it is missing. It never recreates a database that
-                        it has seen before, and never alters or drops it. See docs/access.md.
+                        it has seen before, and never alters or drops it. See docs/databases/access-levels.md.
                       type: boolean
                     additionalDatabases:
                       description: >-
                         Other databases that the application uses. Access levels and `createDatabase` apply to all of them. The
-                        account address includes only `spec.server.database`. See docs/access.md.
+                        account address includes only `spec.server.database`. See docs/databases/access-levels.md.
                       type: array
                       maxItems: 16
                       x-kubernetes-list-type: set
@@ -204,7 +204,7 @@ spec:
                         PostgreSQL only. The roles that own the objects in an existing database. The `read` and `write` access
                         levels cover the objects of each role. `owner` acts as the first role that is not an administrator, unless
                         the operator has already selected a role. The operator never changes the owner of an object. See
-                        docs/access.md.
+                        docs/databases/access-levels.md.
                       type: array
                       maxItems: 16
                       x-kubernetes-list-type: set
@@ -219,7 +219,7 @@ spec:
                         The `HOST` or `HOST:PORT` that clients connect to, such as a connection pooler. It becomes part of the
                         account address, for example `postgresql://orders.db.svc:5432/app`. Defaults to the host and port that the
                         operator connects to. A name without a dot refers to a Service in the same namespace. See
-                        docs/accounts.md#an-address-beside-the-password.
+                        docs/databases/accounts.md#connection-address.
                       type: string
                       maxLength: 260
                       pattern: &hostAndPort ^([-.\w]+|\[[0-9a-fA-F:.]+\])(:[1-9][0-9]{0,4})?$
@@ -230,7 +230,7 @@ spec:
                         password is revoked. A name without a dot refers to a Service in the same namespace. The operator warns if
                         the primary reports more replicas than this list resolves to. MySQL and MariaDB cannot distinguish a
                         replica from other binary log consumers such as Debezium, and you can ignore the warning for those. See
-                        docs/account-sets.md#replicas-and-clusters.
+                        docs/databases/accountsets.md#replicas-and-clusters.
                       type: array
                       maxItems: 16
                       x-kubernetes-list-type: set
@@ -249,7 +249,7 @@ spec:
                       description: >-
                         If true, the operator continues even if the admin user cannot terminate sessions. Revoking a password then
                         locks the user but leaves its sessions open. See
-                        docs/account-sets-login.md#if-the-login-cannot-end-sessions.
+                        docs/databases/admin-user.md#if-the-admin-user-cannot-terminate-sessions.
                       type: boolean
                     tls:
                       description: The TLS settings for connections from the operator to the server.
@@ -277,7 +277,7 @@ spec:
                     clientTLS:
                       description: >-
                         The TLS settings for clients. Logins, `kubectl mint` and the web UI pass the mode and the CA to clients.
-                        If this field is not set, each client uses its own default. See docs/tls.md.
+                        If this field is not set, each client uses its own default. See docs/databases/tls-for-clients.md.
                       type: object
                       required: [mode]
                       x-kubernetes-validations:
@@ -301,7 +301,7 @@ spec:
                       description: >-
                         The type of credential in the admin Secret. `password` (the default) is an ordinary password. `token` is a
                         short-lived token from a cloud provider, which a CronJob must refresh, and requires the TLS mode
-                        `verify-full` or `verify-ca`. See docs/admin-tokens.md.
+                        `verify-full` or `verify-ca`. See docs/databases/admin-tokens.md.
                       type: string
                       maxLength: 16
                       enum: [password, token]
@@ -309,7 +309,7 @@ spec:
                       description: >-
                         On PostgreSQL, maintains a table of usernames and verifiers in the admin database, which
                         PgBouncer reads with `auth_query`. Use it if PgBouncer cannot read `pg_shadow`, as on managed services.
-                        See docs/pgbouncer.md.
+                        See docs/databases/pgbouncer.md.
                       type: object
                       required: [user]
                       properties:
@@ -323,7 +323,7 @@ spec:
                     tunnel:
                       description: >-
                         The Service through which `kubectl mint` opens a tunnel to the server, such as a relay to a private
-                        database. Applications do not use it. See docs/private-databases.md.
+                        database. Applications do not use it. See docs/databases/private-databases.md.
                       type: object
                       required: [service, port]
                       properties:
@@ -393,7 +393,7 @@ spec:
                         description: >-
                           The number of users. Defaults to 2 with `deliverTo`, which allows zero-downtime rotation between
                           alternating users, and to 1 otherwise. On PostgreSQL, set it to 1 if the application requires a fixed
-                          username. See docs/rotation-problems.md#or-keep-one-account.
+                          username. See docs/applications/rotation-problems.md#use-a-single-account.
                         type: integer
                         minimum: 1
                         maximum: 2
@@ -401,7 +401,7 @@ spec:
                         description: >-
                           The access level in `spec.server.database`. `read` allows reading current and future tables, `write`
                           also allows modifying rows, and `owner` also allows changing the schema. Mutually exclusive with `role`
-                          and `privileges`. See docs/access.md.
+                          and `privileges`. See docs/databases/access-levels.md.
                         type: string
                         maxLength: 8
                         enum: [read, write, owner]
@@ -435,7 +435,7 @@ spec:
                       maxTTL:
                         description: >-
                           The maximum TTL of a minted password, such as `30m` or `720h`. Must be at least `10s`. Mutually
-                          exclusive with `deliverTo`. See docs/expiry.md.
+                          exclusive with `deliverTo`. See docs/people/password-expiry.md.
                         type: string
                         maxLength: 32
                         x-kubernetes-validations:
@@ -444,13 +444,13 @@ spec:
                       adopt:
                         description: >-
                           If true, the operator takes over an existing user. The user keeps its password until you first mint or
-                          revoke one. See docs/existing-database.md.
+                          revoke one. See docs/import/migrating-manually.md.
                         type: boolean
                       dualPassword:
                         description: >-
                           MySQL and MariaDB only. If true, the `-a` and `-b` Credentials are two passwords of a single user, and
                           the username stays the same during a rotation. This field is immutable, and mutually exclusive with
-                          `users`. See docs/dual-password.md.
+                          `users`. See docs/databases/dual-passwords.md.
                         type: boolean
                       requireReason:
                         description: >-
@@ -461,7 +461,7 @@ spec:
                   description: >-
                     Groups of people. Everyone who mints the Credential of a team gets a personal user with the privileges of that
                     team. An AccountSet can have teams without any accounts. When you remove a team, the operator locks the users
-                    of its members and deletes their Secrets. See docs/teams.md.
+                    of its members and deletes their Secrets. See docs/people/teams.md.
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: map
@@ -483,7 +483,7 @@ spec:
                       access:
                         description: >-
                           The access level of each member in `spec.server.database`, with the same values as for an account.
-                          Mutually exclusive with `role` and `privileges`. See docs/access.md.
+                          Mutually exclusive with `role` and `privileges`. See docs/databases/access-levels.md.
                         type: string
                         maxLength: 8
                         enum: [read, write, owner]
@@ -509,7 +509,7 @@ spec:
                       maxTTL:
                         description: >-
                           The maximum TTL of a member's password, such as `8h`. Must be at least `10s`. It is required because
-                          Kubernetes cannot detect when someone leaves a group. See docs/expiry.md.
+                          Kubernetes cannot detect when someone leaves a group. See docs/people/password-expiry.md.
                         type: string
                         maxLength: 32
                         x-kubernetes-validations:
@@ -585,14 +585,14 @@ spec:
                       uncheckedReplicas:
                         description: >-
                           The replicas on which a revoked password and its sessions may still work, although the primary is up to
-                          date. See docs/high-availability.md#an-unavailable-replica.
+                          date. See docs/installation/high-availability.md#an-unavailable-replica.
                         type: array
                         items:
                           type: string
                       afterRevoke:
                         description: >-
                           Whether the sessions of the user were terminated. Present with `dualPassword` if this password is
-                          revoked and the user remains unlocked because it has another one. See docs/dual-password.md.
+                          revoked and the user remains unlocked because it has another one. See docs/databases/dual-passwords.md.
                         type: string
                         enum: [SessionsEnded, SessionsKept]
                       sessions:
@@ -701,7 +701,7 @@ spec:
                 strayUsers:
                   description: >-
                     Up to 20 users that can log in without an entry, and have this AccountSet's ownership marker or the name of
-                    one of its former users. See docs/guarantees.md#a-removed-user-that-comes-back.
+                    one of its former users. See docs/reference/guarantees-and-edge-cases.md#removed-users-that-reappear.
                   type: array
                   items:
                     type: object
@@ -774,7 +774,7 @@ spec:
                     orphaned:
                       description: >-
                         Up to 20 of them whose ownership marker names an AccountSet that does not exist in this cluster, or that
-                        manages another server. See docs/guarantees.md#who-can-log-in.
+                        manages another server. See docs/reference/guarantees-and-edge-cases.md#who-can-log-in.
                       type: array
                       items:
                         type: object
@@ -789,7 +789,7 @@ spec:
                 repairs:
                   description: >-
                     Up to 20 users that were modified externally and repaired by the operator. An entry remains until a later
-                    repair replaces the list. See docs/guarantees.md#repairs.
+                    repair replaces the list. See docs/reference/guarantees-and-edge-cases.md#repairs.
                   type: array
                   items:
                     type: object
@@ -809,7 +809,7 @@ spec:
                         type: string
                         format: date-time
                 poolerAuth:
-                  description: Present if `spec.server.poolerAuth` is set. See docs/pgbouncer.md.
+                  description: Present if `spec.server.poolerAuth` is set. See docs/databases/pgbouncer.md.
                   type: object
                   required: [settings]
                   properties:

@@ -1,5 +1,5 @@
 # Warns about an edit of an AccountSet that can break a running application, or denies it if the AccountSet is labeled
-# as protected. See docs/changing-an-accountset.md#protecting-an-accountset.
+# as protected. See docs/databases/changing-an-accountset.md#protecting-an-accountset.
 #
 # One policy with two bindings would not work, because an objectSelector also matches the old object and would deny the
 # edit that removes the label. The List lets the two policies share their rules through YAML anchors.
@@ -65,7 +65,7 @@ items:
       validations:
         - expression: variables.affected.size() == 0
           messageExpression: >-
-            variables.risk + '. This is only a warning. If the edit is a mistake, revert it. See docs/changing-an-accountset.md'
+            variables.risk + '. This is only a warning. If the edit is a mistake, revert it. See docs/databases/changing-an-accountset.md'
 
   - apiVersion: admissionregistration.k8s.io/v1
     kind: ValidatingAdmissionPolicyBinding
@@ -92,7 +92,7 @@ items:
         - expression: variables.affected.size() == 0
           messageExpression: >-
             variables.risk + '. To confirm the edit, remove the label credentials.cozystack.io/protected, '
-            + 'and add it back after the edit is applied. See docs/changing-an-accountset.md'
+            + 'and add it back after the edit is applied. See docs/databases/changing-an-accountset.md'
           # With the default reason, Invalid, a forced apply by kubectl or Flux would delete and recreate the AccountSet.
           reason: Forbidden
 

@@ -1,4 +1,4 @@
-# Replaces cert-manager in deploy/apiserver: the pods issue and renew their own certificates. See docs/operations.md#certificates.
+# Replaces cert-manager in deploy/apiserver: the pods issue and renew their own certificates. See docs/operations/certificates.md.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

@@ -1,5 +1,5 @@
 # Installs the mint service without Cozystack, Flux or cert-manager: kubectl apply -k deploy/standalone
-# This is deploy/apiserver without the webhooks and the sweep. See docs/install.md.
+# This is deploy/apiserver without the webhooks and the sweep. See docs/installation/installing.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

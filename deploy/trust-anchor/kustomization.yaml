@@ -1,5 +1,5 @@
 # Makes the mint service publish the CA certificates of database engines, without their keys. See
-# docs/platform/trust-anchor.md. Use this component in an overlay on knative/ or deploy/apiserver/:
+# docs/platform/publishing-ca-certificates.md. Use this component in an overlay on knative/ or deploy/apiserver/:
 #   resources: [../../knative]
 #   components: [../../deploy/trust-anchor]
 # It enables publishing in the Knative Service, the Deployment and the sweep, whichever are present.

@@ -1,4 +1,4 @@
-/** The table and the recipes of docs/charts.md, from src/cli/shared/charts. The rest of that page is written manually. */
+/** The table and the recipes of docs/applications/helm-charts.md, from src/cli/shared/charts. The rest of that page is written manually. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Document, isCollection, isPair, visit } from 'yaml'
@@ -8,7 +8,7 @@ import { describeOverride } from '../../src/cli/shared/charts/saved-password.ts'
 import { isObject, type Json } from '../../src/core/json.ts'
 import { anchorOf, code, listOf, table } from './markdown.ts'
 
-export const CHARTS_PAGE = 'docs/charts.md'
+export const CHARTS_PAGE = 'docs/applications/helm-charts.md'
 
 const SECRET = 'db-login'
 const RECIPES_HEADING = '## The recipes'
@@ -47,7 +47,7 @@ function patchBlocks({ variable, deployments }: NonNullable<Recipe['usernamePatc
     return { target: { kind: 'Deployment', name }, patch }
   })
   return [
-    `The chart takes the variable ${code(variable)} from a ConfigMap, which requires [a patch](rotation-problems.md#take-the-user-name-from-the-secret):`,
+    `The chart takes the variable ${code(variable)} from a ConfigMap, which requires [a patch](rotation-problems.md#read-the-username-from-the-secret):`,
     sample('charts-patch', { patches }),
   ]
 }
@@ -70,7 +70,7 @@ function recipeBlocks(recipe: Recipe): readonly string[] {
 
 function describeSaving(title: string, { place, overrides }: SavedPassword): string {
   const where = place.includes(' ') ? place : code(place)
-  const saves = `${title} [saves its password](rotation-problems.md#a-password-that-the-application-saves) in ${where} at the first start.`
+  const saves = `${title} [saves its password](rotation-problems.md#the-application-saves-the-password) in ${where} at the first start.`
   if (overrides.length === 0)
     return `${saves} The image has no setting that replaces it. **Do not rotate its Login.** \`mintonce import\` leaves its user alone.`
   const settings = overrides.map((override) => describeOverride(override, code))

@@ -1,4 +1,4 @@
-/** Builds docs/commands.md from the help of the commands. */
+/** Builds docs/reference/commands.md from the help of the commands. */
 import { Command } from 'commander'
 import { parseCommandLine } from '../../src/cli/command-line.ts'
 import { declareCommands } from '../../src/cli/commands.ts'
@@ -8,8 +8,8 @@ const INTRODUCTION = `# Commands
 
 <!-- Do not edit: "npm run docs:reference" generates this page from the help of the commands. -->
 
-This page shows the \`--help\` of every command. [Installing](install.md#the-commands) puts the commands on your \`PATH\`, and
-[the kubectl page](kubectl.md) explains the usual tasks.`
+This page shows the \`--help\` of every command. [Installing](../installation/installing.md#install-the-command-line-tools) puts the commands on your \`PATH\`, and
+[the kubectl page](../people/kubectl-plugins.md) explains the usual tasks.`
 
 /** The arguments that select this command, followed by those of its subcommands. */
 function pathsOf(command: Command, path: readonly string[] = []): readonly (readonly string[])[] {

@@ -1,5 +1,5 @@
 /** `npm run docs:reference` writes the generated pages of the manual. A test fails if they are stale. */
-import { mkdir, rm, writeFile } from 'node:fs/promises'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CHARTS_PAGE, chartsPage } from './charts-page.ts'
 import { commandsPage } from './commands-page.ts'
@@ -21,14 +21,14 @@ const CONTENTS: Omit<Page, 'subject'> = {
       PAGES.map(({ file, title, subject }) => [`[${title}](${file})`, subject]),
     ),
     '`kubectl explain` shows the same descriptions of fields, as in `kubectl explain accountset.spec.server.host`.',
-    'You can also look up [the commands](../commands.md), [the routes of the API](../api.md), [the settings](../settings.md), and [the fields of an account Secret](../accounts.md#the-fields).',
+    'You can also look up [the commands](commands.md), [the routes of the API](api.md), [the settings](configuration.md), and [the fields of an account Secret](../databases/accounts.md#fields).',
   ],
 }
 
 /** The text of each page, by its path in the repository. */
 export function generatePages(): ReadonlyMap<string, string> {
   const reference = [CONTENTS, ...PAGES].map((page) => [`${FOLDER}/${page.file}`, render(page)] as const)
-  return new Map([...reference, ['docs/commands.md', commandsPage()], [CHARTS_PAGE, chartsPage()]])
+  return new Map([...reference, ['docs/reference/commands.md', commandsPage()], [CHARTS_PAGE, chartsPage()]])
 }
 
 if (import.meta.main) {
@@ -36,7 +36,5 @@ if (import.meta.main) {
   process.stdout.isTTY = false
   const pages = generatePages()
   const root = join(import.meta.dirname, '../..')
-  await rm(join(root, FOLDER), { recursive: true, force: true })
-  await mkdir(join(root, FOLDER))
   for (const [path, text] of pages) await writeFile(join(root, path), text)
 }

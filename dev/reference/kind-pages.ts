@@ -10,7 +10,7 @@ import { DEGRADED_REASONS, LOGIN_CONDITIONS, READY_REASONS, ROTATABLE_REASONS } 
 
 const CRD_VERSION = 'Its `apiVersion` is `delivery.credentials.cozystack.io/v1alpha1`.'
 const API_VERSION =
-  'Its `apiVersion` is `credentials.cozystack.io/v1alpha1`, unless [a setting](../settings.md#the-server) gives the API another group.'
+  'Its `apiVersion` is `credentials.cozystack.io/v1alpha1`, unless [a setting](configuration.md#server) gives the API another group.'
 const REQUIRED = 'A field that is marked *required* must be present whenever its parent object is.'
 
 const describe = ({ schema }: Kind): string => fromPlainText(schema.description ?? '')
@@ -59,7 +59,7 @@ const login: Page = {
     `${listOf(stallingReasons, 'conjunction')} also set the condition \`Stalled\`.`,
     tableByName(['reason', 'meaning', 'what to do'], READY_REASONS),
     '### Reasons of Rotatable',
-    'A blocking problem sets the condition to `False`. Any other problem is a warning and sets it to `Unknown`. [Some that would block are only warnings](../guarantees.md#when-an-obstacle-only-warns) if the workload has survived an earlier rotation.',
+    'A blocking problem sets the condition to `False`. Any other problem is a warning and sets it to `Unknown`. [Some that would block are only warnings](guarantees-and-edge-cases.md#problems-that-only-cause-a-warning) if the workload has survived an earlier rotation.',
     tableByName(['reason', 'finding', 'blocks', 'what to do'], ROTATABLE_REASONS),
     '### Reasons of Degraded',
     tableByName(['reason', 'meaning', 'what to do'], DEGRADED_REASONS),
@@ -82,7 +82,7 @@ const credential: Page = {
     `${API_VERSION} ${REQUIRED}`,
     ...fieldSections(KINDS.Credential.schema),
     '## The condition Applied',
-    'The condition indicates [whether the new password works yet](../credentials.md#when-the-new-password-works).',
+    'The condition indicates [whether the new password works yet](../people/credentials.md#when-the-new-password-works).',
     tableByName(['reason', 'status', 'meaning'], APPLIED_REASONS),
     '## CredentialList',
     describe(KINDS.CredentialList),

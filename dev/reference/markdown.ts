@@ -37,11 +37,8 @@ export const anchorOf = (heading: string): string =>
     .replace(/[^\w -]/g, '')
     .replaceAll(' ', '-')
 
-/** The anchors of a page: its headings, and those that a renamed heading keeps for existing links. */
-export function anchorsOf(page: string): readonly string[] {
-  const found = page.matchAll(/^#+ (?<heading>.*)$|^<a id="(?<id>[\w-]+)"><\/a>$/gm)
-  return Array.from(found, ({ groups }) => groups?.id ?? anchorOf(groups?.heading ?? ''))
-}
+export const anchorsOf = (page: string): readonly string[] =>
+  Array.from(page.matchAll(/^#+ (.*)$/gm), ([, heading = '']) => anchorOf(heading))
 
 export function table(columns: readonly string[], rows: readonly (readonly string[])[]): string {
   // A bar ends a cell even inside a code span.

@@ -15,7 +15,7 @@ const failureCodes: Page = {
   subject: 'the failure codes of the API, and the fields of an error',
   sources: ['dev/reference/tables/failure-codes.ts', KINDS.Status.source],
   blocks: [
-    'An error of the API has its failure code in `details.causes[0].reason`. See [Errors](../errors.md) for how to handle it in a program.',
+    'An error of the API has its failure code in `details.causes[0].reason`. See [Errors](api-errors.md) for how to handle it in a program.',
     '## The password may have been replaced',
     tableByName(['failure code', 'why the outcome is unknown'], FAILURE_CODES.unknown),
     '## Nothing was stored',
@@ -27,7 +27,7 @@ const failureCodes: Page = {
     '### The mint service or Kubernetes has failed',
     tableByName(['failure code', 'why nothing was stored'], FAILURE_CODES.trouble),
     '### Only on a platform',
-    "An ordinary cluster never returns these codes. They come from accounts that [a platform's definitions](../platform/definitions.md) declare.",
+    "An ordinary cluster never returns these codes. They come from accounts that [a platform's definitions](../platform/declaring-accounts.md) declare.",
     tableByName(['failure code', 'why nothing was stored'], FAILURE_CODES.platform),
     '## The fields of an error',
     fromPlainText(KINDS.Status.schema.description ?? ''),
@@ -54,7 +54,7 @@ const events: Page = {
     'Each new [reason of the condition `Ready`](accountset.md#reasons) is an Event too, except `UserPending`.',
     '## Only on a platform',
     '### Account Secrets',
-    'These are about the Secrets that [follow their releases](../platform/keeping-in-step.md).',
+    'These are about the Secrets that [follow their releases](../platform/syncing-account-secrets.md).',
     tableByName([...EVENT_COLUMNS, 'what to do'], EVENTS.sync),
     '### Publishing CAs',
     tableByName(EVENT_COLUMNS, EVENTS.trustAnchor),
@@ -69,10 +69,10 @@ const LOG_COLUMNS = ['event', 'level', 'meaning']
 const logEvents: Page = {
   file: 'log-events.md',
   title: 'Log events',
-  subject: 'every event in [the log](../operations.md#the-log), with its level',
+  subject: 'every event in [the log](../operations/monitoring.md#logging), with its level',
   sources: ['dev/reference/tables/log-events.ts'],
   blocks: [
-    'Each line of [the log](../operations.md#the-log) has one of these names in its field `event`.',
+    'Each line of [the log](../operations/monitoring.md#logging) has one of these names in its field `event`.',
     '## What happened to passwords',
     tableByName(LOG_COLUMNS, LOG_EVENTS.passwords),
     '## Normal operation',
@@ -105,7 +105,7 @@ const metrics: Page = {
   subject: 'the metrics of the mint service and the controllers, with their labels',
   sources: ['dev/reference/tables/metrics.ts'],
   blocks: [
-    "Each program also serves Node's usual metrics, `process_*` and `nodejs_*`. See [Monitoring](../metrics.md) for the endpoints and alerts.",
+    "Each program also serves Node's usual metrics, `process_*` and `nodejs_*`. See [Monitoring](../operations/monitoring.md) for the endpoints and alerts.",
     '## Mint service',
     metricTable(METRICS.server),
     tableByName(['label', 'values'], LABELS),
@@ -124,15 +124,15 @@ const causeRows = Object.entries(CAUSES).map(([cause, { what, hint }]) => [
 
 const platformReasons: Page = {
   file: 'platform-reasons.md',
-  title: 'Reasons on a platform',
+  title: 'Platform reasons',
   subject: 'why a CA is not published, and why a conversion has left something out',
   sources: ['dev/reference/tables/trust-anchor.ts', 'src/platform/conversion/skip-causes.ts'],
   blocks: [
     '## Why a CA is not published',
-    "A [TenantProjection's](../platform/trust-anchor.md) condition `Ready` has one of these reasons.",
+    "A [TenantProjection's](../platform/publishing-ca-certificates.md) condition `Ready` has one of these reasons.",
     tableByName(['reason', 'meaning', 'what to do'], ANCHOR_REASONS),
     '## Why a conversion leaves something out',
-    '[A conversion](../platform/converting.md#what-was-left-out) prints each cause with these words.',
+    '[A conversion](../platform/converting-applications.md#troubleshooting-skipped-releases) prints each cause with these words.',
     table(['cause', 'meaning', 'what to do'], causeRows),
   ],
 }

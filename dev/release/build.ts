@@ -1,4 +1,4 @@
-/** `npm run release` writes the files of a release into `release/`. It uploads nothing. See docs/releasing.md. */
+/** `npm run release` writes the files of a release into `release/`. It uploads nothing. See docs/contributing/releasing.md. */
 import { hash } from 'node:crypto'
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-# An AccountSet for an existing MySQL server. First create the admin user (docs/account-sets-login.md), the Secret
+# An AccountSet for an existing MySQL server. First create the admin user (docs/databases/admin-user.md), the Secret
 # catalog-admin with the keys username and password, and the Secret catalog-ca with the server CA as ca.crt.
 apiVersion: delivery.credentials.cozystack.io/v1alpha1
 kind: AccountSet
@@ -14,7 +14,7 @@ spec:
     tls:
       caSecret: catalog-ca
     clientTLS:
-      mode: require # clients use TLS. To verify the certificate, they also need the CA: see docs/tls.md
+      mode: require # clients use TLS. To verify the certificate, they also need the CA: see docs/databases/tls-for-clients.md
   accounts:
     - name: web
       privileges: [ALL]

@@ -1,4 +1,4 @@
-# Source this file, and set API, AUTH and CA as in docs/calling.md#curl.
+# Source this file, and set API, AUTH and CA as in docs/applications/minting-from-pipelines-and-code.md#curl.
 
 # -q ignores .curlrc, which could enable retries or tracing. --max-redirs 0 makes a redirect an error.
 call() {

@@ -16,7 +16,7 @@ import {
   type TlsConfig,
 } from './tls.ts'
 
-/** The settings, read once at startup. docs/settings.md lists their variables. */
+/** The settings, read once at startup. docs/reference/configuration.md lists their variables. */
 export interface Config {
   /** The API group served, version `v1alpha1`. */
   readonly group: string

@@ -1,6 +1,6 @@
 import type { Failure } from './failure.ts'
 
-/** An outcome that the caller must check. See docs/architecture.md for which code returns these and which throws. */
+/** An outcome that the caller must check. See docs/contributing/architecture.md for which code returns these and which throws. */
 export type Result<T, F extends Failure = Failure> = { readonly ok: true; readonly value: T } | Failed<F>
 export type Failed<F extends Failure = Failure> = { readonly ok: false; readonly failure: F }
 

@@ -1,5 +1,5 @@
 /**
- * The syntax that each client uses for the TLS mode and the CA file. See docs/tls.md for which clients have been
+ * The syntax that each client uses for the TLS mode and the CA file. See docs/databases/tls-for-clients.md for which clients have been
  * tested.
  */
 import { checksCertificate, type TlsMode } from './client-tls.ts'

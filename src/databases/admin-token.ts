@@ -2,7 +2,7 @@
 import { at, parseJson } from '../core/json.ts'
 import { fieldAt, type Message, message } from '../core/message.ts'
 
-const PAGE = 'docs/admin-tokens.md'
+const PAGE = 'docs/databases/admin-tokens.md'
 
 /** An RDS token is a presigned URL without its scheme. */
 function readRdsExpiry(token: string): number {

@@ -59,7 +59,7 @@ export async function rejectionOf(work: Promise<unknown>): Promise<Rejection | u
   }
 }
 
-const ADMIN_USER_PAGE = 'docs/account-sets-login.md'
+const ADMIN_USER_PAGE = 'docs/databases/admin-user.md'
 
 export function nameOf({ host, port, address = host, displayName }: HostAndPort): string {
   if (displayName !== undefined) return displayName

@@ -124,7 +124,7 @@ function describeMembership(loginRole: string): string {
     loginRole === 'postgres'
       ? 'remove that membership'
       : `give ${role} an entry with "login: false" in managed.roles once nothing logs in as it, or remove the membership`
-  return `is for a member of the role ${role}, which can log in, so the account can set that role's password and keep it after revocation: ${advice} (docs/postgresql-roles.md)`
+  return `is for a member of the role ${role}, which can log in, so the account can set that role's password and keep it after revocation: ${advice} (docs/databases/postgresql-roles.md)`
 }
 
 /** The Secret has a password by now, so these errors date from before it was first minted. */

@@ -14,6 +14,6 @@ export const firstStart: EngineOperator = {
   references: () => [],
   warnings: ({ key }) => [
     READERS.has(key) &&
-      `if this is the password of ${READERS.get(key)}'s administrator, it is read at the first start only, and minting or revoking later has no effect: change it in ${READERS.get(key)}, as docs/recipes.md shows`,
+      `if this is the password of ${READERS.get(key)}'s administrator, it is read at the first start only, and minting or revoking later has no effect: change it in ${READERS.get(key)}, as docs/databases/recipes-for-other-services.md shows`,
   ],
 }

@@ -7,7 +7,7 @@ import { hasSubPath, podSpecOf } from '../k8s/pods/spec.ts'
 import type { EngineOperator, Reference } from './engine.ts'
 
 export const HASH_CANNOT_LOG_IN =
-  'a hash cannot log in, so a client needs a Login, which puts the password into another Secret: see docs/logins.md'
+  'a hash cannot log in, so a client needs a Login, which puts the password into another Secret: see docs/applications/logins-and-rotation.md'
 
 const KUBELET = { why: 'the kubelet takes a minute or two to update it', settleSeconds: 150 }
 

@@ -12,7 +12,7 @@ import { scramSha256 } from './scram-sha-256.ts'
 import { sha256 } from './sha256.ts'
 import { sha512Crypt } from './sha512-crypt.ts'
 
-/** Every built-in format. To add one, see docs/adding-an-engine.md. */
+/** Every built-in format. To add one, see docs/contributing/adding-an-engine.md. */
 export const formats: ReadonlyMap<string, Format> = new Map(
   [
     scramSha256,

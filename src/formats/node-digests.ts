@@ -3,7 +3,7 @@ import type * as Digests from './digests.ts'
 
 /**
  * The OpenSSL version of `digests.ts`. It loads faster, and saves the crypt formats 20 to 50% of their time
- * (docs/adr/0003-password-hashing.md).
+ * (docs/contributing/adr/0003-use-runtime-specific-hashing.md).
  */
 const digestBy =
   (algorithm: string): Digests.Digest =>

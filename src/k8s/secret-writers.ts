@@ -88,7 +88,7 @@ export const findManagers = ({ metadata }: Secret, ...path: readonly string[]): 
     .flat()
     .filter((entry) => at(entry, 'fieldsV1', ...path.map((name) => `f:${name}`)))
 
-/** The field managers that may set a key again. docs/operations.md restores a backup as `restore`, only once. */
+/** The field managers that may set a key again. docs/operations/backup-and-restore.md restores a backup as `restore`, only once. */
 export const findKeyManagers = (secret: Secret, key: string): readonly ManagedFields[] =>
   DATA_FIELDS.flatMap((field) => findManagers(secret, field, key)).filter(
     ({ manager }) => manager !== 'restore',

@@ -34,7 +34,7 @@ export function adviseOnOpenSessions(accounts: readonly EngineClues[]): string[]
     engines.length > 0 ? ` On ${engines.join(', ')}, they can even set a new password for their account.` : ''
   return [
     `Revoking a password does not terminate open sessions.${risk}`,
-    'After a leak, follow "Open sessions" in mintonce\'s docs/leak.md.',
+    'After a leak, follow "Open sessions" in mintonce\'s docs/operations/leaked-passwords.md.',
   ]
 }
 
@@ -45,4 +45,4 @@ export function adviseOnPoolers(statuses: readonly { readonly clientHost?: strin
 }
 
 export const SESSIONS_STAY =
-  'the user is locked, but its open sessions stay: see allowOpenSessions in docs/account-sets-login.md'
+  'the user is locked, but its open sessions stay: see allowOpenSessions in docs/databases/admin-user.md'

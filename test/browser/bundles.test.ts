@@ -61,5 +61,5 @@ test('the script generates the README screenshot', async () => {
   await succeed(process.execPath, [join(ROOT, 'test/support/browser/screenshot.ts'), file])
   // The signature, and the width and height.
   const header = async (path: string) => (await readFile(path)).subarray(0, 24)
-  expect(await header(file)).toEqual(await header(join(ROOT, 'docs/images/page.png')))
+  expect(await header(file)).toEqual(await header(join(ROOT, 'docs/people/web-ui.png')))
 })

@@ -33,14 +33,14 @@ async function open(path: string) {
 }
 
 test.each([
-  ['leaked', '/docs/leak', 'A leaked password'],
-  ['existing database', '/docs/existing-database', 'Your existing database'],
-  ['troubleshooting', '/docs/troubleshooting', 'Troubleshooting'],
-  ['permissions', '/docs/security', 'Security'],
-  ['high availability', '/docs/high-availability', 'High availability'],
-  ['least privilege', '/docs/security', 'Security'],
-  ['PgBouncer', '/docs/pgbouncer', 'PgBouncer'],
-  ['Knative', '/docs/platform/knative', 'Running on Knative'],
+  ['leaked', '/docs/operations/leaked-passwords', 'Leaked passwords'],
+  ['existing database', '/docs/import/importing-an-existing-database', 'Importing an existing database'],
+  ['troubleshooting', '/docs/operations/troubleshooting', 'Troubleshooting'],
+  ['permissions', '/docs/operations/security-and-permissions', 'Security'],
+  ['high availability', '/docs/installation/high-availability', 'High availability'],
+  ['least privilege', '/docs/operations/security-and-permissions', 'Security'],
+  ['PgBouncer', '/docs/databases/pgbouncer', 'PgBouncer'],
+  ['Knative', '/docs/installation/running-on-knative', 'Running on Knative'],
 ])('the first result for "%s" is %s', async (words, path, title) => {
   const page = await open('/')
   await page
@@ -53,6 +53,11 @@ test.each([
   expect(new URL(page.url()).pathname).toBe(path)
 })
 
+test('a former address redirects to the same section', async () => {
+  const page = await open('/docs/leak.html#open-sessions')
+  await expect.poll(() => page.url()).toMatch(/\/docs\/operations\/leaked-passwords(\.html)?#open-sessions$/)
+})
+
 test('the home page is the README, with its screenshot and without test markers', async () => {
   const page = await open('/')
   const picture = page.getByRole('img', { name: /web UI/ })
@@ -63,7 +68,7 @@ test('the home page is the README, with its screenshot and without test markers'
 })
 
 test('a diagram is drawn, and its labels are not clipped', async () => {
-  const page = await open('/docs/architecture.html')
+  const page = await open('/docs/contributing/architecture.html')
   const diagram = page.locator('[data-diagram] svg').first()
   await diagram.getByText('AccountSet operator').waitFor()
   const clipped = await diagram

@@ -9,7 +9,8 @@ import { readText } from '../support/pages/page.ts'
 let plane: ControlPlane
 
 beforeAll(async () => {
-  const [policy] = /apiVersion: audit[^`]*/.exec(await readText('docs/security.md')) ?? []
+  const [policy] =
+    /apiVersion: audit[^`]*/.exec(await readText('docs/operations/security-and-permissions.md')) ?? []
   const folder = await mkdtemp(join(tmpdir(), 'mintonce-audit.'))
   // Everything else is logged with its body.
   await writeFile(join(folder, 'policy.yaml'), `${policy}  - level: RequestResponse\n`)
@@ -17,7 +18,7 @@ beforeAll(async () => {
   return () => Promise.all([plane.stop(), rm(folder, { recursive: true })])
 })
 
-test('the audit policy of docs/security.md logs no token and no Secret data', async () => {
+test('the audit policy of docs/operations/security-and-permissions.md logs no token and no Secret data', async () => {
   const { create } = adminOf(plane.adminFetch)
   const token = await plane.tokenOf('default', 'default', ['mintonce'])
   const [metadata, password] = [{ name: 'web.account' }, btoa('a stored password')]

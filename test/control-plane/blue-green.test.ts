@@ -1,4 +1,4 @@
-/** docs/blue-green.md, with two real API servers, their controllers and one real database. The tests build on each other. */
+/** docs/installation/blue-green-cluster-upgrades.md, with two real API servers, their controllers and one real database. The tests build on each other. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -86,7 +86,7 @@ beforeAll(async () => {
   blue = await startCluster('blue')
   green = await startCluster('green')
   const both = { kubeconfig: `${blue.kubeconfig}:${green.kubeconfig}`, binaries: blue.place.plane.binaries }
-  page = await follow('docs/blue-green.md', both, (block) => {
+  page = await follow('docs/installation/blue-green-cluster-upgrades.md', both, (block) => {
     const moved = block
       .replaceAll('-n db', `-n ${db}`)
       .replaceAll('-n shop', `-n ${shop}`)
@@ -191,7 +191,7 @@ describe.each(SCENARIOS)('on $name', LONG, (scenario) => {
       .toContainEqual(
         expect.objectContaining({
           type: 'RepeatedRepairs',
-          message: expect.stringContaining('docs/blue-green.md'),
+          message: expect.stringContaining('docs/installation/blue-green-cluster-upgrades.md'),
         }),
       )
     await page.run('#blue-green-recover')

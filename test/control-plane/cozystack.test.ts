@@ -1,5 +1,5 @@
 /**
- * docs/cozystack.md without a fork. The API servers of the platform and of the tenant's cluster are real, and so are
+ * docs/platform/cozystack.md without a fork. The API servers of the platform and of the tenant's cluster are real, and so are
  * mintonce's three programs, PostgreSQL and MariaDB, each with a replica. Cozystack is imitated.
  */
 import { copyFile, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
@@ -114,7 +114,7 @@ beforeAll(async () => {
   await platform.apply([...tenant(), ...orders.secrets, ...cart.secrets])
   member = await platform.kubeconfigFor('maria@example.org', [`${TENANT}-use`])
 
-  page = await follow('docs/cozystack.md', platform, (block) => prepare(block))
+  page = await follow('docs/platform/cozystack.md', platform, (block) => prepare(block))
   await pointAtLoopback('postgres.yaml', orders)
   await pointAtLoopback('mariadb.yaml', cart)
   const [port = 0] = await freePorts(1)
@@ -306,12 +306,12 @@ test('every command on the page was run', () => {
   expect(page.left()).toEqual([])
 })
 
-test('docs/platform/install-apiservice.md declares accounts without a patch of the CRD', async () => {
+test('docs/platform/installing-with-an-apiservice.md declares accounts without a patch of the CRD', async () => {
   const [{ spec, ...definition }] = exampleDefinitions() as [Anything]
   const { credentials, ...stock } = spec
   await platform.apply([{ ...definition, spec: stock }])
   const other = await follow(
-    'docs/platform/install-apiservice.md',
+    'docs/platform/installing-with-an-apiservice.md',
     platform,
     (block) => `mkdir overlay\n${block}`,
   )

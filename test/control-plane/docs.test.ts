@@ -35,7 +35,7 @@ async function blockOfPostgres(plane: ControlPlane): Promise<object | undefined>
   return (await read(plane, 'applicationdefinition', 'postgres')).spec.credentials
 }
 
-describe('docs/platform/upgrade-and-uninstall.md', () => {
+describe('docs/platform/upgrading-and-uninstalling.md', () => {
   const IN = ['-n', 'mintonce']
   const BOTH = ['deploy/apiserver', 'knative']
   const TAG = 'deploy/image/kustomization.yaml'
@@ -51,7 +51,7 @@ describe('docs/platform/upgrade-and-uninstall.md', () => {
     }
     await issueCertificate(plane)
   }
-  /** What docs/platform/trust-anchor.md leaves after its overlay is removed, and a user with the right to sync CAs. */
+  /** What docs/platform/publishing-ca-certificates.md leaves after its overlay is removed, and a user with the right to sync CAs. */
   const publishCas = async () => {
     for (const folder of ['deploy/trust-anchor', 'knative/eventing/trust-anchor-secrets']) {
       await succeed(plane, ['apply', '--server-side', '-f', join(page.folder, folder, 'rbac.yaml')])
@@ -86,7 +86,7 @@ describe('docs/platform/upgrade-and-uninstall.md', () => {
     plane = await startControlPlane()
     await applyPlatform(plane)
     before = await everything(plane)
-    page = await follow('docs/platform/upgrade-and-uninstall.md', plane)
+    page = await follow('docs/platform/upgrading-and-uninstalling.md', plane)
     ;[port = 0] = await freePorts(1)
     await onLoopback(page.folder, port)
     await install()

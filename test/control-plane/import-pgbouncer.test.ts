@@ -1,4 +1,4 @@
-/** Follows "Unmanaged users and imports" in docs/pgbouncer.md while an application works through a real PgBouncer. */
+/** Follows "Unmanaged users and imports" in docs/databases/pgbouncer.md while an application works through a real PgBouncer. */
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import {
   asAdministrator,
@@ -116,7 +116,7 @@ async function importUntilFinish(name: string, flags = '') {
   const finding = `old-password:${name}/pod/pgbouncer`
   const early = await attempt(shop, finish)
   expect(early).toMatchObject({ code: 1, stdout: expect.stringContaining(`[${finding}]`) })
-  expect(early.stdout).toContain('docs/pgbouncer.md')
+  expect(early.stdout).toContain('docs/databases/pgbouncer.md')
   expect(failures).toEqual([])
 
   async function expectFinished(): Promise<void> {

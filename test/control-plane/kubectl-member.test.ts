@@ -1,4 +1,4 @@
-/** A member's day, with only the Role of docs/teams.md: kube-apiserver, the operator and PostgreSQL are real. */
+/** A member's day, with only the Role of docs/people/teams.md: kube-apiserver, the operator and PostgreSQL are real. */
 
 import { spawn } from 'node:child_process'
 import { delimiter, dirname, join } from 'node:path'

@@ -1,4 +1,4 @@
-/** The two people of docs/leak.md who use SQL: the holder of a leaked password, and the database's administrator. */
+/** The two people of docs/operations/leaked-passwords.md who use SQL: the holder of a leaked password, and the database's administrator. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished } from 'vitest'
 import type { Client, DatabaseServer, Login, Rows } from '../support/databases/server.ts'

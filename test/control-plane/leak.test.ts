@@ -1,4 +1,4 @@
-/** docs/leak.md and `mintonce rotate`, with a real API server, the helper, the operator and real databases. */
+/** docs/operations/leaked-passwords.md and `mintonce rotate`, with a real API server, the helper, the operator and real databases. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
@@ -100,7 +100,7 @@ beforeAll(async () => {
   await place.plane.apply(await build('deploy/logins', place.plane))
   await kubectl('wait --for=condition=Established crd --all')
   apiWire = await startWire(Number(new URL(place.plane.url).port))
-  page = await follow('docs/leak.md', place.plane, (block) => {
+  page = await follow('docs/operations/leaked-passwords.md', place.plane, (block) => {
     const moved = block.replaceAll('-n db', `-n ${db}`).replaceAll('-n shop', `-n ${shop}`)
     return `PATH=${plugins.bin}:$PATH\nNEW_PASSWORD=${NEW_ADMIN_PASSWORD}\n${moved}`
   })
@@ -416,7 +416,7 @@ describe.each(SERVERS)('on $engine', (kind) => {
 
     for (const name of ['orders.web-a', 'orders.web-b'])
       expect((await run('kubectl-revoke', `-n ${db} ${name}`)).code).toBe(0)
-    expect(await readText('docs/leak.md')).toContain(`\`${kind.unlockOperator}\``)
+    expect(await readText('docs/operations/leaked-passwords.md')).toContain(`\`${kind.unlockOperator}\``)
     await server.asAdmin(kind.unlockOperator)
     await page.run('#leak-login')
     await holder.expectOut()

@@ -1,4 +1,4 @@
-/** docs/operations.md on a plain cluster. It has no node, so the function and the helper are processes. */
+/** docs/operations/backup-and-restore.md on a plain cluster. It has no node, so the function and the helper are processes. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -112,7 +112,11 @@ beforeAll(async () => {
     readManifests(),
     freePorts(1),
   ])
-  page = await follow('docs/operations.md', plane, (block) => `PATH=${plugins.bin}:$PATH\n${block}`)
+  page = await follow(
+    'docs/operations/backup-and-restore.md',
+    plane,
+    (block) => `PATH=${plugins.bin}:$PATH\n${block}`,
+  )
   await onLoopback(page.folder, port)
   for (const folder of ['standalone', 'logins', 'operator'])
     await kubectl(`apply -k ${page.folder}/deploy/${folder}`)

@@ -1,5 +1,5 @@
 /**
- * docs/pgbouncer.md with a real PgBouncer, PostgreSQL, operator and Login controller. There is no node, so the test
+ * docs/databases/pgbouncer.md with a real PgBouncer, PostgreSQL, operator and Login controller. There is no node, so the test
  * runs the application's pods as loops in this process. The tests build on each other.
  */
 import { join } from 'node:path'
@@ -101,7 +101,7 @@ beforeAll(async () => {
   shop = await openShop(place, { accounts: ['orders.web-a', 'orders.web-b'], roles: [], hasAccounts: false })
   await createAccountSet()
   operator = await start('operator')
-  page = await follow('docs/pgbouncer.md', place.plane, (block) =>
+  page = await follow('docs/databases/pgbouncer.md', place.plane, (block) =>
     block
       .replaceAll('-n db', `-n ${shop.db}`)
       .replace('pgbouncer.db.svc:6432', `127.0.0.1:${pgbouncer.port}`),

@@ -22,8 +22,8 @@ beforeAll(async () => {
   anchored = await startAnchored()
   const { plane, admin, ca } = anchored
   await applyForeignCrds(plane)
-  page = await follow('docs/platform/trust-anchor.md', plane)
-  // As docs/platform/install-knative.md has made it.
+  page = await follow('docs/platform/publishing-ca-certificates.md', plane)
+  // As docs/platform/installing-with-knative.md has made it.
   const installed = join(page.folder, 'overlay/knative')
   await mkdir(installed, { recursive: true })
   await writeFile(join(installed, 'kustomization.yaml'), JSON.stringify({ resources: ['../../knative'] }))

@@ -117,7 +117,7 @@ describe('workerd with what deploy/workerd configures', () => {
     return created
   }
 
-  /** The lines of docs/worker.md, on a port that is free. */
+  /** The lines of docs/installation/running-as-a-worker.md, on a port that is free. */
   async function startAsDocumented(id: BlockId, kubeconfig: string) {
     const lines = codeOf(id)
     expect(lines).toContain('npx workerd serve ')

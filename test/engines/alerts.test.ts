@@ -67,9 +67,9 @@ test('every alert is valid, includes a remedy, and is documented', async () => {
   for (const { labels, annotations } of alerts) {
     expect(['warning', 'critical']).toContain(labels.severity)
     expect(annotations.summary).toBeTruthy()
-    expect(annotations.description).toMatch(/`mintonce doctor`.*operations.md#when-something-is-wrong/)
+    expect(annotations.description).toMatch(/`mintonce doctor`.*troubleshooting.md/)
   }
-  const documented = keysOf(await readPage('docs/metrics.md'), /^`Mintonce/)
+  const documented = keysOf(await readPage('docs/operations/monitoring.md'), /^`Mintonce/)
   expect(alerts.map(({ alert }) => alert)).toEqual(documented)
 })
 

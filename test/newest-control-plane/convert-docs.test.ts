@@ -29,7 +29,7 @@ const RELEASES = Object.keys(PASSWORDS)
 /** Whose passwords are not there at first. */
 const LATE = 'mariadb-shop'
 
-describe('docs/platform/converting.md', () => {
+describe('docs/platform/converting-applications.md', () => {
   let plane: ControlPlane
   let page: Followed
 
@@ -41,7 +41,7 @@ describe('docs/platform/converting.md', () => {
       if (release !== LATE) await plane.apply([credentialsOf(release, passwords)])
       await deployed(release, '1.0.0', 1)
     }
-    page = await follow('docs/platform/converting.md', plane, (block) =>
+    page = await follow('docs/platform/converting-applications.md', plane, (block) =>
       `export PATH="$PWD/bin:$PATH"\n${block}`.replace('npm ci && ', ''),
     )
   })

@@ -21,7 +21,7 @@ const exists = (object: string): Promise<boolean> => kubectl(`get ${object}`).th
 
 export async function withoutMintonce(): Promise<void> {
   await uninstallLogins()
-  const page = await open('docs/install.md')
+  const page = await open('docs/installation/installing.md')
   await page.run('#install-uninstall').finally(page.remove)
 }
 

@@ -1,4 +1,4 @@
-/** docs/platform/converting.md with real engines, from the stock charts to those in `examples`. */
+/** docs/platform/converting-applications.md with real engines, from the stock charts to those in `examples`. */
 import { hash } from 'node:crypto'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { stockDefinitions } from '../support/control-plane/cozystack.ts'
@@ -21,7 +21,7 @@ import { fencesOf } from '../support/pages/code.ts'
 import type { Followed } from '../support/pages/follow.ts'
 import { clickhouse, mariadb } from './clients.ts'
 
-const PAGE = 'docs/platform/converting.md'
+const PAGE = 'docs/platform/converting-applications.md'
 const [CLICKHOUSE, MARIADB, POSTGRES] = ['clickhouse-events', 'mariadb-shop', 'postgres-ledger']
 const RELEASES = [CLICKHOUSE, MARIADB, POSTGRES]
 const ROOT_PASSWORD = 'chosen-for-root'

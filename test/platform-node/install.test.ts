@@ -27,7 +27,7 @@ beforeAll(async () => {
 })
 afterAll(() => page?.remove())
 
-describe('docs/platform/install-apiservice.md', () => {
+describe('docs/platform/installing-with-an-apiservice.md', () => {
   test('pods that cannot start block nothing, even if the webhooks are applied too early', async () => {
     const pods = page.run('#apiservice-pods')
     await retry(async () => expect((await get(API_PODS)).items).toHaveLength(2))
@@ -64,14 +64,14 @@ describe('docs/platform/install-apiservice.md', () => {
     )
   })
 
-  test('the command line works in a pod, as described in docs/platform/restore.md', async () => {
+  test('the command line works in a pod, as described in docs/platform/restoring-a-platform.md', async () => {
     const script = codeOf('#restore-in-a-pod')
     expect(await succeed('bash', ['-ec', script])).toContain('postgres-orders.web.account')
   })
 
   test('the plugins mint and revoke', async () => {
     const calling = await open(
-      'docs/calling.md',
+      'docs/applications/minting-from-pipelines-and-code.md',
       (block) => `${block.replaceAll('orders.web', `postgres-orders.web -n ${TENANT}`)}cat orders.password`,
     )
     onTestFinished(calling.remove)

@@ -1,4 +1,4 @@
-/** "On a platform" in docs/platform/install-variants.md. */
+/** "On a platform" in docs/installation/variants.md. */
 import { readFile } from 'node:fs/promises'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { fixture } from '../support/fixtures.ts'

@@ -1,4 +1,4 @@
-# standalone, cozystack, knative, platform, platform-cert-manager or platform-knative. See docs/platform/install-variants.md.
+# standalone, cozystack, knative, platform, platform-cert-manager or platform-knative. See docs/installation/variants.md.
 variant: standalone
 
 # A full image reference with a tag or a digest. In a clone, defaults to ghcr.io/mintonce/mintonce with the chart's
@@ -18,7 +18,7 @@ resources: {}
 replicas: 2
 
 # The port on which the mint service pods serve the API. With 10250, the webhooks move from 9443 to 443.
-# Knative ignores this value and hostNetwork. See docs/install.md#distributions for the clusters that need them.
+# Knative ignores this value and hostNetwork. See docs/installation/installing.md#distributions for the clusters that need them.
 port: 8443
 # Requires one node per replica and a namespace that allows privileged pods. NetworkPolicies do not apply to the host
 # network, so metrics are disabled unless you set env.MINTONCE_METRICS_PORT.
@@ -33,7 +33,7 @@ rbac:
   # Allows reading the status that database operators report, for the Applied condition. This includes `get` on every
   # ConfigMap.
   engines: true
-  # Serves all namespaces. If false, bind the roles in each namespace (docs/install.md). The platform variants require
+  # Serves all namespaces. If false, bind the roles in each namespace (docs/installation/installing.md). The platform variants require
   # true.
   allNamespaces: true
   # If false, a ClusterRole replaces the Role in kube-system, which GKE Autopilot does not allow.
@@ -52,7 +52,7 @@ webhooks:
   # The application kinds to cover. Defaults to Postgres, MariaDB, ClickHouse and Redis.
   kinds: []
 
-# The Login controller, which delivers passwords to applications. See docs/logins.md.
+# The Login controller, which delivers passwords to applications. See docs/applications/logins-and-rotation.md.
 # image, imagePullSecrets, nodeSelector, tolerations, priorityClassName and networkPolicy apply to it too.
 logins:
   # Disabling or uninstalling it keeps the CustomResourceDefinition and all Logins.
@@ -64,7 +64,7 @@ logins:
   # Merged into the requests and limits of the Login controller.
   resources: {}
 
-# The AccountSet operator, which manages users in PostgreSQL, MySQL and MariaDB servers. See docs/account-sets.md.
+# The AccountSet operator, which manages users in PostgreSQL, MySQL and MariaDB servers. See docs/databases/accountsets.md.
 # The values that apply to the Login controller also apply to the operator.
 operator:
   # Disabling or uninstalling it keeps the CustomResourceDefinition and all AccountSets.
@@ -73,11 +73,11 @@ operator:
   namespaces: []
   # Merged into the requests and limits of the operator.
   resources: {}
-  # Each entry creates a CronJob that rotates the admin password of one AccountSet. See docs/admin-password.md.
+  # Each entry creates a CronJob that rotates the admin password of one AccountSet. See docs/databases/rotating-the-admin-password.md.
   # namespace, accountSet and adminSecret are required. caSecret, schedule and allowSuperuser are optional.
   rotateAdmin: []
 
-# Serves the web UI at /ui/. Requires an authenticating proxy, whose issuer must be set in env. See docs/page.md.
+# Serves the web UI at /ui/. Requires an authenticating proxy, whose issuer must be set in env. See docs/people/web-ui.md.
 ui:
   enabled: false
 

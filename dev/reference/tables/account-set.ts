@@ -11,7 +11,7 @@ export const ACCOUNT_SET_REASONS: Readonly<Record<Reason, string>> = {
   UserFailed:
     'A user or a team is `Failed`. A team fails before any password is minted if one of its roles does not exist.',
   AddressPending:
-    'Every user is applied, but clients [keep their previous address](../changing-an-accountset.md#changing-the-address), usually because the new database does not exist.',
+    'Every user is applied, but clients [keep their previous address](../databases/changing-an-accountset.md#changing-the-address), usually because the new database does not exist.',
   AdminSecretUnusable: "The admin Secret or the CA's Secret is missing, or lacks a key.",
   Unreachable: 'The server does not accept the connection.',
   TimedOut: 'The server does not respond in time.',
@@ -20,6 +20,6 @@ export const ACCOUNT_SET_REASONS: Readonly<Record<Reason, string>> = {
     'The server rejected the admin credentials. The message gives the cause, such as a wrong password, `pg_hba.conf` or a missing database.',
   ReadOnly: 'The server is read-only, and may be a replica. The message identifies the setting.',
   NotPrepared:
-    'The admin user [lacks a privilege](../account-sets-login.md#when-a-right-is-missing), even one that is required only for a future revocation, the server is too old, or the database does not exist yet, either on a new server or with `createDatabase`. The message explains the fix.',
+    'The admin user [lacks a privilege](../databases/admin-user.md#troubleshooting-missing-privileges), even one that is required only for a future revocation, the server is too old, or the database does not exist yet, either on a new server or with `createDatabase`. The message explains the fix.',
   CallFailed: 'A call to the Kubernetes API has failed, such as the write of an account Secret.',
 }

@@ -23,17 +23,17 @@ export const EVENTS = {
     Finished: ['Normal', 'The rotation is complete.'],
     Abandoned: [
       'Normal',
-      'The Login controller has [aborted the rotation](../rotation-problems.md#giving-up-a-rotation) and kept the password.',
+      'The Login controller has [aborted the rotation](../applications/rotation-problems.md#aborting-a-rotation) and kept the password.',
     ],
     Rendered: ['Normal', 'The Login controller has updated the Secret, and kept its password.'],
     Prepared: [
       'Normal',
-      'The Login controller has given the idle account [a first password](../guarantees.md#the-idle-accounts-first-password) that is never shown.',
+      'The Login controller has given the idle account [a first password](guarantees-and-edge-cases.md#initial-password-of-the-idle-account) that is never shown.',
     ],
   },
   accountSet: {
     UserFailed: ['Warning', 'A user, a team or a member is `Failed`. The message explains the fix.'],
-    UserWarning: ['Warning', 'A user or a team has a new [warning](../account-sets.md#the-status).'],
+    UserWarning: ['Warning', 'A user or a team has a new [warning](../databases/accountsets.md#the-status).'],
     AccountRemoved: [
       'Normal',
       'An account was removed, and its Secret was deleted. The message reports the state of its user.',
@@ -48,11 +48,11 @@ export const EVENTS = {
     ],
     UserRepaired: [
       'Warning',
-      'Something else has changed a user, and the operator has [undone the change](../guarantees.md#repairs). Unless the database was restored, find out what changed it.',
+      'Something else has changed a user, and the operator has [undone the change](guarantees-and-edge-cases.md#repairs). Unless the database was restored, find out what changed it.',
     ],
     RepeatedRepairs: [
       'Warning',
-      'The operator keeps repairing the same user. Look for [a second writer](../guarantees.md#repeated-repairs).',
+      'The operator keeps repairing the same user. Look for [a second writer](guarantees-and-edge-cases.md#repeated-repairs).',
     ],
   },
   sync: {
@@ -64,13 +64,13 @@ export const EVENTS = {
     AccountSecretMissing: [
       'Warning',
       'A user of a deployed release has no Secret.',
-      'Mint, [convert](../platform/converting.md) or [seed](../platform/keeping-in-step.md#seeding-without-admission).',
+      'Mint, [convert](../platform/converting-applications.md) or [seed](../platform/syncing-account-secrets.md#seeding-without-admission-webhooks).',
     ],
     AccountSecretUnsound: ['Warning', "The Secret's value is not a valid verifier.", 'Mint.'],
     AccountSecretLeftover: [
       'Warning',
       "A Secret of an earlier release has the account's name.",
-      'Mint or revoke. After a restore, [adopt it](../platform/restore.md#without-the-mark).',
+      'Mint or revoke. After a restore, [adopt it](../platform/restoring-a-platform.md#restoring-a-backup-without-marks).',
     ],
     AccountSecretForeign: [
       'Warning',
@@ -85,12 +85,12 @@ export const EVENTS = {
     AccountSecretOrphaned: [
       'Warning',
       'The release is gone, and someone may know the password.',
-      'Delete the Secret, or [adopt it](../platform/restore.md).',
+      'Delete the Secret, or [adopt it](../platform/restoring-a-platform.md).',
     ],
     ValuesNotWired: [
       'Warning',
       '`spec.valuesFrom` does not match the accounts, because the release has missed admission.',
-      '[Add the kind to the webhooks](../platform/keeping-in-step.md#a-new-kind), and update the release.',
+      '[Add the kind to the webhooks](../platform/syncing-account-secrets.md#adding-a-kind), and update the release.',
     ],
     AccountRefused: [
       'Warning',

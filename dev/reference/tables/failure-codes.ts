@@ -27,7 +27,7 @@ export const FAILURE_CODES = {
     Unauthenticated: 'The token is missing, or was rejected.',
     IssuerUnavailable: "The token's OIDC issuer did not respond.",
     Forbidden:
-      'RBAC does not allow the call, or [a browser sent it from another origin](../errors.md#a-browser-on-another-origin).',
+      'RBAC does not allow the call, or [a browser sent it from another origin](api-errors.md#cross-origin-requests).',
     ImpersonationUnknown: 'The request has an `Impersonate-*` header that mintonce does not know.',
     CallerGone: 'The caller disconnected, or time ran out before the write.',
   },
@@ -35,9 +35,9 @@ export const FAILURE_CODES = {
     CredentialNotFound: 'No account has this name.',
     CredentialChanged: 'A concurrent write to the account came first.',
     DeliveryMismatch:
-      "The request and the account's Secret [do not name the same Login](../logins.md#consent). Retrying does not help.",
+      "The request and the account's Secret [do not name the same Login](../applications/logins-and-rotation.md#authorizing-a-login). Retrying does not help.",
     ExpiryUnavailable:
-      'The password would have an expiry time that [cannot be enforced](../expiry.md#when-a-deadline-is-refused).',
+      'The password would have an expiry time that [cannot be enforced](../people/password-expiry.md#when-a-ttl-is-rejected).',
     SecretForeign: "The account's Secret belongs to something else.",
     SecretImmutable: "The account's Secret is immutable.",
     SecretTerminating: "The account's Secret is being deleted.",
@@ -45,7 +45,7 @@ export const FAILURE_CODES = {
     ValueWouldBeAltered: 'In a dry run, an admission plugin changed the value.',
   },
   trouble: {
-    Overloaded: 'mintonce is at [its limits](../security.md#limits-under-load).',
+    Overloaded: 'mintonce is at [its limits](../operations/security-and-permissions.md#limits-under-load).',
     ServiceUnavailable:
       'mintonce cannot write its log. To the sender of an event, it means that the event must be sent again.',
     WriteRefused: 'Kubernetes rejected the write, or never received it.',
@@ -55,7 +55,7 @@ export const FAILURE_CODES = {
     KubeError: 'The Kubernetes API is failing.',
     KubeUnauthenticated: "Kubernetes rejects mintonce's own token.",
     KubeForbidden:
-      'The mint service lacks a permission. [An API server that has just restarted](../adr/0012-expiry.md#when-the-api-server-restarts) also denies requests briefly.',
+      'The mint service lacks a permission. [An API server that has just restarted](../contributing/adr/0012-expiry.md#when-the-api-server-restarts) also denies requests briefly.',
     KubeNotServed: 'The cluster lacks an API group that mintonce needs.',
     KubeExpired: 'The position of a list or watch is too old.',
     KubeInvalid: 'Kubernetes rejected a call as invalid.',

@@ -11,15 +11,18 @@ export const LOG_EVENTS = {
     ],
     refused: [
       'info; error for a `5xx`; warn for `cross_origin`',
-      'A request to read Credentials has failed. With the reason `cross_origin`, [a browser on another origin](../errors.md#a-browser-on-another-origin) has tried to write.',
+      'A request to read Credentials has failed. With the reason `cross_origin`, [a browser on another origin](api-errors.md#cross-origin-requests) has tried to write.',
     ],
     expired: ['info', 'A password has expired and was revoked.'],
-    expiry_failed: ['warn or error', '[Overdue passwords](../expiry.md#overdue-passwords) may still work.'],
+    expiry_failed: [
+      'warn or error',
+      '[Overdue passwords](../people/password-expiry.md#overdue-passwords) may still work.',
+    ],
     login: ['info or warn', 'The Login controller has taken a step for a Login.'],
     account_set: ['info or warn', 'The operator has written an Event for an AccountSet.'],
     user_repaired: [
       'warn',
-      'The operator has [undone a change](../guarantees.md#repairs) to a database user. The entry includes the `username` and the kind of `change`.',
+      'The operator has [undone a change](guarantees-and-edge-cases.md#repairs) to a database user. The entry includes the `username` and the kind of `change`.',
     ],
   },
   normal: {
@@ -34,7 +37,7 @@ export const LOG_EVENTS = {
     serving_certificate_read: ['info', 'mintonce has loaded its certificate.'],
     request_header_read: [
       'info',
-      "mintonce has loaded the cluster's settings for [the front proxy](../security.md#the-front-proxy).",
+      "mintonce has loaded the cluster's settings for [the front proxy](../operations/security-and-permissions.md#the-front-proxy).",
     ],
     issuer_keys_read: ['info', "mintonce has loaded an OIDC issuer's keys."],
   },
@@ -74,7 +77,10 @@ export const LOG_EVENTS = {
     event_failed: ['warn', 'The Login controller or the operator could not write a Kubernetes Event.'],
     crashed: ['error', 'A process has crashed. Please report this as a bug.'],
     metrics_failed: ['error', 'mintonce could not answer a scrape. Please report this as a bug.'],
-    clock_differs: ['warn', "mintonce's clock differs from the API server's. See [Expiry](../expiry.md)."],
+    clock_differs: [
+      'warn',
+      "mintonce's clock differs from the API server's. See [Expiry](../people/password-expiry.md).",
+    ],
   },
   sync: {
     sync: ['info; error for a `5xx`', 'A sync was requested.'],

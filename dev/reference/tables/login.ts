@@ -12,29 +12,29 @@ export const LOGIN_CONDITIONS: Readonly<Record<LoginCondition['type'], string>> 
     'True when the Secret contains the current password and no work remains. It is false during a rotation, even though the application keeps working.',
   Stalled: 'Present when the Login requires manual intervention. It tells GitOps tools to stop waiting.',
   Rotatable:
-    'Indicates [whether the next rotation can finish](../rotation-problems.md#what-the-helper-checks). It does not affect `Ready`.',
+    'Indicates [whether the next rotation can finish](../applications/rotation-problems.md#pre-rotation-checks). It does not affect `Ready`.',
   Degraded:
-    'Present if a workload has [lost all its ready pods](../rotation-problems.md#a-password-that-the-application-saves) after the last rotation. It does not affect `Ready`.',
+    'Present if a workload has [lost all its ready pods](../applications/rotation-problems.md#the-application-saves-the-password) after the last rotation. It does not affect `Ready`.',
 }
 
 export const READY_REASONS: Readonly<Record<State['reason'], Advice>> = {
   Delivered: ['The Login is ready.', 'Nothing.'],
   Overlapping: [
-    'The old password still works, until [the overlap](../logins.md#without-restarts) ends.',
+    'The old password still works, until [the overlap](../applications/logins-and-rotation.md#disabling-restarts) ends.',
     'Wait.',
   ],
   WaitingForHelper: ['Another controller process may be in the middle of a delivery.', 'Wait a few seconds.'],
   WaitingForEngine: [
     'The engine has not applied a new password or a revocation yet.',
-    "If this persists, check that the operator is running and that the account's Secret has [the operator's label](../engines.md#with-an-operator).",
+    "If this persists, check that the operator is running and that the account's Secret has [the operator's label](../databases/engines.md#using-a-database-operator).",
   ],
   WaitingForRollout: [
     'A rotation of the only account is due, but the new pods of a Deployment or StatefulSet are not ready. The password is unchanged.',
-    'If this persists, [fix the rollout or roll it back](../rotation-problems.md#rotation-is-waiting-for-a-rollout).',
+    'If this persists, [fix the rollout or roll it back](../applications/rotation-problems.md#rotation-is-waiting-for-a-rollout).',
   ],
   WaitingForPods: [
     'Some pods may still hold the old password. The password is not revoked, and no further rotation starts, until they are gone.',
-    'If this persists, [follow the message](../rotation-problems.md#a-rotation-that-waits-for-pods).',
+    'If this persists, [follow the message](../applications/rotation-problems.md#rotation-is-waiting-for-pods).',
   ],
   WaitingForSessions: [
     'An AccountSet sees sessions of the old account, or has not counted them yet.',
@@ -42,11 +42,11 @@ export const READY_REASONS: Readonly<Record<State['reason'], Advice>> = {
   ],
   WaitingForAccount: [
     'An account does not exist, does not name this Login, or lacks the address that `spec.secret.data` uses.',
-    'Check `spec.credentials`, [the consent](../logins.md#consent) and [the address](../logins.md#the-secret).',
+    'Check `spec.credentials`, [the consent](../applications/logins-and-rotation.md#authorizing-a-login) and [the address](../applications/logins-and-rotation.md#customizing-the-secret).',
   ],
   EngineRefuses: [
     'The operator reports an error for an account, or has no role for it.',
-    'Correct the role. A new role may only need a minute. The controller keeps the new password in the meantime. To make it mint another, revoke that account. Alternatively, [abort the rotation](../rotation-problems.md#giving-up-a-rotation).',
+    'Correct the role. A new role may only need a minute. The controller keeps the new password in the meantime. To make it mint another, revoke that account. Alternatively, [abort the rotation](../applications/rotation-problems.md#aborting-a-rotation).',
   ],
   BackingOff: [
     'The controller is backing off, because several consecutive passwords were lost or replaced.',
@@ -59,7 +59,7 @@ export const READY_REASONS: Readonly<Record<State['reason'], Advice>> = {
   Invalid: ['The schedule or the time zone is wrong. Deliveries and requests still work.', 'Correct it.'],
   SecretUnusable: [
     'The Secret does not belong to this Login, cannot be changed, or was rejected as invalid by the API server.',
-    'Follow the message. You can [hand over an existing Secret](../existing-database.md#take-over-an-existing-secret).',
+    'Follow the message. You can [hand over an existing Secret](../import/migrating-manually.md#take-over-an-existing-secret).',
   ],
   Revoked: [
     'Someone has revoked the active account. The schedule does not undo that.',
@@ -67,7 +67,7 @@ export const READY_REASONS: Readonly<Record<State['reason'], Advice>> = {
   ],
   RotationBlocked: [
     'A rotation is due, but it would lock the application out. The old password still works.',
-    '[Remove the obstacle](../rotation-problems.md#what-the-helper-checks).',
+    '[Remove the obstacle](../applications/rotation-problems.md#pre-rotation-checks).',
   ],
 }
 
@@ -77,7 +77,7 @@ export const ROTATABLE_REASONS: Readonly<Record<'NoObstacle' | Obstacle['reason'
     FixedUsername: [
       "A workload takes the password from the Secret, but not the username, as in the Harbor, Authelia and Temporal charts. Or it takes both, but also has the username of one account as the literal value of a variable, as in Bitnami's WordPress.",
       'Yes, if the workload does not take the username. That does not apply if both accounts have the same username. With the format `plaintext` it only warns, because the value may be an API key that needs no username.',
-      'See [A fixed username](../rotation-problems.md#a-fixed-user-name).',
+      'See [A fixed username](../applications/rotation-problems.md#a-fixed-user-name).',
     ],
     StaleKey: [
       'Someone has added a key to the Secret that contains the password. A rotation would not update that key.',
@@ -85,12 +85,12 @@ export const ROTATABLE_REASONS: Readonly<Record<'NoObstacle' | Obstacle['reason'
       'Add the key to `spec.secret.data`.',
     ],
     RestartRefused: [
-      "The API server rejects a dry run of the restart. One cause is a mutating webhook: [the controller's admission policy](../security.md#the-helper) allows only the restart, and denies the webhook's other changes.",
+      "The API server rejects a dry run of the restart. One cause is a mutating webhook: [the controller's admission policy](../operations/security-and-permissions.md#login-controller) allows only the restart, and denies the webhook's other changes.",
       'With one account.',
       "Exempt the controller's updates from the webhook. Or use two accounts, and restart the workload manually.",
     ],
     ManualRestart: [
-      'A restart would not replace the pods. The workload is paused, has the update strategy `OnDelete` or a partition, or [belongs to another controller](../platform/resources.md#an-application-on-knative). It may also be an [Argo Rollout that cannot be restarted](../argo-rollouts.md#troubleshooting).',
+      'A restart would not replace the pods. The workload is paused, has the update strategy `OnDelete` or a partition, or [belongs to another controller](../platform/resource-differences.md#applications-that-run-on-knative). It may also be an [Argo Rollout that cannot be restarted](../applications/argo-rollouts.md#troubleshooting).',
       'With one account. Another controller causes only a warning, because it may replace the pods itself.',
       "Use two accounts. During a rotation, follow the Login's message.",
     ],
@@ -112,7 +112,7 @@ export const ROTATABLE_REASONS: Readonly<Record<'NoObstacle' | Obstacle['reason'
     NoReaders: [
       'No pod, workload or CronJob references the Secret.',
       'No.',
-      'See [A copy of the Secret](../rotation-problems.md#a-copy-of-the-secret).',
+      'See [A copy of the Secret](../applications/rotation-problems.md#the-application-reads-a-copy-of-the-secret).',
     ],
     NotChecked: ['The controller could not list the workloads.', 'No.', 'Read the message.'],
   }
@@ -120,6 +120,6 @@ export const ROTATABLE_REASONS: Readonly<Record<'NoObstacle' | Obstacle['reason'
 export const DEGRADED_REASONS: Readonly<Record<string, Advice>> = {
   UnreadyAfterRotation: [
     'A workload has had no ready pod since the rotation.',
-    'Read its log. If it cannot log in, restart it. If it has [saved the old password](../rotation-problems.md#a-password-that-the-application-saves), replace that first.',
+    'Read its log. If it cannot log in, restart it. If it has [saved the old password](../applications/rotation-problems.md#the-application-saves-the-password), replace that first.',
   ],
 }

@@ -31,7 +31,7 @@ export const METRICS = {
       type: 'histogram',
       labels: ['engine'],
       meaning:
-        'The time until [a new password works](../credentials.md#when-the-new-password-works). A pod measures it only if a caller waits or watches there.',
+        'The time until [a new password works](../people/credentials.md#when-the-new-password-works). A pod measures it only if a caller waits or watches there.',
     },
     mintonce_open_waits: {
       type: 'gauge',
@@ -43,7 +43,7 @@ export const METRICS = {
     },
     mintonce_overdue_passwords: {
       type: 'gauge',
-      meaning: 'Passwords that have [expired](../expiry.md) but are not revoked yet.',
+      meaning: 'Passwords that have [expired](../people/password-expiry.md) but are not revoked yet.',
     },
     mintonce_expiry_last_look_timestamp_seconds: {
       type: 'gauge',
@@ -127,36 +127,36 @@ export const METRICS = {
       type: 'gauge',
       labels: ['namespace', 'accountset', 'team'],
       meaning:
-        'The number of [team](../teams.md) members whose latest change is `Pending` or `Failed`, up to 20. They do not affect the readiness of the AccountSet.',
+        'The number of [team](../people/teams.md) members whose latest change is `Pending` or `Failed`, up to 20. They do not affect the readiness of the AccountSet.',
     },
     mintonce_accountset_stray_users: {
       type: 'gauge',
       labels: ['namespace', 'accountset'],
       meaning:
-        "How many users can log in [without an entry](../guarantees.md#a-removed-user-that-comes-back), and have the AccountSet's ownership marker or the name of a former user, up to 20.",
+        "How many users can log in [without an entry](guarantees-and-edge-cases.md#removed-users-that-reappear), and have the AccountSet's ownership marker or the name of a former user, up to 20.",
     },
     mintonce_accountset_removed_accounts: {
       type: 'gauge',
       labels: ['namespace', 'accountset'],
       meaning:
-        'How many accounts still exist although their entry was removed, usually because [a Login has not revoked their password](../logins.md#deleting-a-login).',
+        'How many accounts still exist although their entry was removed, usually because [a Login has not revoked their password](../applications/logins-and-rotation.md#deleting-a-login).',
     },
     mintonce_accountset_repairs_total: {
       type: 'counter',
       labels: ['namespace', 'accountset'],
-      meaning: 'How many [repairs](../guarantees.md#repairs) this process has made.',
+      meaning: 'How many [repairs](guarantees-and-edge-cases.md#repairs) this process has made.',
     },
     mintonce_accountset_repeated_repairs: {
       type: 'gauge',
       labels: ['namespace', 'accountset'],
       meaning:
-        '1 while the AccountSet has the condition [`RepeatedRepairs`](../guarantees.md#repeated-repairs), and otherwise 0.',
+        '1 while the AccountSet has the condition [`RepeatedRepairs`](guarantees-and-edge-cases.md#repeated-repairs), and otherwise 0.',
     },
     mintonce_accountset_admin_password_age_seconds: {
       type: 'gauge',
       labels: ['namespace', 'accountset', 'source'],
       meaning:
-        'Time since [`mintonce rotate-admin`](../admin-password.md#monitoring) changed the admin password (`source="rotation"`), or else since the admin Secret was created (`source="creation"`).',
+        'Time since [`mintonce rotate-admin`](../databases/rotating-the-admin-password.md#monitoring) changed the admin password (`source="rotation"`), or else since the admin Secret was created (`source="creation"`).',
     },
     mintonce_accountset_operator_ready: {
       type: 'gauge',
@@ -172,5 +172,5 @@ export const LABELS = {
   code: 'The HTTP status.',
   outcome: '`ok`, or a failure such as `kube_conflict`.',
   certificate: '`serving` or `ca`.',
-  kind: "Empty, unless the account belongs to an application, as in [some other installations](../platform/definitions.md). It is then the application's kind, or `other` after the first 100 kinds.",
+  kind: "Empty, unless the account belongs to an application, as in [some other installations](../platform/declaring-accounts.md). It is then the application's kind, or `other` after the first 100 kinds.",
 }

@@ -1,5 +1,5 @@
 # For a new server, use examples/wordpress. This directory is kept for existing installations, which should
-# follow "Detaching a Login from an admin Secret" in docs/operations.md.
+# follow "Detaching a Login from an admin Secret" in docs/operations/backup-and-restore.md.
 #
 # An empty MariaDB server that uses the official image. It is a stand-in for your own server: one pod, no backups, no
 # TLS.

@@ -1,8 +1,8 @@
 # For a new server, use examples/getting-started. This directory is kept for existing installations, which should
-# follow "Detaching a Login from an admin Secret" in docs/operations.md.
+# follow "Detaching a Login from an admin Secret" in docs/operations/backup-and-restore.md.
 #
 # An empty PostgreSQL server that uses the official image. It is a stand-in for your own server: one pod, no backups.
-# See docs/account-sets.md.
+# See docs/databases/accountsets.md.
 apiVersion: v1
 kind: Namespace
 metadata:

@@ -2,7 +2,7 @@
 # object names; do not apply one over the other.
 #
 # A PostgreSQL server without a database operator. It is a stand-in for your own server: one pod, no backups. See
-# docs/account-sets.md.
+# docs/databases/accountsets.md.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -41,7 +41,7 @@ metadata:
   name: orders-start
   namespace: db
 data:
-  # The database, its owner role, and the least-privilege admin user from docs/account-sets-login.md. One statement per
+  # The database, its owner role, and the least-privilege admin user from docs/databases/admin-user.md. One statement per
   # line.
   first-start.sql: |
     CREATE ROLE app NOLOGIN;

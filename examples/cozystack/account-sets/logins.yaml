@@ -1,4 +1,4 @@
-# Apply these in the tenant cluster, alongside the applications. See docs/cozystack.md.
+# Apply these in the tenant cluster, alongside the applications. See docs/platform/cozystack.md.
 apiVersion: v1
 kind: Namespace
 metadata: { name: shop }

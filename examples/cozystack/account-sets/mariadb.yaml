@@ -1,4 +1,4 @@
-# For Cozystack's MariaDB "cart", whose values have the database "cart". See docs/cozystack.md.
+# For Cozystack's MariaDB "cart", whose values have the database "cart". See docs/platform/cozystack.md.
 apiVersion: delivery.credentials.cozystack.io/v1alpha1
 kind: AccountSet
 metadata: { name: cart, namespace: tenant-acme }

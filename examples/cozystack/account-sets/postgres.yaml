@@ -1,4 +1,4 @@
-# For Cozystack's Postgres "orders", whose values have the database "orders" and the user "shop". See docs/cozystack.md.
+# For Cozystack's Postgres "orders", whose values have the database "orders" and the user "shop". See docs/platform/cozystack.md.
 apiVersion: delivery.credentials.cozystack.io/v1alpha1
 kind: AccountSet
 metadata: { name: orders, namespace: tenant-acme }

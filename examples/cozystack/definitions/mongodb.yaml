@@ -1,4 +1,4 @@
-# For a fork of the Cozystack MongoDB chart: see docs/cozystack.md.
+# For a fork of the Cozystack MongoDB chart: see docs/platform/cozystack.md.
 apiVersion: cozystack.io/v1alpha1
 kind: ApplicationDefinition
 metadata:
@@ -8,12 +8,12 @@ spec:
     kind: MongoDB
   credentials:
     # The Percona operator does not accept verifiers.
-    format: {kind: BuiltIn, name: plaintext}
-    legacy: {secretName: "{release}-user-{user}"}
+    format: { kind: BuiltIn, name: plaintext }
+    legacy: { secretName: "{release}-user-{user}" }
     accounts:
-      - {kind: ValuesMap, path: users}
-      - {kind: Static, name: backup, owner: platform}
-      - {kind: Static, name: clusterAdmin, owner: platform}
-      - {kind: Static, name: clusterMonitor, owner: platform}
-      - {kind: Static, name: databaseAdmin, owner: platform}
-      - {kind: Static, name: userAdmin, owner: platform}
+      - { kind: ValuesMap, path: users }
+      - { kind: Static, name: backup, owner: platform }
+      - { kind: Static, name: clusterAdmin, owner: platform }
+      - { kind: Static, name: clusterMonitor, owner: platform }
+      - { kind: Static, name: databaseAdmin, owner: platform }
+      - { kind: Static, name: userAdmin, owner: platform }

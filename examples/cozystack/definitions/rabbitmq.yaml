@@ -1,4 +1,4 @@
-# For a fork of the Cozystack RabbitMQ chart, with version 1.20 or later of the topology operator: see docs/cozystack.md.
+# For a fork of the Cozystack RabbitMQ chart, with version 1.20 or later of the topology operator: see docs/platform/cozystack.md.
 apiVersion: cozystack.io/v1alpha1
 kind: ApplicationDefinition
 metadata:
@@ -8,9 +8,9 @@ spec:
     kind: RabbitMQ
   credentials:
     # A definition stores its value under the key "password", where the operator would take a hash for the password itself.
-    format: {kind: BuiltIn, name: plaintext}
+    format: { kind: BuiltIn, name: plaintext }
     secretLabels:
       rabbitmq.com/topology-operator: "true"
-    legacy: {secretName: "{release}-{user}-credentials"}
+    legacy: { secretName: "{release}-{user}-credentials" }
     accounts:
-      - {kind: ValuesMap, path: users}
+      - { kind: ValuesMap, path: users }

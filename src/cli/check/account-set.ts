@@ -97,7 +97,7 @@ function warnOfRotatedAdminSecret({ spec, namespace }: AccountSetManifest, input
   )
   return (
     !hasApplier &&
-    `Login ${quote(login.name)} rotates the admin Secret on a schedule, which locks the operator out unless the server applies each new password: see "If a Login delivers the admin Secret" in docs/leak.md`
+    `Login ${quote(login.name)} rotates the admin Secret on a schedule, which locks the operator out unless the server applies each new password: see "If a Login delivers the admin Secret" in docs/operations/leaked-passwords.md`
   )
 }
 
@@ -106,7 +106,7 @@ function warnOfAdoptedPair(account: DeclaredUser['account']): Sentence {
   return (
     account.adopt &&
     hasTwoUsers(account) &&
-    `account ${account.name} adopts the users ${user}-a and ${user}-b, and not ${user}: see docs/existing-database.md`
+    `account ${account.name} adopts the users ${user}-a and ${user}-b, and not ${user}: see docs/import/migrating-manually.md`
   )
 }
 

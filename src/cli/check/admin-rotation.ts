@@ -12,7 +12,7 @@ export function warnOfAdminRotation(set: AccountSetManifest, input: Input): read
     if (obstacle) return `CronJob ${quote(cronJob)} cannot rotate its admin password, because ${obstacle}`
     return (
       hasFailed &&
-      `the last run of CronJob ${quote(cronJob)} did not rotate its admin password: read the log of that Job (see "Troubleshooting" in docs/admin-password.md)`
+      `the last run of CronJob ${quote(cronJob)} did not rotate its admin password: read the log of that Job (see "Troubleshooting" in docs/databases/rotating-the-admin-password.md)`
     )
   })
   return [warnOfUnfinishedRotation(set, input), ...ofCronJobs]
@@ -33,7 +33,8 @@ function findObstacle(set: AccountSetManifest, input: Input): Sentence {
   if (adminAuth === 'token') return 'adminAuth is token: remove the CronJob'
 
   const secret = `Secret ${quote(adminSecret)}`
-  const remedy = 'use a Secret that nothing else writes (see "Prerequisites" in docs/admin-password.md)'
+  const remedy =
+    'use a Secret that nothing else writes (see "Prerequisites" in docs/databases/rotating-the-admin-password.md)'
   const [login] = input.loginsBySecret(adminSecret, set.namespace, 1)
   if (login) return `Login ${quote(login.name)} writes ${secret}: ${remedy}`
   const [writer] = input.writers(adminSecret, set.namespace, 1)

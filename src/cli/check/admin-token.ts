@@ -12,7 +12,7 @@ export function warnOfOverwrittenToken(set: AccountSetManifest, input: Input): S
   const key = adminAuth === 'token' && findKeySetByManifest(set, input)
   return (
     key &&
-    `adminAuth is token, but the manifest of Secret ${quote(adminSecret)} has the key ${key}, so applying it overwrites the current token: remove that key (see docs/admin-tokens.md)`
+    `adminAuth is token, but the manifest of Secret ${quote(adminSecret)} has the key ${key}, so applying it overwrites the current token: remove that key (see docs/databases/admin-tokens.md)`
   )
 }
 
@@ -23,6 +23,6 @@ export function warnOfTokenWithReplicas({ spec: { server } }: AccountSetManifest
   return (
     server.adminAuth === 'token' &&
     server.replicas.some((replica) => !NOT_RDS.test(replica)) &&
-    'adminAuth is token, and Amazon RDS signs a token for one host, so the operator could not terminate sessions on spec.server.replicas: on RDS, use an admin password (see "Limitations" in docs/admin-tokens.md)'
+    'adminAuth is token, and Amazon RDS signs a token for one host, so the operator could not terminate sessions on spec.server.replicas: on RDS, use an admin password (see "Limitations" in docs/databases/admin-tokens.md)'
   )
 }

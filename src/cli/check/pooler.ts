@@ -14,10 +14,10 @@ export function warnOfPooler({ spec: { server }, users }: AccountSetManifest): r
   const account = users.find(({ username }) => username === lookupUser)?.account
   return [
     RDS_PROXY.test(server.clientHost) &&
-      'spec.server.clientHost is an RDS Proxy, which rejects minted passwords: connect directly, or use PgBouncer (docs/pgbouncer.md)',
+      'spec.server.clientHost is an RDS Proxy, which rejects minted passwords: connect directly, or use PgBouncer (docs/databases/pgbouncer.md)',
     lookupUser === '' &&
       needsPoolerAuth(server) &&
-      'spec.server.clientHost looks like PgBouncer in front of a managed service, where it cannot read new passwords from pg_shadow: set spec.server.poolerAuth (docs/pgbouncer.md)',
+      'spec.server.clientHost looks like PgBouncer in front of a managed service, where it cannot read new passwords from pg_shadow: set spec.server.poolerAuth (docs/databases/pgbouncer.md)',
     lookupUser !== '' &&
       server.clientHost === '' &&
       "spec.server.poolerAuth is set, but clients get the server's own address: set spec.server.clientHost to PgBouncer's",

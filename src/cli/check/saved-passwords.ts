@@ -73,5 +73,5 @@ export function describeSavedPassword(
     missing.length > 0
       ? `set ${missing.map((override) => describeOverride(override)).join(', and ')}`
       : 'do not rotate this Login, because the image has no setting that replaces the saved password'
-  return `runs ${title}, which saves its password in ${place} and is locked out by a rotation: ${remedy} (docs/charts.md)`
+  return `runs ${title}, which saves its password in ${place} and is locked out by a rotation: ${remedy} (docs/applications/helm-charts.md)`
 }

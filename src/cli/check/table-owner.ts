@@ -1,6 +1,6 @@
 /**
  * In PostgreSQL, a table belongs to the role that created it. Two alternating accounts must therefore act as the same
- * role (docs/postgresql-roles.md).
+ * role (docs/databases/postgresql-roles.md).
  */
 import { textAt } from '../../core/json.ts'
 import { parseServiceHost } from '../../core/service-host.ts'
@@ -14,7 +14,7 @@ import type { LoginManifest } from './login-manifest.ts'
 import { failed, type Outcome } from './outcome.ts'
 import { ANY, SELF } from './role-statements.ts'
 
-const PAGE = '(docs/postgresql-roles.md)'
+const PAGE = '(docs/databases/postgresql-roles.md)'
 
 /** On a Login: the users whose role was set where no manifest shows it, with commas between them. */
 const ROLE_SET_FOR = 'delivery.credentials.cozystack.io/role-set-for'

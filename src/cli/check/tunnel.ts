@@ -22,7 +22,7 @@ export function findServiceMismatch(service: Json, port: number | undefined): Mi
   if (type === 'ExternalName')
     return {
       problem: 'is of type ExternalName, which has no pod',
-      remedy: 'use a relay (see docs/private-databases.md)',
+      remedy: 'use a relay (see docs/databases/private-databases.md)',
     }
   const numbers = ports.map((each) => each.port)
   // A port that is not a number is a placeholder.

@@ -54,7 +54,7 @@ function checkProgress({ metadata, spec, status }: AccountSet, installation: Ins
     const problem = 'its operator does not support poolerAuth, so PgBouncer rejects every new password'
     return [error(object, problem, 'upgrade the operator to the version of this command')]
   }
-  const remedy = 'follow the message, or see "The status" in docs/account-sets.md'
+  const remedy = 'follow the message, or see "The status" in docs/databases/accountsets.md'
   const rows = [...(status?.users ?? []), ...(status?.teams ?? [])]
   const warnings = rows.flatMap(({ credential, warnings = [] }) =>
     warnings.map((text) => warning(object, `${credential}: ${text}`, remedy)),
@@ -115,7 +115,7 @@ function explainNoOperator(namespace: string, { operator, release }: Installatio
   if (served.length === 0 || served.includes(namespace)) return undefined
   const remedy = release
     ? upgrade(release, `operator.namespaces={${[...served, namespace]}}`)
-    : `add --namespace=${namespace} to its args, and bind its role there ("Chosen namespaces only" in docs/install.md)`
+    : `add --namespace=${namespace} to its args, and bind its role there ("Chosen namespaces only" in docs/installation/installing.md)`
   return error(object, `does not serve the AccountSets in namespace ${namespace}`, remedy)
 }
 

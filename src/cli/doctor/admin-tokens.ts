@@ -29,7 +29,7 @@ export async function checkAdminToken(
     warning(
       `accountset/${name} in ${namespace}`,
       `its admin token has probably expired, because Secret ${quote(adminSecret)} has not changed since ${lastWrite}`,
-      `kubectl -n ${namespace} get cronjobs,jobs # check the one that refreshes the token (docs/admin-tokens.md)`,
+      `kubectl -n ${namespace} get cronjobs,jobs # check the one that refreshes the token (docs/databases/admin-tokens.md)`,
     ),
   ]
 }

@@ -59,7 +59,13 @@ export async function checkAuthorization(reader: ClusterReader): Promise<readonl
 export async function checkAggregation(reader: ClusterReader): Promise<readonly Remark[]> {
   const object = 'apiregistration.k8s.io/v1'
   if (await reader.path(`/apis/${object}`)) return [fine(object)]
-  return [error(object, 'the cluster has no aggregation layer', 'install on Knative (docs/install.md)')]
+  return [
+    error(
+      object,
+      'the cluster has no aggregation layer',
+      'install on Knative (docs/installation/installing.md)',
+    ),
+  ]
 }
 
 /** Asks the server's own code, with the settings of the installation. */

@@ -84,7 +84,7 @@ const fromCondition = (level: typeof error, { metadata }: Login, condition: Logi
   level(
     `login/${metadata.name} in ${metadata.namespace}`,
     `${condition.type} is ${condition.status} (${condition.reason}): ${condition.message}`,
-    'follow the message, or see docs/rotation-problems.md',
+    'follow the message, or see docs/applications/rotation-problems.md',
   )
 
 function checkProgress(login: Login, installation: Installation | undefined): readonly Remark[] {
@@ -133,6 +133,6 @@ function explainMissingController(namespace: string, { loginController, release,
   if (served.length === 0 || served.includes(namespace)) return undefined
   const remedy = release
     ? upgrade(release, `logins.namespaces={${[...served, namespace]}}`)
-    : `add --namespace=${namespace} to its args, and bind its roles there ("Chosen namespaces only" in docs/install.md)`
+    : `add --namespace=${namespace} to its args, and bind its roles there ("Chosen namespaces only" in docs/installation/installing.md)`
   return { object, problem: `does not serve the Logins in namespace ${namespace}`, remedy }
 }

@@ -125,7 +125,7 @@ function adviseOnImage(workload: Workload, pods: readonly V1Pod[]): string {
   const where = workload.release
     ? 'the values image and imagePullSecrets'
     : 'images and imagePullSecrets of your overlay'
-  return `push the image to a registry that the nodes can read, and name it in ${where} (docs/install.md)`
+  return `push the image to a registry that the nodes can read, and name it in ${where} (docs/installation/installing.md)`
 }
 
 function describeOom(workload: Workload, hasRecovered = false): Remark {
@@ -183,6 +183,6 @@ async function describeCrash(
           'set env',
           names.map((name) => `${name}-`).join(' '),
         )
-      : `correct that setting in ${workload.release ? "the chart's value env" : 'your overlay'} (docs/settings.md)`
+      : `correct that setting in ${workload.release ? "the chart's value env" : 'your overlay'} (docs/reference/configuration.md)`
   return error(workload.name, problem, remedy)
 }

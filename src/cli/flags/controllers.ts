@@ -66,7 +66,8 @@ const toControllerOptions = (flags: OptionValues, defaultResyncMs: number): Cont
 export function declareOperator(program: Parser, onParsed: OnParsed<OperatorCommand>): void {
   addClusterCommand(program, 'operator', {
     summary: 'Run the AccountSet operator',
-    details: 'The operator manages the database users that AccountSets declare. See docs/account-sets.md.',
+    details:
+      'The operator manages the database users that AccountSets declare. See docs/databases/accountsets.md.',
     example: '-n db',
     exitCodes: { 0: 'Stopped by a signal', 1: 'Failed to start' },
   })
@@ -83,7 +84,8 @@ export function declareOperator(program: Parser, onParsed: OnParsed<OperatorComm
 export function declareDeliver(program: Parser, onParsed: OnParsed<DeliverCommand>): void {
   const parser = addClusterCommand(program, 'deliver', {
     summary: 'Run the Login controller',
-    details: 'The controller delivers and rotates the passwords of Logins. See docs/logins.md.',
+    details:
+      'The controller delivers and rotates the passwords of Logins. See docs/applications/logins-and-rotation.md.',
     example: '-n shop --once',
     exitCodes: { 0: 'Success', 1: 'Failure, or with --once, not all passwords were delivered' },
   })
@@ -152,7 +154,7 @@ function findDeliverMistake(command: DeliverCommand, { once, timeout }: OptionVa
 export function declareExpire(program: Parser, onParsed: OnParsed<ExpireCommand>): void {
   addClusterCommand(program, 'expire', {
     summary: 'Revoke all expired passwords and exit',
-    details: `See docs/expiry.md for how passwords expire.\n\n${RUNS_IN_POD} ${READS_SETTINGS}`,
+    details: `See docs/people/password-expiry.md for how passwords expire.\n\n${RUNS_IN_POD} ${READS_SETTINGS}`,
     example: '--kubeconfig',
   }).action((flags) => onParsed({ is: 'expire', cluster: clusterIfNamed(flags) }))
 }

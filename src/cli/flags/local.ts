@@ -46,7 +46,7 @@ export function declareUi(program: Parser, onParsed: OnParsed<UiCommand>): void 
   addClusterCommand(program, 'ui', {
     summary: 'Open the web UI in your browser',
     details:
-      'The web UI listens only on 127.0.0.1 and authenticates as the user in your kubeconfig. See docs/page.md.',
+      'The web UI listens only on 127.0.0.1 and authenticates as the user in your kubeconfig. See docs/people/web-ui.md.',
     example: '-n db',
     exitCodes: SERVER_EXIT_CODES,
   })
@@ -64,7 +64,7 @@ export function declareDemo(program: Parser, onParsed: OnParsed<DemoCommand>): v
   addCommand(program, 'demo', {
     summary: 'Demonstrate minting, revoking and rotation in a sandbox',
     details:
-      'If PostgreSQL is installed, the demo runs on a temporary server. Otherwise, it runs a shorter scenario without a database. See docs/demo.md.',
+      'If PostgreSQL is installed, the demo runs on a temporary server. Otherwise, it runs a shorter scenario without a database. See docs/getting-started/demo.md.',
     example: '',
     exitCodes: { 0: 'All steps passed', 1: 'A step failed' },
   })

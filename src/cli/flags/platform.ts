@@ -55,7 +55,7 @@ const dryRunOption = (): Option => new Option('--dry-run', 'run all checks witho
 export function declareSweep(program: Parser, onParsed: OnParsed<SweepCommand>): void {
   addClusterCommand(program, 'sweep', {
     summary: 'Sync the account Secrets of all releases and exit',
-    details: `See docs/platform/keeping-in-step.md for how Secrets are kept in sync.\n\n${RUNS_IN_POD} ${READS_SETTINGS}`,
+    details: `See docs/platform/syncing-account-secrets.md for how Secrets are kept in sync.\n\n${RUNS_IN_POD} ${READS_SETTINGS}`,
     example: '--kubeconfig',
   }).action((flags) => onParsed({ is: 'sweep', cluster: clusterIfNamed(flags) }))
 }
@@ -77,7 +77,7 @@ export function declareAdoptAndSeed(program: Parser, onParsed: OnParsed<AdoptOrS
     const { summary, details } = ADOPT_OR_SEED[is]
     addClusterCommand(program, is, {
       summary,
-      details: `${details} See docs/platform/restore.md.`,
+      details: `${details} See docs/platform/restoring-a-platform.md.`,
       example: '-n tenant-acme --dry-run',
     })
       .addOption(dryRunOption())
@@ -114,7 +114,7 @@ const CONVERT_PARTS = {
 export function declareConvert(program: Parser, onParsed: OnParsed<ConvertCommand>): void {
   const convert = addCommand(program, 'convert', {
     summary: 'Convert the existing passwords of a platform',
-    details: 'See docs/platform/converting.md.',
+    details: 'See docs/platform/converting-applications.md.',
     example: `hook ${CONVERT_EXAMPLE}`,
   })
   declareConvertPart(convert, 'hook', onParsed)

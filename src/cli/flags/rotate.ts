@@ -21,7 +21,7 @@ export function declareRotate(program: Parser, onParsed: OnParsed<RotateCommand>
   const parser = addClusterCommand(program, 'rotate', {
     summary: 'Rotate the password of an application',
     details:
-      'Requests an immediate rotation of a Login. See docs/logins.md. If the password has leaked, see docs/leak.md.',
+      'Requests an immediate rotation of a Login. See docs/applications/logins-and-rotation.md. If the password has leaked, see docs/operations/leaked-passwords.md.',
     example: 'orders -n shop --wait',
     exitCodes: {
       0: 'Success',

@@ -10,7 +10,7 @@ export type OnParsed<Command> = (command: Command) => void
 export const RUNS_IN_POD =
   'Without --kubeconfig or --context, the command authenticates as the ServiceAccount of its pod.'
 export const READS_SETTINGS =
-  'This command reads the same environment variables as the mint service. See docs/settings.md.'
+  'This command reads the same environment variables as the mint service. See docs/reference/configuration.md.'
 
 interface Help {
   /** One line without a period, for the list of commands. */

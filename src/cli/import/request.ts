@@ -159,7 +159,7 @@ function findExclusion(
   if (!pooler || choice !== undefined || poolerAuth) return undefined
   const forManagedServices =
     engine === 'postgresql'
-      ? ' If PgBouncer cannot read pg_shadow, add --pooler-auth-user: see docs/pgbouncer.md.'
+      ? ' If PgBouncer cannot read pg_shadow, add --pooler-auth-user: see docs/databases/pgbouncer.md.'
       : ''
   return `The pooler in ${titleOf(pooler.workload)} has its own copy of the credentials of ${username}, so it would reject new ones. Make it look users up in the database, as PgBouncer's auth_query does, and import again.${forManagedServices}`
 }

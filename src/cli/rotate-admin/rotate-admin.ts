@@ -69,7 +69,7 @@ async function lockAndRotate(
     const { isSuperuser, warnings } = await session.inspect()
     if (isSuperuser && !allowSuperuser)
       throw new RotationError(
-        `the admin user ${JSON.stringify(target.endpoint.username)} is a superuser or a cloud provider's master user. If the Secret were lost, no other user might be able to reset its password. Use a least-privilege admin user (docs/account-sets-login.md), or add --allow-superuser`,
+        `the admin user ${JSON.stringify(target.endpoint.username)} is a superuser or a cloud provider's master user. If the Secret were lost, no other user might be able to reset its password. Use a least-privilege admin user (docs/databases/admin-user.md), or add --allow-superuser`,
       )
     await takeLock(services, session)
     await rotate(services, target, { host, session, accepted })

@@ -81,8 +81,9 @@ function conclude(
   const hasFailedRevoke = open.some(([, { is }]) => is !== 'unconfirmed')
   // Locking a user whose only problem is a replica would take the application down again.
   if (open.some(([, { is }]) => is === 'pending' || is === 'failed'))
-    complain('to lock a user manually, follow "During an outage" in docs/leak.md')
-  else if (hasFailedRevoke) complain('for the next steps, see "Unavailable replicas" in docs/leak.md')
+    complain('to lock a user manually, follow "During an outage" in docs/operations/leaked-passwords.md')
+  else if (hasFailedRevoke)
+    complain('for the next steps, see "Unavailable replicas" in docs/operations/leaked-passwords.md')
   if (verdicts.size > 0 && progress.hasDelivered === false)
     complain(`no new password has been delivered, so the application may be locked out: ${seeStatus}`)
 

@@ -101,7 +101,8 @@ export interface Verdict {
   readonly text: string
 }
 
-const OPEN_SESSIONS = 'Its open sessions stay, and can set a password: follow "Open sessions" in docs/leak.md'
+const OPEN_SESSIONS =
+  'Its open sessions stay, and can set a password: follow "Open sessions" in docs/operations/leaked-passwords.md'
 
 export async function judgeRevoke({ mintonce }: RotateServices, revoke: Revoke): Promise<Verdict> {
   const read = await within((signal) => mintonce.get(revoke.account, { signal }))

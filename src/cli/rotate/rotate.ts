@@ -34,7 +34,9 @@ export async function rotate(services: RotateServices, name: Name, options: Rota
 
   if (failed.length > 0) {
     const passwords = `the passwords of ${failed.map(fullName).join(' and ')} may still work`
-    services.complain(`${passwords}. Run this command again, or follow "During an outage" in docs/leak.md`)
+    services.complain(
+      `${passwords}. Run this command again, or follow "During an outage" in docs/operations/leaked-passwords.md`,
+    )
     return EXIT.failed
   }
   if (!needsRotation) services.complain('nothing was revoked, because no account belongs to the Login')
@@ -48,7 +50,10 @@ async function readLogin({ logins, complain }: RotateServices, name: Name, { isL
   } catch (error) {
     if (!(error instanceof CallError)) throw error
     complain(`${error.message}. ${advise(error, 'get')}`)
-    if (isLeaked) complain('nothing was revoked. See docs/leak.md for other ways to revoke a password')
+    if (isLeaked)
+      complain(
+        'nothing was revoked. See docs/operations/leaked-passwords.md for other ways to revoke a password',
+      )
     return undefined
   }
 }

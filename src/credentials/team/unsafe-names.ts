@@ -27,5 +27,5 @@ const UNSAFE_NAMES: readonly { readonly pattern: RegExp; readonly problem: strin
 export function warnOfUnsafeName(person: string): string | undefined {
   const unsafe = UNSAFE_NAMES.find(({ pattern }) => pattern.test(person))
   if (!unsafe) return undefined
-  return `Kubernetes calls you ${JSON.stringify(person)}: ${unsafe.problem}. See "Names on EKS, GKE and AKS" in docs/teams.md`
+  return `Kubernetes calls you ${JSON.stringify(person)}: ${unsafe.problem}. See "Names on EKS, GKE and AKS" in docs/people/teams.md`
 }

@@ -183,7 +183,7 @@ function describeSpec(
 }
 
 const OVERDUE =
-  'the password is overdue: if this lasts, revoke it, and see "Overdue passwords" in docs/expiry.md'
+  'the password is overdue: if this lasts, revoke it, and see "Overdue passwords" in docs/people/password-expiry.md'
 
 /** Adds what the Secret alone cannot tell: the engine's condition, and whether the password has expired. */
 export function completeView(

@@ -11,7 +11,7 @@ const CAUSES: readonly Cause[] = [
 
   { codes: [1045], atLogin: true, is: 'wrongPassword', remedy: 'The server returns the same error if the admin user is defined for another host, or requires TLS or a client certificate.' },
   { codes: [1698], atLogin: true, withToken: true, is: 'wrongPassword' },
-  { codes: [1698], atLogin: true, is: 'loginRefused', remedy: 'This user can log in only through the Unix socket. Create an admin user for the operator: see docs/account-sets-login.md.' },
+  { codes: [1698], atLogin: true, is: 'loginRefused', remedy: 'This user can log in only through the Unix socket. Create an admin user for the operator: see docs/databases/admin-user.md.' },
   { codes: [1251, 1524], atLogin: true, is: 'loginRefused', remedy: 'Give the admin user the plugin caching_sha2_password, or on MariaDB mysql_native_password.' },
   { codes: [3159], is: 'loginRefused', remedy: message`The server requires TLS. Change ${fieldAt('server.tls.mode')}.` },
   { codes: [1130], is: 'loginRefused', remedy: "Create the admin user for the operator's address, or for the host '%'." },
@@ -20,7 +20,7 @@ const CAUSES: readonly Cause[] = [
   { codes: [1820, 1862], is: 'loginRefused', remedy: 'The admin password has expired, possibly because of default_password_lifetime. Set it again with ALTER USER … IDENTIFIED BY … PASSWORD EXPIRE NEVER.' },
 
   { codes: [1203, 1226], is: 'connectionLimit', remedy: 'Raise that limit for the admin user.' },
-  { codes: [1040], is: 'full', remedy: 'Terminate some sessions. To keep a connection free for the operator, see max_user_connections in docs/account-sets-login.md.' },
+  { codes: [1040], is: 'full', remedy: 'Terminate some sessions. To keep a connection free for the operator, see max_user_connections in docs/databases/admin-user.md.' },
   { codes: [1047, 1053, 1317, 1927, 4031], is: 'lost' },
 
   { codes: [1290], says: /strict.password.validation/, is: 'rejected', remedy: 'A password plugin rejects verifiers, which are all that the operator sends. Set strict_password_validation = OFF on the server.' },

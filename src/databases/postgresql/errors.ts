@@ -16,7 +16,7 @@ const CAUSES: readonly Cause[] = [
   { codes: ['28000'], says: /pg_hba/, is: 'loginRefused', remedy: message`Let the operator in with pg_hba.conf, or ${SET_ADMIN_DATABASE}.` },
   { codes: ['28000'], says: /certificate/, is: 'loginRefused', remedy: 'The server requires a client certificate for the admin user, in the keys tls.crt and tls.key.' },
   { codes: ['28000'], says: /not permitted to log in/, is: 'loginRefused', remedy: 'Give that role the attribute LOGIN.' },
-  { codes: ['28000'], says: /does not exist/, is: 'loginRefused', remedy: 'Create the admin user: see docs/account-sets-login.md.' },
+  { codes: ['28000'], says: /does not exist/, is: 'loginRefused', remedy: 'Create the admin user: see docs/databases/admin-user.md.' },
   { codes: ['3D000'], atLogin: true, is: 'loginRefused', remedy: message`The operator connects to postgres by default: ${SET_ADMIN_DATABASE}.` },
   { codes: ['42501', '55000'], atLogin: true, is: 'loginRefused', remedy: message`Allow the admin user to connect to that database, or ${SET_ADMIN_DATABASE}.` },
   { codes: ['42704'], says: /idle_session_timeout/, is: 'notPrepared', remedy: 'The operator needs PostgreSQL 14 or newer.' },
@@ -24,7 +24,7 @@ const CAUSES: readonly Cause[] = [
 
   { codes: ['53300'], says: /too many connections for role/, is: 'connectionLimit', remedy: 'Raise the CONNECTION LIMIT of the admin user.' },
   { codes: ['53300'], says: /too many connections for database/, is: 'full', remedy: message`Raise its CONNECTION LIMIT, or ${SET_ADMIN_DATABASE}.` },
-  { codes: ['53300'], is: 'full', remedy: 'Terminate some sessions. To keep a connection free for the operator, see reserved_connections in docs/account-sets-login.md.' },
+  { codes: ['53300'], is: 'full', remedy: 'Terminate some sessions. To keep a connection free for the operator, see reserved_connections in docs/databases/admin-user.md.' },
   { codes: ['08000', '08003', '08004', '08006', '08P01', '57P01', '57P02', '57P03', '57P04', '57P05'], is: 'lost' },
 
   { codes: ['25006'], is: 'readOnly', remedy: message`Check default_transaction_read_only, and that ${fieldAt('server.host')} is the primary.` },

@@ -20,7 +20,7 @@ import type { NamedAccount } from './release-accounts.ts'
 import { findUnwired } from './values-from.ts'
 
 const UNLESS = 'Unless the chart already reads the account Secrets'
-const GUIDE = 'docs/cozystack.md'
+const GUIDE = 'docs/platform/cozystack.md'
 
 export const HOW_TO_WIRE =
   'write the HelmRelease again, for example with a new annotation, after checking that the admission webhooks cover its kind'
@@ -73,7 +73,7 @@ export function findLegacyPasswords(
     if (held.length === 0) return []
     return {
       problem: `Secret ${secret.metadata.name} still holds a password for ${listUsers(held)}. ${UNLESS}, a minted password does not work and revoking has no effect`,
-      remedy: `switch to a chart that reads them (${GUIDE}), and finish the conversion (docs/platform/converting.md)`,
+      remedy: `switch to a chart that reads them (${GUIDE}), and finish the conversion (docs/platform/converting-applications.md)`,
     }
   })
 }

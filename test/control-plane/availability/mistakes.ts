@@ -1,4 +1,4 @@
-/** One mistake in each row, and what the team sees afterwards. docs/changing-an-accountset.md lists those with an outage. */
+/** One mistake in each row, and what the team sees afterwards. docs/databases/changing-an-accountset.md lists those with an outage. */
 import { freePorts } from '../../support/processes/ports.ts'
 import type { Application, Edit } from './application.ts'
 import type { Engine } from './site.ts'

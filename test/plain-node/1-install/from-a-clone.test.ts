@@ -61,7 +61,7 @@ async function whileMinting(work: () => Promise<void>): Promise<void> {
 
 beforeAll(async () => {
   await withoutMintonce()
-  page = await open('docs/install.md')
+  page = await open('docs/installation/installing.md')
   const [name, tag] = (process.env.TEST_IMAGE ?? '').split(/:(?=[^:]+$)/)
   const file = join(page.folder, 'deploy/image/kustomization.yaml')
   await writeFile(

@@ -1,4 +1,4 @@
-/** The files and the chart of docs/install.md, on an ordinary cluster. test/platform-node/release.test.ts installs the files for platforms. */
+/** The files and the chart of docs/installation/installing.md, on an ordinary cluster. test/platform-node/release.test.ts installs the files for platforms. */
 import { readFile } from 'node:fs/promises'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { createAuthority } from '../../support/certificates.ts'
@@ -93,7 +93,7 @@ test("Helm upgrades from the last release's chart to the one in the clone, and r
 })
 
 // test/release-tools/release.test.ts shows that the chart's values equal these components.
-describe('the distributions of docs/install.md, under a user that the cluster assigns', () => {
+describe('the distributions of docs/installation/installing.md, under a user that the cluster assigns', () => {
   const applied: object[] = [...REFUSES_FIXED_USERS]
 
   async function render(resources: readonly string[], components: readonly string[]): Promise<Anything[]> {

@@ -1,4 +1,4 @@
-/** The README, the tutorial, docs/teams.md and docs/account-sets.md. They share one PostgreSQL that has no operator. */
+/** The README, the tutorial, docs/people/teams.md and docs/databases/accountsets.md. They share one PostgreSQL that has no operator. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import type { Anything } from '../../support/kube.ts'
 import { apply, get, kubectl, patch, retry, rolledOut } from '../../support/node/cluster.ts'
@@ -49,7 +49,7 @@ const loginIsReady = () => kubectl(`wait --for=condition=Ready --timeout=3m ${LO
 beforeAll(async () => {
   withPlugins()
   await uninstallLogins()
-  page = await openAfterReadme('docs/account-sets.md')
+  page = await openAfterReadme('docs/databases/accountsets.md')
   await page.run('#readme-install')
   await kubectl('wait --for=condition=Available --timeout=3m apiservice/v1alpha1.credentials.cozystack.io')
 })
@@ -97,9 +97,9 @@ test('the quick start survives a typo in host followed by the deletion of its po
   expect(await deliveredUri('orders')).toBe(uri)
 })
 
-describe('docs/teams.md', () => testTeamsPage(asSuperuser))
+describe('docs/people/teams.md', () => testTeamsPage(asSuperuser))
 
-test("the example of docs/account-sets.md adds a person's account", async () => {
+test("the example of docs/databases/accountsets.md adds a person's account", async () => {
   await succeed('kubectl', ['apply', '-f', '-'], { stdin: codeOf('#sets-example') })
   await kubectl('-n db wait --for=condition=Ready --timeout=3m accountset/orders')
   const withoutAge = (table: string) => table.replace(/\w+\n$/, '')
@@ -165,7 +165,7 @@ test('an existing user moves to a Login, and its password works until it is revo
   const old = uriOf('reports', 'by-hand')
   await asSuperuser(`create role reports login password 'by-hand'; grant connect on database app to reports;
     create table sums (); alter table sums owner to reports`)
-  const guide = await openAfterReadme('docs/existing-database.md')
+  const guide = await openAfterReadme('docs/import/migrating-manually.md')
   onTestFinished(guide.remove)
   await guide.run('#sets-adopt')
   const uri = await deliveredUri('reporting')

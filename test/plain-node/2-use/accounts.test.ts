@@ -1,4 +1,4 @@
-/** docs/accounts.md, word for word, and which roles may mint. */
+/** docs/databases/accounts.md, word for word, and which roles may mint. */
 import { cp, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
@@ -18,7 +18,7 @@ const mint = (name: string, ...more: readonly string[]) => plugin('mint', name, 
 
 beforeAll(async () => {
   await withReadmeCluster()
-  accounts = await openAfterReadme('docs/accounts.md')
+  accounts = await openAfterReadme('docs/databases/accounts.md')
 })
 afterAll(() => accounts?.remove())
 

@@ -1,4 +1,4 @@
-/** docs/admin-password.md on the server of examples/quick-start: a person through a tunnel, and the CronJob with its shipped permissions. */
+/** docs/databases/rotating-the-admin-password.md on the server of examples/quick-start: a person through a tunnel, and the CronJob with its shipped permissions. */
 import { readFile } from 'node:fs/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { newPassword } from '../../support/databases/server.ts'
@@ -61,7 +61,10 @@ beforeAll(async () => {
   host = await hostOf('-n db pods -l app=orders')
   const createUser = codeOf('#login-postgresql').replace('CHANGE-ME', FIRST_PASSWORD)
   await kubectl('-n db exec orders-0 -- psql -U postgres -c', 'CREATE DATABASE app', '-c', createUser)
-  page = await open('docs/admin-password.md', (block) => `ADMIN_PASSWORD=${FIRST_PASSWORD}\n${block}`)
+  page = await open(
+    'docs/databases/rotating-the-admin-password.md',
+    (block) => `ADMIN_PASSWORD=${FIRST_PASSWORD}\n${block}`,
+  )
 })
 afterAll(async () => {
   await page?.remove()

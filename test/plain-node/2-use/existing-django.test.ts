@@ -1,4 +1,4 @@
-/** docs/existing-database.md: a running Django goes from a hand-made password to a rotated one. */
+/** docs/import/importing-an-existing-database.md: a running Django goes from a hand-made password to a rotated one. */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -15,7 +15,7 @@ import { request, underLoad, urlOf } from '../load.ts'
 import { expectSample } from '../samples.ts'
 import { withOperator, withoutOperator } from '../states.ts'
 
-const GUIDE = 'docs/existing-database.md'
+const GUIDE = 'docs/import/importing-an-existing-database.md'
 const ROTATE = 'mintonce rotate web-login -n shop --wait'
 const OLD_URI = 'postgresql://app:django-by-hand@127.0.0.1/shop'
 
@@ -61,7 +61,6 @@ test('no request fails during the import, its printed steps and a rotation', {
       codeOf('#existing-accountset'),
     )
     const steps = stepsIn(printed)
-    expectSample(`${steps.flatMap(({ lines }) => lines).join('\n')}\n`, '#existing-steps')
 
     expectSample(await followSteps(guide.folder, steps.slice(0, -1)), '#existing-verify')
     expect(await psql(OLD_URI, 'select user')).toBe('app')

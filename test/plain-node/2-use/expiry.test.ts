@@ -1,4 +1,4 @@
-/** docs/expiry.md, and a plug-in that cannot revoke. */
+/** docs/people/password-expiry.md, and a plug-in that cannot revoke. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
@@ -10,7 +10,10 @@ import { withReadmeCluster } from '../states.ts'
 beforeAll(withReadmeCluster)
 
 test('a person logs in to CloudNativePG, and the documented commands work', async () => {
-  const [again, page] = [await open('docs/cloudnative-pg.md'), await open('docs/expiry.md')]
+  const [again, page] = [
+    await open('docs/getting-started/using-cloudnativepg.md'),
+    await open('docs/people/password-expiry.md'),
+  ]
   onTestFinished(async () => {
     await kubectl('annotate secret orders.web.account credentials.cozystack.io/max-ttl-')
     await Promise.all([again.remove(), page.remove()])

@@ -1,4 +1,4 @@
-/** The README's Login and docs/logins.md, with real engines and pods. */
+/** The README's Login and docs/applications/logins-and-rotation.md, with real engines and pods. */
 import { readFile } from 'node:fs/promises'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import type { Anything } from '../../support/kube.ts'
@@ -63,7 +63,7 @@ async function rotate(login: string, request: number): Promise<void> {
 beforeAll(async () => {
   await withReadmeCluster()
   await uninstallLogins()
-  page = await openAfterReadme('docs/logins.md')
+  page = await openAfterReadme('docs/applications/logins-and-rotation.md')
 })
 afterAll(async () => {
   await kubectl('delete --ignore-not-found namespace tenant-shop tenant-db')
@@ -147,7 +147,7 @@ test("an application moves from its role's Secret to a Login without downtime", 
   // Without its Deployment, the Login would have a warning in the later tests of doctor.
   onTestFinished(async () => void (await kubectl('-n db scale --replicas=0 deployment reports')))
   await kubectl('-n db rollout status deployment/reports --timeout=3m')
-  const guide = await openAfterReadme('docs/existing-database.md')
+  const guide = await openAfterReadme('docs/import/migrating-manually.md')
   onTestFinished(guide.remove)
   await guide.run('#logins-move')
   expect(guide.left('logins')).toEqual([])
@@ -209,7 +209,7 @@ test('a rotation returns to the first account, and --once reports the same state
   await kubectl('-n shop rollout status deployment/orders --timeout=3m')
   await rotate('-n shop login/orders', 3)
   expect(await kubectl('-n shop logs deployment/orders --tail=1')).toBe('web-a\n')
-  const guide = await openAfterReadme('docs/deploying-a-login.md')
+  const guide = await openAfterReadme('docs/applications/deploying-a-login.md')
   onTestFinished(guide.remove)
   expect(await guide.run('#logins-once')).toMatch(/^shop\/orders +Delivered/m)
   expect(guide.left()).toEqual([])

@@ -1,4 +1,4 @@
-/** How docs/operations.md recovers the admin password of examples/quick-start, and detaches its Login. */
+/** How docs/operations/backup-and-restore.md recovers the admin password of examples/quick-start, and detaches its Login. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { get, kubectl, patch, retry } from '../../support/node/cluster.ts'
 import { open } from '../../support/node/install.ts'
@@ -39,7 +39,7 @@ async function overwrite(): Promise<string> {
 export function testOverwrittenAdminSecret(): void {
   let page: Followed
   beforeAll(async () => {
-    page = await open('docs/operations.md')
+    page = await open('docs/operations/backup-and-restore.md')
   })
   afterAll(() => page?.remove())
 

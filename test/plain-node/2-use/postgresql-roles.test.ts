@@ -1,5 +1,5 @@
 /**
- * docs/postgresql-roles.md and docs/open-sessions.md. The README's Login runs on a Cluster with a
+ * docs/databases/postgresql-roles.md and docs/operations/terminating-sessions.md. The README's Login runs on a Cluster with a
  * standby, behind CloudNativePG's Pooler.
  */
 import { randomUUID } from 'node:crypto'
@@ -79,8 +79,8 @@ let leaked: string | undefined
 
 beforeAll(async () => {
   await withReadmeCluster()
-  roles = await openAfterReadme('docs/postgresql-roles.md')
-  leak = await openAfterReadme('docs/open-sessions.md', (block) =>
+  roles = await openAfterReadme('docs/databases/postgresql-roles.md')
+  leak = await openAfterReadme('docs/operations/terminating-sessions.md', (block) =>
     block.replace(/^namespace=.*/, (line) => leaked ?? line),
   )
 })

@@ -1,4 +1,4 @@
-/** docs/rotation-problems.md: applications that make a rotation hard, with real pods and PostgreSQL. */
+/** docs/applications/rotation-problems.md: applications that make a rotation hard, with real pods and PostgreSQL. */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -275,7 +275,7 @@ describe.concurrent('a rotation', () => {
     await app.add(release('bad'))
     await app.rotate()
     await messageOf(app.login, READY)
-    const page = await openAfterReadme('docs/rotation-problems.md', (block) =>
+    const page = await openAfterReadme('docs/applications/rotation-problems.md', (block) =>
       block.replaceAll('-n shop', '-n undo').replaceAll('deployment/orders', 'deployment/app'),
     )
     expect(await page.run('#rotation-roll-back').finally(page.remove)).toMatch(/^3 /m)

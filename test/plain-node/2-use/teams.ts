@@ -1,4 +1,4 @@
-/** The tests of docs/teams.md and docs/offboarding.md. account-sets.test.ts runs them, because it has their database. */
+/** The tests of docs/people/teams.md and docs/people/offboarding-and-access-reviews.md. account-sets.test.ts runs them, because it has their database. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { get, kubectl, retry } from '../../support/node/cluster.ts'
 import { type BlockId, codeOf } from '../../support/pages/code.ts'
@@ -54,8 +54,8 @@ export function testTeamsPage(asSuperuser: (sql: string) => Promise<string>): vo
     // The administrator's samples also show what goes to standard error.
     const asReader = (block: string) =>
       reader ? `export KUBECONFIG=${kubeconfigs[reader]}\n${block}` : `exec 2>&1\n${block}`
-    page = await openAfterReadme('docs/teams.md', asReader)
-    offboarding = await openAfterReadme('docs/offboarding.md', asReader)
+    page = await openAfterReadme('docs/people/teams.md', asReader)
+    offboarding = await openAfterReadme('docs/people/offboarding-and-access-reviews.md', asReader)
     const signedIn = Object.entries(GROUPS).map(async ([name, group]) => [
       name,
       await signIn(page.folder, `${name}@example.org`, group),

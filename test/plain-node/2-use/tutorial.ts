@@ -1,4 +1,4 @@
-/** The steps of docs/tutorial.md. account-sets.test.ts calls them, because that file has the example's database. */
+/** The steps of docs/getting-started/tutorial.md. account-sets.test.ts calls them, because that file has the example's database. */
 import { expect } from 'vitest'
 import { retry } from '../../support/node/cluster.ts'
 import { codeOf } from '../../support/pages/code.ts'

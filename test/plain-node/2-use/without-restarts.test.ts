@@ -1,4 +1,4 @@
-/** docs/rotation-without-restarts.md with Django, CloudNativePG and a real kubelet. */
+/** docs/applications/rotation-without-restarts.md with Django, CloudNativePG and a real kubelet. */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'

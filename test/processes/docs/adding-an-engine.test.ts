@@ -26,7 +26,7 @@ beforeAll(async () => {
 afterAll(() => rm(folder, { recursive: true }))
 
 describe('definitions', async () => {
-  const page = await readPage('docs/platform/definitions.md')
+  const page = await readPage('docs/platform/declaring-accounts.md')
   const definition = codeOf('#definitions-definition')
 
   test('the check accepts the definition and the release', async () => {
@@ -86,8 +86,8 @@ async function mintInSandbox(manifest: string, name: string) {
   return { password: (await answer.json()).status.password, stored: decode(data.password) }
 }
 
-test('the steps of docs/adding-an-engine.md add a format that mints', async () => {
-  const { text } = await readPage('docs/adding-an-engine.md')
+test('the steps of docs/contributing/adding-an-engine.md add a format that mints', async () => {
+  const { text } = await readPage('docs/contributing/adding-an-engine.md')
   expect(formats.has('double-sha1')).toBe(false)
   for (const name of ['src', 'deploy', 'package.json'])
     await cp(join(ROOT, name), join(folder, name), { recursive: true })

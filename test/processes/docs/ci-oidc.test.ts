@@ -20,7 +20,7 @@ import { accepts } from '../../support/passwords/verify.ts'
 import { type Ended, ended } from '../../support/processes/cli.ts'
 import { ciSystems } from '../../support/samples/ci-claims.ts'
 
-const page = await readPage('docs/calling.md')
+const page = await readPage('docs/applications/minting-from-pipelines-and-code.md')
 const CREDENTIALS = '/apis/credentials.cozystack.io/v1alpha1/namespaces/default/credentials'
 const WEB = `${CREDENTIALS}/orders.web`
 const PASSWORD = /^[A-Za-z0-9]{32}$/

@@ -182,8 +182,10 @@ describe('examples/curl/mintonce.sh', () => {
   })
 })
 
-test('no block of docs/calling.md leaves the file of a token behind', async () => {
-  const makes = fencesOf('docs/calling.md').filter(({ block }) => block.includes('AUTH='))
+test('no block of docs/applications/minting-from-pipelines-and-code.md leaves the file of a token behind', async () => {
+  const makes = fencesOf('docs/applications/minting-from-pipelines-and-code.md').filter(({ block }) =>
+    block.includes('AUTH='),
+  )
   expect(makes).not.toEqual([])
   for (const { block } of makes) expect(block).toMatch(/mktemp\)\ntrap 'rm -f "\$AUTH"/)
 })

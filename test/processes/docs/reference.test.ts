@@ -11,7 +11,7 @@ import { ROOT } from '../../support/root.ts'
 import { kubeTable, table } from '../../support/samples/status-rows.ts'
 import { QUICK_START_ITEMS } from '../quick-start.ts'
 
-describe('docs/api.md', () => {
+describe('docs/reference/api.md', () => {
   test('the example requests behave as documented', async () => {
     const { origin, stop } = await serveCommand([])
     onTestFinished(async () => void (await stop()))
@@ -50,7 +50,10 @@ const REQUIRES = new Map<string, object>([
 ])
 
 describe('the table of settings', async () => {
-  const pages = [await readPage('docs/settings.md'), await readPage('docs/platform/settings.md')]
+  const pages = [
+    await readPage('docs/reference/configuration.md'),
+    await readPage('docs/platform/platform-configuration.md'),
+  ]
   const rows = pages
     .flatMap((page) => rowsOf(page, /^`MINTONCE_/))
     .map(([name, meaning, value, example]) => ({
@@ -124,18 +127,18 @@ describe('the table of settings', async () => {
 })
 
 test('the table of errors has the code of every failure', async () => {
-  const listed = keysOf(await readPage('docs/errors.md'), /^`400` \|/)
+  const listed = keysOf(await readPage('docs/reference/api-errors.md'), /^`400` \|/)
   expect([...kubeTable, ...table].filter(({ code }) => !listed.includes(String(code)))).toEqual([])
 })
 
 test('the table of formats lists every format', async () => {
   const { formats } = await import('../../../src/formats/index.ts')
-  const listed = keysOf(await readPage('docs/accounts.md'), /^`scram-sha-256`/)
+  const listed = keysOf(await readPage('docs/databases/accounts.md'), /^`scram-sha-256`/)
   expect(listed.toSorted()).toEqual([...formats.keys()].toSorted())
 })
 
-test('the files that docs/architecture.md names exist', async () => {
-  const parts = (await readText('docs/architecture.md')).split('```')
+test('the files that docs/contributing/architecture.md names exist', async () => {
+  const parts = (await readText('docs/contributing/architecture.md')).split('```')
   const tree = parts.find((part) => part.startsWith('text\nsrc/'))
   const prose = parts.filter((_, index) => index % 2 === 0).join('')
   const rooms = (await readdir(join(ROOT, 'src'), { withFileTypes: true })).filter((each) =>

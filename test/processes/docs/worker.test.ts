@@ -9,7 +9,7 @@ import { readPage, readText } from '../../support/pages/page.ts'
 import { answersTo, serveWorker } from '../../support/processes/cli.ts'
 import { createWorkerProject, startListening } from '../../support/processes/worker-project.ts'
 
-const page = await readPage('docs/worker.md')
+const page = await readPage('docs/installation/running-as-a-worker.md')
 
 /** The lines of the only block with this mark, without comments. */
 const linesOf = (id: BlockId): readonly string[] =>
@@ -121,7 +121,9 @@ describe('the ways to start it', () => {
     for (const [, name, variable] of bound) expect(name).toBe(variable)
     expect(bound.map(([, name]) => name)).toEqual(['KUBE_TOKEN', ...listed])
 
-    const settings = (await readText('docs/settings.md')) + (await readText('docs/platform/settings.md'))
+    const settings =
+      (await readText('docs/reference/configuration.md')) +
+      (await readText('docs/platform/platform-configuration.md'))
     const known = [...settings.matchAll(/^\| `(MINTONCE_\w+)` \|/gm)].map(([, name = '']) => name)
     const isElsewhere =
       /_TLS_|_(FILE|URL|PORT|ADDRESS)$|_(DRAIN|REQUEST_HEADER_MAX_AGE)_SECONDS$|_FRONT_PROXY|_WEBHOOK_HOSTS$/

@@ -161,7 +161,7 @@ test.each<readonly [string, Uint8Array]>([
   expect(await readCertificate(der)).toBeDefined()
 })
 
-test('OpenSSL treats a leaf certificate as described in docs/platform/trust-anchor.md', async () => {
+test('OpenSSL treats a leaf certificate as described in docs/platform/publishing-ca-certificates.md', async () => {
   const verify = (anchor: string, server: string) =>
     made.openssl(['verify', '-purpose', 'sslserver', '-CAfile', `${anchor}.crt`, `${server}.crt`])
   expect(await verify('self-signed leaf', 'self-signed leaf')).toContain('OK')

@@ -1,4 +1,4 @@
-/** "Back to 0.4.0" in docs/upgrading.md, for a database that a cloud's master user owns. */
+/** "Back to 0.4.0" in docs/installation/upgrading-from-earlier-versions.md, for a database that a cloud's master user owns. */
 import { expect, onTestFinished, test } from 'vitest'
 import { setsIn } from '../../support/control-plane/account-set-place.ts'
 import { startPostgresql } from '../../support/databases/postgresql.ts'

@@ -1,5 +1,5 @@
 /**
- * A real API server on which docs/upgrading.md is followed, from a clone of this build and a clone of an older release.
+ * A real API server on which docs/installation/upgrading.md is followed, from a clone of this build and a clone of an older release.
  * There is no node, so the three components run as processes.
  */
 import { cp, mkdtemp, rm } from 'node:fs/promises'
@@ -18,7 +18,7 @@ import { openShell } from '../installation.ts'
 export type Cluster = Awaited<ReturnType<typeof startCluster>>
 
 async function openClone(plane: ControlPlane, version: Version, port: number): Promise<Followed> {
-  const clone = await follow('docs/upgrading.md', plane)
+  const clone = await follow('docs/installation/upgrading.md', plane)
   const deploy = join(clone.folder, 'deploy')
   await rm(deploy, { recursive: true })
   await cp(join(folderOf(version), 'deploy'), deploy, { recursive: true })

@@ -1,4 +1,4 @@
-/** Follows docs/upgrading.md from 0.4.0 and back, with PostgreSQL and MariaDB. The tests build on each other. */
+/** Follows docs/installation/upgrading.md from 0.4.0 and back, with PostgreSQL and MariaDB. The tests build on each other. */
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { startMariadb } from '../../support/databases/mysql.ts'
 import { startPostgresql } from '../../support/databases/postgresql.ts'

@@ -1,4 +1,4 @@
-/** Follows docs/upgrading.md from 0.5.0 and back, with PostgreSQL and MariaDB. The tests build on each other. */
+/** Follows docs/installation/upgrading.md from 0.5.0 and back, with PostgreSQL and MariaDB. The tests build on each other. */
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { succeed } from '../../support/control-plane/stand-ins.ts'

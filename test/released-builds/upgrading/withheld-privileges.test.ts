@@ -1,5 +1,5 @@
 /**
- * "Privileges that 0.5.0 would grant" in docs/upgrading.md. Each case has two identical databases, and the guide is
+ * "Privileges that 0.5.0 would grant" in docs/installation/upgrading-from-earlier-versions.md. Each case has two identical databases, and the guide is
  * followed for only one of them. The other shows that 0.5.0 really grants the privilege.
  */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'

@@ -4,7 +4,7 @@ import { serveCommand } from '../processes/cli.ts'
 import { ROOT } from '../root.ts'
 import { launchChromium } from './chromium.ts'
 
-const [, , path = join(ROOT, 'docs/images/page.png')] = process.argv
+const [, , path = join(ROOT, 'docs/people/web-ui.png')] = process.argv
 
 const [sandbox, browser] = await Promise.all([serveCommand([]), launchChromium()])
 try {

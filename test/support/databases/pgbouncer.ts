@@ -1,4 +1,4 @@
-/** A real PgBouncer on loopback, with the configuration of docs/pgbouncer.md. */
+/** A real PgBouncer on loopback, with the configuration of docs/databases/pgbouncer.md. */
 import { existsSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

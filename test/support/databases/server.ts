@@ -1,4 +1,4 @@
-/** A real database server on loopback, prepared for the operator with the SQL of docs/account-sets-login.md. */
+/** A real database server on loopback, prepared for the operator with the SQL of docs/databases/admin-user.md. */
 import { randomBytes } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import type { Endpoint } from '../../../src/databases/database.ts'

@@ -34,7 +34,10 @@ export function open(path: string, replace = (block: string) => block): Promise<
 /** The installation page, with a release's files and chart built. */
 export async function openRelease(replace = (block: string) => block): Promise<Followed> {
   const helm = dirname(await program('helm'))
-  const page = await open('docs/install.md', (block) => `PATH=$PATH:${helm}\n${replace(block)}`)
+  const page = await open(
+    'docs/installation/installing.md',
+    (block) => `PATH=$PATH:${helm}\n${replace(block)}`,
+  )
   await page.run('#release-files')
   return page
 }
@@ -52,7 +55,7 @@ export async function everything(): Promise<string> {
 
 /** Steps 1 to 5. */
 export async function prepareApiService(): Promise<Followed> {
-  const page = await open('docs/platform/install-apiservice.md')
+  const page = await open('docs/platform/installing-with-an-apiservice.md')
   for (const step of ['#apiservice-requirements', '#apiservice-overlay', '#apiservice-crd-patch'] as const)
     await page.run(step)
   return page
@@ -88,7 +91,7 @@ export async function declareAccounts(page: Followed): Promise<void> {
 }
 
 export async function installOnKnative(): Promise<Followed> {
-  const page = await open('docs/platform/install-knative.md')
+  const page = await open('docs/platform/installing-with-knative.md')
   for (const step of [
     '#knative-overlay',
     '#knative-crd-patch',
@@ -104,7 +107,7 @@ export async function installOnKnative(): Promise<Followed> {
 
 /** Follows the page for one of the two ways to install. */
 export async function uninstall(way: 'knative' | 'deploy/apiserver'): Promise<void> {
-  const page = await open('docs/platform/upgrade-and-uninstall.md', (block) =>
+  const page = await open('docs/platform/upgrading-and-uninstalling.md', (block) =>
     block.replaceAll(/^.* -k (\S+)$/gm, (line, folder) => (folder === way ? line : '')),
   )
   await page.run('#platform-uninstalling').finally(page.remove)

@@ -50,6 +50,8 @@ try {
   else if (process.env.KUBECONFIG) await run(command, 'SIGTERM')
   else throw new Error('TEST_IMAGE needs KUBECONFIG too: name a cluster that you can throw away')
 } catch (error) {
-  console.error(`test cluster: ${error instanceof Error ? error.message : error} (see docs/testing.md)`)
+  console.error(
+    `test cluster: ${error instanceof Error ? error.message : error} (see docs/contributing/testing.md)`,
+  )
   process.exitCode = 1
 }

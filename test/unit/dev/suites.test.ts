@@ -1,4 +1,4 @@
-/** The rules of docs/testing.md for the folders of `test/`. */
+/** The rules of docs/contributing/testing.md for the folders of `test/`. */
 import { globSync, readFileSync } from 'node:fs'
 import { dirname, join, sep } from 'node:path'
 import { expect, test } from 'vitest'
@@ -30,10 +30,10 @@ test('no file imports from another suite', () => {
   expect(fromOthers, 'move the imported file to test/support').toEqual([])
 })
 
-test.each([...suites])('CI runs the suite %s, and docs/testing.md lists it', async (suite) => {
+test.each([...suites])('CI runs the suite %s, and docs/contributing/testing.md lists it', async (suite) => {
   const isInNpmTest = scripts.test.includes(`--project ${suite}`)
   const command = isInNpmTest ? 'npm test' : `npm run test:${suite}`
   if (!isInNpmTest) expect(scripts[`test:${suite}`]).toContain(`--project ${suite}`)
   expect(includesCommand(runByCi(), command)).toBe(true)
-  expect(await readText('docs/testing.md')).toContain(`| \`${suite}\` | \`${command}\` |`)
+  expect(await readText('docs/contributing/testing.md')).toContain(`| \`${suite}\` | \`${command}\` |`)
 })

@@ -50,7 +50,7 @@ describe.each(PAGES)('%s', (page) => {
     const commands = own.filter((fence) => SHELLS.includes(fence.language) && !saysWhyNot(fence))
     const unmarked = commands.filter(({ mark = '', id }) => id === undefined || !MARKS.includes(mark))
     const advice =
-      'put <!-- MARK #topic-name --> or <!-- not run: a reason in a few words --> above it (docs/testing.md)'
+      'put <!-- MARK #topic-name --> or <!-- not run: a reason in a few words --> above it (docs/contributing/testing.md)'
     expect(unmarked, advice).toEqual([])
   })
 

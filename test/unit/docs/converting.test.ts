@@ -4,7 +4,7 @@ import { MAX_ENTRIES, RECORD_NAMES } from '../../../src/platform/conversion/reco
 import { exampleDefinitions } from '../../support/backends/manifests.ts'
 import { readObjects, readPage, readText, rowsOf } from '../../support/pages/page.ts'
 
-const page = await readPage('docs/platform/converting.md')
+const page = await readPage('docs/platform/converting-applications.md')
 
 test('the shipped definitions match those in the engine tests', async () => {
   const configMap = parse(await readText('deploy/convert/common/definitions.yaml'))

@@ -25,7 +25,7 @@ test.each([
   expect(fieldsOf(schema).map(({ path }) => path)).toEqual(expect.arrayContaining(shown))
 })
 
-test('docs/logins.md shows the Login and the variable of its example', async () => {
+test('docs/applications/logins-and-rotation.md shows the Login and the variable of its example', async () => {
   const [, login, deployment] = await readObjects('examples/getting-started/shop.yaml')
   const [{ env }] = deployment.spec.template.spec.containers
   expect(parse(codeOf('#logins-example'))).toEqual(login)
@@ -41,7 +41,7 @@ test.each(['#logins-without-restarts', '#logins-secret-data', '#rotation-copied-
   },
 )
 
-test('docs/accounts.md shows the Secret and the role of its example', async () => {
+test('docs/databases/accounts.md shows the Secret and the role of its example', async () => {
   const example = await readText('examples/any-cluster/postgres.yaml')
   for (const block of blocksOf('#accounts-example')) expect(example).toContain(block)
 })

@@ -1,5 +1,5 @@
 import { access, readdir } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { anchorsOf } from '../../../dev/reference/markdown.ts'
@@ -7,7 +7,6 @@ import { exampleDefinitions } from '../../support/backends/manifests.ts'
 import { blocksOf, codeOf, fencesOf, PAGES } from '../../support/pages/code.ts'
 import { readObjects, readPage, readText, scriptsIn } from '../../support/pages/page.ts'
 import { ROOT } from '../../support/root.ts'
-import { MOVED } from './moved-pages.ts'
 
 test.each(PAGES)('%s: every link resolves', async (page) => {
   const links = [...(await readText(page)).matchAll(/\]\((?!https?:)([^)#]*)(?:#([^)]*))?\)/g)]
@@ -36,24 +35,18 @@ test.each(PAGES)('%s: shell blocks can be pasted into zsh on macOS', (page) => {
   expect(lines.filter((line) => /(^|\s)#|\bsed -i /.test(line))).toEqual([])
 })
 
-test('the table of contents links to every page', async () => {
-  const contents = await readText('docs/README.md')
-  const unlisted = ['platform', 'images', ...MOVED]
-  const names = (await readdir(join(ROOT, 'docs'))).filter((name) => !unlisted.includes(name))
-  const onPlatform = (await readdir(join(ROOT, 'docs/platform'))).map((name) => `platform/${name}`)
-  for (const name of [...names, ...onPlatform]) expect(contents).toContain(`${name})`)
+test('docs/ contains only its index and folders', async () => {
+  const entries = await readdir(join(ROOT, 'docs'), { withFileTypes: true })
+  expect(entries.filter((entry) => !entry.isDirectory()).map(({ name }) => name)).toEqual(['README.md'])
 })
 
-test.each(MOVED)('docs/%s links to its new location, and no page links to it', async (name) => {
-  expect(await readText(`docs/${name}`)).toMatch(/\]\([\w/-]+\.md/)
-  for (const page of PAGES) {
-    const links = [...(await readText(page)).matchAll(/\]\(([^)#]+)/g)]
-    expect(
-      links.map(([, path = '']) => join(dirname(page), path)),
-      page,
-    ).not.toContain(`docs/${name}`)
-  }
-})
+test.each(PAGES.filter((page) => /^docs\/[\w-]+\/[a-z-]+\.md$/.test(page)))(
+  '%s is named after its title',
+  async (page) => {
+    const [, title = ''] = /^# (.*)/m.exec(await readText(page)) ?? []
+    expect(basename(page, '.md')).toBe(title.toLowerCase().replace(/\W+/g, '-'))
+  },
+)
 
 test('the npm scripts that pages name exist', async () => {
   const { scripts } = JSON.parse(await readText('package.json'))
@@ -69,14 +62,14 @@ test('the documented engine definitions match those in the engine tests', () => 
   expect(codeOf('#knative-accounts')).toBe(codeOf('#apiservice-accounts'))
 })
 
-test('docs/cozystack.md shows the AccountSet of its example', async () => {
+test('docs/platform/cozystack.md shows the AccountSet of its example', async () => {
   const example = await readText('examples/cozystack/account-sets/postgres.yaml')
   expect(example).toContain(`\n${codeOf('#cozystack-account-set')}---`)
 })
 
 test.each([
-  ['docs/cloudnative-pg.md', 'postgres'],
-  ['docs/accounts.md', 'traefik'],
+  ['docs/getting-started/using-cloudnativepg.md', 'postgres'],
+  ['docs/databases/accounts.md', 'traefik'],
 ])('%s shows the Secret of its example', async (page, example) => {
   expect(await readText(page)).toContain(
     (await readText(`examples/any-cluster/${example}.yaml`)).split('---')[0],
@@ -86,9 +79,9 @@ test.each([
 const yamlIn = (page: string) =>
   fencesOf(page).flatMap(({ language, block }) => (language === 'yaml' ? [parse(block)] : []))
 
-test('docs/cloudnative-pg.md shows the Login of its example', async () => {
+test('docs/getting-started/using-cloudnativepg.md shows the Login of its example', async () => {
   const [, login] = await readObjects('examples/logins/shop.yaml')
-  expect(yamlIn('docs/cloudnative-pg.md')).toContainEqual(login)
+  expect(yamlIn('docs/getting-started/using-cloudnativepg.md')).toContainEqual(login)
 })
 
 test("the README shows its example's AccountSet, Login and variable", async () => {
@@ -98,9 +91,9 @@ test("the README shows its example's AccountSet, Login and variable", async () =
   expect(yamlIn('README.md')).toEqual([accountSet, login, { env }])
 })
 
-test("docs/teams.md shows its example's team and RBAC", async () => {
+test("docs/people/teams.md shows its example's team and RBAC", async () => {
   const [{ spec }] = await readObjects('examples/getting-started/orders.yaml')
-  const [team, rbac] = fencesOf('docs/teams.md').filter(({ language }) => language === 'yaml')
+  const [team, rbac] = fencesOf('docs/people/teams.md').filter(({ language }) => language === 'yaml')
   expect(parse(team?.block ?? '')).toEqual({ spec: { teams: spec.teams } })
   expect(rbac?.block).toBe(await readText('examples/account-sets/team-rbac.yaml'))
 })
@@ -113,7 +106,7 @@ test('the tests build the version of oauth2-proxy that the web UI example runs',
   )
 })
 
-test('the GitOps example has the database of docs/cloudnative-pg.md', async () => {
+test('the GitOps example has the database of docs/getting-started/using-cloudnativepg.md', async () => {
   expect(await readText('examples/gitops/database/postgres.yaml')).toBe(
     await readText('examples/any-cluster/postgres.yaml'),
   )
@@ -128,7 +121,10 @@ test('the rotation example only adds to that Cluster', async () => {
 
 test('the documented overlays use the current version', async () => {
   const { version } = JSON.parse(await readText('package.json'))
-  for (const page of ['docs/platform/install-apiservice.md', 'docs/platform/install-knative.md']) {
+  for (const page of [
+    'docs/platform/installing-with-an-apiservice.md',
+    'docs/platform/installing-with-knative.md',
+  ]) {
     const [, ...tags] = /newTag: (.*)/.exec(await readText(page)) ?? []
     expect(tags, page).toEqual([version])
     expect(await readText(page)).toContain(`docker build -t registry.example.org/mintonce:${version} .`)

@@ -26,9 +26,10 @@ describe('the pages', () => {
     expect(await readText(path).catch(() => ''), STALE).toBe(pages.get(path))
   })
 
-  test(`${FOLDER} has no other file`, () => {
+  test(`${FOLDER} has no leftover generated page`, () => {
     const others = globSync(`${FOLDER}/*`, { cwd: ROOT }).filter((path) => !pages.has(path))
-    expect(others, STALE).toEqual([])
+    const isGenerated = (path: string) => readFileSync(join(ROOT, path), 'utf8').includes('docs:reference')
+    expect(others.filter(isGenerated), 'delete these pages').toEqual([])
   })
 })
 
@@ -44,7 +45,7 @@ describe.each(Object.entries(KINDS))('the fields of %s', (_name, { source, schem
 
 test("a field's row shows its full path and limits, and escapes Markdown", () => {
   const name: Schema = {
-    description: 'Not <a>|*b*, but `<c>|*`. See docs/tls.md.',
+    description: 'Not <a>|*b*, but `<c>|*`. See docs/databases/tls-for-clients.md.',
     type: 'string',
     maxLength: 9,
   }
@@ -58,7 +59,7 @@ test("a field's row shows its full path and limits, and escapes Markdown", () =>
   const [, , ...rows] = fieldTable(fieldsOf({ properties: { users } }, 'spec')).split('\n')
   expect(rows).toEqual([
     '| `spec.users` | list of objects, 1 to 2 entries | The users. |',
-    '| `spec.users[].name` | string, required, up to 9 characters | Not \\<a>\\|\\*b\\*, but `<c>\\|*`. See [docs/tls.md](../tls.md). |',
+    '| `spec.users[].name` | string, required, up to 9 characters | Not \\<a>\\|\\*b\\*, but `<c>\\|*`. See [docs/databases/tls-for-clients.md](../databases/tls-for-clients.md). |',
   ])
 })
 

@@ -4,8 +4,8 @@ import { readConfig } from '../../../src/config/config.ts'
 import { READ_AGAIN_MS } from '../../../src/k8s/node-in-cluster.ts'
 import { codesIn, readObjects, readPage, readText, rowsOf } from '../../support/pages/page.ts'
 
-const security = await readText('docs/security.md')
-const onPlatform = await readPage('docs/platform/security.md')
+const security = await readText('docs/operations/security-and-permissions.md')
+const onPlatform = await readPage('docs/platform/platform-security.md')
 
 test('the mint service has exactly the permissions that the threat model lists', async () => {
   const objects = await readObjects('deploy/base/rbac/function.yaml')
@@ -21,8 +21,8 @@ test('the mint service has exactly the permissions that the threat model lists',
   expect(rowsOf(onPlatform, /`secrets`/).map((cells) => cells.map(codesIn))).toEqual(granted)
 })
 
-test('docs/architecture.md lists the duration of each cache', async () => {
-  const rows = rowsOf(await readPage('docs/architecture.md'), /\d+ seconds/)
+test('docs/contributing/architecture.md lists the duration of each cache', async () => {
+  const rows = rowsOf(await readPage('docs/contributing/architecture.md'), /\d+ seconds/)
   const { definitionsMaxAgeMs, requestHeaderMaxAgeMs } = await readConfig({})
   expect(rows.map(([, duration]) => duration?.match(/\d+ (seconds|minutes)/g))).toEqual([
     [`${MAX_AGE_MS / 60_000} minutes`, `${UNKNOWN_KEY_COOL_DOWN_MS / 1000} seconds`],

@@ -1,36 +1,50 @@
 import { expect, test } from 'vitest'
 import { convertPage, linkOnSite, REPOSITORY, SOURCES } from '../../../site/pages.ts'
+import { REDIRECTS, redirectPage } from '../../../site/redirects.ts'
 import { buildSidebar } from '../../../site/sidebar.ts'
 import { PAGES } from '../../support/pages/code.ts'
 import { readText } from '../../support/pages/page.ts'
-import { MOVED } from './moved-pages.ts'
 
 test.each([
-  ['README.md', 'docs/leak.md#open-sessions', '/docs/leak.md#open-sessions'],
-  ['docs/leak.md', 'kubectl.md#the-tunnel', '/docs/kubectl.md#port-forwarding'],
-  ['docs/leak.md', '../README.md', '/index.md'],
-  ['docs/leak.md', 'reference', '/docs/reference/index.md'],
-  ['docs/leak.md', '#limits', '#limits'],
-  ['docs/leak.md', 'https://semver.org/', 'https://semver.org/'],
-  ['docs/teams.md', '../examples/quick-start', `${REPOSITORY}/tree/main/examples/quick-start`],
-  ['README.md', 'docs/images/page.png', './docs/images/page.png'],
+  [
+    'README.md',
+    'docs/operations/leaked-passwords.md#open-sessions',
+    '/docs/operations/leaked-passwords.md#open-sessions',
+  ],
+  [
+    'docs/operations/leaked-passwords.md',
+    '../people/kubectl-plugins.md#port-forwarding',
+    '/docs/people/kubectl-plugins.md#port-forwarding',
+  ],
+  ['docs/operations/leaked-passwords.md', '../../README.md', '/index.md'],
+  ['docs/operations/leaked-passwords.md', '../reference', '/docs/reference/index.md'],
+  ['docs/operations/leaked-passwords.md', '#limits', '#limits'],
+  ['docs/operations/leaked-passwords.md', 'https://semver.org/', 'https://semver.org/'],
+  ['docs/people/teams.md', '../../examples/quick-start', `${REPOSITORY}/tree/main/examples/quick-start`],
+  ['README.md', 'docs/people/web-ui.png', './docs/people/web-ui.png'],
 ])('in %s, the link %s leads to %s', (page, link, expected) => {
   expect(linkOnSite(page, link)).toBe(expected)
 })
 
 test('code that looks like a link is unchanged', () => {
   const code = '`a[0](b)`\n\n```js\nc[1](d)\n```\n'
-  expect(convertPage('docs/teams.md', `${code}[\`leak\`](leak.md)`)).toBe(`${code}[\`leak\`](/docs/leak.md)`)
+  expect(convertPage('docs/people/teams.md', `${code}[\`leak\`](../operations/leaked-passwords.md)`)).toBe(
+    `${code}[\`leak\`](/docs/operations/leaked-passwords.md)`,
+  )
 })
 
 test('the site has every page, and its sidebar lists each guide once', () => {
   expect(SOURCES).toEqual(expect.arrayContaining([...PAGES]))
   const links = buildSidebar().flatMap(({ items }) => items.map(({ link }) => link))
   expect(links).toEqual([...new Set(links)])
-  for (const page of PAGES.filter((each) => /^docs\/(?!.*README)/.test(each))) {
-    const hasMoved = MOVED.some((name) => page === `docs/${name}`)
-    expect(links.includes(`/${page}`), page).toBe(!hasMoved)
-  }
+  for (const page of PAGES.filter((each) => /^docs\/(?!.*README)/.test(each)))
+    expect(links).toContain(`/${page}`)
+})
+
+test('each redirect leads from a former page to a current one', () => {
+  expect(SOURCES).toEqual(expect.arrayContaining(Object.values(REDIRECTS)))
+  expect(SOURCES.filter((source) => source in REDIRECTS)).toEqual([])
+  expect(redirectPage('a/old.md', 'a/b/new.md')).toContain('url=b/new.html')
 })
 
 test('neither npm ci nor the package includes the site or its dependencies', async () => {

@@ -1,4 +1,4 @@
-/** The parts of the example in docs/tls.md fit together. */
+/** The parts of the example in docs/databases/tls-for-clients.md fit together. */
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { readAccountSet } from '../../../src/cli/check/account-set-manifest.ts'

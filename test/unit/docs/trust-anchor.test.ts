@@ -7,7 +7,7 @@ import { codeOf } from '../../support/pages/code.ts'
 import { codesIn, readPage, rowsOf } from '../../support/pages/page.ts'
 import { ALL_METHODS, CA, createTenant, PROJECTION, PROJECTIONS } from '../../support/trust-anchor/tenant.ts'
 
-const page = await readPage('docs/platform/trust-anchor.md')
+const page = await readPage('docs/platform/publishing-ca-certificates.md')
 
 test('the table lists the built-in names', () => {
   const rows = rowsOf(page, /^`Postgres`/).map((cells) => codesIn(cells.join()))

@@ -264,7 +264,7 @@ test.each(['mint', 'revoke'] as const)('the help of kubectl %s uses the full res
 })
 
 const NOT_ENDED =
-  /does not terminate open sessions.*PostgreSQL.*set a new password.*"Open sessions" in .*leak\.md/s
+  /does not terminate open sessions.*PostgreSQL.*set a new password.*"Open sessions" in .*leaked-passwords\.md/s
 
 test('the help explains what survives a revocation', async () => {
   expect((await runWith(answer, { verb: 'revoke', args: ['--help'] })).stdout).toMatch(NOT_ENDED)

@@ -49,7 +49,7 @@ spec:
       openAPIV3Schema:
         description: A Login delivers a working password to an application's Secret
           and rotates it. Its name is limited to 63 characters because it is used
-          as a label value. See docs/logins.md.
+          as a label value. See docs/applications/logins-and-rotation.md.
         properties:
           apiVersion:
             type: string
@@ -111,7 +111,7 @@ spec:
                   and DaemonSets by setting the `login.credentials.cozystack.io/LOGIN`
                   annotation on their pod templates, where `LOGIN` is the name of
                   the Login. It restarts Argo Rollouts by setting `spec.restartAt`.
-                  See docs/logins.md#without-restarts.
+                  See docs/applications/logins-and-rotation.md#disabling-restarts.
                 type: boolean
               rotation:
                 description: The rotation settings. If this field is not set, the
@@ -142,7 +142,7 @@ spec:
                   skipChecks:
                     description: If true, the controller rotates without checking
                       whether the rotation can finish, and omits the `Rotatable` condition
-                      and its warnings. See docs/rotation-problems.md.
+                      and its warnings. See docs/applications/rotation-problems.md.
                     type: boolean
                   suspend:
                     description: If true, the schedule is suspended. Requested rotations
@@ -178,7 +178,7 @@ spec:
                   caFile:
                     description: The path at which the application's pods mount the
                       `ca.crt` key. If the TLS mode of the account verifies the certificate,
-                      the `uri` and `jdbc-uri` keys reference this file. See docs/tls.md.
+                      the `uri` and `jdbc-uri` keys reference this file. See docs/databases/tls-for-clients.md.
                     maxLength: 256
                     type: string
                     x-kubernetes-validations:
@@ -248,14 +248,14 @@ spec:
               settleSeconds:
                 description: How many seconds the controller waits between minting
                   a password and writing the Secret, if the engine does not report
-                  when the password is applied. Defaults to 10. See docs/engines.md.
+                  when the password is applied. Defaults to 10. See docs/databases/engines.md.
                 maximum: 3600
                 minimum: 0
                 type: integer
               standbyLagSeconds:
                 description: An additional delay between the engine applying the new
                   password and the controller writing the Secret, which gives a standby
-                  time to catch up. Defaults to 0. See docs/rotation-problems.md#a-standby-that-lags.
+                  time to catch up. Defaults to 0. See docs/applications/rotation-problems.md#the-application-connects-to-a-lagging-standby.
                 maximum: 3600
                 minimum: 0
                 type: integer

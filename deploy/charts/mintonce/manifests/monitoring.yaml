@@ -336,7 +336,7 @@ spec:
     - alert: MintonceDown
       annotations:
         description: Run `mintonce doctor`. If the pods are ready, check that their
-          NetworkPolicy allows traffic from the namespace of Prometheus. See docs/operations.md#when-something-is-wrong.
+          NetworkPolicy allows traffic from the namespace of Prometheus. See docs/operations/troubleshooting.md.
         summary: Prometheus cannot reach any pod of the mint service.
       expr: absent(mintonce_build_info)
       for: 5m
@@ -346,7 +346,7 @@ spec:
     - alert: MintonceUnavailable
       annotations:
         description: Mint requests fail and namespaces cannot be deleted. Run `mintonce
-          doctor`. See docs/operations.md#when-something-is-wrong.
+          doctor`. See docs/operations/troubleshooting.md.
         summary: The mint service pods are running, but kube-apiserver cannot use
           them.
       expr: |-
@@ -358,7 +358,7 @@ spec:
         severity: critical
     - alert: MintonceMintsFailing
       annotations:
-        description: Run `mintonce doctor` and check the pod logs. See docs/operations.md#when-something-is-wrong.
+        description: Run `mintonce doctor` and check the pod logs. See docs/operations/troubleshooting.md.
         summary: Mint requests are failing with server errors.
       expr: sum(increase(mintonce_failed_mints_total[15m])) >= 3
       for: 5m
@@ -368,7 +368,7 @@ spec:
     - alert: MintoncePasswordsOverdue
       annotations:
         description: Run `mintonce doctor`. The expiry_failed log event identifies
-          each password. See docs/operations.md#when-something-is-wrong.
+          each password. See docs/operations/troubleshooting.md.
         summary: 'Passwords that still work after their expiry time: {{ $value }}.'
       expr: max(mintonce_overdue_passwords) > 0
       for: 10m
@@ -378,7 +378,7 @@ spec:
     - alert: MintonceExpiryStopped
       annotations:
         description: Passwords may keep working after their expiry time. Run `mintonce
-          doctor` and search the log for expiry_failed. See docs/operations.md#when-something-is-wrong.
+          doctor` and search the log for expiry_failed. See docs/operations/troubleshooting.md.
         summary: The mint service has stopped scanning for expired passwords.
       expr: |-
         time() - max(mintonce_expiry_last_look_timestamp_seconds) > 300
@@ -390,7 +390,7 @@ spec:
     - alert: MintonceCertificateEnding
       annotations:
         description: When it expires, kube-apiserver stops trusting the mint service.
-          Run `mintonce doctor`, and check cert-manager if you use it. See docs/operations.md#when-something-is-wrong.
+          Run `mintonce doctor`, and check cert-manager if you use it. See docs/operations/troubleshooting.md.
         summary: The {{ $labels.certificate }} certificate of mintonce has not been
           renewed.
       expr: |-
@@ -407,7 +407,7 @@ spec:
     - alert: MintonceLoginStuck
       annotations:
         description: Run `kubectl describe login -n {{ $labels.namespace }} {{ $labels.login
-          }}`, then `mintonce doctor`. See docs/operations.md#when-something-is-wrong.
+          }}`, then `mintonce doctor`. See docs/operations/troubleshooting.md.
         summary: Login {{ $labels.namespace }}/{{ $labels.login }} is stuck.
       expr: max by (namespace, login) (mintonce_login_stuck)
       for: 5m
@@ -416,7 +416,7 @@ spec:
     - alert: MintonceLoginsDown
       annotations:
         description: Passwords may not be rotated, and stuck Logins go unnoticed.
-          Run `mintonce doctor`. See docs/operations.md#when-something-is-wrong.
+          Run `mintonce doctor`. See docs/operations/troubleshooting.md.
         summary: Prometheus cannot reach the Login controller.
       expr: |-
         max(count_over_time(up{job="mintonce-logins-metrics"}[1d]))
@@ -428,7 +428,7 @@ spec:
     - alert: MintonceLoginsNotWatched
       annotations:
         description: Passwords may not be delivered or rotated. Run `mintonce doctor`
-          and search the controller log for watch_failed. See docs/operations.md#when-something-is-wrong.
+          and search the controller log for watch_failed. See docs/operations/troubleshooting.md.
         summary: The Login controller cannot list or watch Logins or their Secrets.
       expr: max(mintonce_login_helper_ready) == 0
       for: 5m
@@ -440,7 +440,7 @@ spec:
         description: The password keeps working, but the Login controller will not
           rotate it. See the Rotatable condition in `kubectl describe login -n {{
           $labels.namespace }} {{ $labels.login }}`, or run `mintonce doctor`. See
-          docs/operations.md#when-something-is-wrong.
+          docs/operations/troubleshooting.md.
         summary: A rotation of Login {{ $labels.namespace }}/{{ $labels.login }} would
           lock its application out.
       expr: max by (namespace, login) (mintonce_login_rotation_blocked) == 1
@@ -451,7 +451,7 @@ spec:
       annotations:
         description: It may have saved the old password. See the Degraded condition
           in `kubectl describe login -n {{ $labels.namespace }} {{ $labels.login }}`,
-          then run `mintonce doctor`. See docs/operations.md#when-something-is-wrong.
+          then run `mintonce doctor`. See docs/operations/troubleshooting.md.
         summary: A workload of Login {{ $labels.namespace }}/{{ $labels.login }} has
           had no ready pod since its old password stopped working.
       expr: max by (namespace, login) (mintonce_login_degraded) == 1
@@ -464,7 +464,7 @@ spec:
       annotations:
         description: Password changes and revocations may not reach the database.
           Run `kubectl describe accountset -n {{ $labels.namespace }} {{ $labels.accountset
-          }}`, then `mintonce doctor`. See docs/operations.md#when-something-is-wrong.
+          }}`, then `mintonce doctor`. See docs/operations/troubleshooting.md.
         summary: AccountSet {{ $labels.namespace }}/{{ $labels.accountset }} is not
           ready.
       expr: max by (namespace, accountset) (mintonce_accountset_ready) == 0
@@ -474,7 +474,7 @@ spec:
     - alert: MintonceOperatorDown
       annotations:
         description: Password changes and revocations do not reach the databases,
-          so revoked passwords still work. Run `mintonce doctor`. See docs/operations.md#when-something-is-wrong.
+          so revoked passwords still work. Run `mintonce doctor`. See docs/operations/troubleshooting.md.
         summary: The AccountSet operator is down or cannot watch AccountSets.
       expr: |-
         max(count_over_time(up{job="mintonce-operator-metrics"}[1d]))
@@ -487,7 +487,7 @@ spec:
       annotations:
         description: A revoked password may still work. See status.teams in `kubectl
           describe accountset -n {{ $labels.namespace }} {{ $labels.accountset }}`,
-          then run `mintonce doctor`. See docs/operations.md#when-something-is-wrong.
+          then run `mintonce doctor`. See docs/operations/troubleshooting.md.
         summary: A password change or revocation in team {{ $labels.namespace }}/{{
           $labels.accountset }}.{{ $labels.team }} has not reached the database.
       expr: max by (namespace, accountset, team) (mintonce_accountset_unapplied_people)
@@ -499,8 +499,8 @@ spec:
       annotations:
         description: Revocation and expiry do not apply to its password. See status.strayUsers
           in `kubectl describe accountset -n {{ $labels.namespace }} {{ $labels.accountset
-          }}`, then run `mintonce doctor`. See docs/account-sets.md#restoring-the-database
-          and docs/operations.md#when-something-is-wrong.
+          }}`, then run `mintonce doctor`. See docs/databases/accountsets.md#restoring-the-database
+          and docs/operations/troubleshooting.md.
         summary: A user of AccountSet {{ $labels.namespace }}/{{ $labels.accountset
           }} can log in, but has no entry.
       expr: max by (namespace, accountset) (mintonce_accountset_stray_users) > 0
@@ -512,8 +512,8 @@ spec:
         description: A revoked password may work between repairs. The likely cause
           is a second writer, such as an operator in another cluster or a chart's
           init job. See status.repairs in `kubectl describe accountset -n {{ $labels.namespace
-          }} {{ $labels.accountset }}`, then run `mintonce doctor`. See docs/guarantees.md#repeated-repairs
-          and docs/operations.md#when-something-is-wrong.
+          }} {{ $labels.accountset }}`, then run `mintonce doctor`. See docs/reference/guarantees-and-edge-cases.md#repeated-repairs
+          and docs/operations/troubleshooting.md.
         summary: Something keeps changing the users of AccountSet {{ $labels.namespace
           }}/{{ $labels.accountset }}.
       expr: max by (namespace, accountset) (mintonce_accountset_repeated_repairs)
@@ -525,8 +525,8 @@ spec:
         description: The operator keeps a password that a Login may be using. Find
           the account in status.users of `kubectl describe accountset -n {{ $labels.namespace
           }} {{ $labels.accountset }}`, or run `mintonce doctor`. If its application
-          is gone, revoke it with `kubectl revoke`. See docs/logins.md#deleting-a-login
-          and docs/operations.md#when-something-is-wrong.
+          is gone, revoke it with `kubectl revoke`. See docs/applications/logins-and-rotation.md#deleting-a-login
+          and docs/operations/troubleshooting.md.
         summary: An account was removed from AccountSet {{ $labels.namespace }}/{{
           $labels.accountset }}, but its password may still work.
       expr: max by (namespace, accountset) (mintonce_accountset_removed_accounts)
@@ -540,7 +540,7 @@ spec:
       annotations:
         description: Its schedule may be suspended, or a rotation may be blocked or
           abandoned. Run `kubectl describe login -n {{ $labels.namespace }} {{ $labels.login
-          }}`, then `mintonce doctor`. See docs/operations.md#when-something-is-wrong.
+          }}`, then `mintonce doctor`. See docs/operations/troubleshooting.md.
         summary: The password of Login {{ $labels.namespace }}/{{ $labels.login }}
           was due for rotation {{ $value | humanizeDuration }} ago.
       expr: max by (namespace, login) (mintonce_login_rotation_overdue_seconds) >
@@ -551,8 +551,8 @@ spec:
     - alert: MintonceAdminPasswordOld
       annotations:
         description: Check the CronJob that runs `mintonce rotate-admin` and the logs
-          of its last Job, then run `mintonce doctor`. See docs/admin-password.md#monitoring
-          and docs/operations.md#when-something-is-wrong.
+          of its last Job, then run `mintonce doctor`. See docs/databases/rotating-the-admin-password.md#monitoring
+          and docs/operations/troubleshooting.md.
         summary: The admin password of AccountSet {{ $labels.namespace }}/{{ $labels.accountset
           }} was last rotated {{ $value | humanizeDuration }} ago.
       expr: max by (namespace, accountset) (mintonce_accountset_admin_password_age_seconds{source="rotation"})

@@ -36,7 +36,7 @@ spec:
       openAPIV3Schema:
         description: An AccountSet manages users in a PostgreSQL, MySQL or MariaDB
           server and provides a Credential for each user. Its name is limited to 63
-          characters. See docs/account-sets.md.
+          characters. See docs/databases/accountsets.md.
         properties:
           apiVersion:
             type: string
@@ -58,7 +58,7 @@ spec:
                       description: The access level in `spec.server.database`. `read`
                         allows reading current and future tables, `write` also allows
                         modifying rows, and `owner` also allows changing the schema.
-                        Mutually exclusive with `role` and `privileges`. See docs/access.md.
+                        Mutually exclusive with `role` and `privileges`. See docs/databases/access-levels.md.
                       enum:
                       - read
                       - write
@@ -68,7 +68,7 @@ spec:
                     adopt:
                       description: If true, the operator takes over an existing user.
                         The user keeps its password until you first mint or revoke
-                        one. See docs/existing-database.md.
+                        one. See docs/import/migrating-manually.md.
                       type: boolean
                     deliverTo:
                       description: The Login that is allowed to receive the passwords,
@@ -82,12 +82,12 @@ spec:
                       description: MySQL and MariaDB only. If true, the `-a` and `-b`
                         Credentials are two passwords of a single user, and the username
                         stays the same during a rotation. This field is immutable,
-                        and mutually exclusive with `users`. See docs/dual-password.md.
+                        and mutually exclusive with `users`. See docs/databases/dual-passwords.md.
                       type: boolean
                     maxTTL:
                       description: The maximum TTL of a minted password, such as `30m`
                         or `720h`. Must be at least `10s`. Mutually exclusive with
-                        `deliverTo`. See docs/expiry.md.
+                        `deliverTo`. See docs/people/password-expiry.md.
                       maxLength: 32
                       type: string
                       x-kubernetes-validations:
@@ -147,7 +147,7 @@ spec:
                       description: The number of users. Defaults to 2 with `deliverTo`,
                         which allows zero-downtime rotation between alternating users,
                         and to 1 otherwise. On PostgreSQL, set it to 1 if the application
-                        requires a fixed username. See docs/rotation-problems.md#or-keep-one-account.
+                        requires a fixed username. See docs/applications/rotation-problems.md#use-a-single-account.
                       maximum: 2
                       minimum: 1
                       type: integer
@@ -195,7 +195,7 @@ spec:
                   additionalDatabases:
                     description: Other databases that the application uses. Access
                       levels and `createDatabase` apply to all of them. The account
-                      address includes only `spec.server.database`. See docs/access.md.
+                      address includes only `spec.server.database`. See docs/databases/access-levels.md.
                     items:
                       maxLength: 64
                       minLength: 1
@@ -211,7 +211,7 @@ spec:
                     description: The type of credential in the admin Secret. `password`
                       (the default) is an ordinary password. `token` is a short-lived
                       token from a cloud provider, which a CronJob must refresh, and
-                      requires the TLS mode `verify-full` or `verify-ca`. See docs/admin-tokens.md.
+                      requires the TLS mode `verify-full` or `verify-ca`. See docs/databases/admin-tokens.md.
                     enum:
                     - password
                     - token
@@ -265,7 +265,7 @@ spec:
                   allowOpenSessions:
                     description: If true, the operator continues even if the admin
                       user cannot terminate sessions. Revoking a password then locks
-                      the user but leaves its sessions open. See docs/account-sets-login.md#if-the-login-cannot-end-sessions.
+                      the user but leaves its sessions open. See docs/databases/admin-user.md#if-the-admin-user-cannot-terminate-sessions.
                     type: boolean
                   clientHost:
                     description: The `HOST` or `HOST:PORT` that clients connect to,
@@ -273,14 +273,14 @@ spec:
                       address, for example `postgresql://orders.db.svc:5432/app`.
                       Defaults to the host and port that the operator connects to.
                       A name without a dot refers to a Service in the same namespace.
-                      See docs/accounts.md#an-address-beside-the-password.
+                      See docs/databases/accounts.md#connection-address.
                     maxLength: 260
                     pattern: ^([-.\w]+|\[[0-9a-fA-F:.]+\])(:[1-9][0-9]{0,4})?$
                     type: string
                   clientTLS:
                     description: The TLS settings for clients. Logins, `kubectl mint`
                       and the web UI pass the mode and the CA to clients. If this
-                      field is not set, each client uses its own default. See docs/tls.md.
+                      field is not set, each client uses its own default. See docs/databases/tls-for-clients.md.
                     properties:
                       caSecret:
                         description: The name of a Secret in the same namespace that
@@ -318,7 +318,7 @@ spec:
                   createDatabase:
                     description: If true, the operator creates `spec.server.database`
                       if it is missing. It never recreates a database that it has
-                      seen before, and never alters or drops it. See docs/access.md.
+                      seen before, and never alters or drops it. See docs/databases/access-levels.md.
                     type: boolean
                   database:
                     description: The application's database. Defaults to the database
@@ -359,7 +359,7 @@ spec:
                       the objects of each role. `owner` acts as the first role that
                       is not an administrator, unless the operator has already selected
                       a role. The operator never changes the owner of an object. See
-                      docs/access.md.
+                      docs/databases/access-levels.md.
                     items:
                       maxLength: 63
                       minLength: 1
@@ -371,7 +371,7 @@ spec:
                     description: On PostgreSQL, maintains a table of usernames and
                       verifiers in the admin database, which PgBouncer reads with
                       `auth_query`. Use it if PgBouncer cannot read `pg_shadow`, as
-                      on managed services. See docs/pgbouncer.md.
+                      on managed services. See docs/databases/pgbouncer.md.
                     properties:
                       user:
                         description: PgBouncer's `auth_user`. Only this user can look
@@ -399,7 +399,7 @@ spec:
                       warns if the primary reports more replicas than this list resolves
                       to. MySQL and MariaDB cannot distinguish a replica from other
                       binary log consumers such as Debezium, and you can ignore the
-                      warning for those. See docs/account-sets.md#replicas-and-clusters.
+                      warning for those. See docs/databases/accountsets.md#replicas-and-clusters.
                     items:
                       maxLength: 260
                       pattern: ^([-.\w]+|\[[0-9a-fA-F:.]+\])(:[1-9][0-9]{0,4})?$
@@ -443,7 +443,7 @@ spec:
                   tunnel:
                     description: The Service through which `kubectl mint` opens a
                       tunnel to the server, such as a relay to a private database.
-                      Applications do not use it. See docs/private-databases.md.
+                      Applications do not use it. See docs/databases/private-databases.md.
                     properties:
                       port:
                         description: The port of that Service.
@@ -489,13 +489,13 @@ spec:
                   a team gets a personal user with the privileges of that team. An
                   AccountSet can have teams without any accounts. When you remove
                   a team, the operator locks the users of its members and deletes
-                  their Secrets. See docs/teams.md.
+                  their Secrets. See docs/people/teams.md.
                 items:
                   properties:
                     access:
                       description: The access level of each member in `spec.server.database`,
                         with the same values as for an account. Mutually exclusive
-                        with `role` and `privileges`. See docs/access.md.
+                        with `role` and `privileges`. See docs/databases/access-levels.md.
                       enum:
                       - read
                       - write
@@ -505,7 +505,7 @@ spec:
                     maxTTL:
                       description: The maximum TTL of a member's password, such as
                         `8h`. Must be at least `10s`. It is required because Kubernetes
-                        cannot detect when someone leaves a group. See docs/expiry.md.
+                        cannot detect when someone leaves a group. See docs/people/password-expiry.md.
                       maxLength: 32
                       type: string
                       x-kubernetes-validations:
@@ -697,7 +697,7 @@ spec:
                   orphaned:
                     description: Up to 20 of them whose ownership marker names an
                       AccountSet that does not exist in this cluster, or that manages
-                      another server. See docs/guarantees.md#who-can-log-in.
+                      another server. See docs/reference/guarantees-and-edge-cases.md#who-can-log-in.
                     items:
                       properties:
                         accountSet:
@@ -716,7 +716,7 @@ spec:
                 - count
                 type: object
               poolerAuth:
-                description: Present if `spec.server.poolerAuth` is set. See docs/pgbouncer.md.
+                description: Present if `spec.server.poolerAuth` is set. See docs/databases/pgbouncer.md.
                 properties:
                   message:
                     description: Why the operator cannot maintain the table, and what
@@ -777,7 +777,7 @@ spec:
               repairs:
                 description: Up to 20 users that were modified externally and repaired
                   by the operator. An entry remains until a later repair replaces
-                  the list. See docs/guarantees.md#repairs.
+                  the list. See docs/reference/guarantees-and-edge-cases.md#repairs.
                 items:
                   properties:
                     change:
@@ -805,7 +805,7 @@ spec:
               strayUsers:
                 description: Up to 20 users that can log in without an entry, and
                   have this AccountSet's ownership marker or the name of one of its
-                  former users. See docs/guarantees.md#a-removed-user-that-comes-back.
+                  former users. See docs/reference/guarantees-and-edge-cases.md#removed-users-that-reappear.
                 items:
                   properties:
                     message:
@@ -937,7 +937,7 @@ spec:
                       description: Whether the sessions of the user were terminated.
                         Present with `dualPassword` if this password is revoked and
                         the user remains unlocked because it has another one. See
-                        docs/dual-password.md.
+                        docs/databases/dual-passwords.md.
                       enum:
                       - SessionsEnded
                       - SessionsKept
@@ -1004,7 +1004,7 @@ spec:
                     uncheckedReplicas:
                       description: The replicas on which a revoked password and its
                         sessions may still work, although the primary is up to date.
-                        See docs/high-availability.md#an-unavailable-replica.
+                        See docs/installation/high-availability.md#an-unavailable-replica.
                       items:
                         type: string
                       type: array
@@ -1480,7 +1480,7 @@ spec:
   validations:
   - expression: variables.affected.size() == 0
     messageExpression: variables.risk + '. To confirm the edit, remove the label credentials.cozystack.io/protected,
-      ' + 'and add it back after the edit is applied. See docs/changing-an-accountset.md'
+      ' + 'and add it back after the edit is applied. See docs/databases/changing-an-accountset.md'
     reason: Forbidden
   variables:
   - expression: dyn(oldObject.spec).?accounts.orValue([]).filter(account, has(account.deliverTo))
@@ -1542,7 +1542,7 @@ spec:
   validations:
   - expression: variables.affected.size() == 0
     messageExpression: variables.risk + '. This is only a warning. If the edit is
-      a mistake, revert it. See docs/changing-an-accountset.md'
+      a mistake, revert it. See docs/databases/changing-an-accountset.md'
   variables:
   - expression: dyn(oldObject.spec).?accounts.orValue([]).filter(account, has(account.deliverTo))
     name: delivered

@@ -57,7 +57,7 @@ export function parseGrants(lines: readonly string[], allOnDatabase: readonly st
     // The message must not quote the line.
     if (!parts)
       throw new ImportError(
-        'SHOW GRANTS returned a statement of an unknown form, so the privileges cannot be compared. Report this with the version of the server, and write the entries manually: see docs/account-sets.md',
+        'SHOW GRANTS returned a statement of an unknown form, so the privileges cannot be compared. Report this with the version of the server, and write the entries manually: see docs/databases/accountsets.md',
       )
     // MariaDB adds these to the grants of the session's own user.
     if (parts.grantee === 'PUBLIC') continue

@@ -51,7 +51,7 @@ export function describeStrategies(proposal: Proposal): readonly string[] {
 
 function adviseOn({ kind, reason, username }: Suspect, { poolerAuth }: Proposal['server']): string {
   if (kind === 'pooler' && poolerAuth && username !== poolerAuth.user)
-    return ' Configure its auth_query before you switch any client: see "Unmanaged users and imports" in docs/pgbouncer.md.'
+    return ' Configure its auth_query before you switch any client: see "Unmanaged users and imports" in docs/databases/pgbouncer.md.'
   return reason.includes(UNKNOWN_HOST)
     ? ' If that is a replica or a pooler, import again with --replicas or --client-host.'
     : ''
@@ -71,4 +71,4 @@ export function describeLeftOut({ exclusions, suspects, retirements, server }: P
   ]
 }
 
-export const PROTECTION_ADVICE = `To block risky edits, add the label ${PROTECTED_LABEL}: "true" in accountset.yaml. See docs/changing-an-accountset.md#protecting-an-accountset.`
+export const PROTECTION_ADVICE = `To block risky edits, add the label ${PROTECTED_LABEL}: "true" in accountset.yaml. See docs/databases/changing-an-accountset.md#protecting-an-accountset.`

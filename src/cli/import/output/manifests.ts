@@ -42,7 +42,7 @@ export function writeAccountSet(proposal: Proposal): string {
       ...under('server', fields({ ...server, ...(owners.length > 0 && { owners }) })),
       ...(hasAccounts ? under('accounts', accounts) : accounts),
       ...leftOut.map(comment),
-      comment('A team gives each of its people their own user. See docs/teams.md.'),
+      comment('A team gives each of its people their own user. See docs/people/teams.md.'),
       '# teams:',
       `#   - ${flow({ name: team, access: 'read', maxTTL: '8h' } satisfies TeamSpec)}`,
     ]),

@@ -17,7 +17,9 @@ export function toSteps(proposal: Proposal): readonly Step[] {
   const keepsUser = applications.some(({ strategy }) => strategy === 'keep')
   const retired = retirements.filter(({ by }) => by !== 'source').map(({ username }) => username)
   return [
-    ...(proposal.isInstalled ? [] : [manualStep('Install mintonce, as docs/install.md describes.')]),
+    ...(proposal.isInstalled
+      ? []
+      : [manualStep('Install mintonce, as docs/installation/installing.md describes.')]),
     ...sqlStep('Run this SQL as an administrator. The operator will need it.', proposal.preparations),
     ...shellStep(
       `Give the objects of ${handover?.administrator} to ${handover?.owner}. Deploy no migration until the application has moved.`,

@@ -12,7 +12,7 @@ export function requireValid(proposal: Proposal, files: Files): void {
   const [problem] = [...findCrdProblems(files), ...findUsernameProblems(proposal)]
   if (problem === undefined) return
   throw new ImportError(
-    `nothing was written, because the cluster would reject the result: ${problem}. Write the manifests manually instead: see docs/account-sets.md`,
+    `nothing was written, because the cluster would reject the result: ${problem}. Write the manifests manually instead: see docs/databases/accountsets.md`,
   )
 }
 

@@ -249,7 +249,7 @@ async function findPublicPrivileges(query: Query): Promise<PublicPrivileges> {
 function requireAdministrator({ name, createsRoles }: AdminUser): void {
   if (createsRoles) return
   throw new ImportError(
-    `the user ${quoteName(name)} may not create users. Give an administrator's Secret in --admin-secret, or its name in --admin-user. docs/account-sets-login.md explains which Secret that is and how to create an admin user for the operator`,
+    `the user ${quoteName(name)} may not create users. Give an administrator's Secret in --admin-secret, or its name in --admin-user. docs/databases/admin-user.md explains which Secret that is and how to create an admin user for the operator`,
   )
 }
 

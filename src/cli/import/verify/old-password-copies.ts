@@ -117,7 +117,7 @@ const MOVE_OR_ACCEPT = 'Move it too, or accept this finding if it does not log i
 function adviseOn({ kind }: Suspect, { set }: State): string {
   if (kind === 'sidecar') return SIDECAR_ADVICE
   return kind === 'pooler' && set.spec.server.poolerAuth
-    ? 'See "Unmanaged users and imports" in docs/pgbouncer.md for when to remove the user from auth_file and restart PgBouncer.'
+    ? 'See "Unmanaged users and imports" in docs/databases/pgbouncer.md for when to remove the user from auth_file and restart PgBouncer.'
     : MOVE_OR_ACCEPT
 }
 

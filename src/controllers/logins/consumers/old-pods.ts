@@ -73,7 +73,7 @@ export function listOldPods(pods: readonly Pick<Consumer, 'name'>[]): string {
  * manual describes that, with a warning.
  */
 export const KEEP_OLD_PODS =
-  'If its new pods fail, do not delete the old ones: fix the workload or roll it back (see docs/rotation-problems.md)'
+  'If its new pods fail, do not delete the old ones: fix the workload or roll it back (see docs/applications/rotation-problems.md)'
 
 interface RotationState {
   readonly oldPasswordWorks?: boolean

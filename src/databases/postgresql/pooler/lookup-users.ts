@@ -19,7 +19,7 @@ export function requireLookupUser(name: string, adminUser: AdminUser, state: Sch
   const reject = (problem: string) => new Rejection('Failed', `${user} ${problem}`)
   const run = (sql: string) => `Run as an administrator: ${printSql([sql])}`
   if (name === adminUser.name) throw reject('is the admin user. Create a separate user for PgBouncer.')
-  if (state.lookupUser === null) throw reject('does not exist. Create it, as in docs/pgbouncer.md.')
+  if (state.lookupUser === null) throw reject('does not exist. Create it, as in docs/databases/pgbouncer.md.')
   const owner = readMarker(state.lookupUser.comment)?.owner
   if (owner !== undefined)
     throw reject(

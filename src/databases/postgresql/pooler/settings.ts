@@ -1,4 +1,4 @@
-/** The PgBouncer settings that the status prints. docs/pgbouncer.md explains each one. */
+/** The PgBouncer settings that the status prints. docs/databases/pgbouncer.md explains each one. */
 import { visible } from '../../../core/text.ts'
 import type { Endpoint } from '../../database.ts'
 import { LOOKUP_FUNCTION } from './names.ts'

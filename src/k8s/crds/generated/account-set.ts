@@ -14,7 +14,7 @@ export interface AccountSetSpec {
   /**
    * Groups of people. Everyone who mints the Credential of a team gets a personal user with the
    * privileges of that team. An AccountSet can have teams without any accounts. When you remove a team,
-   * the operator locks the users of its members and deletes their Secrets. See docs/teams.md.
+   * the operator locks the users of its members and deletes their Secrets. See docs/people/teams.md.
    */
   readonly teams?: readonly TeamSpec[]
 }
@@ -81,19 +81,19 @@ export interface ServerSpec {
   readonly database?: string
   /**
    * If true, the operator creates `spec.server.database` if it is missing. It never recreates a database
-   * that it has seen before, and never alters or drops it. See docs/access.md.
+   * that it has seen before, and never alters or drops it. See docs/databases/access-levels.md.
    */
   readonly createDatabase?: boolean
   /**
    * Other databases that the application uses. Access levels and `createDatabase` apply to all of them.
-   * The account address includes only `spec.server.database`. See docs/access.md.
+   * The account address includes only `spec.server.database`. See docs/databases/access-levels.md.
    */
   readonly additionalDatabases?: readonly string[]
   /**
    * PostgreSQL only. The roles that own the objects in an existing database. The `read` and `write`
    * access levels cover the objects of each role. `owner` acts as the first role that is not an
    * administrator, unless the operator has already selected a role. The operator never changes the owner
-   * of an object. See docs/access.md.
+   * of an object. See docs/databases/access-levels.md.
    */
   readonly owners?: readonly string[]
   /**
@@ -104,7 +104,7 @@ export interface ServerSpec {
    * The `HOST` or `HOST:PORT` that clients connect to, such as a connection pooler. It becomes part of
    * the account address, for example `postgresql://orders.db.svc:5432/app`. Defaults to the host and
    * port that the operator connects to. A name without a dot refers to a Service in the same namespace.
-   * See docs/accounts.md#an-address-beside-the-password.
+   * See docs/databases/accounts.md#connection-address.
    */
   readonly clientHost?: string
   /**
@@ -113,7 +113,7 @@ export interface ServerSpec {
    * terminates them when a password is revoked. A name without a dot refers to a Service in the same
    * namespace. The operator warns if the primary reports more replicas than this list resolves to. MySQL
    * and MariaDB cannot distinguish a replica from other binary log consumers such as Debezium, and you
-   * can ignore the warning for those. See docs/account-sets.md#replicas-and-clusters.
+   * can ignore the warning for those. See docs/databases/accountsets.md#replicas-and-clusters.
    */
   readonly replicas?: readonly string[]
   /**
@@ -124,7 +124,7 @@ export interface ServerSpec {
   /**
    * If true, the operator continues even if the admin user cannot terminate sessions. Revoking a
    * password then locks the user but leaves its sessions open. See
-   * docs/account-sets-login.md#if-the-login-cannot-end-sessions.
+   * docs/databases/admin-user.md#if-the-admin-user-cannot-terminate-sessions.
    */
   readonly allowOpenSessions?: boolean
   /**
@@ -146,7 +146,8 @@ export interface ServerSpec {
   }
   /**
    * The TLS settings for clients. Logins, `kubectl mint` and the web UI pass the mode and the CA to
-   * clients. If this field is not set, each client uses its own default. See docs/tls.md.
+   * clients. If this field is not set, each client uses its own default. See
+   * docs/databases/tls-for-clients.md.
    */
   readonly clientTLS?: {
     /**
@@ -163,13 +164,13 @@ export interface ServerSpec {
   /**
    * The type of credential in the admin Secret. `password` (the default) is an ordinary password.
    * `token` is a short-lived token from a cloud provider, which a CronJob must refresh, and requires the
-   * TLS mode `verify-full` or `verify-ca`. See docs/admin-tokens.md.
+   * TLS mode `verify-full` or `verify-ca`. See docs/databases/admin-tokens.md.
    */
   readonly adminAuth?: 'password' | 'token'
   /**
    * On PostgreSQL, maintains a table of usernames and verifiers in the admin database, which PgBouncer
    * reads with `auth_query`. Use it if PgBouncer cannot read `pg_shadow`, as on managed services. See
-   * docs/pgbouncer.md.
+   * docs/databases/pgbouncer.md.
    */
   readonly poolerAuth?: {
     /**
@@ -180,7 +181,7 @@ export interface ServerSpec {
   }
   /**
    * The Service through which `kubectl mint` opens a tunnel to the server, such as a relay to a private
-   * database. Applications do not use it. See docs/private-databases.md.
+   * database. Applications do not use it. See docs/databases/private-databases.md.
    */
   readonly tunnel?: {
     /**
@@ -208,13 +209,13 @@ export interface AccountSpec {
   /**
    * The number of users. Defaults to 2 with `deliverTo`, which allows zero-downtime rotation between
    * alternating users, and to 1 otherwise. On PostgreSQL, set it to 1 if the application requires a
-   * fixed username. See docs/rotation-problems.md#or-keep-one-account.
+   * fixed username. See docs/applications/rotation-problems.md#use-a-single-account.
    */
   readonly users?: 1 | 2
   /**
    * The access level in `spec.server.database`. `read` allows reading current and future tables, `write`
    * also allows modifying rows, and `owner` also allows changing the schema. Mutually exclusive with
-   * `role` and `privileges`. See docs/access.md.
+   * `role` and `privileges`. See docs/databases/access-levels.md.
    */
   readonly access?: 'read' | 'write' | 'owner'
   /**
@@ -237,18 +238,18 @@ export interface AccountSpec {
   readonly deliverTo?: string
   /**
    * The maximum TTL of a minted password, such as `30m` or `720h`. Must be at least `10s`. Mutually
-   * exclusive with `deliverTo`. See docs/expiry.md.
+   * exclusive with `deliverTo`. See docs/people/password-expiry.md.
    */
   readonly maxTTL?: string
   /**
    * If true, the operator takes over an existing user. The user keeps its password until you first mint
-   * or revoke one. See docs/existing-database.md.
+   * or revoke one. See docs/import/migrating-manually.md.
    */
   readonly adopt?: boolean
   /**
    * MySQL and MariaDB only. If true, the `-a` and `-b` Credentials are two passwords of a single user,
    * and the username stays the same during a rotation. This field is immutable, and mutually exclusive
-   * with `users`. See docs/dual-password.md.
+   * with `users`. See docs/databases/dual-passwords.md.
    */
   readonly dualPassword?: boolean
   /**
@@ -266,7 +267,7 @@ export interface TeamSpec {
   readonly name: string
   /**
    * The access level of each member in `spec.server.database`, with the same values as for an account.
-   * Mutually exclusive with `role` and `privileges`. See docs/access.md.
+   * Mutually exclusive with `role` and `privileges`. See docs/databases/access-levels.md.
    */
   readonly access?: 'read' | 'write' | 'owner'
   /**
@@ -283,7 +284,7 @@ export interface TeamSpec {
   readonly privileges?: readonly string[]
   /**
    * The maximum TTL of a member's password, such as `8h`. Must be at least `10s`. It is required because
-   * Kubernetes cannot detect when someone leaves a group. See docs/expiry.md.
+   * Kubernetes cannot detect when someone leaves a group. See docs/people/password-expiry.md.
    */
   readonly maxTTL: string
   /**
@@ -313,14 +314,15 @@ export interface AccountSetStatus {
   readonly teams?: readonly TeamStatus[]
   /**
    * Up to 20 users that can log in without an entry, and have this AccountSet's ownership marker or the
-   * name of one of its former users. See docs/guarantees.md#a-removed-user-that-comes-back.
+   * name of one of its former users. See
+   * docs/reference/guarantees-and-edge-cases.md#removed-users-that-reappear.
    */
   readonly strayUsers?: readonly StrayUser[]
   readonly removed?: Removals
   readonly otherUsers?: OtherUsers
   /**
    * Up to 20 users that were modified externally and repaired by the operator. An entry remains until a
-   * later repair replaces the list. See docs/guarantees.md#repairs.
+   * later repair replaces the list. See docs/reference/guarantees-and-edge-cases.md#repairs.
    */
   readonly repairs?: readonly RepairedUser[]
   readonly poolerAuth?: PoolerAuthStatus
@@ -376,12 +378,13 @@ export interface UserStatus {
   readonly keepsSessions?: true
   /**
    * The replicas on which a revoked password and its sessions may still work, although the primary is up
-   * to date. See docs/high-availability.md#an-unavailable-replica.
+   * to date. See docs/installation/high-availability.md#an-unavailable-replica.
    */
   readonly uncheckedReplicas?: readonly string[]
   /**
    * Whether the sessions of the user were terminated. Present with `dualPassword` if this password is
-   * revoked and the user remains unlocked because it has another one. See docs/dual-password.md.
+   * revoked and the user remains unlocked because it has another one. See
+   * docs/databases/dual-passwords.md.
    */
   readonly afterRevoke?: 'SessionsEnded' | 'SessionsKept'
   /**
@@ -549,7 +552,7 @@ export interface OtherUsers {
   readonly names?: readonly string[]
   /**
    * Up to 20 of them whose ownership marker names an AccountSet that does not exist in this cluster, or
-   * that manages another server. See docs/guarantees.md#who-can-log-in.
+   * that manages another server. See docs/reference/guarantees-and-edge-cases.md#who-can-log-in.
    */
   readonly orphaned?: readonly {
     /**
@@ -591,7 +594,7 @@ export interface RepairedUser {
   readonly repairedAt: string
 }
 /**
- * Present if `spec.server.poolerAuth` is set. See docs/pgbouncer.md.
+ * Present if `spec.server.poolerAuth` is set. See docs/databases/pgbouncer.md.
  */
 export interface PoolerAuthStatus {
   /**

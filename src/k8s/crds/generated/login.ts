@@ -63,7 +63,8 @@ export interface LoginSpec {
     }
     /**
      * The path at which the application's pods mount the `ca.crt` key. If the TLS mode of the account
-     * verifies the certificate, the `uri` and `jdbc-uri` keys reference this file. See docs/tls.md.
+     * verifies the certificate, the `uri` and `jdbc-uri` keys reference this file. See
+     * docs/databases/tls-for-clients.md.
      */
     readonly caFile?: string
   }
@@ -94,7 +95,7 @@ export interface LoginSpec {
     readonly request?: string | number
     /**
      * If true, the controller rotates without checking whether the rotation can finish, and omits the
-     * `Rotatable` condition and its warnings. See docs/rotation-problems.md.
+     * `Rotatable` condition and its warnings. See docs/applications/rotation-problems.md.
      */
     readonly skipChecks?: boolean
   }
@@ -103,7 +104,7 @@ export interface LoginSpec {
    * restarts Deployments, StatefulSets and DaemonSets by setting the
    * `login.credentials.cozystack.io/LOGIN` annotation on their pod templates, where `LOGIN` is the name
    * of the Login. It restarts Argo Rollouts by setting `spec.restartAt`. See
-   * docs/logins.md#without-restarts.
+   * docs/applications/logins-and-rotation.md#disabling-restarts.
    */
   readonly restart?: boolean
   /**
@@ -113,7 +114,7 @@ export interface LoginSpec {
   readonly overlapSeconds?: number
   /**
    * How many seconds the controller waits between minting a password and writing the Secret, if the
-   * engine does not report when the password is applied. Defaults to 10. See docs/engines.md.
+   * engine does not report when the password is applied. Defaults to 10. See docs/databases/engines.md.
    */
   readonly settleSeconds?: number
   /**
@@ -124,7 +125,7 @@ export interface LoginSpec {
   /**
    * An additional delay between the engine applying the new password and the controller writing the
    * Secret, which gives a standby time to catch up. Defaults to 0. See
-   * docs/rotation-problems.md#a-standby-that-lags.
+   * docs/applications/rotation-problems.md#the-application-connects-to-a-lagging-standby.
    */
   readonly standbyLagSeconds?: number
 }

@@ -13,7 +13,7 @@ type Rotator =
  * (`pkg/builder/container_builder.go`).
  */
 const MARIADB_RESTARTS =
-  'the probes of its pods still use the old one, so the database restarts within minutes; with replication or Galera, delete its pods one after the other (docs/platform/converting.md)'
+  'the probes of its pods still use the old one, so the database restarts within minutes; with replication or Galera, delete its pods one after the other (docs/platform/converting-applications.md)'
 
 /** By application kind and username. */
 const ROTATORS: ReadonlyMap<string, Rotator> = new Map<string, Rotator>([

@@ -50,7 +50,7 @@ describe('the examples', () => {
   test('the page shows the AccountSet, and with its Login it takes at most 25 lines for an application', async () => {
     const accountSet = await readText(`${FOLDER}/empty-postgresql/orders.yaml`)
     const [, login = ''] = (await readText(`${FOLDER}/empty-postgresql/shop.yaml`)).split('---\n')
-    expect(await readText('docs/account-sets.md')).toContain(accountSet)
+    expect(await readText('docs/databases/accountsets.md')).toContain(accountSet)
     const [withoutPerson = ''] = accountSet.split('    - name: jane')
     expect(`${withoutPerson}${login}`.trim().split('\n').length).toBeLessThanOrEqual(25)
   })
@@ -487,7 +487,7 @@ describe('doctor', () => {
 
 describe('check of dualPassword', async () => {
   const manifests = parseAllDocuments(
-    /```yaml\n(.*?)```/s.exec(await readText('docs/dual-password.md'))?.[1] ?? '',
+    /```yaml\n(.*?)```/s.exec(await readText('docs/databases/dual-passwords.md'))?.[1] ?? '',
   )
   const checkWith = (server: object, account: object) => {
     const [accountSet, login] = manifests.map((document) => document.toJS())

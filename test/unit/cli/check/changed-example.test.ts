@@ -103,7 +103,7 @@ describe('a member of a role that can log in', () =>
 const uri = (host: string, query = '') => `postgresql://{username}:{password}@${host}/app${query}`
 const OPTIONS = '?options=-c%20role%3Dapp'
 const NO_ROLE =
-  /warning: no manifest shows .*: run ALTER ROLE "web-a" SET role = "app"; ALTER ROLE "web-b" SET role = "app" \(docs\/postgresql-roles.md\)$/
+  /warning: no manifest shows .*: run ALTER ROLE "web-a" SET role = "app"; ALTER ROLE "web-b" SET role = "app" \(docs\/databases\/postgresql-roles.md\)$/
 const DROPPED = /^problem .* Pooler "orders-pool" silently drops.*: remove that option, and run ALTER ROLE/
 const script = (text: string, namespace = 'db') => ({
   apiVersion: 'v1',

@@ -33,7 +33,6 @@ test("the guide shows the output and the files, and the folder's README has the 
       .matchAll(/```sh\n(.*?)\n```/gs),
   ]
   expect(blocks.map(([, text]) => text)).toEqual(steps.map(({ lines }) => lines.join('\n')))
-  expect(codeOf('#existing-steps').trim()).toBe(steps.flatMap(({ lines }) => lines).join('\n'))
 })
 
 test("the guide's command is valid", () => {

@@ -12,7 +12,8 @@ const UNREADY = { conditions: [{ type: 'Ready', status: 'False' }] }
 const deployment = (more: Partial<Consumer>) => ({ ...consumer('Deployment', TAKES_ALL), ...more })
 const ordered = { ...consumer('StatefulSet', TAKES_ALL), waitsForReadyPods: true }
 const DELETE = 'kubectl -n shop delete pod/web-0'
-const CAUTION = 'do not delete the old ones: fix the workload or roll it back (see docs/rotation-problems.md)'
+const CAUTION =
+  'do not delete the old ones: fix the workload or roll it back (see docs/applications/rotation-problems.md)'
 const CAUTIOUS_DELETE = `${CAUTION}. Otherwise, delete its pods one at a time. Run: ${DELETE}`
 
 // biome-ignore format: one row on each line

@@ -77,7 +77,7 @@ test('a first mint request without permission to create the Secret names the man
 const ROLE = 'arn:aws:sts::111122223333:assumed-role/analysts'
 
 test.each([
-  [`${ROLE}/EKSGetTokenAuth`, /share one database user.*docs\/teams\.md/],
+  [`${ROLE}/EKSGetTokenAuth`, /share one database user.*docs\/people\/teams\.md/],
   ['analysts:EKSGetTokenAuth', /share one database user/],
   [`${ROLE}/botocore-session-1767000000`, /name changes.*role_session_name/],
   ['masterclient', /local account of AKS/],

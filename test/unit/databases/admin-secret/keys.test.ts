@@ -182,7 +182,7 @@ describe("a superuser's Secret", () => {
   })
 
   test('the manual lists its keys', async () => {
-    const page = await readText('docs/account-sets-login.md')
+    const page = await readText('docs/databases/admin-user.md')
     const keys = Object.values(SUPERUSERS).flatMap((superuser) => superuser.keys)
     expect(keys.filter((key) => !page.includes(`\`${key}\``))).toEqual([])
   })
