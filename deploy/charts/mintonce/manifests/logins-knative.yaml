@@ -652,7 +652,7 @@ spec:
         - node
         - dist/cli.js
         - deliver
-        image: ghcr.io/mintonce/mintonce:0.6.0
+        image: ghcr.io/mintonce/mintonce:0.7.0
         livenessProbe:
           failureThreshold: 3
           httpGet:
