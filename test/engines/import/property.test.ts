@@ -39,8 +39,9 @@ function drawLayout(random: Random, database: string, { state, isMaster }: Setti
   const username = chance(random, 0.3) ? database : `${database}_app`
   const user = { username, password: drawPassword(random), database }
   const neighbor = { ...user, username: 'neighbor', database: 'my_app' }
+  const drawn = drawDatabase(random, state.admin.username, isMaster)
   return {
-    ...drawDatabase(random, state.admin.username, isMaster),
+    ...drawn,
     user,
     application: drawApplication(random, user),
     bystanders: drawBystanders(random, user, neighbor),
@@ -49,7 +50,8 @@ function drawLayout(random: Random, database: string, { state, isMaster }: Setti
       ? { sql: drawDrift(random), user: pick(random, ['"web-a"', '"web-b"']) }
       : undefined,
     latecomer: chance(random, 0.08) ? drawLatecomer(random, user) : undefined,
-    isRelease: chance(random, 0.5),
+    // Few admin users migrate, and the advice for their Helm values matters most.
+    isRelease: chance(random, 0.5) || drawn.isAdminUser,
   }
 }
 
