@@ -104,3 +104,15 @@ ${workload(
       ]}]}`,
 )}`,
 }
+
+/** The file `order` lists its init containers. */
+export const INIT_CONTAINERS = {
+  'Chart.yaml': SHOP['Chart.yaml'],
+  order: 'migrate proxy',
+  'templates/web.yaml': workload(
+    'Deployment',
+    'web',
+    `{containers: [{name: web, image: shop}],
+      initContainers: [{{ range .Files.Get "order" | splitList " " }}{name: {{ . }}, image: shop},{{ end }}]}`,
+  ),
+}

@@ -13,12 +13,13 @@ import { succeed } from '../support/control-plane/stand-ins.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'
 import { type DatabaseServer, HOST, newPassword, runOnce } from '../support/databases/server.ts'
 import { type Anything, decode } from '../support/kube.ts'
+import { codeOf } from '../support/pages/code.ts'
 import { stepsIn } from '../support/pages/import-steps.ts'
 import { command } from '../support/processes/command.ts'
 import { type Running, startProgram } from '../support/processes/program.ts'
 import { timeFor } from '../support/soak.ts'
 import { program } from '../support/tools/programs.ts'
-import { BUNDLING, EXISTING_SECRET, SHOP } from './import-helm-charts.ts'
+import { BUNDLING, EXISTING_SECRET, INIT_CONTAINERS, SHOP } from './import-helm-charts.ts'
 import { buildPlugins, type Plugins } from './plugins.ts'
 
 const LONG = { timeout: timeFor(900_000) }
@@ -306,4 +307,11 @@ test('the component works in a kustomization that sets the namespace', LONG, asy
   await kustomize(['plain/components/plain'])
   await run(finish)
   expect(await userOf('web')).toMatch(/^web.*-a$/)
+})
+
+test("the upgrade guide's check shows init containers that are not in the chart's order", LONG, async () => {
+  const { run } = await install('reordered', INIT_CONTAINERS, {})
+  await run("printf 'proxy migrate' > chart/order")
+  const { stdout } = await run(codeOf('#upgrading-init-order').replaceAll('-n shop', '-n reordered'))
+  expect(stdout).toBe('Deployment/web: proxy migrate\nDeployment/web: migrate proxy\n')
 })
