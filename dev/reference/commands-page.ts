@@ -9,7 +9,7 @@ const INTRODUCTION = `# Commands
 <!-- Do not edit: "npm run docs:reference" generates this page from the help of the commands. -->
 
 This page shows the \`--help\` of every command. [Installing](../installation/installing.md#install-the-command-line-tools) puts the commands on your \`PATH\`, and
-[the kubectl page](../people/kubectl-plugins.md) explains the usual tasks.`
+[the kubectl page](../people/connecting-with-kubectl.md) explains the usual tasks.`
 
 /** The arguments that select this command, followed by those of its subcommands. */
 function pathsOf(command: Command, path: readonly string[] = []): readonly (readonly string[])[] {

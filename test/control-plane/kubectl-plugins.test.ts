@@ -190,7 +190,7 @@ describe('the identity of the caller', () => {
   })
 })
 
-describe('docs/people/kubectl-plugins.md', () => {
+describe('docs/people/connecting-with-kubectl.md', () => {
   const SECRETS = '/api/v1/namespaces/default/secrets'
   const isCurrent = async (password = '') =>
     accepts(decode((await admin.get(`${SECRETS}/orders.web.account`)).data.password), password)
@@ -206,7 +206,7 @@ describe('docs/people/kubectl-plugins.md', () => {
     const [account] = await readObjects('examples/any-cluster/postgres.yaml')
     await admin.create(SECRETS, account)
     // This page really builds. The other pages get a copy of the tests' own build.
-    page = await follow('docs/people/kubectl-plugins.md', aggregated.plane, (block) =>
+    page = await follow('docs/people/connecting-with-kubectl.md', aggregated.plane, (block) =>
       block
         .replace('npm ci && ', '')
         .replace(/^/, 'unset -f npm\nPATH="$PWD/bin:$PATH"\n')
@@ -264,12 +264,12 @@ describe('docs/people/kubectl-plugins.md', () => {
   })
 })
 
-test('the commands in docs/people/credentials.md work', async () => {
+test('the commands in docs/people/password-status.md work', async () => {
   const secrets = '/api/v1/namespaces/default/secrets'
   await declareReadmeAccount(admin)
   onTestFinished(async () => void (await admin.remove(`${secrets}/orders.web.account`)))
   const withPlugins = (block: string) => `PATH="${plugins.bin}:$PATH"\n${block}`
-  const page = await follow('docs/people/credentials.md', aggregated.plane, withPlugins)
+  const page = await follow('docs/people/password-status.md', aggregated.plane, withPlugins)
   onTestFinished(page.remove)
 
   const [printed, credential = ''] = (await page.run('#credentials-example')).split(/^(?=apiVersion:)/m)

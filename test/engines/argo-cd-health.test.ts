@@ -1,4 +1,4 @@
-/** The health check for Argo CD in docs/applications/deploying-a-login.md. Argo CD runs it in Lua 5.1, with the resource in the global `obj`. */
+/** The health check for Argo CD in docs/applications/gitops-and-helm-hooks.md. Argo CD runs it in Lua 5.1, with the resource in the global `obj`. */
 import { beforeAll, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { nextStatus, type State, state } from '../../src/controllers/logins/status.ts'

@@ -31,7 +31,7 @@ export const METRICS = {
       type: 'histogram',
       labels: ['engine'],
       meaning:
-        'The time until [a new password works](../people/credentials.md#when-the-new-password-works). A pod measures it only if a caller waits or watches there.',
+        'The time until [a new password works](../people/password-status.md#when-the-new-password-works). A pod measures it only if a caller waits or watches there.',
     },
     mintonce_open_waits: {
       type: 'gauge',

@@ -200,5 +200,5 @@ function warnOfEarlyHook({ entry, optional }: Located, loginWeight: number | und
   const { kind, name, hookWeight } = entry
   if (hookWeight === undefined || optional) return undefined
   if (loginWeight !== undefined && loginWeight < hookWeight) return undefined
-  return `${kind} ${quote(name)} is a pre-install hook and reads the Secret, so if this Login is in the same chart, Helm waits for the hook and never creates the Login: make the Login a pre-install hook with a helm.sh/hook-weight below ${hookWeight} ("With Helm" in docs/applications/deploying-a-login.md)`
+  return `${kind} ${quote(name)} is a pre-install hook and reads the Secret, so if this Login is in the same chart, Helm waits for the hook and never creates the Login: make the Login a pre-install hook with a helm.sh/hook-weight below ${hookWeight} ("With Helm" in docs/applications/gitops-and-helm-hooks.md)`
 }

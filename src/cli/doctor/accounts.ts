@@ -65,11 +65,11 @@ async function checkCredential(
   const { reason, message } = await judge(stored, { ...objects, failures: [] })
   if (reason === 'Failed') {
     const remedy =
-      'correct the object that this message names (docs/people/credentials.md#the-applied-condition)'
+      'correct the object that this message names (docs/people/password-status.md#the-applied-condition)'
     found.push(error(object, `the password is not applied: ${message}`, remedy))
   } else if (reason === 'Pending' && stored.at && age(stored.at) > PATIENCE_MS) {
     const remedy =
-      'check that the operator and the database are running (docs/people/credentials.md#the-applied-condition)'
+      'check that the operator and the database are running (docs/people/password-status.md#the-applied-condition)'
     found.push(warning(object, `since ${stored.at}, ${message}`, remedy))
   }
   return found

@@ -96,7 +96,7 @@ export function invitationOf({ origin, group, audiences, cluster }: Invitation):
       'Other credentials: orders.web-a, orders.web-b, orders.analysts (a team)',
       'Other tokens: tenant-viewer (read-only), pipeline (a ServiceAccount that can mint), stranger (no permissions)',
       'Cozystack example, in the namespace tenant-acme (listed once minted): postgres-orders.web, postgres-orders.report, mariadb-shop.app, clickhouse-events.etl, redis-cache.default',
-      'To use kubectl, see "Try it without a cluster" in docs/people/kubectl-plugins.md.',
+      'To use kubectl, see "Try it without a cluster" in docs/people/connecting-with-kubectl.md.',
       ...adviseOnTls(origin),
       '',
     ].join('\n')

@@ -209,7 +209,7 @@ test('a rotation returns to the first account, and --once reports the same state
   await kubectl('-n shop rollout status deployment/orders --timeout=3m')
   await rotate('-n shop login/orders', 3)
   expect(await kubectl('-n shop logs deployment/orders --tail=1')).toBe('web-a\n')
-  const guide = await openAfterReadme('docs/applications/deploying-a-login.md')
+  const guide = await openAfterReadme('docs/applications/gitops-and-helm-hooks.md')
   onTestFinished(guide.remove)
   expect(await guide.run('#logins-once')).toMatch(/^shop\/orders +Delivered/m)
   expect(guide.left()).toEqual([])

@@ -3,10 +3,10 @@ import { EXIT } from '../../../src/kubectl/exit-codes.ts'
 import { flagsOf } from '../../../src/kubectl/flags.ts'
 import { keysOf, readPage, rowsOf } from '../../support/pages/page.ts'
 
-const page = await readPage('docs/people/kubectl-plugins.md')
+const page = await readPage('docs/people/connecting-with-kubectl.md')
 const details = await readPage('docs/reference/how-the-kubectl-plugins-work.md')
 
-describe('docs/people/kubectl-plugins.md', () => {
+describe('docs/people/connecting-with-kubectl.md', () => {
   test('lists every exit code', () => {
     expect(rowsOf(page, /^0 \|/).map(([code]) => Number(code))).toEqual(Object.values(EXIT))
   })

@@ -13,8 +13,8 @@ test.each([
   ],
   [
     'docs/operations/leaked-passwords.md',
-    '../people/kubectl-plugins.md#port-forwarding',
-    '/docs/people/kubectl-plugins.md#port-forwarding',
+    '../people/connecting-with-kubectl.md#port-forwarding',
+    '/docs/people/connecting-with-kubectl.md#port-forwarding',
   ],
   ['docs/operations/leaked-passwords.md', '../../README.md', '/index.md'],
   ['docs/operations/leaked-passwords.md', '../reference', '/docs/reference/index.md'],
