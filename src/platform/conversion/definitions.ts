@@ -16,6 +16,8 @@ export interface ConvertedKind {
   readonly rules: CredentialRules
   /** The format or an account source is a webhook, so the kind cannot be converted. */
   readonly needsWebhook: boolean
+  /** The definition in the cluster has no credentials block yet. */
+  readonly isOnlyInFile: boolean
 }
 
 /**
@@ -97,7 +99,12 @@ function readKind(
   const entries = listAt(block.value, 'accounts')
   const reserving = fileRules.value.sources.filter((_, index) => reservesName(entries[index]))
   const sources = [...new Set([...rules.value.sources, ...reserving])]
-  return ok({ kind, rules: { ...rules.value, sources }, needsWebhook: needsWebhook(block.value) })
+  return ok({
+    kind,
+    rules: { ...rules.value, sources },
+    needsWebhook: needsWebhook(block.value),
+    isOnlyInFile: served.length === 0,
+  })
 }
 
 const reservesName = (entry: unknown): boolean =>

@@ -12,28 +12,29 @@ import type { NamedAccount } from '../accounts/release-accounts.ts'
 import type { ConvertServices } from './services.ts'
 
 /**
- * Whether the deployed chart shows no sign of using any of these accounts. False when in doubt: Helm's record is
- * missing or unreadable, or the definition says that the chart finds its Secrets in its own way.
+ * Whether the deployed chart uses any of these accounts, or the definition says that it does. Undefined if Helm's
+ * record is missing or in an unknown format.
  */
-export async function ignoresAccounts(
+export async function usesAccounts(
   { kube }: ConvertServices,
   { release, rules }: ReleaseWithRules,
   accounts: readonly NamedAccount[],
-): Promise<Result<boolean>> {
+): Promise<Result<boolean | undefined>> {
+  if (rules.chartNamesSecrets || accounts.length === 0) return ok(true)
   const location = locateRevision(release)
-  if (rules.chartNamesSecrets || accounts.length === 0 || location === undefined) return ok(false)
+  if (location === undefined) return ok(undefined)
   const secret = await kube.getSecret(location.namespace, location.name)
   if (!secret.ok) return secret
   const revision = await decodeRevision(textAt(secret.value, 'data', 'release'))
-  if (revision === undefined) return ok(false)
+  if (revision === undefined) return ok(undefined)
 
   if (rules.valuesPath === undefined) {
     const manifests = manifestsOf(revision)
-    return ok(!accounts.some(({ secretName }) => manifests.some((text) => text.includes(secretName))))
+    return ok(accounts.some(({ secretName }) => manifests.some((text) => text.includes(secretName))))
   }
   // The manifests prove nothing here: an old chart may render the same hash from the plaintext.
   const [topValue = ''] = rules.valuesPath.split('.')
-  return ok(!templatesOf(revision).some((text) => text.includes(topValue)))
+  return ok(templatesOf(revision).some((text) => text.includes(topValue)))
 }
 
 /** Helm keeps each revision in a Secret (`pkg/storage/storage.go`). */

@@ -110,8 +110,8 @@ export const CAUSES = {
     hint: 'if the engine still runs, give its owner the password that works (the pending or the previous one); then delete the pending Secret in the platform namespace, and run the job again',
   },
   NotWired: {
-    what: 'spec.valuesFrom does not name the account Secrets, so the chart gets no verifiers',
-    hint: `${HOW_TO_WIRE}; then run the job again`,
+    what: 'spec.valuesFrom does not name the account Secrets, or the definition in the cluster declares no accounts',
+    hint: `make sure that the definition declares the accounts, and ${HOW_TO_WIRE}; then run the job again`,
   },
 } as const satisfies Readonly<Record<string, { readonly what: string; readonly hint: string }>>
 

@@ -10,7 +10,7 @@ import { listUsers } from '../accounts/unused-accounts.ts'
 import { findUnwired } from '../accounts/values-from.ts'
 import { conditionOf, hasLanded } from '../sync/release-state.ts'
 import type { ConvertedTarget } from './clear-plaintext.ts'
-import { ignoresAccounts } from './deployed-chart.ts'
+import { usesAccounts } from './deployed-chart.ts'
 import { chartVersionOf, type RecordedRelease } from './record.ts'
 import { isMarked } from './rotate/suspension.ts'
 import type { ConvertServices } from './services.ts'
@@ -26,13 +26,18 @@ export const hasSwitched = (release: HelmRelease, { chartVersion }: RecordedRele
   (hasLanded(release) || (isSuspended(release) && isMarked(release)))
 
 export function notSwitched(release: HelmRelease, { chartVersion }: RecordedRelease): Skip {
-  const ready = conditionOf(release.status, 'Ready')
-  const now = `${chartVersionOf(release) || 'none'}${textAt(ready, 'status') === 'True' ? '' : ', not Ready'}`
+  const now = `${chartVersionOf(release) || 'none'}${describeProgress(release)}`
   const why =
     chartVersion === ''
       ? `recorded before Flux had tried a chart, now ${now}: run the hook while it is on the old chart, or write that version into its entry`
       : `recorded ${chartVersion}, now ${now}`
   return skipRelease('NotSwitched', release.metadata.name, why)
+}
+
+function describeProgress(release: HelmRelease): string {
+  if (textAt(conditionOf(release.status, 'Ready'), 'status') !== 'True') return ', not Ready'
+  if (hasLanded(release)) return ''
+  return `, but Flux has not finished reconciling generation ${release.metadata.generation}`
 }
 
 /** Returns a skip if the release is on a new chart version, but its plaintext passwords must stay for now. */
@@ -48,9 +53,12 @@ export async function findObstacle(
   const unwired = await findUnwired(target, accounts)
   if (unwired.length > 0) return ok(skipRelease('NotWired', name, listUsers(unwired)))
 
-  const isOldChart = await ignoresAccounts(services, target, accounts)
-  if (!isOldChart.ok) return isOldChart
-  if (isOldChart.value) return ok(skipRelease('NotSwitched', name, OLD_CHART))
+  const isNewChart = await usesAccounts(services, target, accounts)
+  if (!isNewChart.ok) return isNewChart
+  if (isNewChart.value === false) return ok(skipRelease('NotSwitched', name, OLD_CHART))
+  // Without Helm's record, trust the new version only if the platform has also declared the accounts.
+  if (isNewChart.value === undefined && target.isOnlyInFile)
+    return ok(skipRelease('NotWired', name, `only a file declares those of ${target.kind}`))
 
   return stillReadable(services, secrets, target.release)
 }

@@ -49,6 +49,14 @@ describe('waiting for the switch', () => {
     await expectShopUntouched()
   })
 
+  test('reports a generation that Flux has not observed', async () => {
+    await cluster.hookAndSwitch()
+    cluster.stuck.add(SHOP)
+    await cluster.patchStatus(SHOP, { observedGeneration: 0 })
+    const message = expect.stringMatching(/now 2.0.0, but Flux has not finished reconciling generation \d/)
+    expect((await cluster.job()).skipped).toMatchObject([{ release: SHOP, cause: 'NotSwitched', message }])
+  })
+
   test('does not happen in a dry run', async () => {
     await cluster.hook()
     expect(await cluster.jobSkips({ files: FILES, dryRun: true })).toEqual(Array(3).fill('NotSwitched'))

@@ -105,6 +105,27 @@ describe('a new chart version', () => {
     expect(await jobReport()).toMatchObject({ skips: [], isSecretDeleted: true })
   })
 
+  describe('of a kind whose accounts only a file declares', () => {
+    const jobSkips = () => cluster.jobSkips({ files: cluster.files })
+    beforeEach(async () => {
+      await upgrade(ORDERS)
+      await cluster.patchDefinition('postgres', { credentials: null })
+    })
+
+    test("keeps the passwords without Helm's record, until the cluster declares the accounts", async () => {
+      expect(await jobSkips()).toEqual(['NotWired'])
+      expect(await cluster.legacy(ORDERS)).toEqual({ web: 'hunter2' })
+      await cluster.switchCharts()
+      expect(await jobSkips()).toEqual([])
+    })
+
+    test('is a switch if a manifest names an account Secret', async () => {
+      await deploy(ORDERS, { manifest: NAMES_SECRET })
+      expect(await jobSkips()).toEqual([])
+      expect(await cluster.secret(`${ORDERS}-credentials`)).toBeUndefined()
+    })
+  })
+
   test("proves nothing while Helm's record cannot be read", async () => {
     await upgrade(ORDERS)
     await deploy(ORDERS, OLD)
