@@ -135,7 +135,10 @@ function readLegacy(block: unknown): Legacy {
   const secretName = own(block, 'secretName') ?? '{release}-credentials'
   const key = own(block, 'key') ?? undefined
   if (!isNameTemplate(secretName)) {
-    throw new FieldError(`${path}.secretName`, 'must be the name of a Secret, such as {release}-auth')
+    throw new FieldError(
+      `${path}.secretName`,
+      'must be the name of a Secret, such as {release}-auth; the only placeholders are {release} and one {user}',
+    )
   }
   if (key !== undefined && (typeof key !== 'string' || !isDataKey(key))) {
     throw new FieldError(`${path}.key`, 'must be a key of a Secret')

@@ -87,3 +87,10 @@ test.each([
   const { legacy } = rulesOf({ ...postgres, legacy: block })
   expect([legacy.secretName('r'), legacy.key('$&')]).toEqual([name, key])
 })
+
+test('the error for an unknown placeholder in `legacy.secretName` lists the valid ones', () => {
+  const block = { ...postgres, legacy: { secretName: '{release}-{username}' } }
+  expect(parseRules(definitionWith(block), CALLED)).toMatchObject({
+    failure: { problem: expect.stringContaining('{release} and one {user}') },
+  })
+})
