@@ -105,7 +105,7 @@ export function invitationOf({ origin, group, audiences, cluster }: Invitation):
   const rule = { apiGroups: [group], resources: ['credentials'], verbs: ['get', 'list'] }
   const mint = { ...rule, resources: ['credentials/mint', 'credentials/revoke'], verbs: ['create'] }
   return [
-    `Served on ${origin}: context ${cluster.context} (${cluster.server}), with the permissions of that context.`,
+    introduceCluster(origin, cluster),
     'These commands create a ServiceAccount that can mint in one namespace. They require the Secret $NAME.account:',
     '',
     `NAMESPACE=${shellWord(cluster.namespace)} NAME=orders.web`,
@@ -126,6 +126,9 @@ export function invitationOf({ origin, group, audiences, cluster }: Invitation):
     '',
   ].join('\n')
 }
+
+export const introduceCluster = (origin: string, cluster: NamedCluster): string =>
+  `Served on ${origin}: context ${cluster.context} (${cluster.server}), with the permissions of that context.`
 
 export const introduceSandbox = (origin: string): readonly string[] => [
   `The sandbox is served on ${origin}. It is not secure, because its tokens are fixed.`,
