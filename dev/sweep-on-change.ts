@@ -20,12 +20,14 @@ export async function isDevelopmentCluster(kube: Fetch): Promise<boolean> {
 }
 
 /**
- * Returns a function that sweeps if a definition or a release has changed since `sweep` last returned true. Sweeping
- * every time would flood the terminal and repeat every warning Event.
+ * Returns a function that sweeps a development cluster if a definition or a release has changed since `sweep` last
+ * returned true. Sweeping every time would flood the terminal and repeat every warning Event.
  */
 export function createSweepOnChange(kube: Fetch, sweep: () => Promise<boolean>): () => Promise<void> {
   let sweptVersions = ''
   return async () => {
+    // The CRDs can be created or replaced while the worker is running.
+    if (!(await isDevelopmentCluster(kube))) return
     const lists = await Promise.all(LISTS.map((path) => read(kube, path)))
     const versions = lists
       .flatMap((list) => listAt(list, 'items'))

@@ -4,7 +4,7 @@ import { createServer } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Miniflare } from 'miniflare'
 import { originOf, whyNotListening } from '../src/cli/local-server/address.ts'
-import { invitationOf, warnUnlessReady } from '../src/cli/local-server/dev.ts'
+import { introduceCluster, invitationOf, warnUnlessReady } from '../src/cli/local-server/dev.ts'
 import { complain } from '../src/cli/run/process.ts'
 import { readConfig } from '../src/config/config.ts'
 import { bundleWorker, RUNTIME } from './bundle-worker.ts'
@@ -30,7 +30,7 @@ It reads PORT, MINTONCE_LISTEN_ADDRESS and the worker's settings: see docs/insta
 const DEFAULTS = { MINTONCE_EXPIRY: 'tick', MINTONCE_DEFINITIONS_MAX_AGE_SECONDS: '0' }
 
 const DEVELOPMENT_NOTICE = `This cluster has the development CRDs: account Secrets are synced when a definition or a release changes.
-For examples/local-development, use NAMESPACE=mintonce-dev NAME=example-orders.web in the commands below.
+To mint a password, continue with step 4 of "With kind" in docs/installation/running-as-a-worker.md.
 `
 
 run(async (started) => {
@@ -61,13 +61,16 @@ run(async (started) => {
   const origin = originOf({ address: hostname.replace(/^\[|\]$/g, ''), port: Number(port) })
   const { group, audiences } = config
   process.stdout.write('src/worker.ts, bundled, in workerd.\n')
-  if (cluster !== undefined && (await isDevelopmentCluster(fetch))) {
+  if (cluster !== undefined) {
     const sweep = createSweepOnChange(fetch, async () => (await fireCron(miniflare, '*/5 * * * *')) === 'ok')
     await sweep()
     void repeat(1000, sweep)
-    process.stdout.write(DEVELOPMENT_NOTICE)
   }
-  process.stdout.write(`${invitationOf({ origin, group, audiences, cluster })}\n`)
+  const banner =
+    cluster !== undefined && (await isDevelopmentCluster(fetch))
+      ? `${introduceCluster(origin, cluster)}\n${DEVELOPMENT_NOTICE}`
+      : invitationOf({ origin, group, audiences, cluster })
+  process.stdout.write(`${banner}\n`)
   // Ctrl-C also reaches workerd, and can stop it during this probe.
   await warnUnlessReady(origin, complain).catch(() => undefined)
   if ((process.env.MINTONCE_EXPIRY || 'tick') === 'tick')

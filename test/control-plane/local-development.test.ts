@@ -46,7 +46,7 @@ const run = (lines: string): Promise<string> =>
 
 async function startWorker(id: BlockId): Promise<void> {
   await worker?.stop('SIGTERM')
-  worker = await project.start(localize(codeOf(id)), /\/revoke\n/)
+  worker = await project.start(localize(codeOf(id)), /Served on .*\n/)
   origin = /http:\/\/127\.0\.0\.1:\d+/.exec(worker.output())?.[0] ?? ''
 }
 
@@ -63,7 +63,7 @@ test('four steps lead from an empty cluster to listed accounts and a password', 
   await run(codeOf('#worker-kind-crds', '#worker-kind-example'))
   await startWorker('#worker-kind-start')
   expect(await listAndMint()).toEqual(['example-orders.reporting', 'example-orders.web'])
-  expect(worker?.output()).not.toMatch(/not ready|"level":"(warn|error)"/)
+  expect(worker?.output()).not.toMatch(/not ready|NAMESPACE=|"level":"(warn|error)"/)
 })
 
 test('a new definition applies immediately, and its accounts are listed without being minted', async () => {
