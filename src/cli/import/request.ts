@@ -9,7 +9,7 @@ import { findPasswordManagers } from './cluster/password-managers.ts'
 import { trackPermissions } from './cluster/permissions.ts'
 import { titleOf } from './cluster/workloads.ts'
 import type { Target } from './connect.ts'
-import { type Client, findClients, type Suspect } from './evidence/clients.ts'
+import { type Client, type Evidence, findClients, type Suspect } from './evidence/clients.ts'
 import { addressOf, findOutsideSessions, isFromOperator, isFromSidecar } from './evidence/outside-sessions.ts'
 import { findPasswords } from './evidence/passwords.ts'
 import { toSubjects } from './evidence/search.ts'
@@ -80,7 +80,7 @@ export async function toRequest(
       strategies.findLast((each) => each.username === username) ??
       strategies.findLast((each) => each.username === undefined)
     )?.choice
-  stopFor([...findUnknownUsers(options, found), ...findUnknownOwners(server, found)])
+  stopFor([...findUnknownUsers(options, found, evidence), ...findUnknownOwners(server, found)])
 
   // An abandoned import leaves the marker of an AccountSet that no longer exists.
   const isManagedElsewhere = (username: string) =>
@@ -132,8 +132,13 @@ export async function toRequest(
   return { request, exclusions, suspects }
 }
 
-function findUnknownUsers({ strategies }: Choices, { users }: Findings): readonly string[] {
-  const names = distinct(users.map(({ name }) => name))
+function findUnknownUsers(
+  { strategies }: Choices,
+  { users }: Findings,
+  { clients }: Evidence,
+): readonly string[] {
+  // The message names only the first few.
+  const names = distinct([...clients.map(({ username }) => username), ...users.map(({ name }) => name)])
   return strategies
     .filter(({ username }) => username !== undefined && !names.includes(username))
     .map(

@@ -194,6 +194,11 @@ function findAddedKey(
   const after = listReads(template, secrets, (object) =>
     isOneOf(secrets, object) ? ofLogin : lookup(object),
   )
+  const addsVariables = after.some(
+    ({ input, place }) => input.type === 'variable' && input.isFromWholeObject && !before.has(place),
+  )
+  if (addsVariables)
+    return `${titleOf(template)} takes the whole Secret with envFrom, and could mistake other keys of the Login, such as host and port, for its own settings`
   const added = after.find(({ input, place, key }) => {
     const earlier = before.get(place)
     return key && (earlier ? earlier.every((each) => each.key !== key) : !input.isFromWholeObject)

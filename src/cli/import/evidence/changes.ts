@@ -156,6 +156,7 @@ function findUsernameChanges(
       namesUser(withShellDefaults(input.literal, isSet), username) &&
       !copies.some((copy) => copy.input === input && hasOwnUsername(copy)),
   )
+  const hasPgUser = findVariable(container, 'PGUSER')?.value === username
   const hasUsername = sources.length > 0 || separate.length < copies.length
   const needsUsername = separate.some(({ parameter }) => !parameter?.isIncidental)
   const lacksUsername =
@@ -174,7 +175,7 @@ function findUsernameChanges(
     obstacle: obstacles[0],
     edit:
       written && runsLibpqTool(written.literal)
-        ? `remove the username from the command and set PGUSER=${username}`
+        ? `remove the username from the command${hasPgUser ? '' : ` and set PGUSER=${username}`}`
         : undefined,
   }
 }

@@ -49,7 +49,7 @@ export function runFinish(options: FinishOptions, services: ImportServices): Pro
     const applications = state.users.flatMap((user) => user.applications)
     const closing =
       assessment.lockouts.length > 0
-        ? describeLockouts(assessment, folder)
+        ? describeLockouts(state, assessment, folder)
         : await describeMissingSchedules(folder, applications)
     if (closing.length > 0) services.print(closing.join('\n'))
     return 0

@@ -19,6 +19,7 @@ export function toSecretValues(release: FullRelease, swap: SecretSwap, lookup: L
     const obstacle =
       findValueObstacle(naming, secret) ??
       findOtherMention(objects, secret) ??
+      findDerivedName(release, objects, secret, naming) ??
       findTemplateObstacle(release, objects, secret, lookup)
     if (obstacle) return obstacle
     paths.push(...naming.map(({ path }) => path))
@@ -64,6 +65,37 @@ function findOtherMention(objects: readonly RenderedObject[], secret: string): s
     leaves.some((leaf) => mentions(leaf, secret) && !isHarmless(kind, leaf)),
   )
   return other && `the ${other.kind} ${other.name} has another use for the name of the Secret ${secret}`
+}
+
+const DATA_REFERENCE = /\/((secret|configMap)(Ref|KeyRef)?\/name|secretName|claimName)$/
+
+/**
+ * A name such as `{{ .Values.existingSecret }}-api` would change with the value. A helper or a subchart can hide that, so
+ * a reference to data is always suspect. Hosts and workloads often have such a name by coincidence.
+ */
+function findDerivedName(
+  release: FullRelease,
+  objects: readonly RenderedObject[],
+  secret: string,
+  naming: readonly Leaf[],
+): string | undefined {
+  const asPart = new RegExp(`(?<![a-z\\d])${RegExp.escape(secret)}(?![a-z\\d])`)
+  const configured = new Set(effectiveLeaves(release).map(({ value }) => value))
+  const isJoined = naming.some(({ path }) => joinsValue(release.source, String(path.at(-1))))
+  const mayBeDerived = ({ path, value }: Leaf) =>
+    asPart.test(String(value)) && !configured.has(value) && (isJoined || DATA_REFERENCE.test(path.join('/')))
+  const other = objects.find(({ leaves }) => leaves.some(mayBeDerived))
+  return (
+    other &&
+    `the ${other.kind} ${other.name} uses a name that the chart may derive from that of the Secret ${secret}`
+  )
+}
+
+/** Whether a template puts other text next to a value with this key, directly or with `printf`. */
+function joinsValue(source: string, key: string): boolean {
+  const uses =
+    source.match(/[-.\w]?\{\{.*?\}\}[-.\w]?/gs)?.filter((action) => action.includes(`.${key}`)) ?? []
+  return uses.some((action) => /^[^{]|[^}]$|\bprint(?!f "%s")/.test(action))
 }
 
 function findTemplateObstacle(

@@ -2,8 +2,9 @@
 import { ACCOUNT_SET_LABEL } from '../../../core/labels.ts'
 import { listCredentials } from '../../../k8s/crds/account-set.ts'
 import { describeManager } from '../cluster/managers.ts'
-import type { Deployment } from '../deployment/deployments.ts'
+import { type Deployment, fluxFileOf } from '../deployment/deployments.ts'
 import { toRollbackSteps } from '../deployment/steps.ts'
+import { releaseTitleOf, toUpgradeCommand } from '../helm/upgrade.ts'
 import { toLabel } from '../names.ts'
 import { deliveryOf } from '../plan.ts'
 import type { Proposal } from '../proposal.ts'
@@ -46,6 +47,10 @@ export function writeReadme(proposal: Proposal, steps: readonly Step[]): string 
     ...section('Not moved', bullets(describeLeftOut(proposal))),
     ...section('Before you start', bullets(warnings)),
     ...section('Steps', numbered(steps)),
+    ...section(
+      'If the values miss a workload',
+      proposal.deployments.flatMap((each) => describeFallback(proposal, each)),
+    ),
     ...section('Helm charts in Argo CD', proposal.deployments.flatMap(describeArgoChart)),
     ...section('Finishing with GitOps', ifMoving(describeGitOps)),
     ...section(
@@ -56,6 +61,27 @@ export function writeReadme(proposal: Proposal, steps: readonly Step[]): string 
     ...section('Changing the strategy', ifMoving(describeStrategyChange)),
     ...section('A forgotten client', ifMoving(describeForgottenClient)),
   ].join('\n')
+}
+
+/** The patches were written for the release as it was, so the values must be undone first. */
+function describeFallback(proposal: Proposal, deployment: Deployment): readonly string[] {
+  if (deployment.by !== 'helm' || !deployment.values || deployment.patches.length === 0) return []
+  const start = `If the last step stops because a workload of ${releaseTitleOf(deployment)} still has the old password, replace the new values with the post-renderer`
+  if (deployment.flux)
+    return paragraph(
+      `${start} in ${pathIn(proposal.folder, `post-renderers/${fluxFileOf(deployment.flux)}`)}.`,
+    )
+  return [
+    ...paragraph(`${start}.`),
+    ...numbered([
+      ...toRollbackSteps({ ...proposal, deployments: [deployment] }),
+      ...shellStep(
+        'Upgrade with the post-renderer. Pass it to every later upgrade too, in place of the new values.',
+        [toUpgradeCommand(proposal, { ...deployment, values: undefined })],
+      ),
+      manualStep('Wait for the rollout, and run the last step again.'),
+    ]),
+  ]
 }
 
 function describeArgoChart(deployment: Deployment): readonly string[] {

@@ -58,12 +58,20 @@ export function describeChecks(
 export const WAIVER = 'To waive a finding, give its id, shown in brackets, in --accept.'
 
 /** Empty unless a client still depends on a password that is already revoked. */
-export function describeLockouts({ lockouts }: Assessment, folder: string): readonly string[] {
+export function describeLockouts(
+  { record }: State,
+  { lockouts }: Assessment,
+  folder: string,
+): readonly string[] {
   if (lockouts.length === 0) return []
   const usernames = listOf(distinct(lockouts.flatMap(({ username }) => username ?? [])))
+  const upgrade =
+    record.helmRevisions.length > 0
+      ? `if a Helm upgrade or rollback has dropped the change, repeat the upgrade as ${pathIn(folder, 'README.md')} describes. Otherwise `
+      : ''
   return wrap(
     '',
-    `The old password of ${usernames} is revoked, and the clients above that still use it cannot log in. Next step: make each read the username and password from the Secret of a Login, or add an entry for it to ${pathIn(folder, 'accountset.yaml')} and mint its own password.`,
+    `The old password of ${usernames} is revoked, and the clients above that still use it cannot log in. Next step: ${upgrade}make each read the username and password from the Secret of a Login, or add an entry for it to ${pathIn(folder, 'accountset.yaml')} and mint its own password.`,
   )
 }
 

@@ -57,7 +57,7 @@ export function checkConsumers(
       username,
     })
   return {
-    title: `Every pod of ${listOf(workloads.map(titleOf))} uses the Secret ${secret}.`,
+    title: `Every pod of ${listOf(consumers.map(titleOf))} uses the Secret ${secret}.`,
     subject: 'clients',
     findings,
   }

@@ -7,6 +7,7 @@ import { type Copy, describeCopy, findCopies } from '../evidence/copies.ts'
 import { containsPassword } from '../evidence/escapes.ts'
 import { type Subject, toSubject } from '../evidence/search.ts'
 import { namesUser } from '../evidence/text.ts'
+import { findRelease } from '../helm/releases.ts'
 import type { StoredConnection } from '../server.ts'
 import { distinct, listOf } from '../wording.ts'
 import type { Check, Finding } from './check.ts'
@@ -54,8 +55,9 @@ export function checkOldPassword(
     const left = withoutLoginSecrets(copies, workload, user)
     if (left.length === 0 || !isAffected(user, workload)) continue
     const where = listOf(distinct(left.map(describeCopy)))
+    const hint = suggestPostRenderer(state, workload, user)
     problems.set(titleOf(workload), {
-      message: `${workload.isHook ? 'The Helm hook ' : ''}${titleOf(workload)} has ${password} in ${where}. ${adviseOnMove(workload, user)}`,
+      message: `${workload.isHook ? 'The Helm hook ' : ''}${titleOf(workload)} has ${password} in ${where}. ${adviseOnMove(workload, user)}${hint}`,
     })
   }
   for (const [title, message] of user.retirement ? findPossibleClients(state, user, password) : [])
@@ -81,6 +83,18 @@ export function checkOldPassword(
     })),
     reported: new Set(problems.keys()),
   }
+}
+
+const POST_RENDERER_HINT = ' If new Helm values had no effect on it, use the post-renderer: see README.md.'
+
+function suggestPostRenderer(
+  { record, inventory }: State,
+  { manager }: Workload,
+  { isRetired }: UserState,
+): string {
+  const planned = findRelease(record.helmRevisions, manager)
+  const isUpgraded = planned && planned.revision !== findRelease(inventory.releases, manager)?.revision
+  return isUpgraded && !isRetired ? POST_RENDERER_HINT : ''
 }
 
 function adviseOnMove({ namespace }: Workload, { applications }: UserState): string {

@@ -64,7 +64,10 @@ async function findChangedReleases(state: State, application: ApplicationState):
   return findings
 }
 
-/** Empty if nothing records how the application's workloads are deployed. */
+const managersOf = (workloads: readonly Workload[]): readonly string[] =>
+  distinct(workloads.flatMap(({ manager }) => (manager ? describeManager(manager) : [])))
+
+/** Empty if nothing records how the application's workloads are deployed, or if another check reports what is missing. */
 async function checkManagers(
   state: State,
   user: UserState,
@@ -94,13 +97,17 @@ async function checkManagers(
       )
   }
 
-  const managers = distinct(moved.flatMap(({ manager }) => (manager ? describeManager(manager) : [])))
+  const pending = workloadsOf(state, application).filter(
+    (each) => reported.has(titleOf(each)) || !readsSecret(each.containers, application.secretName),
+  )
+  const managers = managersOf(moved).filter((manager) => !managersOf(pending).includes(manager))
+  const unmanaged = workloads.filter(({ manager }) => !manager).map(titleOf)
   const unreported = findings.filter(({ id }) => !reported.has(id.replace(/^[^:]*:/, '')))
   if (managers.length + unreported.length + warnings.length === 0) return []
   const title =
     managers.length > 0
       ? `The change is part of ${listOf(managers)}.`
-      : 'No Helm release or GitOps tool deploys the application.'
+      : `No Helm release or GitOps tool deploys ${unmanaged.length < workloads.length ? listOf(unmanaged) : 'the application'}.`
   return [
     {
       title,

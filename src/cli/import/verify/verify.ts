@@ -49,7 +49,7 @@ async function describeNextStep(
   const { isEquivalent, blockers, leftovers, lockouts } = assessment
   const readme = pathIn(folder, 'README.md')
   if (state.users.length === 0) return ['This import moves no application, so there is nothing to finish.']
-  if (lockouts.length > 0) return describeLockouts(assessment, folder)
+  if (lockouts.length > 0) return describeLockouts(state, assessment, folder)
   if ((await Promise.all(state.users.map((user) => isFinished(user, state)))).every(Boolean))
     return leftovers.length > 0
       ? ['The old passwords are revoked. Next step: resolve the findings above.']

@@ -9,7 +9,7 @@ import {
 } from '../../../support/in-memory/import-world.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { HOST, importWith, PASSWORD, postgresql, role, SERVER, serverWith } from './findings.ts'
-import { helmRelease, job, type ReleaseSpec } from './helm-release.ts'
+import { helmRelease, job, managedDeployment, type ReleaseSpec } from './helm-release.ts'
 
 const FOUND = postgresql([role('app')], ['app'])
 const VALUES = 'values/store.yaml'
@@ -56,6 +56,9 @@ async function plan(spec: Case = {}) {
 }
 
 const withEnv = (...env: readonly object[]) => ({ container: { env } })
+const SIMILAR_HOST = withEnv(...ENV, ...toEnv({ CACHE: 'shop-db-cache' }))
+const SIMILAR_SECRET = withEnv(...ENV, from('API_KEY', 'key', { name: 'shop-db-api' }))
+const DERIVED = 'the Deployment web uses a name that the chart may derive'
 
 describe('a value that names the Secret', () => {
   const url = `postgres://{username}:{password}@${HOST}/shop`
@@ -77,7 +80,16 @@ describe('a value that names the Secret', () => {
       },
       { ...KEYS, ...address },
     ],
-    ['envFrom', { container: WHOLE, data: VARIABLES }, { DB_USER: '{username}', DB_PASSWORD: '{password}' }],
+    [
+      'a host with a similar name',
+      { ...SIMILAR_HOST, template: 'name: {{ .Values.database.existingSecret }}' },
+      KEYS,
+    ],
+    [
+      'a similar name from another value',
+      { ...SIMILAR_SECRET, values: { ...NAMING, api: 'shop-db-api' } },
+      KEYS,
+    ],
     [
       'mounted files',
       {
@@ -122,7 +134,8 @@ describe('a value that names the Secret', () => {
 
   test('is changed in a Flux HelmRelease', async () => {
     const labels = { 'helm.toolkit.fluxcd.io/name': 'store', 'helm.toolkit.fluxcd.io/namespace': 'flux' }
-    const { read } = await plan({ labels })
+    const { read, files } = await plan({ labels })
+    expect(files['README.md']).toContain('post-renderers/flux/flux.store.yaml')
     expect(read('flux/flux.store.yaml')).toEqual([
       { spec: { values: { database: { existingSecret: 'web-login' } } } },
     ])
@@ -164,10 +177,10 @@ describe('a value that names the Secret', () => {
       "the Login's key uri would set the variable CACHE",
       withEnv(...ENV, from('CACHE', 'uri', { optional: true })),
     ],
-    [
-      "the Login's key port would set",
-      { container: { ...WHOLE, env: [...ADDRESS, ...toEnv({ PORT: '80' })] }, data: VARIABLES },
-    ],
+    ['shop/deployment/web takes the whole Secret with envFrom', { container: WHOLE, data: VARIABLES }],
+    [DERIVED, SIMILAR_SECRET],
+    [DERIVED, { ...SIMILAR_HOST, template: '{{ .Values.database.existingSecret }}-cache' }],
+    [DERIVED, { ...SIMILAR_HOST, template: '{{ printf "%s-cache" .Values.database.existingSecret }}' }],
     [
       'shop/job/notify also reads the Secret shop-db',
       { hooks: [job('notify', [from('API_KEY', 'apiKey')])] },
@@ -203,6 +216,49 @@ describe('a value that names the Secret', () => {
     expect(text).toContain(`because ${reason}`)
     expect(upgrade).toContain('--post-renderer')
     expect(files[VALUES]).toBeUndefined()
+  })
+})
+
+describe('an upgrade that leaves a workload with the old password', () => {
+  async function verifyUpgrade({ isRevoked }: { isRevoked: boolean }) {
+    const worker = managedDeployment('shop/worker', { env: ENV })
+    const others = worker.slice(0, 1)
+    const { folder, read, files } = await plan({ others, live: worker })
+    const live = [
+      ...worker,
+      ...read('accountset.yaml'),
+      ...read('logins.yaml'),
+      secret('shop', read('logins.yaml')[0].metadata.name, {
+        username: 'web-a',
+        password: 'minted-by-the-login',
+      }),
+    ]
+    const login = { name: read(VALUES)[0].database.existingSecret }
+    const moved = withEnv(
+      ...ADDRESS,
+      from('DB_USER', 'username', login),
+      from('DB_PASSWORD', 'password', login),
+    )
+    const { stdout } = await runInProcess(['import', 'verify', folder], {
+      withServer: serverWith(FOUND, { canLogIn: async () => !isRevoked }),
+      fetch: fetchOver([...SERVER, ...objectsOf({ ...moved, others, live, revision: 8 })]),
+    })
+    return { text: stdout.replace(/\s+/g, ' '), readme: files['README.md'] }
+  }
+
+  test('is reported as incomplete, with the post-renderer as the remedy', async () => {
+    const { text, readme } = await verifyUpgrade({ isRevoked: false })
+    expect(text).toContain('ok Every pod of shop/deployment/web uses')
+    expect(text).not.toContain('The change is part of')
+    expect(text).toContain('use the post-renderer: see README.md. [old-password:shop/deployment/worker]')
+    expect(readme).toMatch(
+      /## If the values miss a workload[^#]*helm rollback[^#]*--post-renderer shop-store/,
+    )
+  })
+
+  test('must be repeated if the password is already revoked', async () => {
+    const { text } = await verifyUpgrade({ isRevoked: true })
+    expect(text).toMatch(/cannot log in\. Next step: .* repeat the upgrade as \S+README\.md describes/)
   })
 })
 
