@@ -38,7 +38,7 @@ test.each([
   ['troubleshooting', '/docs/operations/troubleshooting', 'Troubleshooting'],
   ['permissions', '/docs/operations/security-and-permissions', 'Security'],
   ['high availability', '/docs/installation/high-availability', 'High availability'],
-  ['least privilege', '/docs/operations/security-and-permissions', 'Security'],
+  ['least privilege', '/docs/databases/admin-user', 'Admin user'],
   ['PgBouncer', '/docs/databases/pgbouncer', 'PgBouncer'],
   ['Knative', '/docs/installation/running-on-knative', 'Running on Knative'],
 ])('the first result for "%s" is %s', async (words, path, title) => {
