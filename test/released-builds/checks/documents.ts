@@ -35,7 +35,7 @@ function flatten(value: Anything, byIndex: boolean, path = '', isInObject = fals
   })
 }
 
-/** What differs from 0fe9416 in d68a1e7, and so cannot be as in both. docs/platform/upgrading-and-uninstalling.md has the first two. */
+/** What differs from 0fe9416 in d68a1e7, and so cannot be as in both. The upgrade notes have the first two. */
 const CHANGED_SINCE_0FE9416 = [
   /CredentialSpec\/required\/\*=application$/,
   /^\/Service:mintonce\/.*\/readinessProbe\//,
