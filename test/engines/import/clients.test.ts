@@ -291,7 +291,10 @@ describe('the last step stops', () => {
   })
 
   test.each([
-    ["in libpq's quotes", (user: string) => String.raw`host=${HOST} user=${user} password='a\'b\\c d:e'`],
+    [
+      "in libpq's quotes, next to another secret",
+      (user: string) => String.raw`host=${HOST} user=${user} password='a\'b\\c d:e' sslpassword=other`,
+    ],
     [
       'in a password file with other lines',
       (user: string) => String.raw`${'# shop\n'}${HOST}:5432:*:${user}:a'b\\c d\:e`,
