@@ -213,10 +213,11 @@ function checkBeside(release: Release): void {
 
   /**
    * In `shop`, a Login waits for sessions, so each pass reports when it has counted them. On PostgreSQL, d0388ec does
-   * not warn of `memberOf: [app]`, so the two operators take turns at adding and removing that warning.
+   * not warn of `memberOf: [app]`, so the two operators take turns at adding and removing that warning. They do the
+   * same with the error in `legacy`, which names a page of their own manual.
    */
   const statusWritesOf = ({ statusChanges }: Operator) =>
-    statusChanges().filter((path) => /namespaces\/(mysql|mariadb)\/accountsets\/(?!shop\/)/.test(path))
+    statusChanges().filter((path) => /namespaces\/(mysql|mariadb)\/accountsets\/(?!(shop|legacy)\/)/.test(path))
 
   const readAllFacts = () =>
     Promise.all(
