@@ -80,6 +80,8 @@ test('the post-renderer keeps the order of the init containers, and lasts throug
   expect(steps.at(-2)?.title).toContain('shop/flux/shop.web.yaml')
   await followSteps(folder, steps.slice(0, -2))
   await paste(folder, `kubectl patch ${RELEASE} --type=merge --patch-file shop/flux/shop.web.yaml`)
+  await paste(folder, codeOf('#existing-flux-force'))
+  await kubectl(`wait ${RELEASE} --for=jsonpath={.status.history[0].version}=2 --timeout=3m`)
   expect(await deployedUser()).toBe('web-a')
 
   await followSteps(folder, steps.slice(-1))

@@ -217,7 +217,9 @@ function checkBeside(release: Release): void {
    * same with the error in `legacy`, which names a page of their own manual.
    */
   const statusWritesOf = ({ statusChanges }: Operator) =>
-    statusChanges().filter((path) => /namespaces\/(mysql|mariadb)\/accountsets\/(?!(shop|legacy)\/)/.test(path))
+    statusChanges().filter((path) =>
+      /namespaces\/(mysql|mariadb)\/accountsets\/(?!(shop|legacy)\/)/.test(path),
+    )
 
   const readAllFacts = () =>
     Promise.all(

@@ -71,12 +71,16 @@ function deploy(proposal: Proposal, deployment: Deployment): readonly Step[] {
 
 const fluxTitleOf = (flux: Name): string => `the Flux HelmRelease ${flux.namespace}/${flux.name}`
 
+/** Some versions of helm-controller overlook a change that affects only the post-renderers. */
+const FORCE_UPGRADE =
+  'If Flux does not upgrade the release, force it: see docs/import/helm-and-gitops.md#flux.'
+
 function describeFluxChange({ values, patches }: HelmDeployment, flux: Name, folder: string): string {
   const file = pathIn(folder, fluxFileOf(flux))
   if (values) return `Merge the values in ${file} into ${fluxTitleOf(flux)}. ${COMMIT}`
   const hooks = patches.filter(({ workload }) => workload.isHook).map(({ workload }) => titleOf(workload))
   const caveat = ` If your version of Flux does not pass hooks to post-renderers, change ${listOf(hooks)} through the chart's values.`
-  return `Add the post-renderer in ${file} to ${fluxTitleOf(flux)}. ${COMMIT}${hooks.length > 0 ? caveat : ''}`
+  return `Add the post-renderer in ${file} to ${fluxTitleOf(flux)}. ${COMMIT} ${FORCE_UPGRADE}${hooks.length > 0 ? caveat : ''}`
 }
 
 function describeSourceChange(manager: Manager, components: string): string {
