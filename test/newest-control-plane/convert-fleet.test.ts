@@ -48,12 +48,14 @@ describe(`a fleet of ${RELEASES} releases (MINTONCE_FLEET_SEED=${SEED})`, () => 
     expect(ended.calm.pending).toEqual(
       fleet.filter(({ oddity }) => oddity === 'no pod').map(({ namespace, name }) => `${namespace}/${name}`),
     )
+    // This fleet has no kind with {user} in legacy.secretName.
+    const forPerUserSecrets = ' secrets list'
     // The hook never deletes. OwnerReferencesPermissionEnforcement demands that right for changing an owner.
-    expect([...(await usedRights(place, 'hook')), ' secrets delete'].toSorted()).toEqual(
+    expect([...(await usedRights(place, 'hook')), ' secrets delete', forPerUserSecrets].toSorted()).toEqual(
       await grantedRights('hook'),
     )
     // What kube-apiserver asks beside the verb of the request is in no audit log: convert-rights.test.ts has it.
-    expect([...(await usedRights(place, 'job')), ' pods/exec create'].toSorted()).toEqual(
+    expect([...(await usedRights(place, 'job')), ' pods/exec create', forPerUserSecrets].toSorted()).toEqual(
       await grantedRights('job'),
     )
   })
