@@ -133,8 +133,8 @@ When the revocation takes effect:
 
   If the account belongs to an AccountSet, the operator also locks the user and terminates its sessions. For
   other accounts, revoking a password does not terminate open sessions. On PostgreSQL, an open session can
-  even set a new password for its own account. After a leak, follow "Open sessions" in
-  docs/operations/leaked-passwords.md.
+  even set a new password for its own account. After a leak, follow
+  "Open sessions" in docs/operations/leaked-passwords.md.
 
   If the account uses the plaintext format, the new password is stored in the account Secret, and anyone who
   can read that Secret can log in.
