@@ -1,4 +1,4 @@
-/** docs/operations/leaked-passwords.md and `mintonce rotate`, with a real API server, the helper, the operator and real databases. */
+/** docs/operations/leaked-passwords.md and `mintonce rotate`, with a real API server, the Login controller, the operator and real databases. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'

@@ -1,4 +1,4 @@
-/** What the helper does in each situation of docs/applications/logins-and-rotation.md and docs/reference/guarantees-and-edge-cases.md. */
+/** What the Login controller does in each situation of docs/applications/logins-and-rotation.md and docs/reference/guarantees-and-edge-cases.md. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { reconcileLogin } from '../../src/controllers/logins/reconcile/reconcile.ts'
 import { ADDRESS } from '../../src/credentials/secret/address.ts'

@@ -1,4 +1,4 @@
-/** docs/operations/backup-and-restore.md on a plain cluster. It has no node, so the function and the helper are processes. */
+/** docs/operations/backup-and-restore.md on a plain cluster. It has no node, so the mint service and the Login controller are processes. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'

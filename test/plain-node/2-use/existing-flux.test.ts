@@ -46,7 +46,7 @@ const deployedUser = (): Promise<string> =>
     )
     await kubectl('-n shop rollout status --timeout=3m deployment/web')
     expect((await get('-n shop pods')).items).toHaveLength(1)
-    return (await kubectl('-n shop exec deployment/web -c main -- cat /work/result')).trim()
+    return (await kubectl('-n shop exec deployment/web -c main -- cat /scratch/result')).trim()
   })
 
 test('the post-renderer keeps the order of the init containers, and lasts through a rotation and an upgrade', {

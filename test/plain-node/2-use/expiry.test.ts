@@ -1,4 +1,4 @@
-/** docs/people/password-expiry.md, and a plug-in that cannot revoke. */
+/** docs/people/password-expiry.md, and a plugin that cannot revoke. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'

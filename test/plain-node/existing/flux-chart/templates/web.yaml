@@ -13,21 +13,21 @@ spec:
       initContainers:
         - name: config
           image: docker.io/library/postgres:18
-          command: [sh, -ec, 'echo "select session_user" > /work/query.sql']
-          volumeMounts: [{ name: work, mountPath: /work }]
+          command: [sh, -ec, 'echo "select session_user" > /scratch/query.sql']
+          volumeMounts: [{ name: scratch, mountPath: /scratch }]
         - name: migrate
           image: docker.io/library/postgres:18
-          command: [sh, -ec, 'psql -At < /work/query.sql > /work/result']
+          command: [sh, -ec, 'psql -At < /scratch/query.sql > /scratch/result']
           env:
             - { name: PGHOST, value: shop-postgresql.db.svc.cluster.local }
             - { name: PGDATABASE, value: shop }
             - { name: PGUSER, value: app }
             - { name: PGPASSWORD, value: {{ .Values.password | quote }} }
-          volumeMounts: [{ name: work, mountPath: /work }]
+          volumeMounts: [{ name: scratch, mountPath: /scratch }]
       containers:
         - name: main
           image: docker.io/library/postgres:18
           command: [sleep, infinity]
-          volumeMounts: [{ name: work, mountPath: /work }]
+          volumeMounts: [{ name: scratch, mountPath: /scratch }]
       volumes:
-        - { name: work, emptyDir: {} }
+        - { name: scratch, emptyDir: {} }
