@@ -77,7 +77,7 @@ export const ROTATABLE_REASONS: Readonly<Record<'NoObstacle' | Obstacle['reason'
     FixedUsername: [
       "A workload takes the password from the Secret, but not the username, as in the Harbor, Authelia and Temporal charts. Or it takes both, but also has the username of one account as the literal value of a variable, as in Bitnami's WordPress.",
       'Yes, if the workload does not take the username. That does not apply if both accounts have the same username. With the format `plaintext` it only warns, because the value may be an API key that needs no username.',
-      'See [A fixed username](../applications/rotation-problems.md#a-fixed-user-name).',
+      'See [A fixed username](../applications/rotation-problems.md#a-fixed-username).',
     ],
     StaleKey: [
       'Someone has added a key to the Secret that contains the password. A rotation would not update that key.',
