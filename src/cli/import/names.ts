@@ -40,7 +40,9 @@ export function groupClients(
     const login = nameLogin(`${group.namespace}/${name}-login`).slice(group.namespace.length + 1)
     return { ...group, name, login }
   }
-  const bySelector = Map.groupBy(clients, ({ workload, username }) => `${workload.namespace}/${username}`)
+  const bySelector = Map.groupBy(clients, ({ workload, username }) =>
+    selectorOf({ namespace: workload.namespace, username }),
+  )
   const groups = [...bySelector.values()].map((own) => {
     const { workload, username } = own[0] as Client
     return { namespace: workload.namespace, username, clients: own }
@@ -56,7 +58,8 @@ export function groupClients(
   return Map.groupBy(named, ({ username }) => username)
 }
 
-export const selectorOf = ({ namespace, username }: UnnamedGroup): string => `${namespace}/${username}`
+export const selectorOf = ({ namespace, username }: Omit<UnnamedGroup, 'clients'>): string =>
+  `${namespace}/${username}`
 
 /** Names are permanent, so one that is taken stops the import instead of getting a number. */
 function reserveChosenNames(
