@@ -1,6 +1,6 @@
 # For a new Cluster, use cloudnative-pg-18.yaml. This file is kept for existing installations and works only on
 # PostgreSQL 15.
-# Before you upgrade the Cluster, follow "A login that is a managed role" in docs/installation/upgrading-from-earlier-versions.md.
+# Before you upgrade the Cluster, follow "An admin user that is a managed role" in docs/installation/upgrading-from-earlier-versions.md.
 #
 # An AccountSet for a CloudNativePG Cluster. CloudNativePG manages one role: the admin user for the AccountSet operator.
 apiVersion: postgresql.cnpg.io/v1
