@@ -167,7 +167,7 @@ describe('a second upgrade, and the quicker rollback', () => {
   test('both keep every password', async () => {
     await expectPasswordsKept(sites(), upgrade)
     await expectPasswordsKept(sites(), async () => {
-      await cluster.newClone.run('#rollback-undo')
+      await cluster.newClone.run('#rollback-list-revisions', '#rollback-undo')
       await cluster.switchTo(OLD)
     })
   })

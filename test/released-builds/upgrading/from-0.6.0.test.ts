@@ -17,6 +17,7 @@ import { startPostgresql } from '../../support/databases/postgresql.ts'
 import type { Replica } from '../../support/databases/server.ts'
 import { decode } from '../../support/kube.ts'
 import { buildReleases } from '../builds.ts'
+import { imageOf } from '../deployments.ts'
 import { credentialsIn } from '../operator.ts'
 import { isAlive, observe, SOON } from '../stored-server.ts'
 import { type Cluster, startCluster } from './cluster.ts'
@@ -60,6 +61,20 @@ describe.each([
 
   test('revoking and minting work', () => Promise.all(sites.map(revokeAndMint)))
   test('a rotation works', () => Promise.all(sites.map(rotate)))
+})
+
+test('after a restart, the listed revisions lead back to 0.6.0', async () => {
+  await cluster.newClone.run('#upgrading-apply')
+  await cluster.run('kubectl -n mintonce rollout restart deployment')
+  await cluster.switchTo('today')
+
+  const listing = await cluster.newClone.run('#rollback-list-revisions')
+  const oldRows = listing.split('\n').filter((row) => row.includes(imageOf(OLD)))
+  await expectPasswordsKept(sites, async () => {
+    for (const [name, revision] of oldRows.map((row) => row.split(/ +/)))
+      await cluster.run(`kubectl -n mintonce rollout undo deployment/${name} --to-revision=${revision}`)
+    await cluster.switchTo(OLD)
+  })
 })
 
 describe('the precautions before a rollback', () => {
