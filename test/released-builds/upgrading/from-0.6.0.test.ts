@@ -136,9 +136,8 @@ describe('the precautions before a rollback', () => {
     })
 
     test('otherwise keeps the session, although 0.6.0 reports the revocation as applied', async () => {
-      const { session, endOutage } = await revokeDuringOutage(replica)
+      const { session } = await revokeDuringOutage(replica)
       await rollBack()
-      endOutage()
       await untilRevocationApplied()
       expect(await isAlive(session)).toBe(true)
     })
