@@ -574,8 +574,13 @@ spec:
                         type: string
                       hasOtherPassword:
                         description: >-
-                          True if no password has been minted yet but the user can log in with another password, for example after
-                          `adopt`.
+                          True if the user can log in with a password that the account Secret does not have, for example after
+                          `adopt`. Present only if no password has been minted yet, or with `hasStalePassword`.
+                        type: boolean
+                      hasStalePassword:
+                        description: >-
+                          True if the password is not applied because the account was revoked after it was minted. See
+                          docs/operations/backup-and-restore.md#revoked-passwords.
                         type: boolean
                       keepsSessions:
                         description: >-
@@ -675,6 +680,11 @@ spec:
                         description: >-
                           A space-separated list with the `resourceVersion` of each member Secret that `uncheckedReplicas` applies
                           to.
+                        type: string
+                      staleVersions:
+                        description: >-
+                          A space-separated list with the `resourceVersion` of each member Secret whose password is not applied
+                          because the account was revoked after it was minted.
                         type: string
                       unapplied:
                         description: Up to 20 members whose latest password or revocation is not applied, with failures first.

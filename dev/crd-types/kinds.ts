@@ -41,6 +41,7 @@ const ACCOUNT_SET: TypedKind = {
   values: {
     'spec.accounts[].users': [1, 2],
     'status.users[].hasOtherPassword': [true],
+    'status.users[].hasStalePassword': [true],
     'status.users[].keepsSessions': [true],
     'status.teams[].keepsSessions': [true],
     'status.repairs[].change': [

@@ -50,7 +50,7 @@ export interface Credential {
       readonly expiresAt?: string
       /** `expiresAt` has passed, and the password is not revoked yet. */
       readonly overdue?: true
-      /** The origin is `NotIssued`, but an AccountSet has found that the user can log in. */
+      /** The origin is `NotIssued` or the password is `Stale`, but an AccountSet has found that the user can log in. */
       readonly setElsewhere?: true
       /** The stored value was replaced, removed or copied after mintonce wrote it. See `message` for details. */
       readonly changedOutside?: true

@@ -1,7 +1,15 @@
 /** The interface that each kind of server implements, and the types that they share. */
 
 import type { AccessCalls } from './access.ts'
-import type { Converged, Endpoint, HostAndPort, Identity, PeopleFilter, Scope } from './database.ts'
+import type {
+  Converged,
+  Endpoint,
+  HostAndPort,
+  Identity,
+  PeopleFilter,
+  Revocation,
+  Scope,
+} from './database.ts'
 
 /** A membership in a role, or a privilege on one database. */
 export type Privilege =
@@ -27,6 +35,13 @@ export interface OwnershipMarker {
   readonly enforcesVerifier?: true | undefined
   /** The last revocation whose sessions have all been terminated, except on the replicas in `unchecked`. */
   readonly revokeId?: string | undefined
+  /**
+   * The last revocation of each account, newest first. A password from before it is never applied. Unlike `revokeId`,
+   * this only moves forward. Version 0.7.0 ignores it and `checkpoint`, and leaves both out when it writes the marker.
+   */
+  readonly revocations?: readonly RecordedRevocation[] | undefined
+  /** Only if the AccountSet listed replicas at the last revocation. */
+  readonly checkpoint?: Checkpoint | undefined
   /** Version 0.6.0 ignores it, and leaves it out when it writes the marker. */
   readonly unchecked?: UncheckedReplicas | undefined
   /**
@@ -50,6 +65,17 @@ export interface OwnershipMarker {
   readonly settingsOf?: string | undefined
   /** The ids of the settings that `role` and its databases had when the operator set the last password. */
   readonly sharedSettings?: readonly string[] | undefined
+}
+
+/** The property names are a stored format. */
+export type RecordedRevocation = Pick<Revocation, 'credential' | 'id' | 'at'>
+
+/** Shows whether a replica has received the last lock of a user. The property names are a stored format. */
+export interface Checkpoint {
+  /** Random. The id of the revocation would not do, because a revocation can be applied more than once. */
+  readonly id: string
+  /** What `readPosition` returned after the lock, for a replica that does not receive markers. */
+  readonly position?: string | undefined
 }
 
 /** What is left of a revocation that has skipped a replica. The property names are a stored format. */
@@ -270,6 +296,10 @@ export interface Connection extends AccessCalls {
   readonly lowersDatabaseNames: boolean
   /** Only for servers whose replicas can accept writes. */
   readonly isReadOnly?: () => Promise<boolean>
+  /** Only for servers whose replicas can filter out the markers: the position of the primary's last write, if it has one. */
+  readonly readPosition?: () => Promise<string | undefined>
+  /** On a replica: false only if nothing that the primary wrote about users up to this position can still arrive. */
+  readonly mayBeBehind: (position: string | undefined) => Promise<boolean>
   /** Rejects if the server is read-only. */
   readonly requireWritable: () => Promise<void>
   /**

@@ -60,11 +60,28 @@ export interface PasswordSource {
   readonly refresh: () => Promise<void>
 }
 
+/** The position of a password or a revocation in the history of its account. */
+export interface Moment {
+  /** The account. Absent for a user that has none, whose revocation concerns all accounts with that username. */
+  readonly credential?: string | undefined
+  /** RFC 3339 in UTC, to the second, by the API server's clock. Empty if the history is empty. */
+  readonly at: string
+  /** The ids of the revocations that precede it in the history. */
+  readonly follows: readonly string[]
+}
+
+/** A revocation that a restore must not undo. That is every revocation except a Login's retirement. */
+export interface Revocation extends Moment {
+  readonly id: string
+  /** The history has no entry for it, as for a removal. It dates from when the operator applies it. */
+  readonly isUndated?: true
+}
+
 /** Never log or show this: it has the verifier. */
 export type DesiredPassword =
   | { readonly is: 'notIssued' }
   /** The password was revoked or has expired, or its account has been removed from the spec. */
-  | { readonly is: 'revoked'; readonly id: string }
+  | { readonly is: 'revoked'; readonly id: string; readonly revocation?: Revocation | undefined }
   | {
       readonly is: 'live'
       /** Differs for each verifier. */
@@ -76,6 +93,9 @@ export type DesiredPassword =
        * terminated.
        */
       readonly lastRevokeId?: string | undefined
+      readonly minted?: Moment | undefined
+      /** The newest one in the history. */
+      readonly revocation?: Revocation | undefined
     }
 
 /** One of the accounts that share a user with `dualPassword`. */
@@ -86,6 +106,8 @@ export interface DualAccount {
   /** The id of its newest revocation that must terminate the user's sessions. A Login's retirement does not. */
   readonly fullRevokeId?: string | undefined
   readonly isRemoved?: boolean
+  /** Its Secret predates a revocation that the marker records, so the revocations in that Secret are not new. */
+  readonly isStale?: true
 }
 
 export interface DualPassword {
@@ -187,7 +209,16 @@ export interface DesiredTeam extends PrivilegeSpec {
 
 /** What is true of only one account of a user with `dualPassword`. */
 export type AccountResult = Partial<
-  Pick<UserStatus, 'secretVersion' | 'state' | 'message' | 'warnings' | 'hasOtherPassword' | 'afterRevoke'>
+  Pick<
+    UserStatus,
+    | 'secretVersion'
+    | 'state'
+    | 'message'
+    | 'warnings'
+    | 'hasOtherPassword'
+    | 'hasStalePassword'
+    | 'afterRevoke'
+  >
 >
 
 export interface UserResult extends Omit<UserStatus, 'credential'>, Pick<DesiredUser, 'identity'> {
@@ -291,6 +322,8 @@ export interface UserDirectory {
 export interface ReconcileOptions {
   /** The AccountSet's generation. When it changes, the operator checks the application's database again. */
   readonly generation?: number
+  /** The API server's clock, which dates the passwords and revocations. Defaults to the local clock. */
+  readonly clusterNow?: () => number
   /**
    * Fires when a new password or a revocation may be waiting. The reconciliation then stops waiting for the
    * preparation.

@@ -27,7 +27,7 @@ export class Blocked extends Rejection {}
  */
 export class Denied extends Rejection {}
 
-/** The session, the database or the procedure does not exist. */
+/** The session, the database, the table or the procedure does not exist. */
 export class Missing extends Rejection {}
 
 /** The server cannot be used. The message is safe to show. */

@@ -1,7 +1,7 @@
 /** The stored form of an ownership marker. */
 import { filledAt, isObject, own, parseJson } from '../core/json.ts'
 import { ACCESS_LEVELS, type Access } from '../k8s/crds/account-set.ts'
-import type { MarkerRow, OwnershipMarker, Privilege } from './connection.ts'
+import type { MarkerRow, OwnershipMarker, Privilege, RecordedRevocation } from './connection.ts'
 import type { Identity, OpenUser, PeopleFilter, Scope } from './database.ts'
 
 /** A person's name can have characters that the server's encoding lacks, so the text is ASCII. */
@@ -67,6 +67,7 @@ export function readMarker(text: string | null | undefined): OwnershipMarker | u
   const rights = own(marker, 'rights')
   const passwords = own(marker, 'passwords')
   const revokeIds = own(marker, 'revokeIds')
+  const revocations = own(marker, 'revocations')
   const settings = own(marker, 'settings')
   const sharedSettings = own(marker, 'sharedSettings')
   const passwordSetAt = own(marker, 'passwordSetAt')
@@ -80,6 +81,8 @@ export function readMarker(text: string | null | undefined): OwnershipMarker | u
     ...(own(marker, 'enforcesVerifier') === true && { enforcesVerifier: true }),
     revokeId: filledAt(marker, 'revokeId'),
     unfinishedRevokeId: filledAt(marker, 'unfinishedRevokeId'),
+    ...(Array.isArray(revocations) && { revocations: revocations.flatMap(readRevocation) }),
+    ...readCheckpoint(own(marker, 'checkpoint')),
     ...readUnchecked(own(marker, 'unchecked')),
     ...(Array.isArray(passwords) && { passwords: passwords.flatMap(readPassword) }),
     ...(Array.isArray(revokeIds) && { revokeIds: revokeIds.filter(isText) }),
@@ -153,6 +156,16 @@ function readTexts(value: unknown): Readonly<Record<string, string>> | undefined
   return Object.fromEntries(
     Object.entries(value).filter((entry): entry is [string, string] => isText(entry[1])),
   )
+}
+
+function readRevocation(value: unknown): readonly RecordedRevocation[] {
+  const [credential, id, at] = [filledAt(value, 'credential'), filledAt(value, 'id'), filledAt(value, 'at')]
+  return id && at ? [{ ...(credential && { credential }), id, at }] : []
+}
+
+function readCheckpoint(value: unknown): Pick<OwnershipMarker, 'checkpoint'> {
+  const [id, position] = [filledAt(value, 'id'), filledAt(value, 'position')]
+  return id ? { checkpoint: { id, ...(position && { position }) } } : {}
 }
 
 function readUnchecked(value: unknown): Pick<OwnershipMarker, 'unchecked'> {

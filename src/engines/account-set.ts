@@ -1,6 +1,7 @@
 /** The AccountSet operator. It reports on each user in the AccountSet status. */
 import { adviseOnPooler } from '../core/pooler.ts'
 import { NAMED, oncePerObject, read, type Shaped } from '../core/shape.ts'
+import { STALE_PASSWORD } from '../core/stale-password.ts'
 import { describeUnchecked } from '../core/unchecked-replicas.ts'
 import { ACCOUNT_SET_API_VERSION, ACCOUNT_SETS } from '../k8s/crds/account-set.ts'
 import {
@@ -51,6 +52,7 @@ const readAccountSet = oncePerObject((object) => {
 const indexTeam = (team: Shaped<typeof TEAM_STATUS>) => ({
   ...team,
   applied: new Set(team.appliedVersions.split(' ').filter(Boolean)),
+  stale: new Set(team.staleVersions.split(' ').filter(Boolean)),
   unchecked: new Set(team.uncheckedVersions.split(' ').filter(Boolean)),
 })
 
@@ -68,8 +70,12 @@ function findInTeam(
   const current = { secretVersion: resourceVersion, uncheckedReplicas }
   if (team.applied.has(resourceVersion))
     return read(USER_STATUS, { ...current, state: 'Applied', missingRights, keepsSessions })
+  if (team.stale.has(resourceVersion))
+    return read(USER_STATUS, { ...current, state: 'Failed', message: STALE_PASSWORD, hasStalePassword: true })
   const row = team.unapplied.find(({ credential }) => secretName === `${credential}.account`)
-  if (uncheckedReplicas.length === 0) return read(USER_STATUS, row ?? { message: team.message })
+  const hasStalePassword = team.stale.has(row?.secretVersion ?? '')
+  if (uncheckedReplicas.length === 0)
+    return read(USER_STATUS, row ? { ...row, hasStalePassword } : { message: team.message })
   // `unapplied` has room for only a few people.
   return read(USER_STATUS, {
     state: 'Pending',
@@ -145,19 +151,27 @@ function findObstacle(found: Status | undefined, stored: Stored): Sentence {
   const name = `the user ${JSON.stringify(stored.username)}`
   if (!user) return `does not report on ${name}, so its operator may not be running: run "mintonce doctor"`
   const team = found.teams.get(stored.team ?? '')
-  const failed = [user, team].find((row) => row?.state === 'Failed')
+  // Any new value replaces a stale password.
+  const rows = user.hasStalePassword ? [team] : [user, team]
+  const failed = rows.find((row) => row?.state === 'Failed')
   return failed && `reports a failure for ${name}: ${failed.message}`
 }
 
 function judgeUser(who: string, user: User, { value, isRevoked }: Stored): EngineVerdict {
   const { state, message, hasOtherPassword, missingRights, keepsSessions, sessions } = user
+  const { count, addresses, checkedAt } = sessions
+  const counted = count === undefined ? {} : { sessions: { count, addresses, checkedAt } }
+  if (user.hasStalePassword) {
+    // A Login needs both to replace the password without locking out pods that have a newer one.
+    const report = { ...counted, ...(hasOtherPassword && { hasOtherPassword }) }
+    return { ...cannotWork(`${who} reports: ${message}`), reason: 'Stale', report }
+  }
   // This report is about the current value, and the operator reports a user as Failed only if a person must act.
   if (state === 'Failed') return cannotWork(`${who} reports: ${message}`)
   if (state !== 'Applied') return pending(who, `reports: ${message}`)
 
-  const { count, addresses, checkedAt } = sessions
   const report = {
-    ...(count !== undefined && { sessions: { count, addresses, checkedAt } }),
+    ...counted,
     ...(keepsSessions && { keepsSessions }),
     ...(missingRights && {
       missingRights: `${missingRights} An administrator finds the remedy in the status of ${who}.`,

@@ -158,6 +158,7 @@ export interface EngineVerdict {
     | 'Applied'
     | 'Pending'
     | 'Failed'
+    | 'Stale'
     | 'Superseded'
     | 'NotReported'
     | 'NoPassword'

@@ -55,7 +55,7 @@ const WATCHERS = OPERATORS.flatMap(({ watches }) => watches ?? [])
 const FLUX_LABEL = 'reconcile.fluxcd.io/watch'
 
 /** If several objects read the Secret, the worst verdict counts. */
-const WORST_FIRST = ['Failed', 'Pending', 'Unreadable', 'NotReported', 'Applied', 'NotPermitted']
+const WORST_FIRST = ['Failed', 'Stale', 'Pending', 'Unreadable', 'NotReported', 'Applied', 'NotPermitted']
 const rank = ({ reason, isFinal }: EngineVerdict): number => (isFinal ? -1 : WORST_FIRST.indexOf(reason))
 
 export async function judge(

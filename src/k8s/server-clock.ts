@@ -2,7 +2,7 @@
  * The clock of a pod can be wrong. All replicas use the API server's clock instead, which every response reports in its
  * `Date` header.
  */
-import type { Deps, Log } from '../core/deps.ts'
+import type { Deps, Fetch, Log } from '../core/deps.ts'
 import { parseHttpDate } from '../core/text.ts'
 import { isFresh } from '../core/time-limit.ts'
 import type { Send } from './send.ts'
@@ -40,19 +40,36 @@ export function createServerClock(now: Deps['now'], log?: Log) {
     log?.('warn', 'clock_differs', { serverAheadSeconds: Math.round(least / 1000), isFollowed })
   }
 
+  async function timed<T extends { readonly status: number }>(
+    call: () => Promise<T>,
+    dateOf: (response: T) => string | null | undefined,
+  ): Promise<T> {
+    const sentAt = now()
+    const response = await call()
+    // An error may come from a proxy, with the proxy's clock.
+    const date = response.status < 300 ? parseHttpDate(dateOf(response) ?? '') : undefined
+    if (date !== undefined) learn(date, sentAt, now())
+    return response
+  }
+
   return {
     /** What to add to the local clock. A response without a usable header leaves it unchanged. */
     offsetMs: () => offsetMs,
     /** Returns a sender whose responses set this clock. */
     following:
       (send: Send): Send =>
-      async (request) => {
-        const sentAt = now()
-        const answer = await send(request)
-        // An error may come from a proxy, with the proxy's clock.
-        const date = answer.status < 300 ? parseHttpDate(answer.header('date') ?? '') : undefined
-        if (date !== undefined) learn(date, sentAt, now())
-        return answer
-      },
+      (request) =>
+        timed(
+          () => send(request),
+          (answer) => answer.header('date'),
+        ),
+    /** The same for a controller's client. */
+    followingFetch:
+      (fetch: Fetch): Fetch =>
+      (request) =>
+        timed(
+          () => fetch(request),
+          (response) => response.headers.get('date'),
+        ),
   }
 }

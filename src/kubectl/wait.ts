@@ -162,7 +162,8 @@ export function judgeApplied({ status }: Credential, accountSet: string | undefi
       ...(accountSet && { report: applied.message }),
     }
   // Other operators may report a failure of the previous password.
-  if (accountSet && applied.reason === 'Failed') return { code: EXIT.notApplied, but: applied.message }
+  const isFinal = applied.reason === 'Stale' || (accountSet && applied.reason === 'Failed')
+  if (isFinal) return { code: EXIT.notApplied, but: applied.message }
   return applied.status === 'Unknown' && applied.reason !== 'Unreadable'
     ? cannotTell(applied.message)
     : applied.message

@@ -153,8 +153,8 @@ test('the backup has the password of the Login, and not that of a person', async
   saved = { person, application, guest: await mint('orders.guest', '--ttl=10s') }
   await page.run('#operations-back-up')
   const file = (name: string) => readFile(join(page.folder, `backup/${name}.yaml`), 'utf8')
-  expect(await file('login-secrets')).toContain(btoa(application[0]))
-  expect(await file('accounts')).not.toContain(btoa(person))
+  expect(await file('2-login-secrets')).toContain(btoa(application[0]))
+  expect(await file('1-accounts')).not.toContain(btoa(person))
 })
 
 test('after the backup, both passwords are revoked, and no engine confirms it', async () => {

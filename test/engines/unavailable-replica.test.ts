@@ -1,7 +1,9 @@
 /** The operator's SQL with real replication, while the replica is unreachable, behind or promoted. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { resultFor } from '../../src/controllers/operator/reconcile/status.ts'
+import type { Driver } from '../../src/databases/connection.ts'
 import type { Database, DesiredUser } from '../../src/databases/database.ts'
+import { SERVERS } from '../../src/databases/index.ts'
 import { startMariadb } from '../support/databases/mysql.ts'
 import { startPartition } from '../support/databases/partition.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'
@@ -178,7 +180,7 @@ describe.each([
   }
 
   // This ends the replication, so it comes last.
-  test('after a promotion, terminates the surviving session and undoes its password change', async () => {
+  test('after a promotion, locks out a surviving client that keeps setting its own password', async () => {
     const { link, user, there, untilReplicated, survivor } = await withSession()
     link.set('resets')
     user.revoke()
@@ -188,8 +190,24 @@ describe.each([
     const stolen = newPassword()
     await survivor.query(setOwnPassword(stolen))
 
-    await untilChecked(user, open(there))
-    expect(await isAlive(survivor)).toBe(false)
+    // The worst timing: before each termination, the client sets its password and logs in again.
+    const sessions = [survivor]
+    async function intrude(): Promise<void> {
+      for (const session of sessions) await session.query(setOwnPassword(stolen)).catch(() => undefined)
+      await user.connect(stolen, there).then(
+        (session) => sessions.push(session),
+        () => undefined,
+      )
+    }
+    const connect: Driver['connect'] = async (endpoint, host) => {
+      const connection = await SERVERS[engine].connect(endpoint, host)
+      const terminateSessions = (ids: readonly number[]) =>
+        intrude().then(() => connection.terminateSessions(ids))
+      return { ...connection, terminateSessions }
+    }
+
+    await untilChecked(user, open(there, { connect }))
+    expect(await Promise.all(sessions.map(isAlive))).not.toContain(true)
     expect([await user.admits(stolen, there), await user.admits(password, there)]).toEqual([false, true])
   })
 })

@@ -16,6 +16,10 @@ export const APPLIED_REASONS: Readonly<Record<Applied['reason'], Row>> = {
     'False',
     'The operator reports an error, or a setting prevents the password from working. See the message for details. An error from an AccountSet ends a wait immediately. With other operators the wait continues, because the error may concern the previous password.',
   ],
+  Stale: [
+    'False',
+    'The account was revoked after this password was minted, and its Secret has been [restored](../operations/backup-and-restore.md#revoked-passwords) since. The AccountSet operator never applies it. Mint a new password, or revoke this one.',
+  ],
   Superseded: ['False', 'Another request replaced the password while you were waiting.'],
   NotReported: [
     'Unknown',

@@ -20,6 +20,10 @@ export const EVENTS = {
       'Warning',
       'An old account is gone, or no longer names this Login. Make sure that its password is revoked.',
     ],
+    StalePassword: [
+      'Warning',
+      'A [restored](../operations/backup-and-restore.md#revoked-passwords) account had a password from before a revocation, and the Login controller is replacing it. Repeat a deliberate lockout.',
+    ],
     Finished: ['Normal', 'The rotation is complete.'],
     Abandoned: [
       'Normal',

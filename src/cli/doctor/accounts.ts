@@ -67,6 +67,10 @@ async function checkCredential(
     const remedy =
       'correct the object that this message names (docs/people/password-status.md#the-applied-condition)'
     found.push(error(object, `the password is not applied: ${message}`, remedy))
+  } else if (reason === 'Stale') {
+    const problem =
+      'the password is not applied, because it was minted before a revocation. Mint a new one, or revoke it (docs/operations/backup-and-restore.md#revoked-passwords)'
+    found.push(error(object, problem, `kubectl revoke -n ${stored.namespace} ${view.metadata.name}`))
   } else if (reason === 'Pending' && stored.at && age(stored.at) > PATIENCE_MS) {
     const remedy =
       'check that the operator and the database are running (docs/people/password-status.md#the-applied-condition)'

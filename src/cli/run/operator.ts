@@ -6,6 +6,7 @@ import { createMetricsApp } from '../../controllers/operator/metrics.ts'
 import { startOperator } from '../../controllers/operator/operator.ts'
 import { findUsernameProblem } from '../../databases/index.ts'
 import { withUserAgent } from '../../k8s/client/client.ts'
+import { createServerClock } from '../../k8s/server-clock.ts'
 import type { OperatorCommand } from '../flags/controllers.ts'
 import { nameInstance, openControllerProcess } from './controller-process.ts'
 
@@ -13,10 +14,12 @@ import { nameInstance, openControllerProcess } from './controller-process.ts'
 export async function runOperator(command: OperatorCommand): Promise<number> {
   const running = await openControllerProcess(command, process.stdout)
   const fetch = withUserAgent(running.fetch, 'mintonce-operator')
+  const clock = createServerClock(running.common.now)
   const operator = startOperator({
     ...running.common,
     fetch,
-    cluster: createCluster(fetch),
+    cluster: createCluster(clock.followingFetch(fetch)),
+    clockOffsetMs: clock.offsetMs,
     openDatabase,
     findUsernameProblem,
     instance: nameInstance(),

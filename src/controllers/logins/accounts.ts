@@ -15,6 +15,8 @@ export interface LoginAccount extends PasswordRef {
   readonly tls?: ClientTls | undefined
   readonly accountSet?: string | undefined
   readonly sessions?: Credential['status']['sessions']
+  /** Its Secret was restored, and its user still has a newer password that pods may be using. */
+  readonly hasNewerPassword?: boolean
   readonly origin: string
   readonly history: Credential['status']['history']
   readonly applied: Omit<Condition, 'type'>
@@ -48,6 +50,7 @@ export function toAccount(
   const { deliverTo = '', user: username, format, inFile, address, accountSet } = spec
   const namesThisLogin = deliverTo === fullName(login.metadata)
   const isLeftToRbac = deliverTo === '' && consent === 'rbac'
+  const { origin, setElsewhere = false } = status.password
   return {
     namespace,
     name,
@@ -60,7 +63,8 @@ export function toAccount(
     accountSet,
     sessions: status.sessions,
     // A user that an AccountSet has adopted is in use, like one whose password was set manually.
-    origin: status.password.setElsewhere ? 'Migrated' : status.password.origin,
+    origin: setElsewhere && origin === 'NotIssued' ? 'Migrated' : origin,
+    hasNewerPassword: setElsewhere && origin !== 'NotIssued',
     history: status.history,
     applied: status.conditions?.find(({ type }) => type === 'Applied') ?? NOT_REPORTED,
     preconditions: { uid, resourceVersion },
@@ -100,7 +104,10 @@ export const hasLivePassword = ({ origin }: LoginAccount): boolean =>
 /** The engine reports an error for what the account stores. */
 export const isRejectedByEngine = ({ applied }: LoginAccount): boolean => applied.reason === 'Failed'
 
-/** Whether the account still accepts this password. */
+/** The account was revoked after its password was minted, so the engine will never apply that password. */
+export const isStale = ({ applied }: LoginAccount): boolean => applied.reason === 'Stale'
+
+/** Whether the account Secret still has this password. */
 export const holds = (account: LoginAccount | undefined, password: PasswordRef): account is LoginAccount =>
   account !== undefined &&
   hasLivePassword(account) &&

@@ -10,7 +10,7 @@ import {
   readOnly,
 } from '../errors.ts'
 import { WRITE_MARKER } from './alter-user.ts'
-import { withMarkerTable } from './marker-table.ts'
+import { isPrimary, withMarkerTable } from './marker-table.ts'
 import { isReadOnly, type Server } from './server.ts'
 
 export async function requireWritable(server: Server): Promise<void> {
@@ -103,6 +103,8 @@ async function checkTables(server: Server, canTerminateSessions: boolean): Promi
   await probe(`Run: GRANT SELECT ON mysql.* TO ${adminUser.account};`, () =>
     query('SELECT 1 FROM mysql.db LIMIT 0'),
   )
+  // The operator does not need the markers on a replica.
+  if (!isPrimary(server)) return
   const forMarkerTable = `Create that table if it is missing, and run: GRANT SELECT, INSERT, UPDATE ON mintonce.users TO ${adminUser.account};`
   await probe(forMarkerTable, () =>
     withMarkerTable(server, () => query('SELECT username, note FROM mintonce.users LIMIT 0')),

@@ -15,6 +15,7 @@ import { findOpenMarkers, withMarkerTable } from './marker-table.ts'
 import { findAccounts, findNamesAtOtherHosts, findOtherUsers } from './other-users.ts'
 import { findRoles, findUsers } from './read-users.ts'
 import { followRenames } from './renames.ts'
+import { mayBeBehind, readPosition } from './replication.ts'
 import { type Dialect, isReadOnly, type Server } from './server.ts'
 import { sessionCalls } from './sessions.ts'
 import { createSurvey, hasDatabase } from './survey.ts'
@@ -111,6 +112,8 @@ function operations(server: Server): Omit<Connection, 'serverId' | 'close'> {
   return {
     lowersDatabaseNames,
     isReadOnly: () => isReadOnly(server),
+    readPosition: () => readPosition(server),
+    mayBeBehind: (position) => mayBeBehind(server, position),
     requireWritable: () => requireWritable(server),
     async checkAdminUser() {
       capabilities = await checkAdminUser()

@@ -30,7 +30,7 @@ const CAUSES: readonly Cause[] = [
   { codes: [1792, 1836], is: 'readOnly', remedy: 'Turn off transaction_read_only and innodb_read_only.' },
   { codes: [1819], is: 'rejected', remedy: 'The operator sends only verifiers. The server must accept them, so turn off any check that needs the password itself.' },
   { codes: [1044, 1045, 1095, 1142, 1143, 1227, 1370, 1410], is: 'denied' },
-  { codes: [1049, 1094, 1305], is: 'missing' },
+  { codes: [1049, 1094, 1146, 1305], is: 'missing' },
   { codes: [1205, 1213], is: 'blocked', remedy: 'Another session holds a lock that this change needs.' },
   { codes: [1021, 1114], is: 'rejected', remedy: 'Give the server more disk space.' },
 ]

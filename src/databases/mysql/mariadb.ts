@@ -81,6 +81,11 @@ const DIALECT: Dialect = {
     `${account} IDENTIFIED VIA ${via(newer)}${older ? ` OR ${via(older)}` : ''}`,
   retainable: /^\*[0-9A-F]{40}$/i,
   manualPasswordClause: 'IDENTIFIED BY',
+  replication: {
+    position: 'SELECT @@global.gtid_binlog_pos AS position',
+    hasApplied: 'SELECT 1 FROM DUAL WHERE MASTER_GTID_WAIT(?, 0) = 0',
+    hasSource: 'SELECT 1 FROM DUAL WHERE LENGTH(@@global.gtid_slave_pos) > 0',
+  },
   limitTime: (select, seconds) => `SET STATEMENT max_statement_time = ${seconds} FOR ${select}`,
   storedCode: STORED_CODE,
   findStoredCode,

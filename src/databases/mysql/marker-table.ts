@@ -2,7 +2,7 @@
 
 import type { MarkerRow } from '../connection.ts'
 import type { PeopleFilter, Scope } from '../database.ts'
-import { Blocked, Denied, Rejection, rejectionOf } from '../errors.ts'
+import { Blocked, Denied, Missing, Rejection, rejectionOf } from '../errors.ts'
 import { filterInMarker, openMarkersIn, ownerInMarker } from '../ownership-marker.ts'
 import { bytes } from './names.ts'
 import { isReadOnly, type Server } from './server.ts'
@@ -46,6 +46,18 @@ export async function withMarkerTable<T>(server: Server, read: () => Promise<T>)
   }
 }
 
+/** A replica may filter out the table, and the admin user's privileges on it. */
+export async function onReplicaWithoutTable<T>(server: Server, error: unknown, read: () => T): Promise<T> {
+  if (isPrimary(server) || !(error instanceof Denied || error instanceof Missing)) throw error
+  return read()
+}
+
+export const hasMarkers = (server: Server): Promise<boolean> =>
+  server.query('SELECT 1 FROM mintonce.users LIMIT 1').then(
+    (rows) => rows.length > 0,
+    (error: unknown) => onReplicaWithoutTable(server, error, () => false),
+  )
+
 /** A replica has another name, or is one address of a name that stands for several. */
-const isPrimary = ({ host, endpoint }: Server): boolean =>
+export const isPrimary = ({ host, endpoint }: Server): boolean =>
   host.host === endpoint.host && host.port === endpoint.port && host.address === undefined

@@ -63,6 +63,11 @@ const DIALECT: Dialect = {
   },
   retainable: /^0x[0-9A-F]+$/,
   manualPasswordClause: 'IDENTIFIED WITH caching_sha2_password BY',
+  replication: {
+    position: "SELECT IF(@@global.gtid_mode = 'ON', @@global.gtid_executed, NULL) AS position",
+    hasApplied: 'SELECT 1 WHERE GTID_SUBSET(?, @@global.gtid_executed)',
+    hasSource: 'SELECT 1 FROM mysql.slave_relay_log_info',
+  },
   limitTime: (select, seconds) =>
     select.replace('SELECT', `SELECT /*+ MAX_EXECUTION_TIME(${seconds * 1000}) */`),
   // It needs no grant, and is empty while the Performance Schema is off.

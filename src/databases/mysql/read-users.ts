@@ -8,6 +8,7 @@ import {
 } from '../connection.ts'
 import { readMarker } from '../ownership-marker.ts'
 import { identifier } from './client.ts'
+import { onReplicaWithoutTable } from './marker-table.ts'
 import { accountOf, COLUMNS, patternOf } from './names.ts'
 import type { Server } from './server.ts'
 
@@ -26,7 +27,7 @@ interface UserRow {
   readonly firstVerifier: string | null
   /** Null if the user has only one way to log in. Empty if the other way is not a password of the usual plugin. */
   readonly secondVerifier: string | null
-  readonly note: string | null
+  readonly note?: string | null
 }
 
 interface RoleRow {
@@ -49,7 +50,9 @@ export async function findUsers(
   const { query, dialect } = server
   const byName = async <Row extends { name: string }>(sql: string | undefined) =>
     Map.groupBy(sql === undefined ? [] : await query<Row>(sql, [usernames]), (row) => row.name)
-  const users = await byName<UserRow>(withMarkers(dialect.users))
+  const users = await byName<UserRow>(withMarkers(dialect.users)).catch((error: unknown) =>
+    onReplicaWithoutTable(server, error, () => byName<UserRow>(dialect.users)),
+  )
   const roles = await byName<RoleRow>(dialect.roles)
   const grants = Map.groupBy(await query<GrantRow>(GRANTS, [usernames]), (row) => row.User)
 

@@ -43,6 +43,14 @@ export interface Dialect {
   readonly manualPasswordClause: string
   /** A query for the `id` and the true `username` of sessions, also of those that run a stored program. */
   readonly trueUsers?: string
+  readonly replication: {
+    /** A query for the `position` of the last write, as GTIDs. */
+    readonly position: string
+    /** A query that returns a row if a replica has applied the position in `?`. */
+    readonly hasApplied: string
+    /** A query that returns a row if the server is a replica, even a stopped one. */
+    readonly hasSource: string
+  }
   /** Makes the server give up on a query. */
   readonly limitTime: (select: string, seconds: number) => string
   /** A query for the `kind`, `name` and `definer` of all code that `findStoredCode` would report. */

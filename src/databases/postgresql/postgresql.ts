@@ -52,6 +52,8 @@ async function connect(endpoint: Endpoint, host: HostAndPort): Promise<Connectio
   return {
     serverId: adminUser.serverId,
     lowersDatabaseNames: false,
+    // A standby replays the markers. Any other server, such as a logical subscriber, never receives roles.
+    mayBeBehind: async () => (await query('SELECT WHERE pg_is_in_recovery()')).length > 0,
     requireWritable: () => requireWritable(query, host),
     checkAdminUser: () => checkAdminUser(query, adminUser, endpoint, host),
     findUsers: createUserReader(query, adminUser),

@@ -38,7 +38,7 @@ function testReplica({ account, open, server }: Kit): void {
 
     await replica.pause()
     user.revoke()
-    expect((await user.reconcile()).message).toContain('still lets the user in')
+    expect((await user.reconcile()).message).toContain('has not received the revocation')
     const late = await user.connect(password, { port })
     await replica.resume()
     await user.apply()

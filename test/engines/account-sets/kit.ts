@@ -4,6 +4,7 @@ import { expect, onTestFinished } from 'vitest'
 import { openDatabase } from '../../../src/controllers/operator/connections/open-database.ts'
 import type { Resolve } from '../../../src/controllers/operator/connections/replicas.ts'
 import type { Timing } from '../../../src/controllers/operator/converge/preparation.ts'
+import { valueId } from '../../../src/credentials/secret/value-location.ts'
 import type { Driver } from '../../../src/databases/connection.ts'
 import type {
   Database,
@@ -202,7 +203,7 @@ export function createSecret() {
     read: () => ({ password, secretVersion: String(version) }),
     write,
     mint: (verifier: string, expiresAt?: string) =>
-      write({ is: 'live', id: `mint-${version}`, verifier, expiresAt, lastRevokeId }),
+      write({ is: 'live', id: valueId(verifier), verifier, expiresAt, lastRevokeId }),
     revoke() {
       lastRevokeId = `revoke-${version}`
       write({ is: 'revoked', id: lastRevokeId })

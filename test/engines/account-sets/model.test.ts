@@ -6,7 +6,7 @@
 import { afterAll, beforeAll, describe, onTestFinished, test } from 'vitest'
 import { startMariadb } from '../../support/databases/mysql.ts'
 import { startPostgresql } from '../../support/databases/postgresql.ts'
-import type { DatabaseServer } from '../../support/databases/server.ts'
+import type { DatabaseServer, Replica } from '../../support/databases/server.ts'
 import { sized } from '../../support/soak.ts'
 import { createKit } from './kit.ts'
 import { drawHistory } from './model/draw.ts'
@@ -16,9 +16,12 @@ import { takeAndCheck } from './model/promise.ts'
 
 const HISTORIES = sized({ usual: 4, soak: 60 })
 const STEPS = 30
+/** Each revocation waits a few seconds for a paused replica. */
+const WITH_REPLICA = { histories: sized({ usual: 2, soak: 20 }), steps: 19 }
 
 const REPLAYED = process.env.MINTONCE_FUZZ_SEED
-const SEEDS = REPLAYED ? [Number(REPLAYED)] : Array.from({ length: HISTORIES }, (_, index) => index + 1)
+const seedsFor = (length: number) =>
+  REPLAYED ? [Number(REPLAYED)] : Array.from({ length }, (_, index) => index + 1)
 
 const SERVERS = [
   // From version 16 on, each grant of a role has a grantor.
@@ -34,12 +37,26 @@ describe.each(SERVERS)('%s', (name, engine, start) => {
   afterAll(() => server?.stop())
   const kit = createKit(engine, () => server)
 
-  test.each(SEEDS)('preserves the invariants in history %i', async (seed) => {
-    const play = await openPlay(kit)
+  // These come first, because a MariaDB replica repeats all that its primary has ever done.
+  describe('with a replica', () => {
+    let replica: Replica
+    beforeAll(async () => {
+      replica = await server.startReplica()
+    })
+    afterAll(() => replica?.stop())
+    test.each(seedsFor(WITH_REPLICA.histories))('preserves the invariants in history %i', (seed) =>
+      playHistory(seed, WITH_REPLICA.steps, replica),
+    )
+  })
+
+  test.each(seedsFor(HISTORIES))('preserves the invariants in history %i', (seed) => playHistory(seed, STEPS))
+
+  async function playHistory(seed: number, steps: number, replica?: Replica): Promise<void> {
+    const play = await openPlay(kit, replica)
     onTestFinished(play.close)
     const played: string[] = []
     try {
-      for await (const step of drawHistory(seed, STEPS, play.readState)) {
+      for await (const step of drawHistory(seed, steps, play.readState)) {
         played.push(describeStep(step))
         const broken = await takeAndCheck(play, step)
         if (broken.length > 0) throw new Error(broken.join('\n'))
@@ -52,5 +69,5 @@ describe.each(SERVERS)('%s', (name, engine, start) => {
         { cause },
       )
     }
-  })
+  }
 })

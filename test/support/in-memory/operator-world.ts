@@ -6,7 +6,7 @@ import { createDatabaseCache } from '../../../src/controllers/operator/reconcile
 import type { Watched } from '../../../src/controllers/operator/reconcile/observe.ts'
 import { reconcileAccountSet } from '../../../src/controllers/operator/reconcile/reconcile.ts'
 import type { OperatorServices } from '../../../src/controllers/operator/reconcile/services.ts'
-import { encodeData } from '../../../src/core/text.ts'
+import { encodeData, toTimestamp } from '../../../src/core/text.ts'
 import { FORMAT } from '../../../src/credentials/secret/ownership.ts'
 import { addEntry, readRecord, writeRecord } from '../../../src/credentials/secret/record.ts'
 import { valueId } from '../../../src/credentials/secret/value-location.ts'
@@ -245,7 +245,7 @@ export function createWorld(
       key: 'password',
       username: decode(data.username),
     }
-    const entry: Anything = { operation, at: '2030-01-01T00:00:00Z', by: 'jane', wrote, ...more }
+    const entry: Anything = { operation, at: toTimestamp(now()), by: 'jane', wrote, ...more }
     const history = addEntry(readRecord(metadata.annotations)?.history ?? [], entry)
     const record = writeRecord({ origin: operation === 'Mint' ? 'Minted' : 'Revoked', history })
     store({
@@ -273,7 +273,7 @@ export function createWorld(
     reconcile: startProcess(),
     set: (): AccountSet => set,
     mint: (account: string, more?: object, verifier?: string) => issue('Mint', account, more, verifier),
-    revoke: (account: string) => issue('Revoke', account),
+    revoke: (account: string, more?: object) => issue('Revoke', account, more),
     retire: (account: string) => issue('Revoke', account, { isRetirement: true }),
     edit: (changes: object) => storeSet({ spec: { ...set.spec, ...changes } }, set.metadata.generation + 1),
     ready: () => set.status?.conditions[0],

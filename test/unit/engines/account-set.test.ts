@@ -50,6 +50,7 @@ test.for<[string, StoredSecret, readonly Anything[], string, string?]>([
   ['it has not seen the Secret, and the server is down', ISSUED, reporting({ credential: 'other' }, DOWN), 'False Pending', 'the server is down'],
   ['it will try again', ISSUED, reporting({ state: 'Pending', message: 'read-only' }), 'False Pending', 'read-only'],
   ['it has rejected the user', ISSUED, reporting({ state: 'Failed', message: 'a superuser' }), 'False Failed', 'a superuser'],
+  ['the password is from before a revocation', ISSUED, reporting({ state: 'Failed', hasStalePassword: true, message: 'restored' }), 'False Stale', 'restored'],
   ['no operator has written a status', ISSUED, [{ metadata: { name: 'orders' } }], 'False Pending'],
   ['the AccountSet is gone', ISSUED, [{ ...reporting({})[0], metadata: { name: 'other' } }], 'False Pending', 'does not exist'],
   ['the user waits for its first password', UNISSUED, reporting({}), 'Unknown NoPassword'],
@@ -71,6 +72,18 @@ test('it shows the address, an adopted password and the sessions', async () => {
   })
   const stale = await viewOf(ISSUED, reporting({ secretVersion: '6', sessions: SESSIONS }))
   expect(stale.status.sessions).toBeUndefined()
+})
+
+test('a stale password shows the newer one and its sessions, and is no obstacle to the next request', async () => {
+  const stale = { state: 'Failed', hasStalePassword: true, hasOtherPassword: true, sessions: SESSIONS }
+  expect((await viewOf(ISSUED, reporting(stale))).status).toMatchObject({
+    password: { setElsewhere: true },
+    sessions: SESSIONS,
+  })
+  const { stored } = readCredential(ISSUED) as StoredCredential
+  const list = async () => reporting({ ...stale, secretVersion: '6' })
+  const verdict = await judge(stored, { list, configMap: async () => undefined, failures: [] })
+  expect([verdict.reason, verdict.obstacle]).toEqual(['Pending', undefined])
 })
 
 test('an address with a password in it is reported, but never shown', async () => {

@@ -32,6 +32,13 @@ test('a correct clock is used unchanged, at any fraction of a second and with sl
   expect(log).not.toHaveBeenCalled()
 })
 
+test("follows the responses of a controller's client too", async () => {
+  const clock = createServerClock(() => START + TEN_MINUTES)
+  const headers = { date: new Date(START).toUTCString() }
+  await clock.followingFetch(async () => new Response('', { headers }))(new Request('http://kube.invalid'))
+  expect(clock.offsetMs()).toBe(-TEN_MINUTES)
+})
+
 test('a header that the server has kept for a moment does not move a correct clock', async () => {
   const { call, time } = start(0)
   time.server += 1900

@@ -865,6 +865,11 @@ spec:
                       description: The `resourceVersion` of the team's Secret that
                         `state` describes.
                       type: string
+                    staleVersions:
+                      description: A space-separated list with the `resourceVersion`
+                        of each member Secret whose password is not applied because
+                        the account was revoked after it was minted.
+                      type: string
                     state:
                       description: The state of the team's Secret and privileges,
                         which problems with individual members do not affect. `Pending`
@@ -946,8 +951,13 @@ spec:
                       description: The name of the Credential for this user.
                       type: string
                     hasOtherPassword:
-                      description: True if no password has been minted yet but the
-                        user can log in with another password, for example after `adopt`.
+                      description: True if the user can log in with a password that
+                        the account Secret does not have, for example after `adopt`.
+                        Present only if no password has been minted yet, or with `hasStalePassword`.
+                      type: boolean
+                    hasStalePassword:
+                      description: True if the password is not applied because the
+                        account was revoked after it was minted. See docs/operations/backup-and-restore.md#revoked-passwords.
                       type: boolean
                     keepsSessions:
                       description: True if revoking the password does not terminate

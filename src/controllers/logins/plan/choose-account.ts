@@ -1,7 +1,14 @@
 /** Chooses the account that gets the next password: the one for which minting is least disruptive. */
 import { decodeData } from '../../../core/text.ts'
 import { fullName, type Name } from '../../../k8s/crds/login.ts'
-import { hasLivePassword, holds, isRejectedByEngine, type LoginAccount, listedAccounts } from '../accounts.ts'
+import {
+  hasLivePassword,
+  holds,
+  isRejectedByEngine,
+  isStale,
+  type LoginAccount,
+  listedAccounts,
+} from '../accounts.ts'
 import { findClaim } from '../secret/record.ts'
 import { type Delivery, readDelivery } from '../secret/secret.ts'
 import type { ObservedState } from './step.ts'
@@ -34,6 +41,9 @@ export function chooseIdle(observed: ObservedState, last: Delivery | undefined):
   const isInUse = (account: LoginAccount) => (last ? holds(account, last) : isHandedOver(observed, account))
 
   const candidates = narrow(observed, [
+    // The records of a restored Login do not show which password the pods have, but the database does.
+    (account) => isStale(account) && !account.hasNewerPassword,
+    (account) => !account.hasNewerPassword,
     (account) => !(inSecret && holds(account, inSecret)),
     (account) => !isInUse(account),
     (account) => !last?.retiring.some((old) => holds(account, old)),

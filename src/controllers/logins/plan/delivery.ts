@@ -6,7 +6,14 @@ import { isDeepStrictEqual } from 'node:util'
 import { decodeData, toTimestamp } from '../../../core/text.ts'
 import { fullName, rotationRequest, secretName } from '../../../k8s/crds/login.ts'
 import type { Secret } from '../../../k8s/objects.ts'
-import { hasLivePassword, holds, isRejectedByEngine, type LoginAccount, toPasswordRef } from '../accounts.ts'
+import {
+  hasLivePassword,
+  holds,
+  isRejectedByEngine,
+  isStale,
+  type LoginAccount,
+  toPasswordRef,
+} from '../accounts.ts'
 import type { Obstacle } from '../obstacles/obstacles.ts'
 import { describeBlock, findLoginObstacles } from '../obstacles/review.ts'
 import { findClaim, findUnrecorded, isBeforeFirstSecret } from '../secret/record.ts'
@@ -56,6 +63,7 @@ export function deliverNewPassword(
     held &&
     holds(minted, held) &&
     minted.isListed &&
+    !isStale(minted) &&
     !hasBetterAccount(observed, { account: minted, cause, last })
   ) {
     // With one account, minting has invalidated the password in the Secret, so by now every delivery looks like a
@@ -66,7 +74,7 @@ export function deliverNewPassword(
     )
   }
 
-  const unprepared = awaitUsers(observed)
+  const unprepared = awaitUsers(observed) ?? awaitRestoredAccount(observed, last)
   if (unprepared) return unprepared
   if (!isRotation(cause) && !consumers) return { do: 'find-consumers' }
   const next = { account: chooseAccount(observed, cause, last), cause, last }
@@ -79,6 +87,22 @@ export function deliverNewPassword(
     claimSecret(observed, next) ??
     mint(observed, next)
   )
+}
+
+/** After a restore, the best account depends on whether the restored password is stale. The operator reports that quickly. */
+function awaitRestoredAccount(
+  { secret, accounts, now, quietMs }: ObservedState,
+  last: Delivery | undefined,
+): LoginStep | undefined {
+  const restored = readDelivery(secret)
+  if (!restored || restored.id === last?.id || quietMs >= GRACE_MS) return undefined
+  const account = accounts.get(fullName(restored))
+  if (!holds(account, restored) || !account.accountSet || account.applied.reason !== 'Pending')
+    return undefined
+  return rest('WaitingForEngine', `${fullName(account)}: ${account.applied.message}`, {
+    waitingFor: `credential/${account.name}`,
+    until: now + GRACE_MS - quietMs,
+  })
 }
 
 /** A repair does not wait for an account that the engine rejects, if the other account is free. */
@@ -169,7 +193,7 @@ function awaitNewPassword(
 function awaitUndeliveredPassword(observed: ObservedState, next: NextDelivery): LoginStep | undefined {
   const { account, last } = next
   const wasDelivered = recordedPasswords(last).some((password) => holds(account, password))
-  if (account.origin !== 'Minted' || wasDelivered) return undefined
+  if (account.origin !== 'Minted' || wasDelivered || isStale(account)) return undefined
   const isBeingCreated =
     isBeforeFirstSecret(observed.login, observed.secret) &&
     findUnrecorded(observed.login, last).some((password) => holds(account, password))

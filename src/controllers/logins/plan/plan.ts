@@ -10,7 +10,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { fullName, rotationRequest, secretName } from '../../../k8s/crds/login.ts'
 import type { Secret } from '../../../k8s/objects.ts'
-import { holds, isRejectedByEngine } from '../accounts.ts'
+import { holds, isRejectedByEngine, isStale } from '../accounts.ts'
 import { findScheduleProblem, hasNewRequest } from '../schedule.ts'
 import { lastDelivery } from '../secret/record.ts'
 import { type Delivery, readClaim, readDelivery, readUserCredentials, render } from '../secret/secret.ts'
@@ -51,13 +51,15 @@ export function plan(observed: ObservedState): LoginStep {
   )
 }
 
-/** Undefined if the Secret or the account has lost the password of the last delivery. */
+/** Undefined if the Secret or the account has lost the password of the last delivery, or if that password is stale. */
 function checkDelivery({ secret, accounts }: ObservedState, last: Delivery): IntactDelivery | undefined {
   const isDeletedOrRestored = !secret || readDelivery(secret)?.id !== last.id
   if (isDeletedOrRestored) return undefined
   const credentials = readUserCredentials(secret)
   const active = accounts.get(fullName(last))
-  return credentials && holds(active, last) ? { last, secret, credentials, active } : undefined
+  return credentials && holds(active, last) && !isStale(active)
+    ? { last, secret, credentials, active }
+    : undefined
 }
 
 /**

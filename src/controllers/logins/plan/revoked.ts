@@ -4,10 +4,10 @@
  */
 
 import { fullName, type Login } from '../../../k8s/crds/login.ts'
-import { hasLivePassword, holds, type LoginAccount } from '../accounts.ts'
+import { hasLivePassword, holds, isStale, type LoginAccount } from '../accounts.ts'
 import { hasNewRequest } from '../schedule.ts'
 import { findUnrecorded } from '../secret/record.ts'
-import { type Delivery, readClaim } from '../secret/secret.ts'
+import { type Delivery, readClaim, readDelivery } from '../secret/secret.ts'
 import { type LoginStep, type ObservedState, rest } from './step.ts'
 
 export function respectRevoke(observed: ObservedState, last: Delivery): LoginStep | undefined {
@@ -16,7 +16,8 @@ export function respectRevoke(observed: ObservedState, last: Delivery): LoginSte
   const isRevoked = active?.origin === 'Revoked' && active.consents
   if (!isRevoked) return undefined
   const isRequested = hasNewRequest(login, requestBeforeRevoke(login, last))
-  if (isRequested || isControllersOwnRevoke(observed, last, active)) return undefined
+  const isRestored = isControllersOwnRevoke(observed, last, active) || isEarlierRevoke(observed, last, active)
+  if (isRequested || isRestored) return undefined
   return rest('Revoked', describeRevoke(observed, active))
 }
 
@@ -46,6 +47,16 @@ function isControllersOwnRevoke(
     const isUnrecorded = findUnrecorded(login, last).some((password) => holds(other, password))
     return (hasRevokedOwnMint || isUnrecorded) && isMintedBySameUser && !isBeingDelivered && !isRetiring
   })
+}
+
+/**
+ * A restore can also bring back an administrator's revocation of an earlier password. Clocks differ, so its time counts
+ * only together with other evidence of a restore.
+ */
+function isEarlierRevoke({ secret, accounts }: ObservedState, last: Delivery, active: LoginAccount): boolean {
+  const hasOlderSecret = (readDelivery(secret)?.revision ?? last.revision) < last.revision
+  const revokedAt = active.history[0]?.at ?? last.at
+  return revokedAt < last.at && (hasOlderSecret || [...accounts.values()].some(isStale))
 }
 
 function describeRevoke({ accounts }: ObservedState, active: LoginAccount): string {

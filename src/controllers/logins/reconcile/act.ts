@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { CallError } from '../../../k8s/client/call-error.ts'
 import { fullName, type LoginStatus, secretName } from '../../../k8s/crds/login.ts'
 import type { Secret } from '../../../k8s/objects.ts'
-import { type LoginAccount, toPasswordRef } from '../accounts.ts'
+import { isStale, type LoginAccount, toPasswordRef } from '../accounts.ts'
 import { isRotation, type LoginStep, type MintCause, type ObservedState } from '../plan/step.ts'
 import { isBeforeFirstSecret, keepDelivering, lastDelivery } from '../secret/record.ts'
 import { type State, state } from '../status.ts'
@@ -43,6 +43,7 @@ export async function carryOut(context: Context, step: LoginStep): Promise<void>
       return
     case 'revoke':
       await revoke(context, step.account)
+      await warnIfStale(context, step.account)
       return say(context, 'Retired', `revoked the old password of ${fullName(step.account)}`)
     case 'prime':
       await revoke(context, step.account)
@@ -56,6 +57,12 @@ const say = ({ services, observed }: Context, reason: string, note: string) =>
   announce(services, observed.login, { reason, note, isWarning: false })
 const warn = ({ services, observed }: Context, reason: string, note: string) =>
   announce(services, observed.login, { reason, note, isWarning: true })
+
+async function warnIfStale(context: Context, account: LoginAccount): Promise<void> {
+  if (!isStale(account)) return
+  const note = `${fullName(account)} had a password from before a revocation, probably from a backup, and the controller is replacing it. If the application must stay locked out, revoke its accounts again`
+  await warn(context, 'StalePassword', note)
+}
 
 async function mint(context: Context, { account, trial, cause }: Step<'mint'>): Promise<void> {
   const { services, observed, memory } = context
@@ -71,6 +78,7 @@ async function mint(context: Context, { account, trial, cause }: Step<'mint'>): 
   if (mayHaveMinted) memory.mints = { count: (memory.mints?.count ?? 0) + 1, at: services.now() }
   const { username, password, id = '' } = unwrap(`mint ${fullName(account)}`, answer).status
   memory.held = { namespace: account.namespace, name: account.name, id, username, password, cause }
+  for (const each of observed.accounts.values()) await warnIfStale(context, each)
   for (const warning of answer.warnings)
     await warn(context, 'MintWarning', `${fullName(account)}: ${warning}`)
   await say(context, 'Minted', `minted a password for ${fullName(account)}`)

@@ -19,6 +19,10 @@ export interface SweepInput extends Omit<ReconcileOptions, 'hurry'> {
 export interface Sweep extends Hosts {
   readonly server: Target
   readonly owner: string
+  /** By the API server's clock. */
+  readonly now: () => number
+  /** Unlike `replicas`, this does not connect to them. */
+  readonly listsReplicas: boolean
   /** Asks the primary at most once. */
   readonly checkAdminUser: Connection['checkAdminUser']
   readonly repairs: RepairTracker
@@ -28,14 +32,16 @@ export const listDatabases = ({ endpoint, primary }: SweepInput): readonly strin
   listDatabasesOf(endpoint, primary.lowersDatabaseNames)
 
 export function beginSweep(input: SweepInput): Sweep {
-  const { endpoint, owner, primary, findReplicas } = input
+  const { endpoint, owner, primary, findReplicas, clusterNow = Date.now } = input
   const { engine, createDatabase, owners, warning } = endpoint
   const [database] = listDatabases(input)
   const server = { engine, database, createDatabase, owners, warning }
   return {
     server,
     owner,
+    now: clusterNow,
     primary,
+    listsReplicas: endpoint.replicas.length > 0,
     replicas: once(findReplicas),
     checkAdminUser: once(primary.checkAdminUser),
     repairs: trackRepairs(input),

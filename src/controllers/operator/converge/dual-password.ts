@@ -8,7 +8,7 @@ import {
 } from '../../../databases/connection.ts'
 import type { AccountResult, DualAccount } from '../../../databases/database.ts'
 import { SERVERS } from '../../../databases/index.ts'
-import type { Plan, PlanInput, Step } from './plan-types.ts'
+import type { Finish, Plan, PlanInput, Step } from './plan-types.ts'
 
 const MAX_PASSWORDS = 2
 
@@ -98,15 +98,16 @@ export function findNewRevoke(accounts: readonly DualAccount[], found: FoundUser
   const finished = [found.marker?.revokeId, ...(found.marker?.revokeIds ?? [])]
   // The server gets a password only after all earlier revocations have finished, except on unchecked replicas.
   const isFollowedByMint = (account: DualAccount) => found.verifiers?.includes(verifierOf(account) ?? '')
-  const open = accounts.filter((account) => !isFollowedByMint(account))
+  const open = accounts.filter((account) => !account.isStale && !isFollowedByMint(account))
   return revokeIdsOf(open).find((id) => !finished.includes(id))
 }
 
 /**
  * A session does not show which password it used, so a revocation terminates all of them. The user is locked
  * meanwhile. Otherwise a session could set another password and log in with it before being terminated.
+ * `recorded` is the marker with which a revocation begins.
  */
-export function planDualRevoke(user: DualUser): readonly Step[] {
+export function planDualRevoke(user: DualUser, recorded: OwnershipMarker): readonly Step[] {
   const { accounts, found, marker, hasSessions } = user
   const held = findHeld(user)
   const kept = findKept(user, held)
@@ -124,9 +125,9 @@ export function planDualRevoke(user: DualUser): readonly Step[] {
     marker.passwords?.some(({ id }) => id === valueId(verifier))
   if (!kept.every(isRecorded)) return [{ do: 'writeMarker', marker: withPasswords(marker, held) }]
 
-  const begun = { ...withPasswords(marker, held), unfinishedRevokeId: revokeId }
+  const begun = { ...withPasswords(recorded, held), unfinishedRevokeId: revokeId }
   const finished = { ...begun, revokeIds: revokeIdsOf(accounts), unfinishedRevokeId: undefined }
-  const removal: Change = isRetainable(kept)
+  const removal: Finish['removal'] = isRetainable(kept)
     ? { do: 'setPasswords', verifiers: verifiersOf(kept), isLocked: true, marker: begun }
     : { do: 'writeMarker', marker: begun }
   const finish = { do: 'finishRevoke', removal, finished } as const

@@ -29,7 +29,7 @@ export async function lockImmediately(sweep: Sweep, watched: DesiredUser): Promi
     ])
     const found = users.get(username)
     const desired = current ?? watched
-    const next = plan({ server, owner, desired, found, hasSessions: false })
+    const next = plan({ server, owner, desired, found, hasSessions: false, now: sweep.now() })
     const [step] = next.steps
     if (step?.do !== 'lock') return
 

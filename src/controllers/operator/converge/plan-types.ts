@@ -10,7 +10,7 @@ import type { Target } from './privileges.ts'
 export interface Finish {
   readonly do: 'finishRevoke'
   /** Removes the revoked password, and marks the revocation as begun. */
-  readonly removal: Change
+  readonly removal: Extract<Change, { marker: OwnershipMarker }>
   readonly finished: OwnershipMarker
   /** Stored code does not fail this revocation. It still prevents any later password from unlocking the user. */
   readonly acceptsStoredCode?: true
@@ -24,6 +24,8 @@ export interface PlanInput {
   readonly desired: Omit<DesiredUser, 'reread' | 'secretVersion' | 'countsSessions'>
   readonly found: FoundUser | undefined
   readonly hasSessions: boolean
+  /** By the API server's clock. */
+  readonly now: number
   /**
    * The server rejected the privileges. The new password must not wait for a missing one: the old password may have
    * leaked.
@@ -45,6 +47,7 @@ export interface Plan {
   readonly rejection?: string | undefined
   readonly warnings?: readonly string[]
   readonly hasOtherPassword?: true
+  readonly hasStalePassword?: true
   /** Why the user of a removed account was not locked. */
   readonly leftAlone?: string
   /** With `dualPassword`, by Credential. */

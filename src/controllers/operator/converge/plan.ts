@@ -1,7 +1,7 @@
 /**
  * Decides what to do next for one user, on every kind of server. The caller runs the steps, reads the user again, and
- * plans again, until no step is left. The phases, in order: take ownership of the user, finish a revocation, set the
- * privileges, copy the settings, set the password.
+ * plans again, until no step is left. The phases, in order: take ownership of the user, set stale passwords aside, finish
+ * a revocation, set the privileges, copy the settings, set the password.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { parseTimestamp } from '../../../core/text.ts'
@@ -9,11 +9,14 @@ import type { FoundUser, OwnershipMarker } from '../../../databases/connection.t
 import { type DesiredPassword, isRevoked, passwordsOf } from '../../../databases/database.ts'
 import { findUsernameProblem, SERVERS } from '../../../databases/index.ts'
 import { withoutPassword } from '../../../databases/ownership-marker.ts'
+import { withoutUsedCheckpoint } from './checkpoint.ts'
 import { planDualPasswords, planDualRevoke } from './dual-password.ts'
 import { planAroundOtherHosts } from './other-hosts.ts'
 import type { Finish, Plan, PlanInput, Step } from './plan-types.ts'
 import { findPrivilegeSpecProblem, planPrivileges } from './privileges.ts'
+import { planRemovalRecord, withRevocations } from './revocations.ts'
 import { listSettingIds, planSettings } from './settings.ts'
+import { reportStalePasswords, withoutStalePasswords } from './stale-passwords.ts'
 
 type Live = Extract<DesiredPassword, { is: 'live' }>
 
@@ -43,11 +46,16 @@ export function plan(input: PlanInput): Plan {
       formerOwner: marker?.owner,
       settings: listSettingIds(found.settings),
       copiesSettings: undefined,
+      // They concern the accounts of the former owner.
+      revocations: undefined,
     }
     return { steps: [{ do: 'writeMarker', marker: adopted }] }
   }
   if (identity && !marker.identity) return { steps: [{ do: 'writeMarker', marker: { ...marker, identity } }] }
-  return planOwnUser(input, found, marker)
+
+  const current = withoutStalePasswords(input)
+  const next = planOwnUser({ ...input, desired: current }, found, marker)
+  return current === desired ? next : reportStalePasswords(next, current)
 }
 
 /**
@@ -78,6 +86,8 @@ function planOwnUser(input: PlanInput, found: FoundUser, marker: OwnershipMarker
   if (aroundOtherHosts !== undefined) return aroundOtherHosts
   const revoke = planRevoke(input, found, marker)
   if (revoke.length > 0) return { steps: revoke }
+  const removalRecord = planRemovalRecord(input, marker)
+  if (removalRecord.length > 0) return { steps: removalRecord }
   if (found.ineligibility !== undefined) return planIneligibleUser(input, found, found.ineligibility, marker)
   // A revoked user's privileges are applied with its next password, so that they can never delay a revocation.
   if (isRevoked(desired)) return { steps: [] }
@@ -218,13 +228,12 @@ function revokeIdOf(password: DesiredPassword, marker: OwnershipMarker): string 
 }
 
 /** The marker records a revocation only after the last session is gone, so that an interrupted one starts again. */
-function planRevoke(
-  { server, desired: { password, username }, hasSessions }: PlanInput,
-  found: FoundUser,
-  marker: OwnershipMarker,
-): readonly Step[] {
+function planRevoke(input: PlanInput, found: FoundUser, marker: OwnershipMarker): readonly Step[] {
+  const { server, hasSessions } = input
+  const { password, username } = input.desired
+  const recorded = withRevocations(input, withoutUsedCheckpoint(found, marker))
   if (password.is === 'dual')
-    return planDualRevoke({ server, hasSessions, accounts: password.accounts, found, marker })
+    return planDualRevoke({ server, hasSessions, accounts: password.accounts, found, marker }, recorded)
   const revokeId = revokeIdOf(password, marker)
   if (revokeId === undefined) return []
   const wasSeen = marker.revokeId === revokeId
@@ -233,7 +242,7 @@ function planRevoke(
       ? (wasSeen && marker.unfinishedRevokeId === undefined) || marker.passwordId === password.id
       : wasSeen && found.isLocked && !hasSessions
   if (isDone) return []
-  const begun = { ...withoutPassword(marker), revokeId: undefined, unfinishedRevokeId: revokeId }
+  const begun = { ...withoutPassword(recorded), revokeId: undefined, unfinishedRevokeId: revokeId }
   const finished = { ...begun, revokeId, unfinishedRevokeId: undefined }
   // Such a role is revoked permanently, and must continue to own the application's functions.
   const isOwnerRole = password.is === 'revoked' && server.owners?.includes(username)

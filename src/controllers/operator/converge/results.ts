@@ -42,11 +42,12 @@ export function toUserResult(user: SweptUser, facts: ServerFacts, snapshot: Sess
     ...(leftBehind && { leftBehind }),
     ...(leftAlone.length > 0 && { isLeftAlone: true }),
     ...(plan?.hasOtherPassword && { hasOtherPassword: true }),
+    ...(plan?.hasStalePassword && { hasStalePassword: true }),
     ...(desired.password.is === 'dual' && { accounts: toAccountResults(desired.password, plan) }),
     ...(!facts.canTerminateSessions && { keepsSessions: true }),
     ...(desired.countsSessions && snapshot.isComplete && { sessions: summarize(snapshot, desired) }),
   }
-  const unchecked = result.state === 'Applied' ? uncheckedOf(user) : undefined
+  const unchecked = result.state === 'Applied' || result.hasStalePassword ? uncheckedOf(user) : undefined
   return unchecked ? withUnchecked(result, desired, unchecked.replicas, facts) : result
 }
 

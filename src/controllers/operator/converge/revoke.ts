@@ -6,26 +6,24 @@
 import { withOthers } from '../../../core/lists.ts'
 import type { OwnershipMarker } from '../../../databases/connection.ts'
 import { Rejection, rejectionOf } from '../../../databases/errors.ts'
+import { createCheckpoint } from './checkpoint.ts'
 import type { Sweep } from './context.ts'
 import { changeDespiteSessions } from './lock.ts'
 import type { Finish } from './plan-types.ts'
 import { type Replica, terminateAllSessions } from './sessions.ts'
 
 /** The user must be locked. Until this has succeeded, the revocation is unfinished and no password unlocks the user. */
-export async function finishRevoke(
-  sweep: Sweep,
-  username: string,
-  { removal, finished, acceptsStoredCode }: Finish,
-): Promise<void> {
+export async function finishRevoke(sweep: Sweep, username: string, step: Finish): Promise<void> {
   const { primary } = sweep
   const { canTerminateSessions } = await sweep.checkAdminUser()
+  const { removal, finished, acceptsStoredCode } = await withCheckpoint(sweep, step)
   const rejection = await rejectionOf(changeDespiteSessions(sweep, username, removal))
 
   // An event can delete itself and keep running, and a session can store code until it is terminated. Check both
   // before and after.
   const before = await primary.findStoredCode(username)
   const unchecked = canTerminateSessions
-    ? await terminateAllSessions(sweep, username, (replica) => maySkip(sweep, replica, finished))
+    ? await terminateAllSessions(sweep, username, finished, (replica) => maySkip(sweep, replica, finished))
     : undefined
   const [code, ...others] = before.length > 0 ? before : await primary.findStoredCode(username)
 
@@ -39,6 +37,17 @@ export async function finishRevoke(
   }
   const marker = code === undefined ? finished : { ...finished, unfinishedRevokeId: finished.revokeId }
   await primary.change(username, { do: 'writeMarker', marker: { ...marker, unchecked } })
+}
+
+async function withCheckpoint({ primary, listsReplicas }: Sweep, step: Finish): Promise<Finish> {
+  const { removal, finished } = step
+  if (!listsReplicas || finished.checkpoint) return step
+  const checkpoint = await createCheckpoint(primary)
+  return {
+    ...step,
+    removal: { ...removal, marker: { ...removal.marker, checkpoint } },
+    finished: { ...finished, checkpoint },
+  }
 }
 
 /** A session on a writable replica could change the next password. A PostgreSQL standby is never writable. */

@@ -1,7 +1,14 @@
 /** Counts and terminates sessions, on the primary and on the replicas. */
 import { sleep } from '../../../core/time-limit.ts'
-import type { Connection, Peer, Session, UncheckedReplicas } from '../../../databases/connection.ts'
+import type {
+  Connection,
+  OwnershipMarker,
+  Peer,
+  Session,
+  UncheckedReplicas,
+} from '../../../databases/connection.ts'
 import { Outage, Rejection, rejectionOf } from '../../../databases/errors.ts'
+import { readReplicaState } from './checkpoint.ts'
 
 /** The connections of one sweep. */
 export interface Hosts {
@@ -67,7 +74,7 @@ export const describeGap = ({ message }: Outage): string =>
   `The sessions on a replica are unknown. ${message} If the replica is gone, remove it from server.replicas.`
 
 export const describeLag = (replica: string): string =>
-  `The replica ${replica} still lets the user in. Check its replication.`
+  `The replica ${replica} has not received the revocation. Check its replication. If it does not replicate users, lock the user there manually.`
 
 /** Does not wait for the sessions to exit. */
 export async function signalSessions(connection: Connection, username: string): Promise<void> {
@@ -85,11 +92,12 @@ const MAY_BE_WRITABLE =
 export async function terminateAllSessions(
   hosts: Hosts,
   username: string,
+  marker: OwnershipMarker,
   maySkip: (replica: Replica) => boolean,
 ): Promise<UncheckedReplicas | undefined> {
   const skipped = new Set<Replica>()
   async function terminateOrSkip(replica: Replica): Promise<void> {
-    const problem = await terminateOnReplica(replica, username)
+    const problem = await terminateOnReplica(replica, username, marker)
     if (problem === undefined) return
     if (!maySkip(replica)) throw new Rejection('Pending', `${problem} ${MAY_BE_WRITABLE}`)
     skipped.add(replica)
@@ -126,15 +134,27 @@ export async function settleAll(work: readonly Promise<void>[]): Promise<void> {
   if (failure !== undefined) throw failure.reason
 }
 
-/** Resolves to a message if the replica is unreachable, or has not received the lock. */
-async function terminateOnReplica({ name, use }: Replica, username: string): Promise<string | undefined> {
+/** Those that have exceeded the timeout. Each sweep has its own objects, and so waits for a replica only once. */
+const lagging = new WeakSet<Replica>()
+
+/** Resolves to a message if the replica is unreachable, or has not received the revocation. */
+async function terminateOnReplica(
+  replica: Replica,
+  username: string,
+  marker: OwnershipMarker,
+): Promise<string | undefined> {
+  const { name, use } = replica
   try {
     return await use(async (connection) => {
-      const hasLock = await waitUntil(async () => {
+      async function hasCaughtUp(): Promise<boolean> {
         await signalSessions(connection, username)
-        return (await connection.findUsers([username])).get(username)?.isLocked !== false
-      })
-      if (!hasLock) return describeLag(name)
+        return (await readReplicaState(connection, username, { marker })) === 'caughtUp'
+      }
+      const isKnownToLag = lagging.has(replica) || marker.unchecked?.replicas.includes(name)
+      if (!(await (isKnownToLag ? hasCaughtUp() : waitUntil(hasCaughtUp)))) {
+        lagging.add(replica)
+        return describeLag(name)
+      }
       await terminateOnHost(connection, username)
       return undefined
     })
@@ -153,7 +173,7 @@ export const terminateCurrentSessions = (connection: Connection, username: strin
  * A connection whose user is hidden may belong to this user: one that began to log in before the lock can still
  * succeed with the old password. Wait until each of them has shown its user or has closed.
  */
-async function terminateOnHost(
+export async function terminateOnHost(
   connection: Connection,
   username: string,
   { sparesNewSessions = false } = {},

@@ -54,8 +54,12 @@ async function readAndPlan(sweep: Sweep, users: readonly DesiredUser[]): Promise
   return users.map((desired) => planUser(sweep, desired, onServer.get(desired.username)))
 }
 
-function planUser({ server, owner }: Sweep, desired: DesiredUser, found: FoundUser | undefined): SweptUser {
-  return { desired, found, plan: plan({ server, owner, desired, found, hasSessions: false }) }
+function planUser(
+  { server, owner, now }: Sweep,
+  desired: DesiredUser,
+  found: FoundUser | undefined,
+): SweptUser {
+  return { desired, found, plan: plan({ server, owner, desired, found, hasSessions: false, now: now() }) }
 }
 
 async function findUsers(

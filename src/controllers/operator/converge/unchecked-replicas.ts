@@ -3,14 +3,21 @@
  * does not show which password it used. Each of these servers therefore loses all sessions of the user, but only once.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { FoundUser, UncheckedReplicas } from '../../../databases/connection.ts'
+import type { Change, FoundUser, OwnershipMarker, UncheckedReplicas } from '../../../databases/connection.ts'
 import type { DesiredUser } from '../../../databases/database.ts'
 import { Outage, Rejection, rejectionOf } from '../../../databases/errors.ts'
+import { type Revoked, readReplicaState } from './checkpoint.ts'
 import { reread, type Sweep } from './context.ts'
 import { changeDespiteSessions } from './lock.ts'
 import { withMutex } from './mutex.ts'
 import { plan } from './plan.ts'
-import { type Replica, terminateCurrentSessions, toUnchecked } from './sessions.ts'
+import {
+  type Replica,
+  signalSessions,
+  terminateCurrentSessions,
+  terminateOnHost,
+  toUnchecked,
+} from './sessions.ts'
 import { convergeUser, type SweptUser } from './user.ts'
 
 const REREAD_MS = 4000
@@ -31,7 +38,9 @@ export async function checkSkippedServers(sweep: Sweep, user: SweptUser): Promis
     unchecked.checkedServers.includes(serverId)
   const replicas = await sweep.replicas()
   const skipped = replicas.filter((replica) => !isChecked(replica))
-  const ready = await filterReplicas(skipped, (replica) => hasCaughtUp(replica, username, found))
+  const ready = await filterReplicas(skipped, (replica) =>
+    hasCaughtUp(replica, username, { ...found, marker }),
+  )
   const hasSameReplicas = isDeepStrictEqual(
     skipped.map(({ name }) => name),
     unchecked.replicas,
@@ -41,8 +50,9 @@ export async function checkSkippedServers(sweep: Sweep, user: SweptUser): Promis
   const readUser = async () => (await primary.findUsers([username])).get(username)
   const checking = withMutex(sweep, username, async () => {
     // Another operator may have done this, or begun another revocation.
-    if (!isDeepStrictEqual((await readUser())?.marker, marker)) return
-    if (!isChecked(primary)) await checkNewPrimary(sweep, desired, found)
+    const current = await readUser()
+    if (!current || !isDeepStrictEqual(current.marker, marker)) return
+    const next = isChecked(primary) ? marker : await checkNewPrimary(sweep, desired, current, marker)
     const done = await filterReplicas(ready, async ({ use }) => {
       await use((connection) => terminateCurrentSessions(connection, username))
       return true
@@ -50,7 +60,7 @@ export async function checkSkippedServers(sweep: Sweep, user: SweptUser): Promis
     const left = skipped.filter((replica) => !done.includes(replica))
     await primary.change(username, {
       do: 'writeMarker',
-      marker: { ...marker, unchecked: toUnchecked(primary, replicas, left) },
+      marker: { ...next, unchecked: toUnchecked(primary, replicas, left) },
     })
   })
   // This compares the verifier again, now that no old session can change it.
@@ -70,37 +80,60 @@ async function filterReplicas(
   return replicas.filter((_, index) => passed[index])
 }
 
-/** Until then, the revoked password may still open new sessions on the replica. */
-async function hasCaughtUp({ use }: Replica, username: string, onPrimary: FoundUser): Promise<boolean> {
-  const onReplica = (await use((connection) => connection.findUsers([username]))).get(username)
-  if (onReplica === undefined) return true
-  if (onPrimary.isLocked) return onReplica.isLocked
-  // PostgreSQL may hide the verifier, but stores it in one transaction with the marker.
-  const passwordOf = ({ verifiers, marker }: FoundUser) => verifiers ?? marker?.passwordId
-  return isDeepStrictEqual(passwordOf(onReplica), passwordOf(onPrimary))
+function hasCaughtUp({ use }: Replica, username: string, onPrimary: Revoked): Promise<boolean> {
+  return use(async (connection) => {
+    const state = await readReplicaState(connection, username, onPrimary)
+    // A replica that is behind has only revoked passwords, unless the user has a second one. Their sessions must not
+    // wait for it: each further revocation keeps it behind for longer.
+    const hasOnlyRevoked = state === 'behind' && onPrimary.marker.passwords === undefined
+    if (hasOnlyRevoked) await signalSessions(connection, username)
+    return state === 'caughtUp'
+  })
 }
 
-/** A session that has survived a promotion can change the password, and then log in with its own. */
-async function checkNewPrimary(sweep: Sweep, desired: DesiredUser, found: FoundUser): Promise<void> {
-  await rewriteHiddenVerifier(sweep, desired, found)
-  await terminateCurrentSessions(sweep.primary, desired.username)
-  await rewriteHiddenVerifier(sweep, desired, found)
+/**
+ * A session that has survived a promotion can change the password, and then log in with its own. The user is locked
+ * until those sessions are gone, and then gets the minted password again. Resolves to the marker afterwards.
+ */
+async function checkNewPrimary(
+  sweep: Sweep,
+  watched: DesiredUser,
+  found: FoundUser,
+  marker: OwnershipMarker,
+): Promise<OwnershipMarker> {
+  const { primary } = sweep
+  const { username } = watched
+  const unlock = found.isLocked ? undefined : planUnlock(sweep, await reread(watched, REREAD_MS), found)
+  if (unlock === undefined) {
+    await terminateCurrentSessions(primary, username)
+    return marker
+  }
+
+  await changeDespiteSessions(sweep, username, { do: 'lock', sparesOtherHosts: true })
+  const rejection = await rejectionOf(terminateOnHost(primary, username))
+  // The application must not stay locked out while some connection hides its user. The next sweep tries again.
+  await changeDespiteSessions(sweep, username, unlock)
+  if (rejection !== undefined) throw rejection
+  return 'marker' in unlock ? unlock.marker : marker
 }
 
-/** The plan repairs only a verifier that the admin user can read. */
-async function rewriteHiddenVerifier(sweep: Sweep, watched: DesiredUser, found: FoundUser): Promise<void> {
-  if (found.verifier !== undefined || found.isLocked) return
-  const { server, owner } = sweep
-  const desired = await reread(watched, REREAD_MS)
-  const mismatched = { ...found, verifier: '' }
-  const [step] = plan({
+/** Undefined if no Secret has the user's password, so that a lock could not be undone. */
+function planUnlock(
+  { server, owner, now }: Sweep,
+  desired: DesiredUser,
+  found: FoundUser,
+): Change | undefined {
+  const locked = { ...found, isLocked: true }
+  const input = {
     server,
     owner,
     desired,
-    found: mismatched,
+    found: locked,
     hasSessions: false,
     skipsPrivileges: true,
-  }).steps
-  const isSamePassword = step?.do === 'setPassword' && step.marker.passwordId === found.marker?.passwordId
-  if (isSamePassword) await changeDespiteSessions(sweep, desired.username, step)
+    now: now(),
+  }
+  const [step] = plan(input).steps
+  const unlocks = step?.do === 'setPassword' || step?.do === 'setPasswords' || step?.do === 'unlock'
+  return unlocks ? step : undefined
 }

@@ -13,6 +13,7 @@ import type { Plan, Step } from './plan-types.ts'
 import type { Planned } from './repairs.ts'
 import { finishRevoke } from './revoke.ts'
 import { settleAll, snapshotSessions } from './sessions.ts'
+import { withoutStalePasswords } from './stale-passwords.ts'
 
 export interface SweptUser {
   /** With the password and the version that were read last. */
@@ -74,9 +75,17 @@ async function runRounds(
     // If the marker has changed since the lock, another replica has taken over the revocation.
     const isUntouched =
       isJustLocked === true && round === 0 && isDeepStrictEqual(latest.found?.marker, markerAtLock)
-    const mustFinish = isUntouched && isRevoked(latest.desired)
+    const now = sweep.now()
+    const mustFinish = isUntouched && isRevoked(withoutStalePasswords({ ...latest, now }))
     hasSessions = mustFinish || (await hasSessionsToTerminate(sweep, latest))
-    return plan({ server, owner, ...latest, hasSessions, skipsPrivileges: privilegesRejection !== undefined })
+    return plan({
+      server,
+      owner,
+      ...latest,
+      hasSessions,
+      now,
+      skipsPrivileges: privilegesRejection !== undefined,
+    })
   }
 
   for (let round = 0; round < MAX_ROUNDS; round++) {

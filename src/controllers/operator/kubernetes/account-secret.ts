@@ -17,10 +17,10 @@ import { MAX_TTL, readExpiryTime } from '../../../credentials/secret/expiry-time
 import { examineSecret } from '../../../credentials/secret/origin.ts'
 import { FORMAT } from '../../../credentials/secret/ownership.ts'
 import { REQUIRE_REASON } from '../../../credentials/secret/reason.ts'
-import { type HistoryEntry, readRecord } from '../../../credentials/secret/record.ts'
+import { readRecord } from '../../../credentials/secret/record.ts'
 import { TLS_CA, TLS_MODE } from '../../../credentials/secret/tls.ts'
 import { TUNNEL, TUNNEL_ADDRESS, TUNNEL_TLS_CA, TUNNEL_TLS_MODE } from '../../../credentials/secret/tunnel.ts'
-import { shortDigest, valueId } from '../../../credentials/secret/value-location.ts'
+import { valueId } from '../../../credentials/secret/value-location.ts'
 import { MAX_PERSON_BYTES } from '../../../credentials/team/names.ts'
 import { PERSON, TEAM_FORMAT, TEAM_OWNER } from '../../../credentials/team/secrets.ts'
 import type { DesiredPassword } from '../../../databases/database.ts'
@@ -32,6 +32,7 @@ import {
   type ServerSpec,
 } from '../../../k8s/crds/account-set.ts'
 import type { Secret, StoredSecret } from '../../../k8s/objects.ts'
+import { findMint, findRevocation, latestOf, revokeId, undatedRevocation } from './history.ts'
 import { type TunnelEnd, tunnelTlsMode } from './tunnel.ts'
 
 /** The annotations that tell clients where and how to connect. */
@@ -85,6 +86,8 @@ export interface AccountSecret {
   readonly fullRevokeId: string | undefined
   /** When the password was revoked, or else its expiry time. */
   readonly endsAt: string | undefined
+  /** The latest time in its history. Empty if there is none. */
+  readonly writtenAt: string
   /** Only a finalizer still keeps it. */
   readonly isDeleted: boolean
 }
@@ -114,7 +117,7 @@ export function summarizeSecret(secret: StoredSecret): AccountSecret {
     annotations: Object.fromEntries(
       MANAGED.map((key) => [key, summarizeAnnotation(key, textAt(annotations, key))]),
     ),
-    ...readPassword(secret),
+    ...readPassword(secret, credential ?? name),
     isDeleted: deletionTimestamp !== undefined,
   }
 }
@@ -122,33 +125,37 @@ export function summarizeSecret(secret: StoredSecret): AccountSecret {
 /** The Login that gets this account's password. */
 export const loginOf = ({ annotations }: AccountSecret): string | undefined => annotations[DELIVER_TO]
 
-function readPassword(secret: Secret): Pick<AccountSecret, 'password' | 'fullRevokeId' | 'endsAt'> {
+function readPassword(
+  secret: Secret,
+  credential: string,
+): Pick<AccountSecret, 'password' | 'fullRevokeId' | 'endsAt' | 'writtenAt'> {
   const record = readRecord(secret.metadata.annotations)
+  const history = record?.history ?? []
+  const writtenAt = latestOf(history)
   const { origin, value } = examineSecret(secret, record)
   if (origin === 'NotIssued')
-    return { password: { is: 'notIssued' }, fullRevokeId: undefined, endsAt: undefined }
+    return { password: { is: 'notIssued' }, fullRevokeId: undefined, endsAt: undefined, writtenAt }
 
-  const revokes = record?.history.filter(({ operation }) => operation === 'Revoke') ?? []
-  const [lastRevokeId] = revokes.map(revokeId)
-  const [fullRevokeId] = revokes.filter(({ isRetirement }) => !isRetirement).map(revokeId)
+  const lastRevoke = history.find(({ operation }) => operation === 'Revoke')
+  const lastRevokeId = lastRevoke && revokeId(lastRevoke)
+  const revocation = findRevocation(credential, history)
   if (origin === 'Revoked') {
     const id = lastRevokeId ?? valueId(value)
-    return {
-      password: { is: 'revoked', id },
-      fullRevokeId: revokes.length > 0 ? fullRevokeId : id,
-      endsAt: revokes[0]?.at,
-    }
+    const full = lastRevoke ? revocation : undatedRevocation(id, { credential, writtenAt })
+    const password = { is: 'revoked', id, revocation: full } as const
+    return { password, fullRevokeId: full?.id, endsAt: lastRevoke?.at, writtenAt }
   }
+  const id = valueId(value)
   const expiresAt = readExpiryTime(secret, record)
   const verifier = cutBytes(value, MAX_BYTES)
+  const minted = findMint(credential, history, id)
   return {
-    password: { is: 'live', id: valueId(value), verifier, expiresAt, lastRevokeId },
-    fullRevokeId,
+    password: { is: 'live', id, verifier, expiresAt, lastRevokeId, minted, revocation },
+    fullRevokeId: revocation?.id,
     endsAt: expiresAt,
+    writtenAt,
   }
 }
-
-const revokeId = ({ wrote, at }: HistoryEntry): string => wrote?.id ?? shortDigest('revoke', at)
 
 /** The part of an account Secret that the AccountSet decides. */
 export interface Declaration {

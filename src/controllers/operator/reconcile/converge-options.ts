@@ -55,6 +55,7 @@ export function prepareConvergeRequest(
 
   const options: ReconcileOptions = {
     generation: set.metadata.generation,
+    clusterNow: () => services.now() + (services.clockOffsetMs?.() ?? 0),
     stopWaiting: isUrgent ? AbortSignal.abort() : work.outdated,
     // While there is a team, its scheduler searches for the members once per round. Minting must not read a thousand
     // of them.

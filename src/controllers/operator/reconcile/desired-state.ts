@@ -12,6 +12,7 @@ import {
 } from '../../../k8s/crds/account-set.ts'
 import { type AccountSecret, loginOf, summarizeSecret } from '../kubernetes/account-secret.ts'
 import type { Cluster } from '../kubernetes/cluster.ts'
+import { undatedRevocation } from '../kubernetes/history.ts'
 import { hasDualPassword, type Item, type Listed, type Removed } from './match.ts'
 
 /** An item that has its Secret, so it is passed to the database. */
@@ -151,16 +152,23 @@ function findSecretless(items: readonly Served[]): readonly DualAccount[] {
 export const removalIdOf = ({ password, uid }: AccountSecret): string =>
   password.is === 'revoked' ? password.id : shortDigest('removal', uid)
 
+/** A removal is a revocation of its own, even if the last password was only retired. */
+export const toRemovedPassword = (secret: AccountSecret): DesiredPassword => ({
+  is: 'revoked',
+  id: removalIdOf(secret),
+  revocation: undatedRevocation(shortDigest('removal', `${secret.uid}/${secret.writtenAt}`), secret),
+})
+
 function readAccount({ is, credential, secret }: Served, lastStatus: StatusByCredential): DualAccount {
   const { password, version: secretVersion, fullRevokeId } = secret
   const account = { credential, password, secretVersion, fullRevokeId, isRemoved: is === 'removed' }
-  const mustRevoke = is === 'removed' && password.is !== 'revoked' && !isInUse(secret, lastStatus)
-  if (!mustRevoke) return account
-  const removal: DesiredPassword = { is: 'revoked', id: removalIdOf(secret) }
+  if (is !== 'removed' || isInUse(secret, lastStatus)) return account
+  const removal = toRemovedPassword(secret)
+  if (password.is === 'revoked') return { ...account, password: removal }
   // Without a password, the account has no session, and those of a shared user can stay.
   return {
     ...account,
     password: removal,
-    fullRevokeId: canLogIn(secret, lastStatus) ? removal.id : undefined,
+    fullRevokeId: canLogIn(secret, lastStatus) ? removalIdOf(secret) : undefined,
   }
 }

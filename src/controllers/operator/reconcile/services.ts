@@ -9,6 +9,8 @@ export interface OperatorServices extends Pick<Deps, 'now' | 'log'> {
   readonly openDatabase: (endpoint: Endpoint) => Database
   /** Why the server would reject or truncate this name. The text follows the name. */
   readonly findUsernameProblem: (engine: ServerSpec['engine'], username: string) => string | undefined
+  /** What to add to `now` for the API server's clock, which dates the passwords and revocations. */
+  readonly clockOffsetMs?: () => number
   /** Differs in each process. */
   readonly instance: string
   /** The longest time between two reconciliations of an AccountSet, and between two reads of its admin Secret. */

@@ -14,6 +14,7 @@ import {
 } from '../../../databases/database.ts'
 import type { AccountSet, Removals, StrayUser } from '../../../k8s/crds/account-set.ts'
 import type { Cluster } from '../kubernetes/cluster.ts'
+import { undatedRevocation } from '../kubernetes/history.ts'
 import { isMintedSinceRemoval, isMintedSinceTeamLeft } from './removed-users.ts'
 import { findOriginal, type Revoking, withRenamedUsers } from './renamed.ts'
 import { announce } from './report.ts'
@@ -140,10 +141,11 @@ function findReasonToLock(
 }
 
 function toRevoked(
-  { username, identity, passwordId = '' }: OpenUser,
+  { username, identity, passwordId = '', hasOnlySessions }: OpenUser,
   id = shortDigest('removal', passwordId),
 ): DesiredUser {
-  const revoke = { password: { is: 'revoked', id }, secretVersion: '' } as const
+  const revocation = hasOnlySessions ? undefined : undatedRevocation(id)
+  const revoke = { password: { is: 'revoked', id, revocation }, secretVersion: '' } as const
   const user = { username, ...(identity && { identity }), isRemoved: true, countsSessions: false }
   return { ...user, ...revoke, reread: async () => revoke }
 }

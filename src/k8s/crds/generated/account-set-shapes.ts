@@ -80,6 +80,7 @@ export const USER_STATUS = {
   warnings: [String],
   missingRights: String,
   hasOtherPassword: Boolean,
+  hasStalePassword: Boolean,
   keepsSessions: Boolean,
   uncheckedReplicas: [String],
   afterRevoke: String,
@@ -103,6 +104,7 @@ export const TEAM_STATUS = {
   appliedVersions: String,
   uncheckedReplicas: [String],
   uncheckedVersions: String,
+  staleVersions: String,
   unapplied: [{
     credential: String,
     secretVersion: String,

@@ -367,10 +367,15 @@ export interface UserStatus {
    */
   readonly missingRights?: string
   /**
-   * True if no password has been minted yet but the user can log in with another password, for example
-   * after `adopt`.
+   * True if the user can log in with a password that the account Secret does not have, for example after
+   * `adopt`. Present only if no password has been minted yet, or with `hasStalePassword`.
    */
   readonly hasOtherPassword?: true
+  /**
+   * True if the password is not applied because the account was revoked after it was minted. See
+   * docs/operations/backup-and-restore.md#revoked-passwords.
+   */
+  readonly hasStalePassword?: true
   /**
    * True if revoking the password does not terminate the sessions of this user. See
    * `spec.server.allowOpenSessions`.
@@ -463,6 +468,11 @@ export interface TeamStatus {
    * applies to.
    */
   readonly uncheckedVersions?: string
+  /**
+   * A space-separated list with the `resourceVersion` of each member Secret whose password is not
+   * applied because the account was revoked after it was minted.
+   */
+  readonly staleVersions?: string
   /**
    * Up to 20 members whose latest password or revocation is not applied, with failures first.
    */

@@ -1,6 +1,7 @@
 /** What an administrator does directly on the server. Every name here is one of the test's own. */
 import type { Access } from '../../../../src/k8s/crds/account-set.ts'
-import { type Login, runOnce } from '../../../support/databases/server.ts'
+import { type Login, type Replica, runOnce } from '../../../support/databases/server.ts'
+import { eventually } from '../../../support/eventually.ts'
 import { codeOf } from '../../../support/pages/code.ts'
 import type { Kit } from '../kit.ts'
 import { DATABASE } from './cluster.ts'
@@ -28,6 +29,8 @@ export interface Administrator {
   readonly grantWrite: (username: string, isByOther: boolean) => Promise<boolean>
   /** Runs `work` as if the server's clock were ahead. Absent if the server does not enforce expiry times. */
   readonly withClockAhead?: <T>(milliseconds: number, work: () => Promise<T>) => Promise<T>
+  /** Resolves when the replica has everything that the primary has written. */
+  readonly awaitReplica: (replica: Replica) => Promise<unknown>
   /** Returns the present name of a session's user, in the column `name`. */
   readonly selectSessionUser: string
   /** The statement with which any user sets its own password. */
@@ -89,6 +92,11 @@ function onPostgresql({ asAdmin, server }: Kit): Administrator {
       await move(-milliseconds)
       return work().finally(() => move(milliseconds))
     },
+    async awaitReplica(replica) {
+      const [{ position } = {}] = await asAdmin('SELECT pg_current_wal_flush_lsn() AS position')
+      const sql = `SELECT WHERE pg_last_wal_replay_lsn() >= '${position}'`
+      await eventually('the replica has caught up', async () => (await replica.asAdmin(sql)).length > 0)
+    },
     selectSessionUser: 'SELECT session_user AS name',
     setOwnPassword: (password) => `SET ROLE NONE; ALTER ROLE SESSION_USER PASSWORD '${password}'`,
     needs: { ...READ_AND_WRITE, owner: 'COMMENT ON TABLE orders IS NULL' },
@@ -106,8 +114,8 @@ function onMariadb({ asAdmin }: Kit): Administrator {
     createTable: () => asAdmin(`CREATE TABLE ${DATABASE}.orders (id int)`),
     async empty() {
       await asAdmin(`DROP DATABASE IF EXISTS ${DATABASE}; DELETE FROM mintonce.users`)
-      for (const { account } of await asAdmin(`${ACCOUNTS} WHERE Host <> 'localhost' AND User <> 'mintonce'`))
-        await asAdmin(`DROP USER ${account}`)
+      const ofHistory = `${ACCOUNTS} WHERE Host <> 'localhost' AND User NOT IN ('mintonce', 'replica')`
+      for (const { account } of await asAdmin(ofHistory)) await asAdmin(`DROP USER ${account}`)
     },
     handOver: async () => undefined,
     async findUser(username) {
@@ -125,6 +133,10 @@ function onMariadb({ asAdmin }: Kit): Administrator {
       const earlier = await asAdmin(`SELECT 1 FROM mysql.db WHERE User = '${username}' AND Delete_priv = 'Y'`)
       await asAdmin(`GRANT DELETE ON ${DATABASE}.* TO ${await accountOf(username)}`)
       return earlier.length === 0
+    },
+    async awaitReplica(replica) {
+      const [{ position } = {}] = await asAdmin('SELECT @@gtid_binlog_pos AS position')
+      await replica.asAdmin(`SELECT MASTER_GTID_WAIT('${position}')`)
     },
     selectSessionUser: "SELECT SUBSTRING_INDEX(USER(), '@', 1) AS name",
     setOwnPassword: (password) => `SET PASSWORD = PASSWORD('${password}')`,

@@ -18,12 +18,13 @@ export const TEAM = 'analysts'
 /** Of every password. The team's world gives its people the same. */
 const LIFETIME_MS = 8 * HOUR_MS
 const MAX_RECONCILES = 300
+const RECONCILES_WHILE_PAUSED = 4
 /** A busy machine can cause these. The status then keeps its earlier rows, which say nothing about the present. */
 const TRANSIENT_REASONS = ['TimedOut', 'Unreachable']
 
 export type Cluster = ReturnType<typeof createCluster>
 
-export function createCluster({ engine, host, port }: Endpoint) {
+export function createCluster({ engine, host, port }: Endpoint, replicaPort?: number) {
   // Each pass waits for its preparation, however slow the machine is.
   const timing = { now: () => world.services.now(), waitMs: HOUR_MS }
   const world = createTeamWorld({
@@ -32,7 +33,8 @@ export function createCluster({ engine, host, port }: Endpoint) {
     openDatabase: (endpoint) => openDatabase(endpoint, undefined, undefined, timing),
   })
   const server = { engine, host, port, database: DATABASE, createDatabase: true, tls: { mode: 'disable' } }
-  world.edit({ server: { ...server, adminSecret: 'admin' }, teams: [] })
+  const replicas = replicaPort === undefined ? [] : [`${host}:${replicaPort}`]
+  world.edit({ server: { ...server, replicas, adminSecret: 'admin' }, teams: [] })
 
   const status = (): AccountSetStatus | undefined => world.set().status
   return {
@@ -97,6 +99,10 @@ function createMintService(world: World) {
     namesOf: (holder: Holder): { readonly credential: string; readonly username: string } =>
       isPerson(holder) ? world.member(holder) : { credential: `orders.${holder}`, username: holder },
     versionOf: (holder: Holder): string | undefined => secretOf(holder)?.metadata.resourceVersion,
+    /** Timestamps have whole seconds, and no two steps happen at once. */
+    letSecondPass(): void {
+      world.clock.aheadMs += 1000
+    },
     letPasswordsExpire(): void {
       world.clock.aheadMs += LIFETIME_MS + HOUR_MS
     },
@@ -137,18 +143,20 @@ function createOperator(world: World) {
     memory = start()
   }
 
-  /** Makes passes, from the next resync on, until one of them leaves the status alone and nothing is on its way. */
-  async function settle(afterReconcile: () => Promise<void>): Promise<void> {
+  /**
+   * Reconciles, from the next resync on, until the status stays the same and nothing is on its way. While the replica is
+   * paused, revocations stay pending, so a few more reconciliations must do.
+   */
+  async function settle(afterReconcile: () => Promise<void>, isReplicaPaused: boolean): Promise<void> {
     world.clock.aheadMs += RESYNC_MS
     for (let count = 0; count < MAX_RECONCILES; count++) {
       const before = world.set().status
       const { peopleDelay = RESYNC_MS } = await reconcileAccountSet(world.services, world.watched(), memory)
       await afterReconcile()
       const { status } = world.set()
-      const isWorking =
-        JSON.stringify(status).includes('"Pending"') ||
-        TRANSIENT_REASONS.includes(world.ready()?.reason) ||
-        peopleDelay < RESYNC_MS / 2
+      const isPending = JSON.stringify(status).includes('"Pending"') || peopleDelay < RESYNC_MS / 2
+      const awaitsReplica = isReplicaPaused && count >= RECONCILES_WHILE_PAUSED
+      const isWorking = (isPending && !awaitsReplica) || TRANSIENT_REASONS.includes(world.ready()?.reason)
       if (!isWorking && isDeepStrictEqual(before, status)) return
       world.clock.aheadMs += Math.min(peopleDelay, 1000)
       // The server takes real time to end a session, or to finish a preparation.

@@ -21,6 +21,7 @@ export interface HolderState {
 export interface State {
   readonly holders: readonly HolderState[]
   readonly adminUser: AdminUser
+  readonly replica: 'absent' | 'running' | 'paused'
 }
 
 /** A kind of step. It returns all steps of that kind that are possible now. */
@@ -88,6 +89,11 @@ const changeAdminUser: Card = ({ adminUser }) => [
 ]
 const restart: Card = () => [{ do: 'restart the operator' }]
 
+const toggleReplica: Card = ({ replica }) => [
+  { do: replica === 'paused' ? 'let the replica catch up' : 'pause the replica' },
+]
+const backUpCluster: Card = () => [{ do: 'back up the cluster' }]
+
 /** Unlike independent draws, a deck gives even a short history nearly every kind of step. */
 const DECK: readonly Card[] = [
   ...[mint, mint, mint, mintForEveryone, mintForEveryone, revoke, revoke, revoke, expire, deleteSecret],
@@ -95,6 +101,13 @@ const DECK: readonly Card[] = [
   ...[backUp, restoreDump, restoreCluster, restoreCluster],
   ...[unlock, unlock, rename, setOwnPassword, grantWrite, grantWrite],
   ...[changeAdminUser, restart],
+]
+
+/** It leaves out the manual changes and the dumps, which a replica only repeats. */
+const DECK_WITH_REPLICA: readonly Card[] = [
+  ...[mint, mint, mint, mintForEveryone, mintForEveryone, revoke, revoke, revoke, revoke, deleteSecret],
+  ...[add, remove, backUpCluster, restoreCluster, restoreCluster, restart],
+  ...[toggleReplica, toggleReplica, toggleReplica],
 ]
 
 /** Most defects need several steps on the same user. */
@@ -118,6 +131,13 @@ function drawOpening(random: Random): readonly Step[] {
   ]
 }
 
+/** Every history ends with a restore across all its revocations. */
+const endingOf = (hasReplica: boolean): readonly Step[] => [
+  ...(hasReplica ? ([{ do: 'let the replica catch up' }, SETTLE] as const) : []),
+  { do: 'restore the cluster', what: 'Secrets and spec' },
+  SETTLE,
+]
+
 const isFilled = <T>(items: readonly T[]): items is readonly [T, ...T[]] => items.length > 0
 
 function holdersIn(step: Step | undefined): readonly Holder[] {
@@ -137,7 +157,7 @@ function createDealer(random: Random): (state: State) => Step {
       return isFilled(steps) ? { index, steps } : []
     })
     if (!isFilled(possible)) {
-      cards = [...DECK]
+      cards = [...(state.replica === 'absent' ? DECK : DECK_WITH_REPLICA)]
       return takeCard(state)
     }
     const { index, steps } = pick(random, possible)
@@ -166,6 +186,8 @@ export async function* drawHistory(
 ): AsyncGenerator<Step> {
   const random = seeded(seed)
   yield* drawOpening(random)
+  const hasReplica = (await readState()).replica !== 'absent'
+  if (hasReplica) yield* [{ do: 'let the replica catch up' }, { do: 'pause the replica' }] as const
   const deal = createDealer(random)
   for (let count = 1; count <= length; count++) {
     const step = deal(await readState())
@@ -174,4 +196,5 @@ export async function* drawHistory(
     if (opensWayIn(step) && random() < 0.5) yield { do: 'open sessions' }
     if (count === length || random() < CHANCE_OF_SETTLING) yield SETTLE
   }
+  yield* endingOf(hasReplica)
 }

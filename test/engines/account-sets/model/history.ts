@@ -28,6 +28,8 @@ export type Step =
   | { readonly do: 'dump the server' | 'back up the cluster' }
   | { readonly do: 'restore the dump'; readonly into: 'an empty server' | 'the running server' }
   | { readonly do: 'restore the cluster'; readonly what: 'Secrets' | 'Secrets and spec' | 'everything' }
+  // Only in a history with a replica.
+  | { readonly do: 'pause the replica' | 'let the replica catch up' }
   // Directly on the server.
   | {
       readonly do: 'unlock with a new password' | 'rename' | 'set their own password'

@@ -17,6 +17,8 @@ export interface Password {
 export interface Session {
   readonly password: Password
   readonly client: Client
+  /** Absent on the primary. */
+  readonly replicaPort?: number | undefined
   /** PostgreSQL changes it when the user is renamed. */
   username: string
 }
@@ -29,6 +31,10 @@ export function createPasswords(server: DatabaseServer, { selectSessionUser }: A
   const sessions = new Set<Session>()
   /** Those that existed when their holder's password was revoked. */
   const revoked = new Set<Password | Session>()
+  /** The minted passwords whose revocation the status has reported as applied. No restore of the cluster undoes that. */
+  const revokedForGood = new Set<Password>()
+  /** Those that a restore of the cluster may have brought back. */
+  const restorable = new Set<Password>()
 
   const passwordsOf = (holder: Holder) => passwords.filter((password) => password.holder === holder)
   const sessionsOf = (holder: Holder) => [...sessions].filter(({ password }) => password.holder === holder)
@@ -40,10 +46,17 @@ export function createPasswords(server: DatabaseServer, { selectSessionUser }: A
   }
 
   /** Undefined if the password gives no access to the database. */
-  async function logIn(username: string, password: Password): Promise<Session | undefined> {
+  async function logIn(
+    username: string,
+    password: Password,
+    replicaPort?: number,
+  ): Promise<Session | undefined> {
     try {
-      const client = await server.connect(username, password.text, { database: DATABASE })
-      return { password, client, username }
+      const client = await server.connect(username, password.text, {
+        database: DATABASE,
+        ...(replicaPort && { port: replicaPort }),
+      })
+      return { password, client, username, replicaPort }
     } catch (error) {
       if (REJECTED.test(String(error)) || LACKS_CONNECT.test(String(error))) return undefined
       throw error
@@ -52,9 +65,12 @@ export function createPasswords(server: DatabaseServer, { selectSessionUser }: A
 
   /** Keeps the session open, unless an equivalent one is open already. */
   function hold(session: Session): void {
-    const { password, username } = session
+    const { password, username, replicaPort } = session
     const isEquivalent = (other: Session) =>
-      other.password === password && other.username === username && !revoked.has(other)
+      other.password === password &&
+      other.username === username &&
+      other.replicaPort === replicaPort &&
+      !revoked.has(other)
     if ([...sessions].some(isEquivalent)) session.client.close()
     else sessions.add(session)
   }
@@ -86,6 +102,20 @@ export function createPasswords(server: DatabaseServer, { selectSessionUser }: A
     wasRevoked: (each: Password | Session): boolean => revoked.has(each),
     recordRevoke(holder: Holder): void {
       for (const each of allOf(holder)) revoked.add(each)
+    },
+    isRevokedForGood: (password: Password): boolean => revokedForGood.has(password),
+    /** `isRemoved`: the holder's account is gone, which revokes all its passwords. */
+    recordAppliedRevoke(holder: Holder, isRemoved: boolean): void {
+      for (const password of passwordsOf(holder))
+        if (password.verifier && (isRemoved || revoked.has(password))) revokedForGood.add(password)
+    },
+    /** For when the user has lost its ownership marker, or got an older one. */
+    forgetAppliedRevokes(holder: Holder): void {
+      for (const password of passwordsOf(holder)) revokedForGood.delete(password)
+    },
+    mayBeRestored: (password: Password): boolean => restorable.has(password),
+    recordRestore(): void {
+      for (const password of passwords) restorable.add(password)
     },
     /** For when a restore or a deleted Secret may have erased them. */
     forgetRevokes(holder: Holder): void {

@@ -1,5 +1,5 @@
 /** Takes the steps of a history, and records what the rules of `promise.ts` need to know about them. */
-import { newPassword, runOnce } from '../../../support/databases/server.ts'
+import { newPassword, type Replica, runOnce } from '../../../support/databases/server.ts'
 import { superuserOf } from '../access-kit.ts'
 import type { Kit } from '../kit.ts'
 import { administratorOf } from './administrator.ts'
@@ -10,15 +10,17 @@ import { createPasswords, type Session } from './passwords.ts'
 
 export type Play = Awaited<ReturnType<typeof openPlay>>
 
-export async function openPlay(kit: Kit) {
-  const stage = await createStage(kit)
-  const { administrator, cluster, passwords, outside } = stage
+export async function openPlay(kit: Kit, replica?: Replica) {
+  const stage = await createStage(kit, replica)
+  const { administrator, cluster, passwords, outside, unreplicated } = stage
   return {
     administrator,
     cluster,
     passwords,
     outside,
-    /** A `settle` calls `afterPass` after each reconciliation. */
+    unreplicated,
+    replica,
+    /** A `settle` calls `afterReconcile` after each reconciliation. */
     take: (step: Step, afterReconcile: AfterReconcile) => take(stage, step, afterReconcile),
     readState: () => readState(stage),
     tryPasswords: (holder: Holder) => tryPasswords(stage, holder),
@@ -26,6 +28,7 @@ export async function openPlay(kit: Kit) {
       passwords.closeSessions()
       await cluster.stop()
       await administrator.empty()
+      await catchUp(stage)
     },
   }
 }
@@ -33,7 +36,7 @@ export async function openPlay(kit: Kit) {
 type AfterReconcile = () => Promise<void>
 type Stage = Awaited<ReturnType<typeof createStage>>
 
-async function createStage(kit: Kit) {
+async function createStage(kit: Kit, replica: Replica | undefined) {
   const server = kit.server()
   const administrator = administratorOf(kit)
   const superuser = await superuserOf(kit)
@@ -43,7 +46,11 @@ async function createStage(kit: Kit) {
     server,
     administrator,
     superuser,
-    cluster: createCluster(server.endpoint),
+    replica,
+    isReplicaPaused: false,
+    /** Those whose password has worked on the primary while the replica was paused. */
+    unreplicated: new Set<Holder>(),
+    cluster: createCluster(server.endpoint, replica?.port),
     passwords: createPasswords(server, administrator),
     /** What has happened outside mintonce. */
     outside: {
@@ -71,7 +78,8 @@ async function readState(stage: Stage): Promise<State> {
       user: await administrator.findUser(usernameOf(stage, holder)),
     })
   }
-  return { holders, adminUser }
+  if (stage.replica === undefined) return { holders, adminUser, replica: 'absent' }
+  return { holders, adminUser, replica: stage.isReplicaPaused ? 'paused' : 'running' }
 }
 
 /** Tries every password of the holder, with every name that its user has had. The caller holds or closes each session. */
@@ -90,6 +98,7 @@ async function tryPasswords(stage: Stage, holder: Holder): Promise<readonly Sess
 
 async function take(stage: Stage, step: Step, afterReconcile: AfterReconcile): Promise<unknown> {
   const { cluster, passwords, server } = stage
+  cluster.letSecondPass()
   switch (step.do) {
     case 'mint':
       return mint(stage, step.holder)
@@ -117,10 +126,16 @@ async function take(stage: Stage, step: Step, afterReconcile: AfterReconcile): P
     case 'back up the cluster':
       return cluster.backUp()
     case 'restore the cluster':
+      passwords.recordRestore()
       for (const holder of HOLDERS) passwords.forgetRevokes(holder)
       if (step.what !== 'Secrets') cluster.restoreSpec()
       if (step.what === 'everything') await cluster.restoreStatus()
       return cluster.restoreSecrets()
+    case 'pause the replica':
+      stage.isReplicaPaused = true
+      return stage.replica?.pause()
+    case 'let the replica catch up':
+      return catchUp(stage)
     case 'unlock with a new password':
       return unlock(stage, step.holder)
     case 'rename':
@@ -168,8 +183,18 @@ async function restoreDump(stage: Stage, isIntoEmptyServer: boolean): Promise<vo
   const keepsNewerGrants = kit.isPostgresql && !isIntoEmptyServer
   for (const holder of HOLDERS) {
     passwords.forgetRevokes(holder)
+    passwords.forgetAppliedRevokes(holder)
     if (keepsNewerGrants) outside.grantees.add(holder)
   }
+}
+
+async function catchUp(stage: Stage): Promise<void> {
+  const { administrator, replica, isReplicaPaused, unreplicated } = stage
+  if (replica === undefined) return
+  if (isReplicaPaused) await replica.resume()
+  await administrator.awaitReplica(replica)
+  stage.isReplicaPaused = false
+  unreplicated.clear()
 }
 
 async function unlock(stage: Stage, holder: Holder): Promise<void> {
@@ -181,6 +206,8 @@ async function unlock(stage: Stage, holder: Holder): Promise<void> {
 async function rename(stage: Stage, holder: Holder): Promise<void> {
   const name = await stage.administrator.rename(usernameOf(stage, holder))
   stage.outside.names.push({ holder, name })
+  // The ownership marker goes with the role, and the operator creates a new user.
+  if (stage.kit.isPostgresql) stage.passwords.forgetAppliedRevokes(holder)
 }
 
 async function setOwnPassword(stage: Stage, holder: Holder): Promise<void> {
@@ -218,7 +245,11 @@ async function changeAdminUser(stage: Stage, to: AdminUser): Promise<void> {
 async function settle(stage: Stage, afterReconcile: AfterReconcile): Promise<void> {
   // A restore may have brought back the Secret of an expired password.
   revokeExpired(stage)
-  await stage.cluster.settle(afterReconcile)
+  await stage.cluster.settle(afterReconcile, stage.isReplicaPaused)
   if (!stage.hasTable) await stage.administrator.createTable(stage.superuser)
   stage.hasTable = true
+  if (!stage.isReplicaPaused) return catchUp(stage)
+  for (const holder of HOLDERS)
+    if ((await stage.administrator.findUser(usernameOf(stage, holder)))?.isLocked === false)
+      stage.unreplicated.add(holder)
 }

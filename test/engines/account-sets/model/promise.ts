@@ -18,12 +18,33 @@ interface WayIn {
 export async function takeAndCheck(play: Play, step: Step): Promise<readonly string[]> {
   const broken: string[] = []
   const checkDeletedSecrets = watchSecrets(play)
+  const hadAccess = step.do === 'settle' ? await listUnlocked(play) : []
   await play.take(step, async () => void broken.push(...(await checkDeletedSecrets())))
   if (step.do === 'let all passwords expire') broken.push(...(await checkExpiry(play)))
   if (step.do === 'settle') {
-    for (const holder of HOLDERS) broken.push(...(await checkHolder(play, holder)))
+    for (const holder of HOLDERS) {
+      recordAppliedRevoke(play, holder, hadAccess.includes(holder))
+      broken.push(...(await checkHolder(play, holder)), ...(await checkReplica(play, holder)))
+    }
   }
   return broken
+}
+
+async function listUnlocked({ readState }: Play): Promise<readonly Holder[]> {
+  const { holders } = await readState()
+  return holders.filter(({ user }) => user?.isLocked === false).map(({ holder }) => holder)
+}
+
+/** A user that could log in before this settling, and is gone from the status now, has been removed. */
+function recordAppliedRevoke(
+  { cluster, passwords, outside }: Play,
+  holder: Holder,
+  hadAccess: boolean,
+): void {
+  const { isApplied, isAbsent } = readStatus(cluster, holder, cluster.namesOf(holder).username)
+  const isRemoved = hadAccess && isAbsent === true
+  const isRenamed = outside.names.some((each) => each.holder === holder)
+  if ((isApplied || isRemoved) && !isRenamed) passwords.recordAppliedRevoke(holder, isRemoved)
 }
 
 /** The operator deletes a Secret only when its password no longer works. A later reconciliation is too late. */
@@ -62,8 +83,47 @@ async function checkHolder(play: Play, holder: Holder): Promise<readonly string[
   return [
     ...ways.map((way) => (isLive(play, way.password) ? checkPrivileges(play, way) : checkEnded(play, way))),
     ...sessions.map((session) => checkSession(play, session)),
+    ...ways.map((way) => checkRevokedForGood(play, way)),
     checkLivePassword(play, holder, ways),
+    checkStalePassword(play, holder),
   ].filter((violation) => violation !== undefined)
+}
+
+/** Once a revocation is applied, no earlier password works again, whatever the Secret and the status say. */
+const checkRevokedForGood = ({ passwords }: Play, { username, password }: WayIn): string | undefined =>
+  passwords.isRevokedForGood(password)
+    ? `${password.origin} logs in as ${username} again after its revocation was applied`
+    : undefined
+
+/** Only a restore makes a password stale. The next one works. */
+function checkStalePassword(play: Play, holder: Holder): string | undefined {
+  const live = findLivePassword(play, holder)
+  const { isStale } = readStatus(play.cluster, holder, play.cluster.namesOf(holder).username)
+  return isStale && live && !play.passwords.mayBeRestored(live)
+    ? `${live.origin} is reported as stale, although it was minted after the last restore`
+    : undefined
+}
+
+/** Unless the status reports the replica, it has every revocation, and so rejects the revoked passwords. */
+async function checkReplica(play: Play, holder: Holder): Promise<readonly string[]> {
+  const { administrator, cluster, passwords, replica, unreplicated } = play
+  if (replica === undefined) return []
+  const { username } = cluster.namesOf(holder)
+  const accepted: Password[] = []
+  for (const password of passwords.of(holder)) {
+    const session = await passwords.logIn(username, password, replica.port)
+    if (session) passwords.hold(session)
+    if (session) accepted.push(password)
+  }
+
+  const { isUnresolved, isLevelUnresolved, isUnchecked } = readStatus(cluster, holder, username)
+  if (isUnresolved || isLevelUnresolved || isUnchecked) return []
+  const broken = accepted
+    .filter((password) => passwords.wasRevoked(password) || passwords.isRevokedForGood(password))
+    .map(({ origin }) => `${origin} logs in on the replica after its revocation was applied`)
+  if (unreplicated.has(holder) && (await administrator.findUser(username))?.isLocked)
+    broken.push(`the revocation for ${holder} is applied, although the paused replica cannot have it`)
+  return broken
 }
 
 /** It logs in again each time, because an open session may keep privileges that its user has lost. */
@@ -77,7 +137,7 @@ async function findWaysIn({ administrator: { needs }, passwords, tryPasswords }:
   return ways
 }
 
-/** The cluster decides. A password that comes back with its Secret and its entry is live again. */
+/** The cluster decides. A password that comes back with its Secret and its entry is live again, but see `checkRevokedForGood`. */
 const isLive = ({ cluster }: Play, { holder, verifier }: Password): boolean =>
   cluster.levelOf(holder) !== undefined && verifier === cluster.verifierOf(holder)
 
@@ -99,10 +159,11 @@ function checkEnded({ cluster, passwords }: Play, { username, password }: WayIn)
 
 /** A revoke terminates every session, even if a mint follows it at once. A mint alone terminates none. */
 function checkSession(play: Play, session: Session): string | undefined {
-  const { username, password } = session
-  const { isUnresolved, warnsOfPassword } = readStatus(play.cluster, password.holder, username)
-  if (isUnresolved) return undefined
-  const stillOpen = `the session of ${password.origin} is still open as ${username}`
+  const { username, password, replicaPort } = session
+  const report = readStatus(play.cluster, password.holder, username)
+  const { isUnresolved, isLevelUnresolved, isUnchecked, warnsOfPassword } = report
+  if (isUnresolved || (replicaPort && (isUnchecked || isLevelUnresolved))) return undefined
+  const stillOpen = `the session of ${password.origin} is still open as ${username}${replicaPort ? ' on the replica' : ''}`
   if (play.passwords.wasRevoked(session)) return `${stillOpen} after a revoke`
   if (warnsOfPassword || findLivePassword(play, password.holder)) return undefined
   return `${stillOpen}, although ${password.holder} has no live password`

@@ -8,6 +8,12 @@ interface Report {
   readonly isApplied?: boolean
   /** The user is `Failed` or a stray user, so the status promises nothing about it. */
   readonly isUnresolved?: boolean
+  /** Its password is from before a revocation. */
+  readonly isStale?: boolean
+  /** A revoked password may still work on the replica. */
+  readonly isUnchecked?: boolean
+  /** The status has nothing about this holder. */
+  readonly isAbsent?: boolean
   /** Its team is `Failed`. That concerns the privileges of all members, and nobody's password. */
   readonly isLevelUnresolved?: boolean
   /** The user may log in with a password that its Secret does not have. */
@@ -38,11 +44,12 @@ function readRenamed({ teams = [] }: AccountSetStatus, credential: string): Repo
 
 function readAccount({ users }: AccountSetStatus, credential: string, version: string | undefined): Report {
   const row = users?.find((user) => user.credential === credential)
-  if (!row) return {}
-  if (row.state !== 'Applied') return { isUnresolved: true }
+  if (!row) return { isAbsent: true }
+  if (row.state !== 'Applied') return { isUnresolved: true, isStale: row.hasStalePassword === true }
   const { secretVersion, hasOtherPassword = false, warnings = [] } = row
   return {
     isApplied: secretVersion === version,
+    isUnchecked: row.uncheckedReplicas !== undefined,
     warnsOfPassword: hasOtherPassword || warnings.some((warning) => NAMES_HOST.test(warning)),
     warnsOfPrivileges: warnings.some((warning) => NAMES_PRIVILEGE.test(warning)),
   }
@@ -50,17 +57,21 @@ function readAccount({ users }: AccountSetStatus, credential: string, version: s
 
 function readPerson({ teams }: AccountSetStatus, credential: string, version: string | undefined): Report {
   const team = teams?.find(({ name }) => name === TEAM)
-  if (!team) return {}
-  if (team.unapplied?.some((row) => row.credential === credential)) return { isUnresolved: true }
+  if (!team) return { isAbsent: true }
+  const hasVersion = (list = '') => version !== undefined && list.split(' ').includes(version)
+  if (team.unapplied?.some((row) => row.credential === credential))
+    return { isUnresolved: true, isStale: hasVersion(team.staleVersions) }
   if (team.state !== 'Applied') return { isLevelUnresolved: true }
 
   // One warning stands for all members. It quotes a single problem and counts the other members, so it may hide anything.
-  const { warnings = [], appliedVersions = '' } = team
+  const { warnings = [] } = team
   const isWarned = warnings.some(
     (warning) => warning.startsWith(credential) || /^\S+ \(and \d+ more\)/.test(warning),
   )
   return {
-    isApplied: version !== undefined && appliedVersions.split(' ').includes(version),
+    isApplied: hasVersion(team.appliedVersions),
+    isUnchecked: hasVersion(team.uncheckedVersions),
+    isAbsent: version === undefined,
     warnsOfPassword: isWarned,
     warnsOfPrivileges: isWarned,
   }

@@ -57,6 +57,7 @@ export function serverInMemory(live: readonly string[] = []) {
     return {
       serverId: server.id,
       lowersDatabaseNames: false,
+      mayBeBehind: async () => true,
       requireWritable: async () => undefined,
       checkAdminUser: async () => ({ canTerminateSessions: true }),
       hasDatabase: async () => false,

@@ -4,7 +4,10 @@ import type { AccountSecret } from '../../kubernetes/account-secret.ts'
 import { haveSameUser, type Person, readPersonIn } from './person.ts'
 import { isTeamSecret } from './team-secret.ts'
 
-export type Finding = Pick<UserStatus, 'state' | 'message' | 'warnings' | 'uncheckedReplicas'>
+export type Finding = Pick<
+  UserStatus,
+  'state' | 'message' | 'warnings' | 'uncheckedReplicas' | 'hasStalePassword'
+>
 
 export interface Member extends Person {
   /** What the database has reported for this version. */

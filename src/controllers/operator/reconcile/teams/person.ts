@@ -7,7 +7,8 @@ import type { DesiredPassword, DesiredUser, Identity, OpenPerson } from '../../.
 import type { AccountSet, TeamSpec } from '../../../../k8s/crds/account-set.ts'
 import { type AccountSecret, summarizeSecret } from '../../kubernetes/account-secret.ts'
 import type { Cluster } from '../../kubernetes/cluster.ts'
-import { ownerOf, privilegesOf } from '../desired-state.ts'
+import { undatedRevocation } from '../../kubernetes/history.ts'
+import { ownerOf, privilegesOf, toRemovedPassword } from '../desired-state.ts'
 import { isTeamSecret } from './team-secret.ts'
 
 /** How long a Secret outlasts its password. Until then, its history records who had access. */
@@ -132,7 +133,8 @@ function toRemoval(cluster: Cluster, set: AccountSet, person: Person) {
   return { ...removal, isRemoved: true, reread }
 }
 
-function toRevokedPassword({ secret, version }: Person): DesiredPassword {
-  if (secret?.password.is === 'revoked') return secret.password
-  return { is: 'revoked', id: shortDigest('removal', secret?.uid ?? version) }
+function toRevokedPassword({ credential, secret, version }: Person): DesiredPassword {
+  if (secret) return toRemovedPassword(secret)
+  const id = shortDigest('removal', version)
+  return { is: 'revoked', id, revocation: undatedRevocation(id, { credential }) }
 }

@@ -34,6 +34,7 @@ export function statusOfListed(
   const ofPeople = members.some(isOnlyReported) ? findLastWarningOfPeople(set, team) : warnOfPeople(members)
   const allWarnings = [...new Set([...warnings, ...ofPeople])]
   const applied = members.filter(({ finding }) => finding?.state === 'Applied')
+  const stale = members.filter(({ finding }) => finding?.hasStalePassword)
   return {
     name: spec.name,
     credential,
@@ -44,6 +45,7 @@ export function statusOfListed(
     ...(keepsSessions && { keepsSessions }),
     ...describePeople(members, 'reason' in found ? found : undefined),
     ...(applied.length > 0 && { appliedVersions: listVersions(applied) }),
+    ...(stale.length > 0 && { staleVersions: listVersions(stale) }),
     ...listUnchecked(members),
   }
 }

@@ -1,7 +1,9 @@
-/** Seeded stories of one user with two passwords: mints, revokes, lost Secrets, intruders, and an operator that dies. */
+/** Seeded stories of one user with two passwords: mints, revokes, lost and restored Secrets, intruders, and an operator that dies. */
 import { expect, test } from 'vitest'
 import { plan } from '../../../../../src/controllers/operator/converge/plan.ts'
 import type { Step } from '../../../../../src/controllers/operator/converge/plan-types.ts'
+import { toTimestamp } from '../../../../../src/core/text.ts'
+import { valueId } from '../../../../../src/credentials/secret/value-location.ts'
 import type { Change, OwnershipMarker } from '../../../../../src/databases/connection.ts'
 import type { DesiredPassword, DualAccount } from '../../../../../src/databases/database.ts'
 import { readMarker, writeMarker } from '../../../../../src/databases/ownership-marker.ts'
@@ -30,6 +32,14 @@ function createStory(isAdopted: boolean) {
   /** The password that each account's client has, and the sessions that a revoke has yet to end. */
   const working: (string | undefined)[] = [byHand, undefined]
   const doomed = new Set<number>()
+  /** For each account: its state after each mint. */
+  const backups = accounts.map((): { at: string; account: DualAccount }[] => [])
+  const restored = [false, false]
+  const momentOf = (index: number) => ({
+    credential: accounts[index]?.credential,
+    at: toTimestamp(++count * 1000),
+    follows: [],
+  })
 
   /** MySQL stores the note and changes the user in two statements. */
   function statementsOf(step: Step): readonly (() => void)[] {
@@ -53,6 +63,7 @@ function createStory(isAdopted: boolean) {
         desired: { username: 'blog', password: { is: 'dual', accounts } },
         found: { ...server, verifiers: server.verifiers.toSorted(), actsAs: [], privileges: [] },
         hasSessions: server.sessions.size > 0,
+        now: count * 1000,
       })
       if (steps.length === 0) return true
       for (const run of steps.flatMap(statementsOf)) {
@@ -65,6 +76,7 @@ function createStory(isAdopted: boolean) {
   function write(index: number, password: DesiredPassword, more: Partial<DualAccount> = {}): void {
     accounts[index] = { ...(accounts[index] as DualAccount), password, ...more }
     working[index] = password.is === 'live' ? password.verifier : undefined
+    restored[index] = false
   }
 
   function expectSettled(): void {
@@ -76,12 +88,30 @@ function createStory(isAdopted: boolean) {
   }
 
   const actions = {
-    mint: (index: number) => write(index, { is: 'live', id: `mint-${count}`, verifier: newVerifier() }),
+    mint(index: number) {
+      const verifier = newVerifier()
+      const minted = momentOf(index)
+      write(index, { is: 'live', id: valueId(verifier), verifier, minted })
+      backups[index]?.push({ at: minted.at, account: accounts[index] as DualAccount })
+    },
     retire: (index: number) => write(index, { is: 'revoked', id: `retirement-${++count}` }),
     revoke(index: number) {
       const id = `revoke-${++count}`
-      write(index, { is: 'revoked', id }, { fullRevokeId: id })
+      write(index, { is: 'revoked', id, revocation: { id, ...momentOf(index) } }, { fullRevokeId: id })
       for (const session of server.sessions) doomed.add(session)
+    },
+    /** The operator may be in the middle of the revocation. The restore changes no password on the server. */
+    restore(index: number) {
+      const { password, fullRevokeId } = accounts[index] as DualAccount
+      const isRecorded = server.marker.revocations?.some(({ id }) => id === fullRevokeId)
+      const isRevoking = password.is === 'revoked' && password.id === fullRevokeId && isRecorded
+      if (!isRevoking) expectSettled()
+      const revokedAt =
+        server.marker.revocations?.find(({ credential }) => credential === accounts[index]?.credential)?.at ??
+        ''
+      const backup = backups[index]?.findLast((each) => each.at < revokedAt)
+      if (backup) accounts[index] = backup.account
+      restored[index] ||= backup !== undefined
     },
     connect() {
       if (!server.isLocked && server.verifiers.length > 0) server.sessions.add(++count)
@@ -93,7 +123,7 @@ function createStory(isAdopted: boolean) {
     /** A session puts its own password in place of a minted one. */
     intrude(index: number) {
       expectSettled()
-      const isMinted = accounts[index]?.password.is === 'live'
+      const isMinted = accounts[index]?.password.is === 'live' && !restored[index]
       if (isMinted)
         server.verifiers = server.verifiers.map((each) => (each === working[index] ? newVerifier() : each))
     },

@@ -30,7 +30,7 @@ const recordedApp = { role: 'app', rights: [app] }
 type Desired = Partial<PlanInput['desired']>
 const planFor = (desired: Desired, found: FoundUser | undefined, more: Partial<PlanInput> = {}) =>
   plan({
-    ...{ server: { engine: 'postgresql' }, owner, hasSessions: false, found, ...more },
+    ...{ server: { engine: 'postgresql' }, owner, hasSessions: false, now: 0, found, ...more },
     desired: { username: 'jane', password: live, ...desired },
   })
 

@@ -36,7 +36,7 @@ test('retiring a password neither terminates sessions nor hides an earlier revoc
   await world.reconcile()
   const [retired, revoked] = accountsOf(world)
   expect(retired?.fullRevokeId).toBeUndefined()
-  expect(revoked?.password).toEqual({ is: 'revoked', id: revoked?.fullRevokeId })
+  expect(revoked?.password).toMatchObject({ is: 'revoked', id: revoked?.fullRevokeId })
   world.retire('blog-b')
   await world.reconcile()
   expect(accountsOf(world)[1]?.fullRevokeId).toBe(revoked?.fullRevokeId)

@@ -175,6 +175,7 @@ describe('when the team is removed from the list', () => {
     await world.settle()
     world.setTeam({ memberOf: ['writers'] })
     await world.settle()
+    world.clock.aheadMs += 1000
     jane.mint()
     await world.settle()
     expect(jane.user()).toMatchObject({ isLocked: false, privileges: [{ memberOf: 'writers' }] })

@@ -135,6 +135,7 @@ describe('a team member', () => {
       world.remove(jane.secret())
       await (who === 'the next operator' ? world.startTeamProcess() : world).settle()
       expect([accessOf(jane), accessOf(joe), world.team()?.people]).toEqual([OUT, IN, 1])
+      world.clock.aheadMs += 1000
       jane.mint()
       await world.settle()
       expect(jane.canLogIn()).toBe(true)

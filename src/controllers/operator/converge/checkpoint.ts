@@ -1,0 +1,77 @@
+/**
+ * Decides whether a replica has received a revocation. A locked or missing user is no evidence, because the revoked
+ * password may still be on its way. Each revocation therefore writes a new checkpoint to the marker.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import { valueId } from '../../../credentials/secret/value-location.ts'
+import type { Checkpoint, Connection, FoundUser, OwnershipMarker } from '../../../databases/connection.ts'
+import { Rejection } from '../../../databases/errors.ts'
+
+/** Call it after locking the user. */
+export async function createCheckpoint(primary: Connection): Promise<Checkpoint> {
+  const position = await primary.readPosition?.().catch((error: unknown) => {
+    if (error instanceof Rejection) return undefined
+    throw error
+  })
+  return { id: crypto.randomUUID(), position }
+}
+
+/**
+ * For a revocation that begins. It keeps the checkpoint that a replica has yet to reach, unless the user has had a
+ * password since. Otherwise each retry would move the goal, and a replica with a constant lag would never reach it.
+ */
+export function withoutUsedCheckpoint(
+  { verifiers = [] }: FoundUser,
+  marker: OwnershipMarker,
+): OwnershipMarker {
+  const hasPassword = marker.passwordId !== undefined || verifiers.length > 0
+  const isAwaited =
+    marker.unfinishedRevokeId !== undefined || (marker.unchecked !== undefined && !hasPassword)
+  return isAwaited ? marker : { ...marker, checkpoint: undefined }
+}
+
+/** The user on the primary, after a revocation has begun. */
+export interface Revoked extends Pick<FoundUser, 'verifiers'> {
+  readonly marker: OwnershipMarker
+}
+
+/** `diverged`: replication has nothing more to deliver, but the user can log in there with some other password. */
+export type ReplicaState = 'caughtUp' | 'behind' | 'diverged'
+
+/** Until the state is `caughtUp`, a revoked password may open new sessions on the replica. */
+export async function readReplicaState(
+  replica: Connection,
+  username: string,
+  onPrimary: Revoked,
+): Promise<ReplicaState> {
+  const readUser = async () => (await replica.findUsers([username])).get(username)
+  const user = await readUser()
+  if (user?.marker && hasCheckpoint(user.marker, onPrimary.marker))
+    return user.isLocked || hasPasswordsOf(user.marker, user) ? 'caughtUp' : 'diverged'
+  // A replica without markers can still show the password that the primary has set after the revocation.
+  const isMinted = onPrimary.marker.passwordId !== undefined
+  if (isMinted && user?.verifiers && hasPasswordsOf(onPrimary.marker, user)) return 'caughtUp'
+
+  if (await replica.mayBeBehind(onPrimary.marker.checkpoint?.position)) return 'behind'
+  const settled = await readUser()
+  if (settled === undefined || settled.isLocked) return 'caughtUp'
+  const hasSamePasswords = settled.verifiers && isDeepStrictEqual(settled.verifiers, onPrimary.verifiers)
+  return hasSamePasswords ? 'caughtUp' : 'diverged'
+}
+
+/** New passwords leave the checkpoint as it is, so they never keep a replica unchecked. */
+function hasCheckpoint(onReplica: OwnershipMarker, onPrimary: OwnershipMarker): boolean {
+  if (onPrimary.checkpoint) return onReplica.checkpoint?.id === onPrimary.checkpoint.id
+  // Version 0.7.0 wrote no checkpoint.
+  const finishedOf = ({ revokeId, revokeIds }: OwnershipMarker) => [revokeId, revokeIds]
+  return isDeepStrictEqual(finishedOf(onReplica), finishedOf(onPrimary))
+}
+
+/** PostgreSQL may hide the verifier, but stores it in one transaction with the marker. */
+function hasPasswordsOf(marker: OwnershipMarker, { verifiers }: FoundUser): boolean {
+  const { passwordId, passwords = [], unfinishedRevokeId } = marker
+  const ids = passwordId === undefined ? passwords.map(({ id }) => id) : [passwordId]
+  if (unfinishedRevokeId !== undefined || ids.length === 0) return false
+  if (verifiers === undefined) return true
+  return verifiers.length > 0 && verifiers.every((verifier) => ids.includes(valueId(verifier)))
+}

@@ -1,0 +1,74 @@
+/**
+ * The marker's record of revocations. Secrets can be restored from a backup, so only the database knows for certain
+ * which passwords have been revoked.
+ */
+import { toTimestamp } from '../../../core/text.ts'
+import type { OwnershipMarker, RecordedRevocation } from '../../../databases/connection.ts'
+import { type Moment, passwordsOf, type Revocation } from '../../../databases/database.ts'
+import type { PlanInput, Step } from './plan-types.ts'
+
+/** A user has one or two accounts at a time. The rest is room for entries that were renamed. */
+const MAX_RECORDED = 8
+const MINUTE_MS = 60_000
+
+type Input = Pick<PlanInput, 'desired' | 'now'>
+
+const concerns = (revocation: RecordedRevocation, { credential }: Pick<Moment, 'credential'>): boolean =>
+  revocation.credential === undefined || revocation.credential === credential
+
+/** The recorded revocation that is not known to precede this moment, if there is one. */
+export function findLaterRevocation(
+  { revocations = [] }: OwnershipMarker,
+  moment: Moment,
+  now: number,
+): RecordedRevocation | undefined {
+  for (const revocation of revocations.filter((each) => concerns(each, moment))) {
+    if (moment.follows.includes(revocation.id)) return undefined
+    if (!isLater(moment.at, revocation.at, now)) return revocation
+  }
+  return undefined
+}
+
+/**
+ * Timestamps have whole seconds, so a tie is not later. A revocation with a date in the future comes from a clock that
+ * was ahead. It must not block every new password until that date, so whatever has just happened counts as later.
+ */
+function isLater(at: string, revokedAt: string, now: number): boolean {
+  const isInFuture = revokedAt > toTimestamp(now + 2 * MINUTE_MS)
+  const hasJustHappened = at >= toTimestamp(now - MINUTE_MS) && at <= toTimestamp(now + MINUTE_MS)
+  return at > revokedAt || (isInFuture && hasJustHappened)
+}
+
+const revocationsOf = ({ desired }: Input): readonly Revocation[] =>
+  passwordsOf(desired).flatMap((password) => (password.is === 'notIssued' ? [] : (password.revocation ?? [])))
+
+const isRecorded = ({ revocations = [] }: OwnershipMarker, { id }: Revocation): boolean =>
+  revocations.some((each) => each.id === id)
+
+/** Adds the revocations of the user's accounts, unless they are older than the recorded ones. */
+export const withRevocations = (input: Input, marker: OwnershipMarker): OwnershipMarker =>
+  revocationsOf(input).reduce((next, revocation) => record(next, revocation, input.now), marker)
+
+function record(marker: OwnershipMarker, revocation: Revocation, now: number): OwnershipMarker {
+  const { credential, id, isUndated } = revocation
+  const isNew = !isRecorded(marker, revocation) && !findLaterRevocation(marker, revocation, now)
+  if (!isNew && !isUndated) return marker
+
+  const at = isUndated ? chooseDate(marker, revocation, now) : revocation.at
+  const added = { credential, id, at }
+  // An earlier revocation can have a later date, if the clock was ahead. So can the passwords that it has revoked.
+  const kept = (marker.revocations ?? []).filter((each) => !concerns(added, each) || each.at > at)
+  return { ...marker, revocations: [added, ...kept].slice(0, MAX_RECORDED) }
+}
+
+/** The previous second, so that a password that is minted next does not tie, unless a revoked password is as recent. */
+function chooseDate({ passwordSetAt = 0 }: OwnershipMarker, { at }: Revocation, now: number): string {
+  const applied = toTimestamp(Math.min(Math.max(now - 1000, passwordSetAt), now))
+  return at.localeCompare(applied) > 0 ? at : applied
+}
+
+/** Removing an account whose password is already revoked or retired changes nothing else on the server. */
+export function planRemovalRecord(input: Input, marker: OwnershipMarker): readonly Step[] {
+  const isDue = revocationsOf(input).some((each) => each.isUndated && !isRecorded(marker, each))
+  return isDue ? [{ do: 'writeMarker', marker: withRevocations(input, marker) }] : []
+}

@@ -1,0 +1,93 @@
+/**
+ * A password is stale if it was minted before a revocation that the marker records, as after a restore of its Secret.
+ * The rest of the plan never sees such a password, nor the older revocations in its history.
+ */
+import { STALE_PASSWORD } from '../../../core/stale-password.ts'
+import { hasPassed } from '../../../credentials/secret/expiry-time.ts'
+import { shortDigest, valueId } from '../../../credentials/secret/value-location.ts'
+import type { FoundUser, OwnershipMarker, RecordedRevocation } from '../../../databases/connection.ts'
+import type { DesiredPassword, DualAccount } from '../../../databases/database.ts'
+import type { Plan, PlanInput } from './plan-types.ts'
+import { findLaterRevocation } from './revocations.ts'
+
+type Input = Pick<PlanInput, 'desired' | 'found' | 'now'>
+
+/** Keeps whichever password the server has for the account. */
+const UNCHANGED: DesiredPassword = { is: 'notIssued' }
+
+/** Replaces each stale password with what the marker records. Returns the same object if none is stale. */
+export function withoutStalePasswords({ desired, found, now }: Input): PlanInput['desired'] {
+  const { password } = desired
+  const marker = found?.marker
+  if (found === undefined || marker?.revocations === undefined) return desired
+
+  if (password.is !== 'dual') {
+    const revocation = findRevocationOf(password, found, marker, now)
+    return revocation ? { ...desired, password: recordedPassword(marker, revocation, now) } : desired
+  }
+  const accounts = password.accounts.map((account) => {
+    const revocation = findRevocationOf(account.password, found, marker, now)
+    return revocation ? recordedAccount(account, found, marker, revocation) : account
+  })
+  return accounts.some(({ isStale }) => isStale)
+    ? { ...desired, password: { is: 'dual', accounts } }
+    : desired
+}
+
+function findRevocationOf(password: DesiredPassword, found: FoundUser, marker: OwnershipMarker, now: number) {
+  if (password.is !== 'live' || password.minted === undefined) return undefined
+  const isApplied = listAppliedPasswords(found, marker).some(({ id }) => id === password.id)
+  return isApplied ? undefined : findLaterRevocation(marker, password.minted, now)
+}
+
+/** The passwords that no recorded revocation has removed. While one is unfinished, the marker may list a revoked one. */
+function listAppliedPasswords(
+  { verifiers = [] }: FoundUser,
+  { passwordId, passwords = [], unfinishedRevokeId }: OwnershipMarker,
+): readonly { readonly id: string; readonly credential?: string }[] {
+  if (unfinishedRevokeId !== undefined) return []
+  if (passwordId !== undefined) return [{ id: passwordId }]
+  return passwords.filter(({ id }) => verifiers.some((verifier) => valueId(verifier) === id))
+}
+
+function recordedPassword(
+  marker: OwnershipMarker,
+  revocation: RecordedRevocation,
+  now: number,
+): DesiredPassword {
+  const { passwordId, passwords = [], expiresAt, unfinishedRevokeId, revokeId } = marker
+  // No Secret has the newer password, so nothing else would expire it.
+  if (passwordId !== undefined && hasPassed(expiresAt, now)) {
+    const id = shortDigest('expiry', passwordId)
+    const { credential } = revocation
+    return { is: 'revoked', id, revocation: { credential, id, at: '', follows: [], isUndated: true } }
+  }
+  const hasNewerPassword = passwordId !== undefined || passwords.length > 0
+  if (hasNewerPassword && unfinishedRevokeId === undefined) return UNCHANGED
+  return { is: 'revoked', id: unfinishedRevokeId ?? revokeId ?? revocation.id }
+}
+
+function recordedAccount(
+  account: DualAccount,
+  found: FoundUser,
+  marker: OwnershipMarker,
+  { id }: RecordedRevocation,
+): DualAccount {
+  const hasNewerPassword = listAppliedPasswords(found, marker).some(
+    ({ credential = account.credential }) => credential === account.credential,
+  )
+  return { ...account, password: hasNewerPassword ? UNCHANGED : { is: 'revoked', id }, isStale: true }
+}
+
+/** `plan` is for the result of `withoutStalePasswords`. */
+export function reportStalePasswords(plan: Plan, { password }: PlanInput['desired']): Plan {
+  if (plan.steps.length > 0 || plan.rejection !== undefined) return plan
+  if (password.is !== 'dual') return { ...plan, rejection: STALE_PASSWORD, hasStalePassword: true }
+
+  const accounts = new Map(plan.accounts)
+  for (const { credential } of password.accounts.filter(({ isStale }) => isStale)) {
+    const { afterRevoke: _afterRevoke, ...result } = accounts.get(credential) ?? {}
+    accounts.set(credential, { ...result, state: 'Failed', message: STALE_PASSWORD, hasStalePassword: true })
+  }
+  return { ...plan, accounts }
+}

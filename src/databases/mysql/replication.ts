@@ -1,0 +1,38 @@
+/**
+ * The state of replication, for a replica that filters out the markers or the users. SHOW REPLICA STATUS would need
+ * another privilege.
+ */
+import { hasMarkers } from './marker-table.ts'
+import type { Server } from './server.ts'
+
+/** Undefined without GTIDs. */
+export async function readPosition({ query, dialect }: Server): Promise<string | undefined> {
+  const [row] = await query<{ position: string | null }>(dialect.replication.position)
+  return row?.position?.replaceAll('\n', '') || undefined
+}
+
+const THREADS = "SELECT STATE AS state FROM information_schema.PROCESSLIST WHERE USER = 'system user'"
+
+const RECEIVER_IS_IDLE = /^Waiting for (master|source) to send event/i
+const APPLIER_IS_IDLE = /has read all relay log/i
+const WORKER_IS_IDLE = /^Waiting for (an event from Coordinator|work from SQL thread)/i
+
+export async function mayBeBehind(server: Server, position: string | undefined): Promise<boolean> {
+  const { query, dialect, isGalera } = server
+  // Galera does not filter, so the marker will arrive.
+  if (isGalera) return true
+
+  const states = (await query<{ state: string | null }>(THREADS)).map(({ state }) => state ?? '')
+  const isReplica = states.length > 0 || (await query(dialect.replication.hasSource)).length > 0
+  if (!isReplica) return false
+  if (position !== undefined) return (await query(dialect.replication.hasApplied, [position])).length === 0
+
+  // A replica also looks idle while its network drops packets, so this counts only if no marker has ever arrived.
+  return !areIdle(states) || (await hasMarkers(server))
+}
+
+function areIdle(states: readonly string[]): boolean {
+  const required = [RECEIVER_IS_IDLE, APPLIER_IS_IDLE]
+  const areRunning = required.every((idle) => states.some((state) => idle.test(state)))
+  return areRunning && states.every((state) => [...required, WORKER_IS_IDLE].some((idle) => idle.test(state)))
+}
