@@ -1,5 +1,6 @@
 /** What the Login controller does in each situation of docs/applications/logins-and-rotation.md and docs/reference/guarantees-and-edge-cases.md. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { summarize } from '../../src/controllers/logins/login-summary.ts'
 import { reconcileLogin } from '../../src/controllers/logins/reconcile/reconcile.ts'
 import { ADDRESS } from '../../src/credentials/secret/address.ts'
 import { TLS_CA } from '../../src/credentials/secret/tls.ts'
@@ -522,6 +523,28 @@ test('a rejection that quotes the Secret neither leaks the password nor causes a
   isRefusing = false
   await helper.until()
   expect(await shop.mints()).toBe(2)
+})
+
+test('a failure that is reported on the cached Login leaves each label and annotation with its owner', async () => {
+  const shop = await openShop(place)
+  const { apiVersion, kind, spec } = await shop.login()
+  const apply = (more: object) =>
+    place.plane.apply([
+      { apiVersion, kind, metadata: { namespace: shop.namespace, name: 'orders', ...more }, spec },
+    ])
+  await apply({ labels: { team: 'a' }, annotations: { note: 'a' } })
+
+  const { services } = createHelper(place, shop, async (call, { method }) =>
+    method === 'GET' ? new Response(null, { status: 503 }) : call(),
+  )
+  await reconcileLogin(services, summarize(await shop.login()), {})
+  await apply({})
+  const { metadata, status } = await shop.login()
+  expect([status.conditions[0].reason, metadata.labels, metadata.annotations]).toEqual([
+    'CallFailed',
+    undefined,
+    undefined,
+  ])
 })
 
 test('no password is in a log, an Event, a status or any other Secret', () => expectNoLeak(place))

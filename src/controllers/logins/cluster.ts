@@ -7,6 +7,7 @@ import { collectList } from '../../k8s/client/lists.ts'
 import { loginsPath } from '../../k8s/client/paths.ts'
 import { discard } from '../../k8s/client/responses.ts'
 import { getSecret, toSecretWrite } from '../../k8s/client/secrets.ts'
+import { writeStatus } from '../../k8s/client/status.ts'
 import type { Login, LoginStatus, Name } from '../../k8s/crds/login.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import { toWorkloadPatch } from '../../k8s/pods/kinds.ts'
@@ -55,11 +56,8 @@ export function createCluster(fetch: Fetch, listOptions: ConsumerListOptions = {
       return requestObject<Login>(fetch, { what: 'read the Login', path }).catch(unless(404))
     },
 
-    async setStatus(login: Login, status: LoginStatus): Promise<Login> {
-      const path = loginsPath(login.metadata.namespace, login.metadata.name, 'status')
-      const body = { ...login, status }
-      return requestObject(fetch, { what: 'write the status', method: 'PUT', path, body })
-    },
+    setStatus: (login: Login, status: LoginStatus): Promise<Login> =>
+      writeStatus(fetch, loginsPath(login.metadata.namespace, login.metadata.name), { ...login, status }),
 
     getSecret: (name: Name): Promise<Secret | undefined> => getSecret(fetch, name),
 

@@ -1,4 +1,6 @@
 /** The part of a Login that is cached between reconciliations. Each reconciliation reads the whole Login again. */
+
+import { summarizeMetadata } from '../../k8s/client/status.ts'
 import { type Login, type LoginStatus, secretName } from '../../k8s/crds/login.ts'
 
 /** A status that the Login controller writes is smaller, even with the longest messages. */
@@ -7,10 +9,9 @@ const MAX_CONDITIONS = 8
 /** Longer than any reason, type or time that the Login controller writes. */
 const MAX_WORD_LENGTH = 64
 
-/** Has at most 10 KiB. The schema limits the fields of the spec that it keeps. */
+/** Has at most 14 KiB. The schema limits the fields of the spec that it keeps. */
 export function summarize(login: Login): Login {
-  const { namespace, name, uid, generation, resourceVersion } = login.metadata
-  const metadata = { namespace, name, uid, generation, resourceVersion }
+  const metadata = summarizeMetadata(login.metadata)
   const spec = { ...login.spec, secret: { name: secretName(login) } }
   const { status } = login
   if (!status || JSON.stringify(status).length <= MAX_STATUS_LENGTH) return { ...login, metadata, spec }

@@ -10,6 +10,7 @@ import { collectList } from '../../../k8s/client/lists.ts'
 import { accountSetsPath, secretsPath } from '../../../k8s/client/paths.ts'
 import { discard } from '../../../k8s/client/responses.ts'
 import { getSecret, toSecretWrite } from '../../../k8s/client/secrets.ts'
+import { summarizeMetadata, writeStatus } from '../../../k8s/client/status.ts'
 import {
   ACCOUNT_SET_API_VERSION,
   type AccountSet,
@@ -39,10 +40,9 @@ export interface Cluster {
 
 const fieldManager = 'mintonce-operator'
 
-/** Leaves out the annotations and managed fields, which are larger than the rest. */
+/** The part of an AccountSet that is cached between reconciliations. */
 export function summarizeSet({ metadata, spec, status }: AccountSet): AccountSet {
-  const { namespace, name, uid, generation, resourceVersion } = metadata
-  return { metadata: { namespace, name, uid, generation, resourceVersion }, spec, ...(status && { status }) }
+  return { metadata: summarizeMetadata(metadata), spec, ...(status && { status }) }
 }
 
 export function createCluster(fetch: Fetch): Cluster {
@@ -59,14 +59,11 @@ export function createCluster(fetch: Fetch): Cluster {
       return requestObject<AccountSet>(fetch, request).then(summarizeSet, unless(404))
     },
 
-    setStatus: (set, status) =>
-      requestObject<AccountSet>(fetch, {
-        what: 'write the status',
-        method: 'PUT',
-        path: accountSetsPath(set.metadata.namespace, set.metadata.name, 'status'),
-        query: { fieldManager },
-        body: { apiVersion: ACCOUNT_SET_API_VERSION, kind: 'AccountSet', ...set, status },
-      }).then(summarizeSet),
+    async setStatus(set, status) {
+      const path = accountSetsPath(set.metadata.namespace, set.metadata.name)
+      const changed = { apiVersion: ACCOUNT_SET_API_VERSION, kind: 'AccountSet', ...set, status }
+      return summarizeSet(await writeStatus(fetch, path, changed, { query: { fieldManager } }))
+    },
 
     getSecret: (name) => getSecret(fetch, name),
     listSecrets: (set) => list(set, `!${TEAM_LABEL}`),
