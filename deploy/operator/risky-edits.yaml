@@ -1,8 +1,8 @@
 # Warns about an edit of an AccountSet that can break a running application, or denies it if the AccountSet is labeled
-# as protected. See docs/databases/changing-an-accountset.md#protecting-an-accountset.
+# as protected both before and after the edit. See docs/databases/changing-an-accountset.md#protecting-an-accountset.
 #
-# One policy with two bindings would not work, because an objectSelector also matches the old object and would deny the
-# edit that removes the label. The List lets the two policies share their rules through YAML anchors.
+# One policy with two bindings would not work, because an objectSelector matches if either object has the label, and would
+# deny the edit that removes it. The List lets the two policies share their rules through YAML anchors.
 apiVersion: v1
 kind: List
 items:
@@ -23,7 +23,8 @@ items:
             operations: [UPDATE]
       matchConditions:
         - name: not-protected
-          expression: object.metadata.?labels[?'credentials.cozystack.io/protected'].orValue('') != 'true'
+          expression: >-
+            [oldObject, object].exists(set, set.metadata.?labels[?'credentials.cozystack.io/protected'].orValue('') != 'true')
       variables: &variables
         - name: delivered
           expression: dyn(oldObject.spec).?accounts.orValue([]).filter(account, has(account.deliverTo))
@@ -86,13 +87,15 @@ items:
       matchConstraints: *updates
       matchConditions:
         - name: protected
-          expression: object.metadata.?labels[?'credentials.cozystack.io/protected'].orValue('') == 'true'
+          expression: >-
+            [oldObject, object].all(set, set.metadata.?labels[?'credentials.cozystack.io/protected'].orValue('') == 'true')
       variables: *variables
       validations:
         - expression: variables.affected.size() == 0
           messageExpression: >-
             variables.risk + '. To confirm the edit, remove the label credentials.cozystack.io/protected, '
-            + 'and add it back after the edit is applied. See docs/databases/changing-an-accountset.md'
+            + 'and add it back after the edit is applied. If the manifest cannot remove it, first run "kubectl label accountset '
+            + request.name + ' -n ' + request.namespace + ' credentials.cozystack.io/protected-". See docs/databases/changing-an-accountset.md'
           # With the default reason, Invalid, a forced apply by kubectl or Flux would delete and recreate the AccountSet.
           reason: Forbidden
 

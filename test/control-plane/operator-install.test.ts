@@ -8,13 +8,17 @@ import { TEAM_FORMAT } from '../../src/credentials/team/secrets.ts'
 import { SERVERS } from '../../src/databases/index.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../src/k8s/crds/account-set.ts'
 import { createHttpsClient, type HttpsClient } from '../../src/k8s/node-https.ts'
+import { installOperator } from '../support/control-plane/account-set-place.ts'
 import { build, objectsIn } from '../support/control-plane/shipped.ts'
 import { type ControlPlane, startControlPlane } from '../support/control-plane/start.ts'
 import type { Anything } from '../support/kube.ts'
 import { readObjects } from '../support/pages/page.ts'
 import { checkObjects } from '../support/processes/check.ts'
 import { succeed } from '../support/processes/command.ts'
+import { type Running, startProgram } from '../support/processes/program.ts'
+import { builtFile } from '../support/tools/own-build.ts'
 import { program } from '../support/tools/programs.ts'
+import { appliedSets } from './applied-sets.ts'
 import { testPeoplePolicy } from './people-policy.ts'
 import {
   account,
@@ -36,6 +40,8 @@ const IMAGE = 'registry.example.org/mintonce:tried'
 
 let plane: ControlPlane
 let client: HttpsClient
+let operator: Running
+const sets = appliedSets(() => plane, 'db')
 const tokens = { operator: '', function: '' }
 
 async function call(send: ControlPlane['adminFetch'], as: object, ...[method, path, body]: Call) {
@@ -71,7 +77,8 @@ beforeAll(async () => {
     // It checks the types in a policy's expressions.
     controllerManagerFlags: ['--controllers=validatingadmissionpolicy-status-controller'],
   })
-  for (const folder of ['deploy/base', 'deploy/operator']) await plane.apply(await build(folder, plane))
+  await plane.apply(await build('deploy/base', plane))
+  const kubeconfig = await installOperator(plane)
   await plane.apply([
     ...['db', 'other'].map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })),
     minted(),
@@ -88,10 +95,18 @@ beforeAll(async () => {
   tokens.function = await plane.tokenOf('mintonce', 'mintonce')
   client = createHttpsClient(plane.url, { ca: plane.ca })
 
+  // It writes each status, but never connects to a database, because no admin Secret exists.
+  const flags = [`--kubeconfig=${kubeconfig}`, '--port=0', '--namespace=db']
+  operator = await startProgram([process.execPath, await builtFile('cli.js'), 'operator', ...flags], {
+    ready: /"event":"started"/,
+    env: { MINTONCE_LISTEN_ADDRESS: '127.0.0.1' },
+  })
+
   // A new definition and new policies take a moment.
   const answers = (expected: object, ask: () => Promise<object>) =>
     vi.waitFor(async () => expect(await ask()).toMatchObject(expected), SOON)
-  await answers({ code: 201 }, () => asAdmin('POST', SETS, accountSet('orders')))
+  await answers({ code: 201 }, () => sets.apply('billing', accountSet('billing')))
+  await sets.waitForStatus('billing')
   await answers({ code: 422 }, () => asOperator('POST', SECRETS + DRY, account('probe', FOREIGN)))
   await answers({ code: 422 }, () => withToken(tokens.function, 'POST', SECRETS + DRY, account('probe')))
   await answers(refusal('you need permission', 403), () =>
@@ -99,10 +114,11 @@ beforeAll(async () => {
   )
 })
 
-afterAll(() => {
+afterAll(async () => {
   vi.unstubAllEnvs()
   client?.close()
-  return plane?.stop()
+  await operator?.stop()
+  await plane?.stop()
 })
 
 test.each(['operator-secrets', 'operator-authors', 'people', 'risky-edits', 'protected'])(
@@ -256,10 +272,10 @@ describe("the operator's token", () => {
   })
 
   test('writes the status of an AccountSet, but not its spec', async () => {
-    const { code: _, ...stored } = await asOperator('GET', `${SETS}/orders`)
+    const { code: _, ...stored } = await asOperator('GET', `${SETS}/billing`)
     const changed = { ...stored, status: { observedGeneration: 1 } }
-    expect(await asOperator('PUT', `${SETS}/orders/status${DRY}`, changed)).toMatchObject({ code: 200 })
-    expect(await asOperator('PUT', `${SETS}/orders`, changed)).toMatchObject(refusal('cannot update', 403))
+    expect(await asOperator('PUT', `${SETS}/billing/status${DRY}`, changed)).toMatchObject({ code: 200 })
+    expect(await asOperator('PUT', `${SETS}/billing`, changed)).toMatchObject(refusal('cannot update', 403))
   })
 })
 
@@ -302,7 +318,7 @@ describe('the API server and check agree', () => {
 
 describe('the author of an AccountSet', () => {
   const needs = (secret: string) => refusal(`you need permission to get the Secret ${secret} that`, 403)
-  const change = (user: string, patch: object) => asUser(user, 'PATCH', `${SETS}/orders${DRY}`, patch)
+  const change = (user: string, patch: object) => sets.dryRun('billing', patch, user)
 
   test.each([
     ['owner', {}, { code: 201 }],
@@ -314,7 +330,7 @@ describe('the author of an AccountSet', () => {
     ['owner', { engine: 'mysql', owners: ['app'] }, refusal('owners is only for PostgreSQL')],
     ['editor', {}, needs('admin')],
   ])('%s creates one with %j', async (user, server, expected) => {
-    expect(await asUser(user, 'POST', SETS + DRY, accountSet('new', server))).toMatchObject(expected)
+    expect(await sets.dryRun('new', accountSet('new', server), user)).toMatchObject(expected)
   })
 
   test.each([
@@ -341,8 +357,8 @@ describe('the author of an AccountSet', () => {
     { tunnel: { port: 5433 } },
     { tunnel: null },
   ])('must be allowed to read the admin Secret to change an existing field to %j', async (server) => {
-    await plane.apply([accountSet('opted-in', OPT_INS)])
-    const patch = (user: string) => asUser(user, 'PATCH', `${SETS}/opted-in${DRY}`, { spec: { server } })
+    await sets.commit('opted-in', accountSet('opted-in', OPT_INS))
+    const patch = (user: string) => sets.dryRun('opted-in', { spec: { server } }, user)
     expect(await patch('editor')).toMatchObject(needs('admin'))
     expect(await patch('owner')).toMatchObject({ code: 200 })
   })
@@ -369,11 +385,10 @@ describe('the author of an AccountSet', () => {
     async (spec) => {
       expect(await change('editor', { spec })).toMatchObject(needs('admin'))
       const name = `opened-by-${Object.keys(spec)[0]}`
-      const path = `${SETS}/${name}`
-      await asAdmin('POST', SETS, accountSet(name, { database: 'shop' }))
-      expect(await asUser('owner', 'PATCH', path, { spec })).toMatchObject({ code: 200 })
+      await sets.commit(name, accountSet(name, { database: 'shop' }))
+      await sets.commit(name, { spec }, 'owner')
 
-      const patch = (user: string, spec: object) => asUser(user, 'PATCH', path + DRY, { spec })
+      const patch = (user: string, spec: object) => sets.dryRun(name, { spec }, user)
       for (const database of ['other', null]) {
         expect(await patch('editor', { server: { database } })).toMatchObject(needs('admin'))
         expect(await patch('owner', { server: { database } })).toMatchObject({ code: 200 })
@@ -387,9 +402,8 @@ describe('the author of an AccountSet', () => {
     'must be allowed to read the admin Secret to change %s in any way, or to make it take effect',
     async (field) => {
       const name = `with-${field.toLowerCase()}`
-      const path = `${SETS}/${name}`
-      await asAdmin('POST', SETS, accountSet(name, { database: 'shop', [field]: ['a', 'b'] }))
-      const patch = (user: string, spec: object) => asUser(user, 'PATCH', path + DRY, { spec })
+      await sets.commit(name, accountSet(name, { database: 'shop', [field]: ['a', 'b'] }))
+      const patch = (user: string, spec: object) => sets.dryRun(name, { spec }, user)
       const changes = [['a', 'b', 'c'], ['b', 'a'], ['b'], [], null].map((list) => ({
         server: { [field]: list },
       }))
@@ -399,9 +413,7 @@ describe('the author of an AccountSet', () => {
         expect(await patch('owner', spec), JSON.stringify(spec)).toMatchObject({ code: 200 })
       }
 
-      expect(await asUser('owner', 'PATCH', path, { spec: { accounts: [READER] } })).toMatchObject({
-        code: 200,
-      })
+      await sets.commit(name, { spec: { accounts: [READER] } }, 'owner')
       expect(await patch('editor', { teams: [TEAM] })).toMatchObject({ code: 200 })
       for (const spec of changes)
         expect(await patch('editor', spec), JSON.stringify(spec)).toMatchObject(needs('admin'))
@@ -429,6 +441,17 @@ describe('the author of an AccountSet', () => {
   ])('cannot set %j', async (spec, message) => {
     expect(await change('owner', { spec })).toMatchObject(refusal(message))
   })
+})
+
+test.each([
+  ['small', 'a'],
+  ['large', 'a'.repeat(100_000)],
+])('after a status write, an apply can still remove %s metadata', async (name, note) => {
+  const metadata = { labels: { team: 'a' }, annotations: { note }, finalizers: ['example.org/keep'] }
+  await sets.commit(name, { ...accountSet(name), metadata })
+  await sets.commit(name, { metadata: { labels: null, annotations: null, finalizers: null } })
+  const left = Object.keys((await sets.get(name)).metadata)
+  expect(left.filter((field) => field in metadata)).toEqual([])
 })
 
 describe('an edit of an AccountSet', () => testRiskyEdits(() => plane))

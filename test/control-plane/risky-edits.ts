@@ -1,11 +1,17 @@
 /** The admission policies of deploy/operator/risky-edits.yaml. */
+import { mkdir, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { beforeAll, expect, test, vi } from 'vitest'
 import { PROTECTED_LABEL } from '../../src/core/labels.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../src/k8s/crds/account-set.ts'
 import { setsIn } from '../support/control-plane/account-set-place.ts'
 import type { ControlPlane } from '../support/control-plane/start.ts'
 import { adminOf } from '../support/kube.ts'
-import { DRY, refusal, SOON } from './policy-objects.ts'
+import { codeOf } from '../support/pages/code.ts'
+import { succeed } from '../support/processes/command.ts'
+import { program } from '../support/tools/programs.ts'
+import { appliedSets } from './applied-sets.ts'
+import { refusal, SOON } from './policy-objects.ts'
 
 const SERVER = { engine: 'postgresql', adminSecret: 'admin', host: 'orders', database: 'app' }
 const WEB = { name: 'web', access: 'write', deliverTo: 'shop/orders' }
@@ -25,28 +31,25 @@ const ACCEPTED = { code: 200, warning: null }
 const warned = (text: string) => ({ code: 200, warning: expect.stringContaining(text) })
 const denied = (text: string) => ({ ...refusal(text, 403), warning: null })
 
-/** Requires deploy/operator and the namespace `db`. */
+/** Requires the operator to serve the namespace `db`, and not the namespace `other`. */
 export function testRiskyEdits(plane: () => ControlPlane): void {
-  /** Creates the AccountSets NAME and NAME-protected. */
-  const createBoth = (name: string, spec: object) =>
-    plane().apply([
-      accountSet({ name }, spec),
-      accountSet({ name: `${name}-protected`, ...labeled('true') }, spec),
-    ])
+  const sets = appliedSets(plane, 'db')
 
-  async function edit(name: string, patch: object) {
-    const response = await plane().adminFetch(
-      new Request(`${plane().url}${setsIn('db')}/${name}${DRY}`, {
-        method: 'PATCH',
-        headers: { 'Content-Type': 'application/merge-patch+json' },
-        body: JSON.stringify(patch),
-      }),
-    )
-    const { message } = Object(await response.json())
-    return { code: response.status, message, warning: response.headers.get('Warning') }
+  /** Creates the AccountSets NAME and NAME-protected. */
+  async function createBoth(name: string, spec: object): Promise<void> {
+    await sets.commit(name, { spec })
+    await sets.commit(`${name}-protected`, { metadata: labeled('true'), spec })
   }
   const editBoth = (name: string, spec: object) =>
-    Promise.all([edit(name, { spec }), edit(`${name}-protected`, { spec })])
+    Promise.all([sets.dryRun(name, { spec }), sets.dryRun(`${name}-protected`, { spec })])
+
+  /** Runs the command that a denial suggests. */
+  async function followDenial(message: unknown): Promise<void> {
+    const [, command = ''] = /"kubectl (label .*?-)\\?"/.exec(String(message)) ?? []
+    expect(await plane().kubectl(command.split(' '))).toMatchObject({
+      stdout: expect.stringContaining('unlabeled'),
+    })
+  }
 
   beforeAll(async () => {
     await createBoth('used', SPEC)
@@ -61,7 +64,7 @@ export function testRiskyEdits(plane: () => ControlPlane): void {
     [TYPO, 'changing spec.server.host'],
     [{ server: { host: null } }, 'changing spec.server.host'],
     [{ server: { port: 5433 } }, 'changing spec.server.port'],
-    [{ server: { database: 'ap', createDatabase: true } }, 'changing spec.server.database'],
+    [{ server: { database: 'ap' } }, 'changing spec.server.database'],
     [{ server: { clientHost: 'pooler' } }, 'changing spec.server.clientHost'],
     [{ server: { clientTLS: { mode: 'verify-full' } } }, 'changing spec.server.clientTLS'],
     [{ server: { clientTLS: null } }, 'changing spec.server.clientTLS'],
@@ -101,33 +104,67 @@ export function testRiskyEdits(plane: () => ControlPlane): void {
 
   test('counts createDatabase as risky only while the AccountSet is not ready', async () => {
     const creation = { server: { createDatabase: true } }
-    async function reportReady(status: string): Promise<void> {
-      const ready = {
-        type: 'Ready',
-        status,
-        reason: 'Test',
-        message: '',
-        lastTransitionTime: '2030-01-01T00:00:00Z',
-      }
-      for (const name of ['waiting', 'waiting-protected'])
-        await adminOf(plane().adminFetch).change(`${setsIn('db')}/${name}/status`, (set) => {
-          set.status.conditions = [{ ...ready, observedGeneration: 1 }]
-        })
-    }
-    await createBoth('waiting', SPEC)
-    await reportReady('True')
-    expect(await editBoth('waiting', creation)).toEqual([ACCEPTED, ACCEPTED])
-    await reportReady('False')
-    expect(await editBoth('waiting', creation)).toEqual([warned('createDatabase'), denied('createDatabase')])
+    expect(await editBoth('used', creation)).toEqual([warned('createDatabase'), denied('createDatabase')])
+
+    // Without a database, the operator would never report that an AccountSet is ready.
+    const unserved = appliedSets(plane, 'other')
+    await unserved.apply('ready', { metadata: labeled('true'), spec: SPEC })
+    await adminOf(plane().adminFetch).change(`${setsIn('other')}/ready/status`, ({ status }) => {
+      const since = { observedGeneration: 1, lastTransitionTime: '2030-01-01T00:00:00Z' }
+      status.conditions = [{ type: 'Ready', status: 'True', reason: 'Test', message: '', ...since }]
+    })
+    expect(await unserved.dryRun('ready', { spec: creation })).toEqual(ACCEPTED)
   })
 
-  test('is denied only if the new object has the label', async () => {
-    for (const value of [null, 'false'])
-      expect(await edit('used-protected', { metadata: labeled(value), spec: TYPO })).toEqual(warned('host'))
-    expect(await edit('used', { metadata: labeled('true'), spec: TYPO })).toEqual(
-      denied(`remove the label ${PROTECTED_LABEL}`),
-    )
-    expect(await edit('used', { metadata: labeled('true') })).toEqual(ACCEPTED)
+  test.each([
+    ['removes the label', 'used-protected', null],
+    ['sets the label to false', 'used-protected', 'false'],
+    ['adds the label', 'used', 'true'],
+  ])('only gets a warning if it also %s', async (_, name, value) => {
+    expect(await sets.dryRun(name, { metadata: labeled(value), spec: TYPO })).toEqual(warned('host'))
+    expect(await sets.dryRun(name, { metadata: labeled(value) })).toEqual(ACCEPTED)
+  })
+
+  test('is accepted after the command in the denial has removed a label that has no owner', async () => {
+    await sets.commit('stuck', { metadata: labeled('true'), spec: SPEC })
+    // Version 0.7.0 wrote the status without the labels.
+    await adminOf(plane().adminFetch).change(`${setsIn('db')}/stuck/status`, ({ metadata }) => {
+      metadata.labels = undefined
+    })
+    const confirmed = { metadata: labeled(null), spec: TYPO }
+    const denial = await sets.dryRun('stuck', confirmed)
+    expect(denial).toEqual(denied('host'))
+    expect(denial.message).toContain(codeOf('#unprotect-accountset').trim().replace('orders', 'stuck'))
+    await followDenial(denial.message)
+    expect(await sets.dryRun('stuck', confirmed)).toEqual(warned('host'))
+  })
+
+  test('can be confirmed with helm upgrade, and undone with helm rollback', async () => {
+    const chart = join(plane().folder, 'released')
+    const flags = ['--namespace=db', `--kubeconfig=${plane().kubeconfig}`]
+    const helm = async (...args: readonly string[]) => {
+      await succeed(await program('helm'), [...args, ...flags])
+      await sets.waitForStatus('released')
+      const { metadata, spec } = await sets.get('released')
+      return [spec.server.host, metadata.labels[PROTECTED_LABEL]]
+    }
+    async function upgrade(metadata: object, host: string) {
+      const manifest = accountSet({ name: 'released', ...metadata }, { ...SPEC, server: { ...SERVER, host } })
+      await writeFile(join(chart, 'templates/set.yaml'), JSON.stringify(manifest))
+      return helm('upgrade', '--install', 'released', chart)
+    }
+    await mkdir(join(chart, 'templates'), { recursive: true })
+    await writeFile(join(chart, 'Chart.yaml'), '{apiVersion: v2, name: released, version: 1.0.0}')
+
+    expect(await upgrade(labeled('true'), 'old')).toEqual(['old', 'true'])
+    await expect(upgrade(labeled('true'), 'new')).rejects.toThrow(`remove the label ${PROTECTED_LABEL}`)
+    expect(await upgrade({}, 'new')).toEqual(['new', undefined])
+    expect(await helm('rollback', 'released', '1')).toEqual(['old', 'true'])
+
+    await upgrade({}, 'new')
+    await upgrade(labeled('true'), 'new')
+    await followDenial(await helm('rollback', 'released', '1').catch(String))
+    expect(await helm('rollback', 'released', '1')).toEqual(['old', 'true'])
   })
 
   test('is denied even with kubectl apply --force, which recreates an object after a validation error', async () => {
@@ -160,13 +197,9 @@ export function testRiskyEdits(plane: () => ControlPlane): void {
         const name = String(index).padStart(63, 'a')
         return { name, username: name.padStart(128, 'a'), access, deliverTo: `${name}/${name}` }
       })
-    await plane().apply([
-      accountSet(
-        { name: 'largest', ...labeled('true') },
-        { server: SERVER, accounts: accountsWith('owner') },
-      ),
-    ])
-    const response = await edit('largest', { spec: { ...TYPO, accounts: accountsWith('write') } })
+    const spec = { server: SERVER, accounts: accountsWith('owner') }
+    await sets.commit('largest', { metadata: labeled('true'), spec })
+    const response = await sets.dryRun('largest', { spec: { ...TYPO, accounts: accountsWith('write') } })
     expect(response).toEqual(denied('(and 99 more)'))
     expect(response.message).toContain('and other Logins')
   })

@@ -16,7 +16,7 @@ export const setsIn = (namespace: string): string =>
   `/apis/${ACCOUNT_SET_API_VERSION}/namespaces/${namespace}/accountsets`
 
 /** Returns the operator's kubeconfig. */
-async function install(plane: ControlPlane): Promise<string> {
+export async function installOperator(plane: ControlPlane): Promise<string> {
   await plane.apply(await build('deploy/operator', plane))
   await plane.kubectl(['wait', '--for=condition=Established', 'crd', '--all'])
   const name = 'mintonce-operator'
@@ -33,7 +33,7 @@ async function install(plane: ControlPlane): Promise<string> {
 
 export async function startAccountSetPlace(settingsFor?: Parameters<typeof startAggregated>[0]) {
   const { plane, entry, stop } = await startAggregated(settingsFor)
-  const kubeconfig = await install(plane).catch(async (error) => {
+  const kubeconfig = await installOperator(plane).catch(async (error) => {
     await stop()
     throw error
   })

@@ -1474,8 +1474,8 @@ metadata:
 spec:
   failurePolicy: Fail
   matchConditions:
-  - expression: object.metadata.?labels[?'credentials.cozystack.io/protected'].orValue('')
-      == 'true'
+  - expression: '[oldObject, object].all(set, set.metadata.?labels[?''credentials.cozystack.io/protected''].orValue('''')
+      == ''true'')'
     name: protected
   matchConstraints:
     resourceRules:
@@ -1490,7 +1490,9 @@ spec:
   validations:
   - expression: variables.affected.size() == 0
     messageExpression: variables.risk + '. To confirm the edit, remove the label credentials.cozystack.io/protected,
-      ' + 'and add it back after the edit is applied. See docs/databases/changing-an-accountset.md'
+      ' + 'and add it back after the edit is applied. If the manifest cannot remove
+      it, first run "kubectl label accountset ' + request.name + ' -n ' + request.namespace
+      + ' credentials.cozystack.io/protected-". See docs/databases/changing-an-accountset.md'
     reason: Forbidden
   variables:
   - expression: dyn(oldObject.spec).?accounts.orValue([]).filter(account, has(account.deliverTo))
@@ -1536,8 +1538,8 @@ metadata:
 spec:
   failurePolicy: Fail
   matchConditions:
-  - expression: object.metadata.?labels[?'credentials.cozystack.io/protected'].orValue('')
-      != 'true'
+  - expression: '[oldObject, object].exists(set, set.metadata.?labels[?''credentials.cozystack.io/protected''].orValue('''')
+      != ''true'')'
     name: not-protected
   matchConstraints:
     resourceRules:
