@@ -52,7 +52,13 @@ export type KubeFailure =
   /** 404 without a Status: the group version is not served. */
   | { readonly reason: 'kube_not_served'; readonly groupVersion: string }
   /** 5xx, a redirect, or an invalid response. */
-  | { readonly reason: 'kube_error'; readonly call: string; readonly code: number }
+  | {
+      readonly reason: 'kube_error'
+      readonly call: string
+      readonly code: number
+      /** The admission webhook that failed. Admission precedes storage, so the call has changed nothing. */
+      readonly webhook?: string
+    }
   /** No response. `sent` is false only when the request certainly never left (the connection was refused). */
   | {
       readonly reason: 'kube_unreachable'

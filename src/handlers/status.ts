@@ -218,16 +218,20 @@ const ERRORS: { readonly [R in Failure['reason']]: Row<R> } = {
     ),
   kube_not_served: ({ groupVersion }) =>
     internal(`the Kubernetes API does not serve ${groupVersion}: it is not installed in this cluster`),
-  kube_error: ({ call, code }) =>
-    code === 502 || code === 503
-      ? unavailable(`the Kubernetes API is not available (code ${code}): could not ${call}`)
-      : internal(
-          `the Kubernetes API ${code < 400 ? 'sent an unexpected response' : `failed (code ${code})`}: could not ${call}`,
-        ),
+  kube_error: ({ call, code, webhook }) => {
+    if (webhook) return unavailable(describeWebhookFailure(call, webhook))
+    if (code === 502 || code === 503)
+      return unavailable(`the Kubernetes API is not available (code ${code}): could not ${call}`)
+    const problem = code < 400 ? 'sent an unexpected response' : `failed (code ${code})`
+    return internal(`the Kubernetes API ${problem}: could not ${call}`)
+  },
   kube_unreachable: ({ call, why }) =>
     unavailable(`the Kubernetes API cannot be reached (${why}): could not ${call}`),
   kube_timeout: ({ call }) => timeout(`the Kubernetes API did not answer in time: could not ${call}`),
 }
+
+const describeWebhookFailure = (call: string, webhook: string): string =>
+  `the Kubernetes API rejected the request to ${call}, because the admission webhook "${webhook}" failed`
 
 function adviseOnPermissions({
   closedNamespace,
@@ -244,6 +248,10 @@ function adviseOnPermissions({
 function rejectedWrite(cause: KubeFailure, name: string, group: string): StatusAnswer {
   const problem = namespaceProblem(cause)
   if (problem !== undefined) return conflict(problem, about(name, group))
+  if (cause.reason === 'kube_error' && cause.webhook)
+    return unavailable(
+      `${describeWebhookFailure(cause.call, cause.webhook)}; nothing was stored. Try again when a cluster administrator has restored that webhook`,
+    )
   switch (cause.reason) {
     case 'kube_conflict':
     case 'kube_exists':

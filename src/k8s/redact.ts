@@ -17,7 +17,7 @@ const FRAGMENT = 4
 const DUMP = /\{\s*\\*"[^"]*"\s*:|map\[|\b\{|(?:\b\d+[ ,]+){3}/
 const WORD = /[\p{L}\p{N}…]+/gu
 const PLAIN_WORD = /^(?=.{1,30}$)(?:[A-Z]?[a-z]+(?:[A-Z][a-z]{2,})*|\d{1,6}|k8s|v1|x509|API|RBAC)$/
-const POLICY = /admission webhook "[a-z0-9.-]+"|ValidatingAdmissionPolicy '[a-z0-9.-]+'/
+const POLICY = /(?:admission|failed calling) webhook "[a-z0-9.-]+"|ValidatingAdmissionPolicy '[a-z0-9.-]+'/
 
 /**
  * Hides every fragment of the Secrets' values, in plain text, JSON or base64. To catch other encodings, it also hides

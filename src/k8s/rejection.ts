@@ -9,7 +9,7 @@ interface RejectedCall {
   readonly what: string
 }
 
-/** Why the API server rejected a call, from its code and `metav1.Status`. The message never becomes part of the failure. */
+/** Why the API server rejected a call, from its code and `metav1.Status`. The failure never quotes the message. */
 export function parseRejection(
   call: RejectedCall,
   code: number,
@@ -24,8 +24,15 @@ export function parseRejection(
   if (code === 410) return { reason: 'kube_expired' }
   if (code === 422) return invalid(call, status)
   if (code === 429) return { reason: 'kube_overloaded', retryAfterSeconds: secondsOf(retryAfter) }
-  return { reason: 'kube_error', call: call.what, code }
+  const webhook = WEBHOOK_FAILURE.exec(textAt(status, 'message') ?? '')?.[1]
+  return { reason: 'kube_error', call: call.what, code, ...(webhook && { webhook }) }
 }
+
+/**
+ * How kube-apiserver reports a fail-closed webhook that it could not call, or one that denied a request with a 5xx code
+ * (`k8s.io/apiserver/pkg/admission/plugin/webhook`). The rest of the message comes from the webhook, and may quote a Secret.
+ */
+const WEBHOOK_FAILURE = /^(?:Internal error occurred: failed calling|admission) webhook "([a-z0-9.-]{1,253})"/
 
 const reasonOf = (status: unknown): string | undefined => textAt(status, 'reason')
 

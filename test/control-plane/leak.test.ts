@@ -3,6 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { parseAllDocuments } from 'yaml'
+import { EXIT } from '../../src/kubectl/exit-codes.ts'
 import {
   type AccountSetPlace,
   setsIn,
@@ -23,6 +24,7 @@ import { codeOf } from '../support/pages/code.ts'
 import { type Followed, follow } from '../support/pages/follow.ts'
 import { readText } from '../support/pages/page.ts'
 import { command } from '../support/processes/command.ts'
+import { freePorts } from '../support/processes/ports.ts'
 import { type Running, startProgram } from '../support/processes/program.ts'
 import { sized } from '../support/soak.ts'
 import { lockByHand, logsIn, runSql, SOON, startHolder } from './leak-holder.ts'
@@ -376,6 +378,45 @@ describe.each(SERVERS)('on $engine', (kind) => {
   testOnce('while the operator cannot reach the database', () =>
     revokeWithoutOperator(databaseWire.cut, databaseWire.mend),
   )
+
+  testOnce('while a fail-closed webhook on Secrets is down', async () => {
+    const holder = await holdApplication()
+    const [closedPort] = await freePorts(1)
+    const webhook = {
+      name: 'lineage.example.org',
+      admissionReviewVersions: ['v1'],
+      clientConfig: { url: `https://127.0.0.1:${closedPort}/` },
+      rules: [{ apiGroups: [''], apiVersions: ['v1'], resources: ['secrets'], operations: ['UPDATE'] }],
+      sideEffects: 'None',
+    }
+    const setFailurePolicy = (failurePolicy: string) =>
+      place.plane.apply([
+        {
+          apiVersion: 'admissionregistration.k8s.io/v1',
+          kind: 'MutatingWebhookConfiguration',
+          metadata: { name: 'lineage' },
+          webhooks: [{ ...webhook, failurePolicy }],
+        },
+      ])
+    const tryRevoke = () => run('kubectl-revoke', `-n ${db} orders.jane --dry-run=server`)
+    await setFailurePolicy('Fail')
+    onTestFinished(async () => void (await kubectl('delete mutatingwebhookconfiguration lineage')))
+    await expect.poll(tryRevoke, SOON).not.toMatchObject({ code: 0 })
+
+    const stderr = expect.stringMatching(/webhook "lineage.example.org".*nothing was stored/)
+    expect(await run('kubectl-mint', `-n ${db} orders.jane`)).toMatchObject({
+      code: EXIT.unavailable,
+      stderr,
+    })
+    expect(await run('mintonce', `rotate orders -n ${shop} --leaked`)).toMatchObject({ code: 1, stderr })
+    expect(await holder.isIn()).toBe(true)
+
+    await setFailurePolicy('Ignore')
+    await expect.poll(tryRevoke, SOON).toMatchObject({ code: 0 })
+    await page.run('#leak-login')
+    await holder.expectOut()
+    await expectApplicationWorks()
+  })
 
   testOnce('a person and a member, while mintonce itself is down', async () => {
     const holders = [await holdPerson(), await holdMember()]

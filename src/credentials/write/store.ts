@@ -120,10 +120,11 @@ const isWhatWeWrote = (intent: Intent, now: StoredSecret): boolean =>
   holdsOurValue(intent, now) &&
   (intent.write.kind !== 'update' || now.metadata.uid === intent.write.secret.metadata.uid)
 
-/** A 4xx answer, or a request that never left: nothing was stored. */
+/** A 4xx response, a failed admission webhook, or a request that never left: nothing was stored. */
 const isCertain = (failure: Failure): boolean => {
   if (failure.reason === 'kube_unreachable') return !failure.sent
-  return failure.reason !== 'kube_error' && failure.reason !== 'kube_timeout'
+  if (failure.reason === 'kube_error') return failure.webhook !== undefined
+  return failure.reason !== 'kube_timeout'
 }
 
 const rejected = (intent: Intent, cause: Failure, leftoverDeleted: boolean): Result<never> =>

@@ -11,7 +11,8 @@ export function describeFailure(failure: Failure): string {
   const call = 'call' in failure ? ` (${failure.call})` : ''
   if (failure.reason === 'kube_unreachable' && failure.why === 'NO_CREDENTIALS') return `not logged in${call}`
   const group = 'groupVersion' in failure ? ` (${failure.groupVersion})` : ''
-  return `${failure.reason}${call}${group}`
+  const webhook = 'webhook' in failure ? ` (admission webhook ${failure.webhook})` : ''
+  return `${failure.reason}${call}${group}${webhook}`
 }
 
 export const adviseOutsidePod = (command: string): string =>

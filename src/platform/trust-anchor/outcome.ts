@@ -65,6 +65,11 @@ function whyRejected(failure: Failure): string | undefined {
       return 'the API server forbids the write: check the RBAC rules for mintonce, and admission policies and webhooks'
     case 'kube_invalid':
       return 'the API server or an admission policy rejects the Secret as invalid'
+    case 'kube_error':
+      return (
+        failure.webhook &&
+        `the admission webhook ${failure.webhook} fails, so the API server rejects the write`
+      )
     default:
       return undefined
   }

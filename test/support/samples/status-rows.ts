@@ -31,6 +31,7 @@ export const kubeTable = [
   row('kube_not_served', 500, /flux\/v2.*not installed/, { groupVersion: 'flux/v2' }),
   ...[302, 500, 504].map((code) => row('kube_error', 500, call, { call, code })),
   ...[502, 503].map((code) => row('kube_error', 503, `code ${code}`, { call, code })),
+  row('kube_error', 503, 'webhook "a.example.org" failed', { call, code: 500, webhook: 'a.example.org' }),
   row('kube_unreachable', 503, 'cannot be reached', { call, why: 'ECONNREFUSED', sent: false }),
   row('kube_timeout', 504, /in time.*get Secret/, { call }),
 ]

@@ -35,6 +35,9 @@ test('causes are included', () => {
 
 test('only the policy is named if the values are unknown', () => {
   expect(redactedReason({ message: DENIED }, undefined)).toBe('admission webhook "validate.kyverno.svc"')
+  const message =
+    'Internal error occurred: failed calling webhook "a.example.org": failed to call webhook: EOF'
+  expect(redactedReason({ message }, undefined)).toBe('failed calling webhook "a.example.org"')
 })
 
 test.each([

@@ -10,6 +10,7 @@ const notServed = (groupVersion: string) => failed({ reason: 'kube_not_served', 
 const caused = (code: number, cause: object) => status(code, '', { details: { causes: [cause] } })
 const forbidden = (why: string) => status(403, 'Forbidden', { message: `secrets "s" is forbidden: ${why}` })
 const notFound = (name?: string, reason = 'NotFound') => status(404, reason, { details: { name } })
+const failing = (code: number, message: string) => status(code, 'InternalError', { message })
 const overloaded = (wait: string) => status(429, 'TooManyRequests', { headers: { 'retry-after': wait } })
 
 test.each<[object, Response]>([
@@ -38,6 +39,21 @@ test.each<[object, Response]>([
     overloaded(wait),
   ]),
   [{ reason: 'kube_error', call, code: 503 }, status(503, '', { headers: { 'retry-after': '0' } })],
+  [
+    { reason: 'kube_error', call, code: 500, webhook: 'a.example.org' },
+    failing(
+      500,
+      'Internal error occurred: failed calling webhook "a.example.org": failed to call webhook: EOF',
+    ),
+  ],
+  [
+    { reason: 'kube_error', call, code: 503, webhook: 'a.example.org' },
+    failing(503, 'admission webhook "a.example.org" denied the request: no cache'),
+  ],
+  [
+    { reason: 'kube_error', call, code: 500 },
+    failing(500, 'etcd failed after admission webhook "a.example.org"'),
+  ],
   [{ reason: 'kube_error', call, code: 504 }, new Response('<html>', { status: 504 })],
 ])('a rejected write is sent once, and fails with %j (row %#)', async (failure, answer) => {
   const { kube, sent } = scripted(answer)

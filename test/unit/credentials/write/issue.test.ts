@@ -39,6 +39,7 @@ const REFUSALS: readonly KubeFailure[] = [
   { reason: 'kube_overloaded', retryAfterSeconds: 1 },
   { reason: 'kube_unauthenticated' },
   { reason: 'kube_unreachable', call, why: 'ECONNREFUSED', sent: false },
+  { reason: 'kube_error', call, code: 500, webhook: 'a.example.org' },
 ]
 
 const current = accountSecret()

@@ -191,14 +191,20 @@ describe('Events', () => {
 
 describe('a failed write', () => {
   /** The API server's message may quote the Secret. */
-  const denied = (answer: number, reason: string) => ({
+  const denied = (answer: number, reason: string, prefix = '') => ({
     answer,
-    body: statusBody(answer, reason, 'c2VjcmV0'),
+    body: statusBody(answer, reason, `${prefix}c2VjcmV0`),
   })
+  const WEBHOOK_DOWN = denied(
+    500,
+    'InternalError',
+    'Internal error occurred: failed calling webhook "a.example.org": ',
+  )
 
   test.each([
     ['POST', 'kube_quota_exceeded', OVER_QUOTA, /^resource quota few has no room/],
     ['PUT', 'kube_invalid', denied(422, 'Invalid'), /admission policy rejects the Secret/],
+    ['PUT', 'kube_error', WEBHOOK_DOWN, /^the admission webhook a.example.org fails/],
     ['DELETE', 'kube_forbidden', denied(403, 'Forbidden'), /^the API server forbids the write/],
   ])('%s with %s shows in the status until it succeeds', async (method, failure, fault, message) => {
     await acme.declare()
