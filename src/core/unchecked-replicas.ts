@@ -1,3 +1,6 @@
 /** The operator, the mint service and the commands describe an unchecked replica with the same words. */
 export const describeUnchecked = (replicas: readonly string[]): string =>
   `A revoked password and its sessions may still work on the replica ${replicas.join(' and ')}. The operator terminates the user's sessions there once the replica is reachable and has caught up.`
+
+/** Begins the operator's report of an unreachable replica. `mintonce rotate` looks for these words, so do not change them. */
+export const UNKNOWN_SESSIONS = 'The sessions on a replica are unknown.'

@@ -16,7 +16,8 @@ import { startPostgresql } from '../support/databases/postgresql.ts'
 import { type DatabaseServer, type Login, runOnce } from '../support/databases/server.ts'
 import { eventually } from '../support/eventually.ts'
 import { command } from '../support/processes/command.ts'
-import { type Running, startProgram } from '../support/processes/program.ts'
+import { freePorts } from '../support/processes/ports.ts'
+import { NO_ABORT_TIMEOUT, type Running, startProgram } from '../support/processes/program.ts'
 import { installPrograms } from '../support/tools/debian.ts'
 import { buildPlugins, type Plugins } from './plugins.ts'
 
@@ -190,3 +191,34 @@ test.each([
     expect([...logins, restored].filter(({ password }) => printed.includes(password))).toEqual([])
   },
 )
+
+test('on MariaDB, rotate --leaked first warns that a listed former primary keeps the application locked out', async () => {
+  const server = await startMariadb()
+  onTestFinished(server.stop)
+  const [closedPort] = await freePorts(1)
+  const formerPrimary = `127.0.0.1:${closedPort}`
+  const shop = await openShop(place, {
+    accounts: ['orders.web-a', 'orders.web-b'],
+    roles: [],
+    hasAccounts: false,
+  })
+  await createAccountSet(shop, server, formerPrimary)
+  await startController('mintonce-operator', ['operator', `--namespace=${shop.db}`])
+  await startController('mintonce-logins', ['deliver'])
+  await expect.poll(shop.delivered).toBeDefined()
+  const leaked = (await shop.delivered()) as Login
+  const admits = ({ username, password }: Login) => succeeds(server.connect(username, password).then(runOnce))
+
+  const patiently = `NODE_OPTIONS='--import "${NO_ABORT_TIMEOUT}"'`
+  const rotation = asMaria(`${patiently} mintonce rotate orders -n ${shop.namespace} --leaked 2>&1`)
+  const readSet = () => place.admin.get(`${setsIn(shop.db)}/orders`)
+  await expect.poll(async () => JSON.stringify(await readSet())).toContain('stays locked')
+  expect([await admits(leaked), await shop.delivered()]).toEqual([false, leaked])
+
+  await place.admin.change(`${setsIn(shop.db)}/orders`, ({ spec }) => spec.server.replicas.pop())
+  const { code, stdout } = await rotation
+  expect([code, await admits((await shop.delivered()) as Login)], stdout).toEqual([0, true])
+  const [beforeRevocation] = stdout.split('orders.web-a revoked')
+  expect(beforeRevocation).toContain(formerPrimary)
+  expect(beforeRevocation).toMatch(/application stays locked out.*remove it from spec.server.replicas/)
+})

@@ -6,9 +6,13 @@ import { CallError, unless } from '../../k8s/client/call-error.ts'
 import { type ApiRequest, requestObject } from '../../k8s/client/client.ts'
 import { collectList } from '../../k8s/client/lists.ts'
 import { accountSetsPath, loginsPath } from '../../k8s/client/paths.ts'
+import type { AccountSet } from '../../k8s/crds/account-set.ts'
 import { fullName, type Login, type Name } from '../../k8s/crds/login.ts'
 
 export const FIELD_MANAGER = 'mintonce-rotate'
+
+/** The output of `--leaked` waits this long for a warning that should come first. */
+const LOOKUP_MS = 3000
 
 export interface StoredLogin extends Login {
   readonly metadata: Login['metadata'] & {
@@ -22,6 +26,11 @@ export interface LoginApi {
   readonly setRequest: (login: Name, request: string) => Promise<Login>
   /** The names of the AccountSets that have this Secret as their `adminSecret`. */
   readonly findAccountSetsUsing: (secret: Name) => Promise<readonly string[]>
+  /** The AccountSets that report on any of these Credentials. */
+  readonly findAccountSetsOf: (
+    namespace: string,
+    credentials: readonly string[],
+  ) => Promise<readonly AccountSet[]>
 }
 
 export function createLoginApi(fetch: Fetch): LoginApi {
@@ -48,6 +57,13 @@ export function createLoginApi(fetch: Fetch): LoginApi {
       )
       // A 404 means that the AccountSet CRD is not installed.
       return (await names.catch(unless(404))) ?? []
+    },
+    findAccountSetsOf(namespace, credentials) {
+      const signal = AbortSignal.timeout(LOOKUP_MS)
+      const list = { what: `the AccountSets in ${namespace}`, path: accountSetsPath(namespace), signal }
+      return collectList(fetch, list, (set: AccountSet) =>
+        set.status?.users?.some(({ credential }) => credentials.includes(credential)) ? set : undefined,
+      )
     },
   }
 }

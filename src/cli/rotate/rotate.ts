@@ -5,6 +5,7 @@ import { CallError } from '../../k8s/client/call-error.ts'
 import { fullName, type Login, type Name } from '../../k8s/crds/login.ts'
 import { checkAdminSecret } from './admin-secret.ts'
 import { follow } from './follow.ts'
+import { printingAfter, warnOfLockout } from './lockout.ts'
 import { FIELD_MANAGER, type StoredLogin } from './login-api.ts'
 import { type Revokes, revokeAccounts } from './revokes.ts'
 import { EXIT, type RotateServices } from './services.ts'
@@ -21,11 +22,22 @@ const NO_REVOKES: Revokes = { stored: [], failed: [] }
 
 /** Returns the exit code. */
 export async function rotate(services: RotateServices, name: Name, options: RotateOptions): Promise<number> {
-  const { isLeaked, force, timeoutMs } = options
   const login = await readLogin(services, name, options)
   if (!login) return EXIT.failed
-  if (!force && !(await checkAdminSecret(services, login))) return EXIT.failed
+  if (!options.force && !(await checkAdminSecret(services, login))) return EXIT.failed
+  if (!options.isLeaked) return rotateLogin(services, login, options)
 
+  const warned = warnOfLockout(services, login)
+  const [code] = await Promise.all([rotateLogin(printingAfter(warned, services), login, options), warned])
+  return code
+}
+
+async function rotateLogin(
+  services: RotateServices,
+  login: StoredLogin,
+  options: RotateOptions,
+): Promise<number> {
+  const { isLeaked, timeoutMs } = options
   // Revoke first: after a revocation, the Login controller does not deliver a password until the request changes.
   const { stored, failed } = isLeaked ? await revokeAccounts(services, login) : NO_REVOKES
   // It does not wait for the engine, so that an interrupted command still gets the application a new password.

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { parseCommandLine } from '../../../../src/cli/command-line.ts'
 import { type RotateOptions, rotate } from '../../../../src/cli/rotate/rotate.ts'
 import type { RotateServices } from '../../../../src/cli/rotate/services.ts'
+import { UNKNOWN_SESSIONS } from '../../../../src/core/unchecked-replicas.ts'
 import { CallError } from '../../../../src/k8s/client/call-error.ts'
 import type { Secret } from '../../../../src/k8s/objects.ts'
 import type { Anything } from '../../../support/kube.ts'
@@ -43,6 +44,7 @@ async function start(setup?: Setup) {
         return world.login
       }),
       findAccountSetsUsing: async (): Promise<readonly string[]> => [],
+      findAccountSetsOf: async (): Promise<readonly Anything[]> => [],
     },
     mintonce: {
       get: hooked(async (name) => {
@@ -249,6 +251,43 @@ describe('--leaked', () => {
   test('prints the warnings of a revocation', async () => {
     const { run } = await start()
     expect((await run(LEAKED)).stderr).toMatch(/^warning: db\/a: .*the old password works until/)
+  })
+
+  const GAP = `${UNKNOWN_SESSIONS} The server orders-0:3306 cannot be reached.`
+  const setWith = (engine: string, user: object) => ({
+    metadata: { namespace: 'db', name: 'orders' },
+    spec: { server: { engine } },
+    status: { users: [user] },
+  })
+
+  test.each([
+    [true, 'mariadb', { warnings: ['Another warning.', GAP] }],
+    [true, 'mysql', { message: `${GAP} The user stays locked.` }],
+    [false, 'mariadb', { warnings: ['Another warning.'] }],
+    [false, 'postgresql', { warnings: [GAP] }],
+  ])('warns of a lasting lockout (%s) if a %s AccountSet reports %j', async (warns, engine, user) => {
+    const { services, run } = await start()
+    services.logins.findAccountSetsOf = async () => [setWith(engine, user)]
+    const { code, stderr } = await run(LEAKED)
+    expect([code, /stays locked out.*\n.*orders-0:3306/.test(stderr)]).toEqual([0, warns])
+  })
+
+  test('revokes without waiting for that warning, but prints the warning first', async () => {
+    const { world, hooks, helper, services, run, old } = await start()
+    const lookup = Promise.withResolvers<readonly Anything[]>()
+    services.logins.findAccountSetsOf = () => lookup.promise
+    hooks.duringPause = async () => {
+      if (!world.database.works(old)) lookup.resolve([setWith('mariadb', { warnings: [GAP] })])
+      await helper.reconcile()
+    }
+    services.print = services.complain
+    expect((await run(LEAKED)).stderr).toMatch(/^warning: .*stays locked out.*db\/a revoked/s)
+  })
+
+  test('does not require permission to list AccountSets', async () => {
+    const { services, run } = await start()
+    services.logins.findAccountSetsOf = refuse(403)
+    expect(await run(LEAKED)).toMatchObject({ code: 0, stderr: expect.not.stringContaining('refused') })
   })
 
   test('reports a lockout only if no new password was delivered', async () => {

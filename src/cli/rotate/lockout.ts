@@ -1,0 +1,43 @@
+/**
+ * `--leaked` on MySQL and MariaDB: the operator keeps a revoked user locked until it has reached every replica that
+ * might be writable. Until then, the application gets no new password.
+ */
+import { UNKNOWN_SESSIONS } from '../../core/unchecked-replicas.ts'
+import { CallError } from '../../k8s/client/call-error.ts'
+import type { AccountSet } from '../../k8s/crds/account-set.ts'
+import { fullName, type Login } from '../../k8s/crds/login.ts'
+import type { RotateServices } from './services.ts'
+
+/** Prints nothing if the AccountSets cannot be read, because `--leaked` does not require that permission. */
+export async function warnOfLockout({ logins, complain }: RotateServices, login: Login): Promise<void> {
+  const { namespace = login.metadata.namespace } = login.spec.credentials
+  const sets = await logins
+    .findAccountSetsOf(namespace, login.spec.credentials.names)
+    .catch((error: unknown) => {
+      if (error instanceof CallError) return []
+      throw error
+    })
+  for (const set of sets) {
+    const outage = set.spec.server.engine !== 'postgresql' && findReplicaOutage(set)
+    if (!outage) continue
+    complain(
+      `warning: the operator cannot reach a replica. If that replica was not read_only when the operator last saw it, as with a former primary, the application stays locked out after this revocation. To restore the application, shut the replica down and remove it from spec.server.replicas: kubectl edit accountset ${set.metadata.name} -n ${namespace}`,
+    )
+    complain(`warning: AccountSet ${fullName(set.metadata)} reports: ${outage}`)
+  }
+}
+
+/** The outage is a warning until a revocation runs into it, and then becomes the message of that user. */
+const findReplicaOutage = ({ status }: AccountSet): string | undefined =>
+  status?.users
+    ?.flatMap(({ message = '', warnings = [] }) => [...warnings, message])
+    .find((text) => text.includes(UNKNOWN_SESSIONS))
+
+/** Services that hold back their output, in order, until `first` has been printed. The work itself does not wait. */
+export function printingAfter(first: Promise<void>, services: RotateServices): RotateServices {
+  const after = (say: (text: string) => void) => (text: string) => {
+    const sayIt = () => say(text)
+    void first.then(sayIt, sayIt)
+  }
+  return { ...services, print: after(services.print), complain: after(services.complain) }
+}
