@@ -152,17 +152,10 @@ function drawNextVersion(random: Random, workload: Anything): Anything {
   return next
 }
 
-function positionOf(workload: Anything, name: string): number {
-  const { initContainers, containers } = templateOf(workload).spec
-  return Math.max(
-    ...[initContainers, containers].map((list) => list.findIndex((each: Anything) => each.name === name)),
-  )
-}
-
 describe.each(OUTPUTS)('$name', (output) => {
   test.each(SEEDS)('changes only the credentials in layout %i, and in its next version', async (seed) => {
     const random = seeded(seed)
-    const { objects, holders } = drawPatchable(random, OLD)
+    const { objects } = drawPatchable(random, OLD)
     const planned = await plan(output.deploy(objects))
     const secrets = [...objects.filter(({ kind }) => kind === 'Secret'), loginSecretOf(planned)]
     async function expectOnlyNewCredentials(workload: Anything): Promise<void> {
@@ -171,14 +164,7 @@ describe.each(OUTPUTS)('$name', (output) => {
     }
     const workload = objects.find(isWorkload)
     await expectOnlyNewCredentials(workload)
-
-    const next = drawNextVersion(random, workload)
-    const hasMoved = holders
-      .filter(({ place }) => place !== 'a mounted Secret')
-      .some(({ container }) => positionOf(workload, container) !== positionOf(next, container))
-    if (hasMoved && output !== PATCH_FILE)
-      await expect(output.apply(planned, toManifest([next]))).rejects.toThrow('test failed')
-    else await expectOnlyNewCredentials(next)
+    await expectOnlyNewCredentials(drawNextVersion(random, workload))
   })
 })
 
@@ -197,15 +183,68 @@ function expectMoved(manifest: string, initNames = ['proxy', 'config', 'migrate'
   expect(manifest).not.toContain(OLD.password)
 }
 
-test('the post-renderer explains how to follow a container that has moved', async () => {
+test('the post-renderer explains how to follow a container that was renamed', async () => {
   const planned = await plan(POST_RENDERER.deploy(WEB))
-  const names = ['proxy', 'added', 'config', 'migrate']
-  const next = toManifest(webWith(names))
-  await expect(POST_RENDERER.apply(planned, next)).rejects.toThrow('Put the new position')
+  const next = toManifest(WEB).replace('name: migrate', 'name: schema')
+  await expect(POST_RENDERER.apply(planned, next)).rejects.toThrow('change its name in these patches')
 
   const file = 'post-renderers/shop-store/kustomization.yaml'
-  const edited = planned.files[file]?.replaceAll('/initContainers/2/', '/initContainers/3/') ?? ''
-  expectMoved(await planned.run(templateLineOf(planned), { [`shop/${file}`]: edited }), names)
+  const edited = planned.files[file]?.replaceAll('migrate', 'schema') ?? ''
+  const manifest = await planned.run(templateLineOf(planned), { [`shop/${file}`]: edited })
+  expectMoved(manifest, ['proxy', 'config', 'schema'])
+})
+
+const SIDECAR = { name: 'sidecar', image: 'proxy' }
+const mergeInto = (list: string) => ({
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  metadata: { name: 'web' },
+  spec: { template: { spec: { [list]: [SIDECAR] } } },
+})
+const insertAt = (path: string) => [{ op: 'add', path: `/spec/template/spec/${path}`, value: SIDECAR }]
+
+test.each([
+  ['a sidecar', mergeInto('containers')],
+  ['a native sidecar', mergeInto('initContainers')],
+  ['an init container with a JSON patch', insertAt('initContainers/1')],
+])('the component works in an overlay that adds %s', async (_, patch) => {
+  const initContainers = [{ name: 'config' }, { name: 'migrate', env: ENV }]
+  const base = toManifest(deployment('shop/web', { env: ENV }, { initContainers }).filter(isWorkload))
+  const overlay = { patches: [{ target: { kind: 'Deployment' }, patch: JSON.stringify(patch) }] }
+  const [live] = fromManifest(await kustomize(await plan(WEB), base, overlay))
+
+  const planned = await plan([live])
+  const [patched] = fromManifest(await kustomize(planned, base, { ...overlay, components: [COMPONENT] }))
+  const secrets = [loginSecretOf(planned)]
+  expect(startPod(patched, secrets)).toEqual(withNewCredentials(startPod(live, secrets)))
+})
+
+test('the component ignores a workload that another kustomization deploys', async () => {
+  const planned = await plan([...WEB, ...webWith(['migrate'], 'worker')])
+  expectMoved(await kustomize(planned, toManifest(WEB), { components: [COMPONENT] }))
+})
+
+test('the component works above a kustomization that adds the patched container, as the README describes', async () => {
+  const { run } = await plan(WEB)
+  const migrate = {
+    op: 'add',
+    path: '/spec/template/spec/initContainers/-',
+    value: { name: 'migrate', env: ENV },
+  }
+  const prod = {
+    resources: ['web.yaml'],
+    patches: [{ target: { kind: 'Deployment' }, patch: JSON.stringify([migrate]) }],
+  }
+  const together = run('kubectl kustomize prod', {
+    'prod/web.yaml': toManifest(webWith(['proxy', 'config'])),
+    'prod/kustomization.yaml': { ...prod, components: [`../${COMPONENT}`] },
+  })
+  await expect(together).rejects.toThrow('test failed')
+  const manifest = await run('kubectl kustomize', {
+    'prod/kustomization.yaml': prod,
+    'kustomization.yaml': { resources: ['prod'], components: [COMPONENT] },
+  })
+  expectMoved(manifest)
 })
 
 test('the printed upgrade can use an installed Helm plugin', async () => {

@@ -11,24 +11,18 @@ export interface TargetedPatch {
   readonly body: object
 }
 
-export interface KustomizePatch extends TargetedPatch {
-  /** The pod spec of the target, for the positions of its containers. */
-  readonly podSpec: unknown
-}
-
 export const toPattern = (name: string): string => name.replaceAll('.', '\\.')
 
-export const withTarget = ({ workload, body }: Patch, name = toPattern(workload.name)): KustomizePatch => ({
+export const withTarget = ({ workload, body }: Patch, name = toPattern(workload.name)): TargetedPatch => ({
   target: { kind: workload.kind, name },
   body,
-  podSpec: workload.spec,
 })
 
-export const MOVED_CONTAINER_ADVICE =
-  'If a "test" operation fails, its container has moved. Put the new position, counted from 0, in its "path" and in the next "path".'
+export const MISSING_CONTAINER_ADVICE =
+  'If a "test" operation fails, the workload lacks a patched container at this point. If it was renamed, change its name in these patches.'
 
-/** A temporary field of the workload. */
-const COPY = '/original'
+/** A temporary field of the workload, with the pod spec that no merge has touched. */
+const ORIGINAL = '/original'
 
 const NAMES = {
   initContainers: [{ name: String }],
@@ -36,55 +30,91 @@ const NAMES = {
   volumes: [{ name: String }],
 }
 
+type Operations = readonly object[]
+
 /**
- * kustomize moves the containers that a strategic merge patch names to the front of their list, and merges list items that
- * look alike (https://github.com/kubernetes-sigs/kustomize/issues/3912). These JSON patches save the pod spec before
- * the merge, and restore all but the patched variables and volumes after it. They can address a container only by its
- * position, so the build fails if that changes.
+ * A strategic merge is the only patch that finds a container by name. However, kustomize moves that container to the front
+ * of its list, and drops repeated ports and variables (https://github.com/kubernetes-sigs/kustomize/issues/3912). These
+ * JSON patches therefore take only the patched variables and volumes from the merge.
+ *
+ * They cannot know a container's position, which an overlay or a chart's values can change. Instead, they use the way in
+ * which every merge treats two items with the same name: the second one replaces the first. That happens in a scratch
+ * list. It is the `env` of an ephemeral container, because no template has those, and kustomize merges the items of `env`
+ * by name without changing their fields.
  */
-function confineMerge({ target, body, podSpec }: KustomizePatch) {
+function confineMerge({
+  target,
+  body,
+}: TargetedPatch): Record<'extract' | 'reinsert' | 'restore', Operations> {
   const podPath = [...templatePathOf(target.kind), 'spec']
   const pod = `/${podPath.join('/')}`
   const patched = read(NAMES, at(body, ...podPath))
-  const original = read(NAMES, podSpec)
-  const variables = (['initContainers', 'containers'] as const).flatMap((list) =>
-    patched[list].flatMap(({ name }, index) => {
-      const position = original[list].findIndex((each) => each.name === name)
-      const container = `${COPY}/${list}/${position < 0 ? index : position}`
-      return [
-        { op: 'test', path: `${container}/name`, value: name },
-        { op: 'move', path: `${container}/env`, from: `${pod}/${list}/${index}/env` },
-      ]
-    }),
-  )
-  const volumes =
-    patched.volumes.length > 0 ? [{ op: 'move', path: `${COPY}/volumes`, from: `${pod}/volumes` }] : []
+  const lists = (['initContainers', 'containers'] as const)
+    .filter((name) => patched[name].length > 0)
+    .map((name, index) => ({
+      name,
+      containers: patched[name],
+      original: `${ORIGINAL}/${name}`,
+      scratch: `${pod}/ephemeralContainers/${index}/env`,
+    }))
   return {
-    save: [{ op: 'copy', path: COPY, from: pod }],
-    restore: [...variables, ...volumes, { op: 'move', path: pod, from: COPY }],
+    // The merge replaces each placeholder with an unchanged copy of its container.
+    extract: [
+      { op: 'copy', path: ORIGINAL, from: pod },
+      { op: 'add', path: `${pod}/ephemeralContainers`, value: lists.map(({ name }) => ({ name })) },
+      ...lists.flatMap(({ containers, original, scratch }) => [
+        { op: 'copy', path: scratch, from: original },
+        ...containers.map(({ name }, index) => ({
+          op: 'add',
+          path: `${scratch}/${index}`,
+          value: { name, missing: true },
+        })),
+      ]),
+    ],
+    // Each copy gets the merged variables and is appended. The next merge puts it in the place of its original.
+    reinsert: [
+      ...lists.flatMap(({ name, containers, original, scratch }) => [
+        ...containers.flatMap((_, index) => [
+          { op: 'test', path: `${scratch}/${index}/missing`, value: null },
+          { op: 'move', path: `${scratch}/${index}/env`, from: `${pod}/${name}/${index}/env` },
+          { op: 'copy', path: `${original}/-`, from: `${scratch}/${index}` },
+        ]),
+        { op: 'move', path: scratch, from: original },
+      ]),
+      ...(patched.volumes.length > 0
+        ? [{ op: 'move', path: `${ORIGINAL}/volumes`, from: `${pod}/volumes` }]
+        : []),
+    ],
+    restore: [
+      ...lists.map(({ original, scratch }) => ({ op: 'move', path: original, from: scratch })),
+      { op: 'move', path: pod, from: ORIGINAL },
+    ],
   }
 }
 
-function toEntries(patch: KustomizePatch): readonly string[] {
-  const { save, restore } = confineMerge(patch)
-  const toLines = (operations: readonly object[]) => operations.map((operation) => `- ${flow(operation)}`)
-  return [toLines(save), block(patch.body), toLines(restore)].flatMap((lines) =>
-    item([...fields({ target: patch.target }), 'patch: |', ...lines.map((line) => `  ${line}`)]),
+function toEntries(patch: TargetedPatch): readonly string[] {
+  const { target, body } = patch
+  const { extract, reinsert, restore } = confineMerge(patch)
+  const emptyMerge = { kind: target.kind, metadata: { name: 'unchanged' } }
+  const toLines = (operations: Operations) => operations.map((operation) => `- ${flow(operation)}`)
+  return [toLines(extract), block(body), toLines(reinsert), block(emptyMerge), toLines(restore)].flatMap(
+    (lines) => item([...fields({ target }), 'patch: |', ...lines.map((line) => `  ${line}`)]),
   )
 }
 
-export const listPatches = (patches: readonly KustomizePatch[]): readonly string[] => [
+export const listPatches = (patches: readonly TargetedPatch[]): readonly string[] => [
   comment(
-    'Each change has three patches. The first and the last keep kustomize from reordering the containers.',
+    'Each workload has five patches, of which the second is the change. The others keep kustomize from',
   ),
-  comment(MOVED_CONTAINER_ADVICE),
+  comment('reordering the containers. They use "original" and "ephemeralContainers" as temporary fields.'),
+  comment(MISSING_CONTAINER_ADVICE),
   ...under('patches', patches.flatMap(toEntries)),
 ]
 
 export const componentFolderOf = (namespace: string): string => `components/${namespace}`
 
 export const COMPONENT_ADVICE =
-  'kustomize applies a component before the namePrefix, nameSuffix and patches of the same kustomization, and ignores a target that matches nothing. If those rename or change the workloads, create a second kustomization that lists yours under "resources" and the component under "components", and deploy that one.'
+  'kustomize applies a component before the namePrefix, nameSuffix and patches of the same kustomization, and ignores a target that matches nothing. If those rename a workload, or add the container or the variable that has the password, create a second kustomization that lists yours under "resources" and the component under "components", and deploy that one.'
 
 /** `patches` are those of one namespace. */
 export const writeComponent = (patches: readonly Patch[]): string =>

@@ -40,5 +40,5 @@ export function toHookPattern({ kind, name, spec }: Template, release: FullRelea
 }
 
 /** Only a `generateName` ends with a hyphen, and the post-renderer completes it. */
-export const matches = (pattern: string, name: string): boolean =>
+const matches = (pattern: string, name: string): boolean =>
   new RegExp(`^${pattern}$`).test(name.replace(/-$/, '-x'))

@@ -2,16 +2,15 @@
 
 import { WORKLOAD_KINDS } from '../../../k8s/pods/kinds.ts'
 import {
-  type KustomizePatch,
   listPatches,
-  MOVED_CONTAINER_ADVICE,
+  MISSING_CONTAINER_ADVICE,
   type TargetedPatch,
   withTarget,
 } from '../deployment/kustomize.ts'
 import type { Patch } from '../deployment/patches.ts'
 import { block, fields, textOf } from '../output/yaml.ts'
 import { readAppliedPatches, withAnnotation } from './applied-patches.ts'
-import { matches, toHookPattern } from './hook-names.ts'
+import { toHookPattern } from './hook-names.ts'
 import { LOADER_FILE, LOADER_SCRIPT, PLUGINS_FOLDER } from './plugin-loader.ts'
 import type { FullRelease, ReleaseRef } from './releases.ts'
 
@@ -20,23 +19,13 @@ export const pluginNameOf = ({ namespace, name }: ReleaseRef): string =>
 
 export const scriptOf = (release: ReleaseRef): string => `${PLUGINS_FOLDER}/${pluginNameOf(release)}/run.sh`
 
-/** A post-renderer gets the rendered workload, which can have other containers than the live one. */
-function withRenderedSpec({ manifest, hooks }: FullRelease, patch: TargetedPatch): KustomizePatch {
-  const template = [...manifest.templates, ...hooks.templates].find(
-    ({ kind, name }) => kind === patch.target.kind && matches(patch.target.name, name),
-  )
-  return { ...patch, podSpec: template?.spec }
-}
-
 export const toTargetedPatches = (
   release: FullRelease,
   patches: readonly Patch[],
-): readonly KustomizePatch[] =>
-  patches
-    .map((patch) =>
-      withTarget(patch, patch.workload.isHook ? toHookPattern(patch.workload, release) : undefined),
-    )
-    .map((patch) => withRenderedSpec(release, patch))
+): readonly TargetedPatch[] =>
+  patches.map((patch) =>
+    withTarget(patch, patch.workload.isHook ? toHookPattern(patch.workload, release) : undefined),
+  )
 
 /** Helm 3 does not pass hooks to a post-renderer. */
 export const needsHelm4 = (release: FullRelease, patches: readonly Patch[]): boolean =>
@@ -84,7 +73,7 @@ WORKLOADS="$folder/workloads.yaml" awk '
 '
 if ! kubectl kustomize "$folder" > "$folder/patched.yaml"; then
   echo "Cannot apply $(cd -P "$(dirname "$0")" && pwd)/kustomization.yaml." >&2
-  echo '${MOVED_CONTAINER_ADVICE}' >&2
+  echo '${MISSING_CONTAINER_ADVICE}' >&2
   exit 1
 fi
 echo ---
@@ -112,8 +101,7 @@ export function writePostRenderer(
     kind: 'Kustomization',
     resources: ['workloads.yaml'],
   }
-  const earlier = readAppliedPatches(release).map((patch) => withRenderedSpec(release, patch))
-  const all = [...earlier, ...toTargetedPatches(release, patches)].map(withAnnotation)
+  const all = [...readAppliedPatches(release), ...toTargetedPatches(release, patches)].map(withAnnotation)
   return new Map([
     [LOADER_FILE, LOADER_SCRIPT],
     [`${PLUGINS_FOLDER}/${name}/plugin.yaml`, textOf(block(plugin))],

@@ -32,7 +32,7 @@ function addUnrelatedFields(random: Random, container: Anything): Anything {
     image: 'shop',
     ...(chance(random, 0.7) && { env }),
     ...(chance(random, 0.3) && {
-      ports: [{ containerPort: 7946 }, { containerPort: 7946, protocol: 'UDP' }],
+      ports: [{ containerPort: 7946, protocol: 'UDP' }, { containerPort: 7946 }],
     }),
     ...(chance(random, 0.3) && { securityContext: { runAsUser: 1_000_680_000 } }),
   }

@@ -25,7 +25,7 @@ const fromSecret = (name: string, key: string, secretName = 'web-login') => ({
 })
 
 const mergePatchesIn = ({ patches = [] }: Anything = {}): Anything[] =>
-  patches.filter(({ patch }: Anything) => !Array.isArray(parse(patch)))
+  patches.filter(({ patch }: Anything) => parse(patch).spec !== undefined)
 
 async function plan(
   objects: readonly object[],
