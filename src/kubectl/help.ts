@@ -87,7 +87,8 @@ Running a command:
   host is a Service.
 
   The commands of a team member on one machine share a password, and the last one to exit revokes it. With
-  --keep, --ttl or a different --reason, or after half of the TTL, a command replaces that password instead.
+  --keep, --ttl or a different --reason, or if a new password would last more than twice as long, a command
+  replaces that password instead.
 
   For any other account, a second command always replaces the password of the first and prints a warning. If
   the account belongs to an AccountSet and the passwords have a TTL, the last command on this machine revokes.

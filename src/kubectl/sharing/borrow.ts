@@ -38,9 +38,12 @@ export async function borrow(
   const { id, at: issuedAt, expiresAt } = read.value.status.password
   if (!id || !issuedAt || !expiresAt || !wasMintedFor(read.value, status.person, reason)) return undefined
   // The dry run provides the time on the server's clock.
-  const ageMs = Date.parse(status.issuedAt) - Date.parse(issuedAt)
-  const remainingMs = Date.parse(expiresAt) - Date.parse(status.issuedAt)
-  if (remainingMs < ageMs) return undefined
+  const now = Date.parse(status.issuedAt)
+  const ageMs = now - Date.parse(issuedAt)
+  const remainingMs = Date.parse(expiresAt) - now
+  // The lender may have asked for a short TTL, and expiry terminates the sessions of every borrower.
+  const mintedTtlMs = status.expiresAt ? Date.parse(status.expiresAt) - now : Number.POSITIVE_INFINITY
+  if (remainingMs < mintedTtlMs / 2) return undefined
 
   const loan = await requestLoan(lenders, requestFor(id, command))
   if (!loan) return undefined

@@ -16,6 +16,8 @@ const CURRENT = { origin: 'Minted', id: 'a', by: 'jane', at: at('08:00'), expire
 interface Case {
   readonly flags?: readonly string[]
   readonly now?: string
+  /** The TTL that minting would give. */
+  readonly ttlHours?: number
   readonly spec?: object
   readonly password?: object
   /** The reason in the history. */
@@ -23,7 +25,15 @@ interface Case {
   readonly failures?: Partial<Calls>
 }
 
-async function attempt({ flags = [], now = '09:00', spec = {}, password, reason, failures }: Case) {
+async function attempt({
+  flags = [],
+  now = '09:00',
+  ttlHours = 8,
+  spec = {},
+  password,
+  reason,
+  failures,
+}: Case) {
   const folder = await socketFolder()
   const [dead, silent, lender] = [join(folder, 'dead'), join(folder, 'old'), join(folder, 'lender')]
   onTestFinished(await listen(silent, (socket) => socket.destroy()))
@@ -31,11 +41,12 @@ async function attempt({ flags = [], now = '09:00', spec = {}, password, reason,
     await listen(lender, lend({ passwordId: 'a', as: undefined }, { password: 'hunter2', keep: false })),
   )
   const status = { password: { ...CURRENT, ...password }, history: [{ reason }] }
+  const expiresAt = new Date(Date.parse(at(now)) + ttlHours * 3_600_000).toISOString()
   const calls = {
     get: async () => ({ ok: true, value: { spec, status } }),
     issue: async () => ({
       ok: true,
-      value: { status: { person: 'jane', issuedAt: at(now), expiresAt: at('23:00') } },
+      value: { status: { person: 'jane', issuedAt: at(now), expiresAt } },
     }),
     ...failures,
   }
@@ -46,6 +57,7 @@ test.each<[string, Case]>([
   ['without a reason', {}],
   ['with the same reason', { flags: ['--reason=INC-1 '], reason: 'INC-1', spec: { requireReason: true } }],
   ['with half of the TTL left', { now: '12:00' }],
+  ['an older password that outlasts a new one', { now: '14:00', ttlHours: 1 }],
 ])('borrows %s, and keeps the expiry time', async (_, given) => {
   expect(await attempt(given)).toMatchObject({
     value: { status: { password: 'hunter2', id: 'a', issuedAt: CURRENT.at, expiresAt: CURRENT.expiresAt } },
@@ -54,6 +66,8 @@ test.each<[string, Case]>([
 
 test.each<[string, Case]>([
   ['less than half of the TTL is left', { now: '12:01' }],
+  ['the lender has asked for a short TTL', { now: '08:00', password: { expiresAt: at('08:04') } }],
+  ['the TTL of the team has been raised', { ttlHours: 24 }],
   ['the password was replaced', { password: { id: 'b' } }],
   ['the password was revoked', { password: { origin: 'Revoked' } }],
   ['the Secret was edited', { password: { changedOutside: true } }],
