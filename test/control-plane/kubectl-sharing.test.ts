@@ -1,7 +1,7 @@
 /** The commands of a team member share one password. kubectl, kube-apiserver, the operator and PostgreSQL are real. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { chmod, readdir, stat } from 'node:fs/promises'
+import { chmod, readdir, readFile, stat } from 'node:fs/promises'
 import { delimiter, dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
@@ -122,7 +122,9 @@ test('ten parallel commands of a new member mint once, and revoke once when they
   await servePrimary()
   const commands = await Promise.all(Array.from({ length: 10 }, () => open()))
   expect(new Set(commands.map(({ password }) => password)).size).toBe(1)
-  for (const name of await readdir(folder())) expect((await stat(join(folder(), name))).size).toBe(0)
+  const { uid } = JSON.parse((await readOwn()).stdout).metadata
+  for (const file of await readdir(folder(), { withFileTypes: true }))
+    if (file.isFile()) expect(await readFile(join(folder(), file.name), 'utf8')).toBe(uid)
 
   for (const result of await Promise.all(commands.map(({ exit }) => exit()))) {
     expect(result.stderr).not.toMatch(/warning|error/i)
@@ -154,7 +156,7 @@ test('a command succeeds if it starts while the last one is revoking', async () 
 
 test('a short command leaves the password of --hold and its expiry time unchanged', async () => {
   await servePrimary()
-  const hold = start('--hold', '--ttl=1h')
+  const hold = start('--hold', '--ttl=5h')
   await expect.poll(hold.stderr, SOON).toContain('Press Ctrl-C')
   const { password, history } = await readStatus()
   const short = await runOnce()
@@ -165,6 +167,20 @@ test('a short command leaves the password of --hold and its expiry time unchange
   hold.child.kill('SIGINT')
   await hold.closed
   expect(await logsIn(server, short)).toBe(false)
+})
+
+test('a job does not borrow a password that expires long before its own would', async () => {
+  await servePrimary()
+  const hold = start('--hold', '--ttl=4m')
+  await expect.poll(hold.stderr, SOON).toContain('Press Ctrl-C')
+  const job = await open()
+  const { at, expiresAt } = (await readStatus()).password
+  expect(Date.parse(expiresAt) - Date.parse(at)).toBe(8 * 3_600_000)
+
+  hold.child.kill('SIGINT')
+  await hold.closed
+  await job.connect()
+  expect(await logsIn(server, await job.exit())).toBe(false)
 })
 
 test('a borrower lends and revokes after the first command is killed', async () => {

@@ -12,7 +12,7 @@ import { readdir, rm, rmdir } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { codeOf } from '../../core/error-code.ts'
-import { type AccountKey, listen, preparePrefix } from './sockets.ts'
+import { type Account, isListening, listen, preparePrefix } from './sockets.ts'
 
 export type Unlock = () => Promise<void>
 
@@ -21,23 +21,47 @@ const HOLDER_TIMEOUT_MS = 10_000
 
 const hasCode = (error: unknown, ...codes: readonly string[]): boolean => codes.includes(codeOf(error) ?? '')
 
-/** Rejects if the folder cannot be used, or if a holder keeps the lock for too long. */
+/** Starts the socket name of a holder that also has the lock of its UID. It is not in the alphabet of base64url. */
+const HAS_UID_LOCK = '+'
+
+/**
+ * Rejects if the folder cannot be used, or if a holder keeps the lock for too long.
+ *
+ * The lock of the UID excludes the commands on the same cluster. The lock of the key excludes those that do not know the
+ * UID, such as version 0.7.0. If its holder has the lock of another UID, it is on another cluster, and nobody waits for it.
+ */
 export async function lockAccount(
-  account: AccountKey,
+  { key, uid }: Account,
   folder: string,
   timeoutMs = HOLDER_TIMEOUT_MS,
 ): Promise<Unlock> {
-  const prefix = preparePrefix(account, folder)
-  const lock = `${prefix}lock`
-  for (;;) {
-    const unlock = await tryLock(lock, mkdtempSync(prefix))
-    if (unlock) return unlock
-    await waitForHolder(lock, timeoutMs)
+  if (!uid) return acquire(preparePrefix(key, folder), timeoutMs)
+  const unlockUid = await acquire(preparePrefix([...key, uid], folder), timeoutMs)
+  try {
+    const unlockKey = await acquire(preparePrefix(key, folder), timeoutMs, HAS_UID_LOCK)
+    return () => unlockKey().then(unlockUid)
+  } catch (error) {
+    await unlockUid()
+    throw error
   }
 }
 
-async function tryLock(lock: string, candidate: string): Promise<Unlock | undefined> {
-  const name = randomBytes(6).toString('base64url')
+/** Holders with the same `mark` do not exclude each other. */
+async function acquire(prefix: string, timeoutMs: number, mark = ''): Promise<Unlock> {
+  const lock = `${prefix}lock`
+  const name = mark + randomBytes(6).toString('base64url').slice(mark.length)
+  for (;;) {
+    const unlock = await tryLock(lock, mkdtempSync(prefix), name)
+    if (unlock) return unlock
+    const holder = await findHolder(lock)
+    if (holder === undefined) continue
+    if (mark && holder.startsWith(mark) && (await isListening(join(lock, holder))))
+      return async () => undefined
+    await waitForHolder(join(lock, holder), timeoutMs)
+  }
+}
+
+async function tryLock(lock: string, candidate: string, name: string): Promise<Unlock | undefined> {
   let close: (() => void) | undefined
   try {
     close = await listen(join(candidate, name))
@@ -57,14 +81,18 @@ async function tryLock(lock: string, candidate: string): Promise<Unlock | undefi
   }
 }
 
-/** Waits until the holder has unlocked or died, and removes its socket. */
-async function waitForHolder(lock: string, timeoutMs: number): Promise<void> {
+/** The name of the holder's socket. Undefined if the lock has become free. */
+async function findHolder(lock: string): Promise<string | undefined> {
   const [name] = await readdir(lock).catch((error: unknown) => {
     if (hasCode(error, 'ENOENT')) return []
     throw error
   })
-  if (name === undefined) return
-  const socket = connect(join(lock, name)).resume()
+  return name
+}
+
+/** Waits until the holder has unlocked or died, and removes its socket. */
+async function waitForHolder(path: string, timeoutMs: number): Promise<void> {
+  const socket = connect(path).resume()
   try {
     await once(socket, 'close', { signal: AbortSignal.timeout(timeoutMs) })
   } catch (error) {
@@ -72,5 +100,5 @@ async function waitForHolder(lock: string, timeoutMs: number): Promise<void> {
   } finally {
     socket.destroy()
   }
-  await rm(join(lock, name), { force: true })
+  await rm(path, { force: true })
 }

@@ -35,20 +35,28 @@ export interface Sharing {
   readonly leave: (finish: (leaving: Leaving) => Promise<void>) => Promise<void>
 }
 
+/** Other commands wait for this read. */
+const READ_TIMEOUT_MS = 5000
+
+/** Before a member's first password, the Credential has the UID of the team's Secret instead of the account's. */
+const uidOf = ({ metadata, spec, status }: Credential): string | undefined =>
+  spec.team && status.password.origin === 'NotIssued' ? undefined : metadata.uid
+
 export function createSharing(credential: Credential | undefined, context: Context): Sharing {
   const { command, kubectl, calls, say } = context
   const folder = terminalsFolder()
   // Under a team's name, each person has their own user.
   const keyOf = (username: string) => [kubectl.server ?? '', command.namespace, command.name, username]
   const member = credential?.spec.team === command.name ? keyOf(credential.spec.user) : undefined
-  const lock = async () => member && lockAccount(member, folder).catch(() => undefined)
+  let uid = credential && uidOf(credential)
+  const lock = async () => member && lockAccount({ key: member, uid }, folder).catch(() => undefined)
   let finishJoining: Unlock | undefined
   let leaveTerminals: (() => Promise<Leaving>) | undefined
 
   async function tryBorrowing(): Promise<Called<Obtained> | undefined> {
     if (!member || needsNewPassword(command)) return undefined
     // `join` reports a folder that cannot be used.
-    const lenders = await findTerminals(member, folder).catch(() => [])
+    const lenders = await findTerminals({ key: member, uid }, folder).catch(() => [])
     return lenders.length > 0 ? borrow(lenders, command, calls) : undefined
   }
 
@@ -59,7 +67,14 @@ export function createSharing(credential: Credential | undefined, context: Conte
     const keep = borrowed?.keep ?? command.run?.keep ?? false
     const serve = person ? lend(requestFor(id, command), { password, keep }) : undefined
     const passwordId = borrowed ? undefined : id
-    leaveTerminals = await joinTerminals({ account: keyOf(username), passwordId, keep, serve }, folder)
+    uid ??= await readUid()
+    const account = { key: keyOf(username), uid }
+    leaveTerminals = await joinTerminals({ account, passwordId, keep, serve }, folder)
+  }
+
+  async function readUid(): Promise<string | undefined> {
+    const read = await calls.get(command.timeoutMs ?? READ_TIMEOUT_MS)
+    return read.ok ? uidOf(read.value) : undefined
   }
 
   return {

@@ -10,8 +10,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { codeOf } from '../../core/error-code.ts'
 
-/** The values that uniquely identify an account across clusters. */
+/** Determines the paths of an account's files. Every version of the plugin must use the same values. */
 export type AccountKey = readonly string[]
+
+export interface Account {
+  /** Several clusters can have the same key, because a gateway such as Teleport serves them under one URL. */
+  readonly key: AccountKey
+  /** The UID of the account's Secret, which tells those clusters apart. Undefined if it is unknown. */
+  readonly uid: string | undefined
+}
 
 /** macOS has the lowest limit. A longer path might be cut without an error. */
 const MAX_SOCKET_PATH_BYTES = 103
@@ -24,12 +31,12 @@ export const digest = (text: string): string => createHash('sha256').update(text
  * Creates the folder, and returns the prefix of the account's paths. Throws unless the folder is private: anyone with
  * access to it could borrow a password, or delay a revocation.
  */
-export function preparePrefix(account: AccountKey, folder: string): string {
+export function preparePrefix(key: AccountKey, folder: string): string {
   mkdirSync(folder, { recursive: true, mode: 0o700 })
   const found = lstatSync(folder)
   const isPrivate = found.isDirectory() && found.uid === process.geteuid?.() && (found.mode & 0o077) === 0
   if (!isPrivate) throw new Error('it is not a folder that only you can open')
-  return join(folder, `${digest(JSON.stringify(account))}-`)
+  return join(folder, `${digest(JSON.stringify(key))}-`)
 }
 
 /** Returns a function that closes the listener and its connections. Neither keeps the process alive. */

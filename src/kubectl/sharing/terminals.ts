@@ -2,17 +2,22 @@
  * In an AccountSet, revoking a password terminates all sessions of the user. Local commands that use the same account
  * therefore leave the revocation to whichever exits last.
  *
- * Each command keeps two files. It listens on a socket while it runs. The second file is empty, and stays until the last
- * command exits. Both are named after digests of the account and of the password's id. Released plugins read them too.
+ * Each command keeps two files. It listens on a socket while it runs. The second file, its note, stays until the last
+ * command exits. Both are named after digests of the account's key and of the password's id. Released plugins read these
+ * names too.
+ *
+ * A note contains the account's UID. It is empty if the command does not know the UID, or is of version 0.7.0 or
+ * earlier. Such a command counts for every cluster with that key: a late revocation does less harm than a terminated job.
  */
 import { randomUUID } from 'node:crypto'
-import { readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { dirname, join } from 'node:path'
-import { type AccountKey, digest, isListening, listen, preparePrefix } from './sockets.ts'
+import { codeOf } from '../../core/error-code.ts'
+import { type Account, digest, isListening, listen, preparePrefix } from './sockets.ts'
 
 export interface Terminal {
-  readonly account: AccountKey
+  readonly account: Account
   /** Undefined for a borrowed password, which the command that minted it has already recorded. */
   readonly passwordId: string | undefined
   /** `--keep`: no other command may revoke this password. */
@@ -36,14 +41,16 @@ export async function joinTerminals(
   { account, passwordId, keep, serve = (socket) => socket.destroy() }: Terminal,
   folder: string,
 ): Promise<() => Promise<Leaving>> {
-  const prefix = preparePrefix(account, folder)
+  const prefix = preparePrefix(account.key, folder)
   const noteOf = (id: string, kind: 'revoke' | 'keep') => `${prefix}${digest(id)}.${kind}`
   const ownNote = noteOf(passwordId ?? randomUUID(), keep ? 'keep' : 'revoke')
 
-  // The socket is created first, so that a second file without a listener always means that its command has exited.
+  // The socket is created first, so that a note without a listener always means that its command has exited.
   const close = await listen(socketOf(ownNote), serve)
   try {
-    writeFileSync(ownNote, '')
+    // No other command may see the note before it has its content.
+    writeFileSync(`${ownNote}.new`, account.uid ?? '')
+    renameSync(`${ownNote}.new`, ownNote)
   } catch (error) {
     close()
     throw error
@@ -53,26 +60,53 @@ export async function joinTerminals(
     // Close before checking. If two commands exit at the same time, at least one then finds that it is the last.
     close()
     if (passwordId === undefined) rmSync(ownNote, { force: true })
-    const { notes, running } = await survey(prefix)
-    if (running.length > 0) return { ...ALONE, othersRun: true }
-    for (const path of [...notes.map(socketOf), ...notes]) rmSync(path, { force: true })
-    return { othersRun: false, isLeftOver: (id) => notes.includes(noteOf(id, 'revoke')) }
+    const all = await readNotes(prefix)
+    const notes = all.filter((note) => mayBelongTo(account, note))
+    if (notes.some(({ isRunning }) => isRunning)) return { ...ALONE, othersRun: true }
+    // The last command on another cluster may still need a note that has no UID.
+    const keepsUnknown = all.some(({ isRunning }) => isRunning)
+    for (const { path } of notes.filter(({ uid }) => uid || !keepsUnknown))
+      for (const file of [socketOf(path), path]) rmSync(file, { force: true })
+    return { othersRun: false, isLeftOver: (id) => notes.some(({ path }) => path === noteOf(id, 'revoke')) }
   }
   // If the folder was removed meanwhile, the command still revokes its own password.
   return () => leave().catch(() => ALONE)
 }
 
 /** The sockets of the account's running commands. Rejects if the folder cannot be used. */
-export const findTerminals = async (account: AccountKey, folder: string): Promise<readonly string[]> =>
-  (await survey(preparePrefix(account, folder))).running
+export async function findTerminals(account: Account, folder: string): Promise<readonly string[]> {
+  const notes = await readNotes(preparePrefix(account.key, folder))
+  return notes
+    .filter((note) => note.isRunning && mayBelongTo(account, note))
+    .map(({ path }) => socketOf(path))
+}
 
-async function survey(prefix: string) {
+interface Note {
+  readonly path: string
+  readonly uid: string
+  readonly isRunning: boolean
+}
+
+const mayBelongTo = ({ uid }: Account, note: Note): boolean => !uid || !note.uid || note.uid === uid
+
+function readNotes(prefix: string): Promise<readonly Note[]> {
   const folder = dirname(prefix)
   const paths = readdirSync(folder).map((name) => join(folder, name))
-  const notes = paths.filter((path) => path.startsWith(prefix) && NOTE.test(path))
-  const sockets = notes.map(socketOf)
-  const isRunning = await Promise.all(sockets.map(isListening))
-  return { notes, running: sockets.filter((_, index) => isRunning[index]) }
+  return Promise.all(
+    paths
+      .filter((path) => path.startsWith(prefix) && NOTE.test(path))
+      .map(async (path) => ({ path, uid: readUid(path), isRunning: await isListening(socketOf(path)) })),
+  )
+}
+
+function readUid(note: string): string {
+  try {
+    return readFileSync(note, 'utf8')
+  } catch (error) {
+    // A command that has just exited has removed it.
+    if (codeOf(error) === 'ENOENT') return ''
+    throw error
+  }
 }
 
 const socketOf = (note: string): string => note.replace(NOTE, '.sock')

@@ -10,9 +10,12 @@ import { ROOT } from '../../support/root.ts'
 
 const SLOW = { timeout: 90_000 }
 
+const accountWith = (uid?: string) => ({ key: ['web'], uid })
+const WEB = accountWith('production')
+
 async function holdInAnotherProcess(folder: string) {
   const script = `const { lockAccount } = await import(process.argv[1])
-    await lockAccount(['web'], process.argv[2])
+    await lockAccount(${JSON.stringify(WEB)}, process.argv[2])
     console.log('locked')
     process.stdin.resume()`
   const holder = spawn(process.execPath, ['-e', script, join(ROOT, 'src/kubectl/sharing/lock.ts'), folder])
@@ -24,8 +27,9 @@ async function holdInAnotherProcess(folder: string) {
 /** Returns the highest number of simultaneous holders. */
 async function contend(folder: string): Promise<number> {
   let holders = 0
-  async function hold(): Promise<number> {
-    const unlock = await lockAccount(['web'], folder, SLOW.timeout)
+  async function hold(_: unknown, index: number): Promise<number> {
+    // Some commands do not know the UID.
+    const unlock = await lockAccount(index % 3 === 0 ? accountWith() : WEB, folder, SLOW.timeout)
     const seen = ++holders
     await nextTurn()
     holders--
@@ -52,11 +56,18 @@ test.each(['before', 'while'])('recovers from a holder that is killed %s others 
   expect(await readdir(folder)).toEqual([])
 })
 
-test('gives up on a stopped holder, which keeps its lock and blocks no other account', SLOW, async () => {
-  const folder = await socketFolder()
-  const holder = await holdInAnotherProcess(folder)
-  holder.kill('SIGSTOP')
-  await expect(lockAccount(['web'], folder, 10)).rejects.toThrow('aborted')
-  await expect(lockAccount(['web'], folder, 10)).rejects.toThrow('aborted')
-  await (await lockAccount(['report'], folder, 10))()
-})
+test(
+  'gives up on a stopped holder, which keeps its lock and blocks no other account or cluster',
+  SLOW,
+  async () => {
+    const folder = await socketFolder()
+    const holder = await holdInAnotherProcess(folder)
+    holder.kill('SIGSTOP')
+    await expect(lockAccount(WEB, folder, 10)).rejects.toThrow('aborted')
+    await expect(lockAccount(accountWith(), folder, 10)).rejects.toThrow('aborted')
+    await (await lockAccount({ key: ['report'], uid: undefined }, folder, 10))()
+    const unlockStaging = await lockAccount(accountWith('staging'), folder, 10)
+    await expect(lockAccount(accountWith('staging'), folder, 10)).rejects.toThrow('aborted')
+    await unlockStaging()
+  },
+)

@@ -6,10 +6,13 @@ import { socketFolder } from '../../support/network/socket-folder.ts'
 
 // test/processes/kubectl/two-terminals.test.ts has real commands, and one that is killed.
 
+const KEY = ['cluster', 'db', 'web']
+const onCluster = (uid: string | undefined) => ({ account: { key: KEY, uid } })
+
 async function machine() {
   const folder = join(await socketFolder(), 'terminals')
   const start = (passwordId: string, more: object = {}) =>
-    joinTerminals({ account: ['cluster', 'db', 'web'], passwordId, keep: false, ...more }, folder)
+    joinTerminals({ ...onCluster('production'), passwordId, keep: false, ...more }, folder)
   return { folder, start }
 }
 
@@ -42,10 +45,31 @@ test('a command that starts while the last one exits keeps its password and its 
 
 test('commands of other accounts do not count', async () => {
   const { start } = await machine()
-  const [own, other] = [await start('a'), await start('b', { account: ['another', 'db', 'web'] })]
+  const [own, other] = [await start('a'), await start('b', { account: { key: ['another'], uid: undefined } })]
   const { othersRun, isLeftOver } = await own()
   expect([othersRun, isLeftOver('b')]).toEqual([false, false])
   expect((await other()).isLeftOver('b')).toBe(true)
+})
+
+test('commands on another cluster with the same URL do not count, and keep their files', async () => {
+  const { folder, start } = await machine()
+  const [staging, leftOver] = [await start('a', onCluster('staging')), await start('b', onCluster('staging'))]
+  await leftOver()
+  expect(await findTerminals(onCluster('production').account, folder)).toEqual([])
+  const { othersRun, isLeftOver } = await (await start('c'))()
+  expect([othersRun, isLeftOver('b')]).toEqual([false, false])
+  expect((await staging()).isLeftOver('b')).toBe(true)
+  expect(await readdir(folder)).toEqual([])
+})
+
+test('a command without a UID counts for every cluster, until the last command exits', async () => {
+  const { folder, start } = await machine()
+  const [staging, unknown] = [await start('a', onCluster('staging')), await start('b', onCluster(undefined))]
+  expect((await (await start('c'))()).othersRun).toBe(true)
+  await unknown()
+  expect((await (await start('d'))()).othersRun).toBe(false)
+  expect((await staging()).isLeftOver('b')).toBe(true)
+  expect(await readdir(folder)).toEqual([])
 })
 
 test('a command whose folder was removed is the last', async () => {
@@ -67,15 +91,15 @@ test.each<[string, (path: string) => Promise<unknown>]>([
 
 test('a folder whose path is too long for a socket is not used', async () => {
   const folder = join(await socketFolder(), 'x'.repeat(80))
-  await expect(joinTerminals({ account: [], passwordId: 'a', keep: false }, folder)).rejects.toThrow(
-    'too long',
-  )
+  await expect(
+    joinTerminals({ ...onCluster('production'), passwordId: 'a', keep: false }, folder),
+  ).rejects.toThrow('too long')
 })
 
 test('does not look for lenders in a folder that another user owns', async () => {
   const { folder, start } = await machine()
   onTestFinished(await start('a').then((leave) => async () => void (await leave())))
-  const find = () => findTerminals(['cluster', 'db', 'web'], folder)
+  const find = () => findTerminals({ key: KEY, uid: undefined }, folder)
   expect(await find()).toHaveLength(1)
   const { uid } = await stat(folder)
   const geteuid = vi.spyOn(process as { geteuid: () => number }, 'geteuid').mockReturnValue(uid + 1)
