@@ -1,16 +1,16 @@
 import {
   Composer,
-  type CST,
+  type Document,
   type ErrorCode,
   isCollection,
   isScalar,
-  Lexer,
   LineCounter,
   type Pair,
-  Parser,
   visit,
   type YAMLMap,
 } from 'yaml'
+import { isObject, own } from '../core/json.ts'
+import { createAliasCheck, readSyntax } from './node-yaml-limits.ts'
 
 // These files can hold credentials, so errors give a position and never quote the parser's message.
 
@@ -61,35 +61,6 @@ function findDamage(text: string): string | undefined {
   return space >= 0 ? `line ${space + 1} ${NO_BREAK_SPACE}` : undefined
 }
 
-/** The memory that a document needs depends on its tokens, not on its bytes. This many fit into a container with 1 GiB. */
-const MAX_TOKENS = 1_500_000
-const TOO_MANY_TOKENS = `has a document with more than ${MAX_TOKENS / 1e6} million YAML tokens: if it is a List, split it into several documents or files`
-
-/** The parser splits a scalar into lines, each of which needs as much memory as a token. */
-function countLines(lexeme: string): number {
-  let lines = 0
-  for (let at = lexeme.indexOf('\n'); at >= 0; at = lexeme.indexOf('\n', at + 1)) lines++
-  return Math.max(lines, 1)
-}
-
-/** Yields one document at a time, so that only its syntax tree is in memory. */
-function* readSyntax(text: string, lineCounter: LineCounter): Generator<CST.Token> {
-  const parser = new Parser(lineCounter.addNewLine)
-  lineCounter.addNewLine(0)
-  let count = 0
-  for (const lexeme of new Lexer().lex(text)) {
-    count += countLines(lexeme)
-    if (count > MAX_TOKENS) throw new Error(TOO_MANY_TOKENS)
-    for (const token of parser.next(lexeme)) {
-      yield token
-      // In text that is not YAML, such as an SQL dump, every further token would be another error.
-      if (token.type === 'error') return
-      if (token.type === 'document') count = 0
-    }
-  }
-  yield* parser.end()
-}
-
 /** Returns the documents that are not empty. */
 function parse(text: string, options: Options, warn?: Warn): readonly unknown[] {
   const lineCounter = new LineCounter()
@@ -119,20 +90,39 @@ function parse(text: string, options: Options, warn?: Warn): readonly unknown[] 
       seen.add(value)
     }
   }
-  const composer = new Composer({ ...options, merge: true, uniqueKeys: false })
-  const parsed = composer.compose(readSyntax(text, lineCounter), true, text.length)
-  const documents = Array.from(parsed, (document): unknown => {
+  const checkAliases = createAliasCheck()
+  function toValue(document: Document.Parsed): unknown {
     const [error] = document.errors
     if (error !== undefined) throw invalid(error.pos[0], ADVICE[error.code] ?? INDENTATION)
     visit(document, { Map: (_, map) => checkKeys(map), Pair: (_, pair) => check(pair) })
+    checkAliases(document.contents)
     try {
-      return document.toJS()
+      // The parser's own limit rejects an anchor that is used 100 times, whatever its size.
+      return document.toJS({ maxAliasCount: -1 })
     } catch {
       throw new Error('is not valid YAML: an alias (*) or a merge key (<<) cannot be resolved')
     }
-  }).filter((value) => value !== null)
+  }
+
+  const createComposer = () => new Composer({ ...options, merge: true, uniqueKeys: false })
+  const itemsByList = new Map<number, unknown[]>()
+  const syntax = readSyntax(text, lineCounter, (item, listOffset) => {
+    const items = itemsByList.get(listOffset) ?? []
+    items.push(...Array.from(createComposer().compose([item]), toValue))
+    itemsByList.set(listOffset, items)
+  })
+  const documents = Array.from(createComposer().compose(syntax, true, text.length), (document) =>
+    withItems(toValue(document), itemsByList.get(document.range[0])),
+  ).filter((value) => value !== null)
   // Damaged text can be valid YAML: one long comment, or one long string.
   const damage = documents.every((each) => typeof each === 'string') && findDamage(text)
   if (damage) throw new Error(`is not valid YAML: ${damage}`)
   return documents
+}
+
+/** Puts back the items that `readSyntax` has taken out of a List. */
+function withItems(list: unknown, taken: readonly unknown[] | undefined): unknown {
+  const items = own(list, 'items')
+  if (!taken || !isObject(list) || !Array.isArray(items)) return list
+  return { ...list, items: [items[0], ...taken, ...items.slice(1)] }
 }

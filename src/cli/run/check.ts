@@ -5,6 +5,7 @@ import { createVariableReader } from '../../config/reader.ts'
 import { runDefinitionCheck } from '../check/check.ts'
 import type { CheckCommand } from '../flags/check.ts'
 import { createDocumentReader } from '../shared/manifests/documents.ts'
+import { findFileOverLimit, InputTooLargeError } from '../shared/manifests/read-text.ts'
 import { complain, print } from './process.ts'
 
 /** Of the settings, only the allowed webhook hosts affect the result. */
@@ -12,5 +13,10 @@ export async function runCheck({ files, release }: CheckCommand): Promise<number
   const read = createVariableReader(process.env)
   const hosts = readWebhookHosts(read)
   read.throwIfRejected()
+  const overLimit = await findFileOverLimit(release === undefined ? files : [...files, release])
+  if (overLimit !== undefined) {
+    complain(`${overLimit}: ${new InputTooLargeError().message}`)
+    return 2
+  }
   return runDefinitionCheck({ files, release, readDocuments: createDocumentReader(), hosts, print, complain })
 }

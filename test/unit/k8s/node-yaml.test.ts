@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { parseAllDocuments } from 'yaml'
 import { decodeFile } from '../../../src/k8s/node-files.ts'
 import { parseManifests, parseSettings } from '../../../src/k8s/node-yaml.ts'
 
@@ -53,4 +54,52 @@ test('a no-break space is a warning in a key, and text anywhere else', () => {
   const [document] = parseManifests(text, (line) => warnings.push(line))
   expect(warnings).toEqual([expect.stringContaining('line 2 has a no-break space')])
   expect(document).toHaveProperty('note', '\u00a0b\n```\n')
+})
+
+const parseQuietly = (text: string) => parseManifests(text, () => undefined)
+
+test.each([
+  [
+    'block style',
+    'kind: List\nitems:\n- a: 1\n- a: 2\n  b: [x]\n- a: |+\n    3\n\n- a: 4\n- a: 5\nmetadata: {}\n',
+  ],
+  [
+    'comments',
+    'items:\n  - {a: 1} # x\n    # y\n  - {a: 2}\n    # y\n\n  # z\n  - a: 3\n  # z\n  -\n    a: 4\n  # end\n',
+  ],
+  ['flow style', '{\n  items: [{a: 1}, {a: 2} , # x\n {a: 3}, {a: 4},\n ],\n  kind: "List",\n}'],
+  ['items that are not objects', 'items: [{a: 1}, {a: 2}, 3, {a: 4}, a: 5, {a: 6}]'],
+  ['an empty item', 'items:\n- a: 1\n- a: 2\n-\n- a: 4\n- a: 5\n'],
+  ['an anchor in a later item', 'items:\n- a: 1\n- a: 2\n- a: &x 3\n- a: *x\n- a: *x\n- a: 6\n'],
+  ['a nested List', 'items:\n- a: 1\n- items: [{b: 1}, {b: 2}, {b: 3}]\n- a: 3\n- a: 4\n'],
+  [
+    'a second List',
+    '# x\nitems: [{a: 1}, {a: 2}, {a: 3}]\n---\nb: 1\n---\nitems: [{c: 1}, {c: 2}, {c: 3}]\n',
+  ],
+])('reads a List with %s as the YAML library does', (_, text) => {
+  expect(parseQuietly(text)).toEqual(parseAllDocuments(text).map((document) => document.toJS()))
+})
+
+test.each([
+  ['items:\n- a: 1\n- a: 2\n  a: 2\n- a: 3\n- a: 4\n', 'line 4, column 3: this key appears twice'],
+  ['items: [{a: 1},\n {a: 2} {a: 3},\n {a: 4}, {a: 5}]', 'line 2,'],
+  ['items: [{a: 1},\n, {a: 3},\n {a: 4}, {a: 5}]', 'line 2,'],
+])('reports the position of an error within the List %j', (text, said) => {
+  expect(() => parseQuietly(text)).toThrow(said)
+})
+
+test('accepts an anchor that is used 120 times', () => {
+  const [document] = parseQuietly(`a: &a {x: 1}\nb:\n${'- *a\n- {<<: *a}\n'.repeat(60)}`)
+  expect(document).toHaveProperty('b', Array(120).fill({ x: 1 }))
+})
+
+const nest = (use: (alias: string) => string) =>
+  Array.from({ length: 40 }, (_, level) => `a${level + 1}: &a${level + 1} ${use(`*a${level}`)}\n`).join('')
+
+test.each([
+  ['nested aliases', nest((alias) => `[${alias}, ${alias}]`), '2 million keys and values'],
+  ['nested merge keys', nest((alias) => `{<<: [${alias}, ${alias}]}`), '2 million keys and values'],
+  ['too many aliases', `b: [${'*a0,'.repeat(50_001)}]`, '50,000 aliases'],
+])('names the limit for %s', (_, text, limit) => {
+  expect(() => parseQuietly(`a0: &a0 {x: 1}\n${text}`)).toThrow(limit)
 })

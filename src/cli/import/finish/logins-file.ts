@@ -13,7 +13,7 @@ import { isLoginOf, parseFile, readIfPresent, readLoginManifest } from '../verif
 import type { ApplicationState } from '../verify/state.ts'
 
 const findLogin = (text: string, application: ApplicationState) =>
-  parseAllDocuments(text).find((document) => isLoginOf(application, document.toJS()))
+  parseAllDocuments(text).find((document) => isLoginOf(application, document.toJS({ maxAliasCount: -1 })))
 
 const withUnixLineEnds = (text = ''): string => text.replaceAll('\r\n', '\n')
 

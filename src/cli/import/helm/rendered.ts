@@ -26,10 +26,13 @@ const OBJECT = {
   metadata: { name: String, namespace: String, annotations: Object },
 }
 
-/** Helm accepts repeated keys, and so do many charts. A document that is not YAML was never applied. */
+/**
+ * Helm accepts repeated keys, and so do many charts. It has already limited the aliases. A document that is not YAML was
+ * never applied.
+ */
 function parseDocument(text: string): unknown {
   try {
-    return parse(text, { version: '1.1', uniqueKeys: false, logLevel: 'error' })
+    return parse(text, { version: '1.1', uniqueKeys: false, maxAliasCount: -1, logLevel: 'error' })
   } catch {
     return undefined
   }

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { readRecord } from '../../../../../src/cli/import/verify/folder.ts'
+import { runCheck } from '../../../../../src/cli/run/check.ts'
 import { createDocumentReader } from '../../../../../src/cli/shared/manifests/documents.ts'
 
 const MIB = 2 ** 20
@@ -17,30 +18,39 @@ async function write(name: string, text: string): Promise<string> {
 
 const manifestOf = (bytes: number) => 'kind: Secret\n#'.padEnd(bytes, 'x')
 
-test('accepts files with a total of 16 MiB, and rejects one more byte', async () => {
+test('accepts files with a total of 32 MiB, and rejects one more byte', async () => {
   const read = createDocumentReader()
-  const half = await write('half.yaml', manifestOf(8 * MIB))
+  const half = await write('half.yaml', manifestOf(16 * MIB))
   expect([...(await read(half)), ...(await read(half))]).toEqual([{ kind: 'Secret' }, { kind: 'Secret' }])
-  await expect(read(await write('byte.yaml', '\n'))).rejects.toThrow('16 MiB')
+  await expect(read(await write('byte.yaml', '\n'))).rejects.toThrow('32 MiB')
 })
 
 test('does not count a rejected file against the other files', async () => {
   const read = createDocumentReader()
-  await expect(read(await write('large.yaml', manifestOf(17 * MIB)))).rejects.toThrow('16 MiB')
+  await expect(read(await write('large.yaml', manifestOf(33 * MIB)))).rejects.toThrow('32 MiB')
   expect(await read(await write('small.yaml', manifestOf(100)))).toEqual([{ kind: 'Secret' }])
+})
+
+test('check rejects oversized input before it parses the first file', async () => {
+  const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+  onTestFinished(() => stderr.mockRestore())
+  const half = await write('half.yaml', manifestOf(16 * MIB))
+  const files = [await write('broken.yaml', '['), half, half]
+  expect(await runCheck({ is: 'definition-check', files, release: undefined })).toBe(2)
+  expect(stderr.mock.calls).toEqual([[expect.stringMatching(/half\.yaml: .*32 MiB/)]])
 })
 
 test('stops reading endless standard input', async () => {
   const endless = new Readable({ read: () => void endless.push(Buffer.alloc(MIB)) })
   const stdin = vi.spyOn(process, 'stdin', 'get').mockReturnValue(endless as typeof process.stdin)
   onTestFinished(() => stdin.mockRestore())
-  await expect(createDocumentReader()('-')).rejects.toThrow('16 MiB')
+  await expect(createDocumentReader()('-')).rejects.toThrow('32 MiB')
   expect(endless.destroyed).toBe(true)
 })
 
 test('rejects an oversized file in an import folder', async () => {
-  await write('import.json', manifestOf(17 * MIB))
-  await expect(readRecord(folder)).rejects.toThrow(/import\.json .*16 MiB/)
+  await write('import.json', manifestOf(33 * MIB))
+  await expect(readRecord(folder)).rejects.toThrow(/import\.json .*32 MiB/)
 })
 
 test('limits the tokens of each document separately', { timeout: 120_000 }, async () => {
@@ -48,6 +58,16 @@ test('limits the tokens of each document separately', { timeout: 120_000 }, asyn
   const item = `- [${'\n'.repeat(800_000)} ]\n`
   await expect(read(await write('one.yaml', item + item))).rejects.toThrow('1.5 million')
   expect(await read(await write('two.yaml', `${item}---\n${item}`))).toHaveLength(2)
+})
+
+const LARGE_OBJECT = `{"kind": "Secret", "note": "${'\n'.repeat(400_000)}   "}`
+
+test.each([
+  ['YAML', `kind: List\nitems:\n${`- ${LARGE_OBJECT}\n`.repeat(5)}`],
+  ['JSON', `{"kind": "List", "items": [${Array(5).fill(LARGE_OBJECT).join()}]}`],
+])('limits the tokens of each item of a List in %s separately', { timeout: 120_000 }, async (_, text) => {
+  const documents = await createDocumentReader()(await write('list.yaml', text))
+  expect(documents).toMatchObject([{ kind: 'List', items: Array(5).fill({ kind: 'Secret' }) }])
 })
 
 test('counts each line of a scalar as a token', async () => {
