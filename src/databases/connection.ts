@@ -254,6 +254,7 @@ export interface Definer {
 /** What the server reports about itself. It leads only to warnings. */
 export interface Survey {
   readonly databaseState?: Converged['databaseState']
+  readonly usersWithGrant?: Converged['usersWithGrant']
   /** The replicas, or the other nodes of its cluster, that are connected to it. */
   readonly otherServers: number
   /** These concern every user. */

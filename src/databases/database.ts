@@ -277,6 +277,8 @@ export interface Converged {
   readonly lacksDatabase?: string | undefined
   /** Absent if the server has the database. `hidden` means that the admin user cannot find out. */
   readonly databaseState?: 'missing' | 'hidden' | undefined
+  /** MySQL and MariaDB, with `databaseState`: the users to which somebody else has granted a privilege on the database. */
+  readonly usersWithGrant?: readonly string[] | undefined
   /** While the database is missing: the users that would otherwise be applied. Their passwords are set. */
   readonly usersAwaitingDatabase?: readonly string[] | undefined
   /** Absent without `poolerAuth`. */

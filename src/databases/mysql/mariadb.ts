@@ -70,7 +70,7 @@ const DIALECT: Dialect = {
     FROM mysql.global_priv WHERE User IN (?) AND ${IS_USER}`,
   accounts: `mysql.global_priv WHERE ${IS_USER}`,
   unlocked: `mysql.global_priv WHERE ${IS_USER} AND NOT JSON_CONTAINS(Priv, 'true', '$.account_locked') <=> 1`,
-  memberships: { table: 'mysql.roles_mapping', user: 'User', host: 'Host' },
+  memberships: { table: 'mysql.roles_mapping', user: 'User', host: 'Host', role: 'Role' },
   plugin: 'mysql_native_password',
   noPassword: `*${'0'.repeat(40)}`,
   identified: (verifier) => `IDENTIFIED VIA ${via(verifier)}`,

@@ -39,7 +39,7 @@ const DIALECT: Dialect = {
     FROM mysql.user WHERE User IN (?)`,
   accounts: 'mysql.user WHERE TRUE',
   unlocked: "mysql.user WHERE account_locked = 'N'",
-  memberships: { table: 'mysql.role_edges', user: 'TO_USER', host: 'TO_HOST' },
+  memberships: { table: 'mysql.role_edges', user: 'TO_USER', host: 'TO_HOST', role: 'FROM_USER' },
   roles: `
     SELECT TO_USER AS name, FROM_USER AS role, defaults.USER IS NOT NULL AS isDefault FROM mysql.role_edges
     LEFT JOIN mysql.default_roles defaults

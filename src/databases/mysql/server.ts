@@ -23,8 +23,8 @@ export interface Dialect {
   readonly accounts: string
   /** The same for the accounts that are not locked. */
   readonly unlocked: string
-  /** The table of roles' members, and its columns for the member. */
-  readonly memberships: Readonly<Record<'table' | 'user' | 'host', string>>
+  /** The table of roles' members, and its columns for the member and the role. */
+  readonly memberships: Readonly<Record<'table' | 'user' | 'host' | 'role', string>>
   /** A query for the `RoleRow`s of the names in `?`. */
   readonly roles?: string
   /** The authentication plugin that a user gets with a minted password. */

@@ -4,6 +4,7 @@ import type { Connection, Definer, Survey } from '../connection.ts'
 import { Missing, Rejection } from '../errors.ts'
 import { identifier } from './client.ts'
 import { type DefinerRow, queryDefiners, readDefiners } from './definers.ts'
+import { findUsersWithGrant } from './grantees.ts'
 import { bytes } from './names.ts'
 import type { Server } from './server.ts'
 
@@ -54,12 +55,17 @@ export function createSurvey(server: Server): Connection['survey'] {
     })
   }
 
-  return async (database, _usernames, needsDefiners) => {
+  return async (database, usernames, needsDefiners) => {
     const mustQueryDefiners = needsDefiners && known === undefined && database !== undefined
     const rows = mustQueryDefiners ? await queryWithDefiners() : []
     if (mustQueryDefiners) known = readDefiners(rows, database)
     const [row] = rows.length > 0 ? rows : await query<Row>(sql, values)
-    return { ...(await toSurvey(server, database, row as Row)), definers: known ?? [] }
+    const survey = { ...(await toSurvey(server, database, row as Row)), definers: known ?? [] }
+    if (database === undefined || survey.databaseState === undefined) return survey
+    return {
+      ...survey,
+      usersWithGrant: await findUsersWithGrant(server, usernames, database, survey.databaseState),
+    }
   }
 }
 

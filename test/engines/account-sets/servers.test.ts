@@ -8,6 +8,7 @@ import { testAdminUser } from './admin-user.ts'
 import { testConnections } from './connections.ts'
 import { testCopies } from './copies.ts'
 import { testDualPassword } from './dual-password.ts'
+import { testGrantees } from './grantees.ts'
 import { createKit } from './kit.ts'
 import { testLockFirst } from './lock-first.ts'
 import { testMint } from './mint.ts'
@@ -46,6 +47,7 @@ describe.each(FIELD_SERVERS.map((each) => [each.name, each] as const))(
     if (engine === 'postgresql') testPostgresql(kit)
     else testMysql(kit)
     if (engine !== 'postgresql') testDualPassword(kit)
+    if (engine !== 'postgresql') testGrantees(kit)
     testAccess(kit, isImitation)
     testTeams(kit, isImitation)
     testRepairs(kit)

@@ -138,6 +138,7 @@ const toConverged = ({
   cannotRevoke,
   lacksDatabase,
   databaseState,
+  usersWithGrant,
   usersAwaitingDatabase,
   poolerAuth,
 }: Swept): Converged => ({
@@ -148,6 +149,7 @@ const toConverged = ({
   ...(cannotRevoke && { cannotRevoke }),
   ...(lacksDatabase && { lacksDatabase }),
   ...(databaseState && { databaseState }),
+  ...(usersWithGrant && { usersWithGrant }),
   ...(usersAwaitingDatabase && { usersAwaitingDatabase }),
   ...(poolerAuth && { poolerAuth }),
 })

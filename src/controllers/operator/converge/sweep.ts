@@ -180,6 +180,7 @@ async function report(
     teams: teams.length > 0 ? ofTeams : undefined,
     cannotRevoke: describeRevokeProblems(users),
     databaseState: facts.survey.databaseState,
+    usersWithGrant: facts.survey.usersWithGrant,
   }
 }
 

@@ -1,0 +1,49 @@
+/** MySQL and MariaDB accept a grant on a database that does not exist yet, or that the admin user cannot see. */
+import { findUsers } from './read-users.ts'
+import type { Server } from './server.ts'
+
+const GRANTS = ['mysql.db', 'mysql.tables_priv'].map(
+  (table) => `SELECT User, Db FROM ${table} WHERE User IN (?)`,
+)
+
+/** `_` is a wildcard too, but is rarely meant as one. It would let a grant on my_app vouch for the typo my-app. */
+function matches({ hasWildcards }: Server, pattern: string, database: string): boolean {
+  if (!hasWildcards) return pattern === database
+  const source = pattern.replace(/\\?(.)/gsu, (whole, character: string) =>
+    whole === '%' ? '.*' : RegExp.escape(character),
+  )
+  return new RegExp(`^${source}$`, 's').test(database)
+}
+
+/**
+ * Those of the users to which somebody has given a privilege on the database, directly or through one of their roles.
+ * The operator's own grants do not count, because they repeat any typo in the AccountSet.
+ */
+export async function findUsersWithGrant(
+  server: Server,
+  usernames: readonly string[],
+  name: string,
+  state: 'missing' | 'hidden',
+): Promise<readonly string[]> {
+  if (usernames.length === 0) return []
+  const { query, dialect, lowersDatabaseNames } = server
+  const database = lowersDatabaseNames ? name.toLowerCase() : name
+  const { table, user, role } = dialect.memberships
+  const memberships = await query<{ member: string; role: string }>(
+    `SELECT ${user} AS \`member\`, ${role} AS role FROM ${table} WHERE ${user} IN (?)`,
+    [usernames],
+  )
+  const names = [...usernames, ...memberships.map((each) => each.role)]
+  const grantees = new Set<string>()
+  for (const sql of GRANTS)
+    for (const { User, Db } of await query<{ User: string; Db: string }>(sql, [names]))
+      if (matches(server, Db, database)) grantees.add(User)
+
+  // The operator cannot have granted anything on a hidden database, although a marker may list its attempt.
+  if (state === 'missing')
+    for (const [username, { marker }] of await findUsers(server, usernames))
+      if (marker?.rights?.some((grant) => 'database' in grant && grant.database === database))
+        grantees.delete(username)
+  const members = memberships.filter((each) => grantees.has(each.role)).map(({ member }) => member)
+  return usernames.filter((username) => grantees.has(username) || members.includes(username))
+}

@@ -1,0 +1,63 @@
+/** Which users have a grant on a database that the operator cannot find. That decides whether they get its address. */
+import { describe, expect, test } from 'vitest'
+import { type Account, type Kit, OWNER } from './kit.ts'
+
+export function testGrantees({ account, asAdmin, forThisTest, open }: Kit): void {
+  async function survey(database: string, users: readonly Account[]) {
+    const answer = await open({ database }).converge(
+      OWNER,
+      users.map((user) => user.desired()),
+    )
+    if ('problem' in answer) throw new Error(answer.problem.message)
+    return answer
+  }
+
+  async function userWith(grant?: string): Promise<Account> {
+    const user = account()
+    await user.live()
+    if (grant) await asAdmin(`GRANT ${grant} TO ${user.sql}`)
+    return user
+  }
+
+  describe('a database that the operator cannot find', () => {
+    test('has the users with a grant on it, on one of its tables or through a role', async () => {
+      await forThisTest('CREATE ROLE sellers', 'DROP ROLE sellers')
+      await asAdmin('GRANT SELECT ON sales.* TO sellers')
+      const granted = [
+        await userWith('SELECT ON sales.*'),
+        await userWith('CREATE ON sales.orders'),
+        await userWith('sellers'),
+      ]
+      const others = [await userWith(), await userWith('SELECT ON sales2.*')]
+      expect(await survey('sales', [...granted, ...others])).toMatchObject({
+        databaseState: 'hidden',
+        usersWithGrant: granted.map(({ username }) => username),
+      })
+    })
+
+    test('matches % in a grant, but takes _ literally', async () => {
+      const [plain, prefix] = [await userWith('SELECT ON `new_app`.*'), await userWith('SELECT ON `new%`.*')]
+      expect((await survey('new_app', [plain, prefix])).usersWithGrant).toEqual([
+        plain.username,
+        prefix.username,
+      ])
+      expect((await survey('new-app', [plain, prefix])).usersWithGrant).toEqual([prefix.username])
+    })
+
+    test("does not count the operator's own grant on a misspelled name", async () => {
+      await forThisTest(
+        'GRANT ALL ON slaes.* TO mintonce WITH GRANT OPTION',
+        'REVOKE ALL ON slaes.* FROM mintonce',
+      )
+      const [own, manual] = [
+        account({ privileges: ['SELECT'] }, open({ database: 'slaes' })),
+        await userWith('SELECT ON slaes.*'),
+      ]
+      await own.live()
+      expect(await survey('slaes', [own, manual])).toMatchObject({
+        databaseState: 'missing',
+        usersWithGrant: [manual.username],
+      })
+    })
+  })
+}
