@@ -1,5 +1,5 @@
 /** Makes one mistake at a time under a running application. Only the kubelet and the containers are simulated. */
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, type TestContext, test, vi } from 'vitest'
 import { startWire } from '../../support/network/wire.ts'
 import { NO_LOGIN, SOON } from '../import-shop.ts'
 import { type Application, deployApplication } from './application.ts'
@@ -147,6 +147,41 @@ describe.concurrent.for(ENGINES)('with a typo in database on %s', (engine) => {
     application.failures.length = 0
     await application.replacePod()
     expect(application.failures).toEqual([])
+  })
+})
+
+describe.concurrent('a new database on MariaDB', () => {
+  const asAdmin = (sql: string) => site.mariadb.server.asAdmin(sql)
+  const usersOf = ({ id }: Application) => `'${id}-web-a', '${id}-web-b'`
+
+  async function moveTo(name: string, context: TestContext) {
+    const application = await deployApplication(site, { engine: 'mariadb', hasPool: true }, context)
+    // The admin user has privileges on the names that start with "shop".
+    const database = name.replace('ID', application.id)
+    await application.sync(server({ database }))
+    await application.reaches('set', 'AddressPending')
+    expect(await application.readUri()).not.toContain(`/${database}`)
+    return { application, database }
+  }
+
+  test.for([
+    ['the admin user cannot see', 'hiddenID', true],
+    ['the application creates', 'IDnew', false],
+  ] as const)('that %s is delivered once its users have a grant', async ([, name, exists], context) => {
+    const { application, database } = await moveTo(name, context)
+    if (exists) await asAdmin(`CREATE DATABASE ${database}`)
+    await asAdmin(`GRANT ALL ON ${database}.* TO ${usersOf(application)}`)
+    await expectUri(application, `/${database}`)
+    if (!exists) await asAdmin(`CREATE DATABASE ${database}`)
+    await application.logIn(await application.readUri())
+  })
+
+  test('is delivered once the admin user can see it', async (context) => {
+    const { application, database } = await moveTo('hiddenID', context)
+    await asAdmin(`CREATE DATABASE ${database}; GRANT ALL ON ${database}.* TO mintonce WITH GRANT OPTION`)
+    await expectUri(application, `/${database}`)
+    await application.reaches('set', 'Applied')
+    await application.logIn(await application.readUri())
   })
 })
 

@@ -52,6 +52,7 @@ function createServer(now: () => number) {
     owner: '',
     lacksDatabase: undefined as string | undefined,
     databaseState: undefined as Converged['databaseState'],
+    usersWithGrant: undefined as Converged['usersWithGrant'],
     options: undefined as ReconcileOptions | undefined,
     beforeConverge: async (_endpoint: Endpoint): Promise<unknown> => undefined,
   }
@@ -89,7 +90,7 @@ function createServer(now: () => number) {
         Object.assign(server, { owner, asked: users, options })
         await server.beforeConverge(endpoint)
         if (server.problem) return { problem: server.problem }
-        const { cannotRevoke, lacksDatabase, databaseState } = server
+        const { cannotRevoke, lacksDatabase, databaseState, usersWithGrant } = server
         const results = await Promise.all(
           users.map(async (user) => ({
             ...(await convergeUser(user)),
@@ -97,7 +98,7 @@ function createServer(now: () => number) {
           })),
         )
         const ofTeams = new Map(teams.map(({ name }) => [name, { state: 'Applied' as const }]))
-        return { results, teams: ofTeams, cannotRevoke, lacksDatabase, databaseState }
+        return { results, teams: ofTeams, cannotRevoke, lacksDatabase, databaseState, usersWithGrant }
       },
       findOpenPeople: async () => [],
       hasDatabase: async () => false,

@@ -18,22 +18,37 @@ type Account = Served & Listed
 export const findMovingAccounts = (served: readonly Served[]): readonly Account[] =>
   served.filter((item): item is Account => item.is === 'listed' && isMoving(item))
 
-const ADVICE =
-  'If that is a mistake, correct spec.server or the admin Secret. Clients move as soon as the operator finds the database, even if it is empty.'
+/** An account, or a team, which has no user. */
+type Moving = Declared & { readonly username?: string }
+
+const IF_MISTAKE = 'If that is a mistake, correct spec.server or the admin Secret.'
+const EVEN_IF_EMPTY = 'Clients move as soon as the operator finds the database, even if it is empty.'
 
 /** Why the new address does not lead to a database, if it does not. */
 export function findMissingDatabase(
-  { secret, declaration }: Declared,
-  { databaseState, lacksDatabase }: Converged,
+  { secret, declaration, username }: Moving,
+  { databaseState, lacksDatabase, usersWithGrant }: Converged,
 ): string | undefined {
   const database = addressIn(declaration)?.database
-  const subject = `The database ${JSON.stringify(database)}`
-  if (databaseState === 'missing')
-    return lacksDatabase ?? `${subject} does not exist on the server. ${ADVICE}`
+  const isNewName = database !== addressIn(secret)?.database
   // An admin user that grants nothing on the database may never have seen it. Only a new name is then in doubt.
-  if (databaseState === 'hidden' && database !== addressIn(secret)?.database)
-    return `${subject} does not exist, or the admin user has no privileges on it. ${ADVICE}`
-  return undefined
+  if (databaseState === undefined || (databaseState === 'hidden' && !isNewName)) return undefined
+  // A grant shows that a new name is not a typo. It does not show that a restore on a new server has finished.
+  const acceptsGrant = isNewName && username !== undefined && usersWithGrant !== undefined
+  if (acceptsGrant && usersWithGrant.includes(username)) return undefined
+  if (databaseState === 'missing' && lacksDatabase) return lacksDatabase
+
+  const [problem, remedy] =
+    databaseState === 'missing'
+      ? ['does not exist on the server', 'create or restore the database']
+      : [
+          'does not exist, or the admin user has no privileges on it',
+          'grant the admin user a privilege on it',
+        ]
+  const alternative = acceptsGrant
+    ? `, or manually grant the user ${JSON.stringify(username)} its privileges on it, which moves that user at once`
+    : ''
+  return `The database ${JSON.stringify(database)} ${problem}. ${IF_MISTAKE} Otherwise ${remedy}${alternative}. ${EVEN_IF_EMPTY}`
 }
 
 function changesServer({ secret, declaration }: Declared): boolean {
@@ -42,9 +57,12 @@ function changesServer({ secret, declaration }: Declared): boolean {
 }
 
 /** Clients stay away from a new server that lacks the database. What the operator has applied there does not count. */
-export function rejectWrongServer(answer: Answer, moving: readonly Declared[]): Answer {
-  const leaving = moving.find(changesServer)
-  const message = leaving && 'results' in answer && findMissingDatabase(leaving, answer)
+export function rejectWrongServer(answer: Answer, moving: readonly Moving[]): Answer {
+  if ('problem' in answer) return answer
+  const message = moving
+    .filter(changesServer)
+    .map((leaving) => findMissingDatabase(leaving, answer))
+    .find(Boolean)
   return message ? { problem: { reason: 'NotPrepared', message } } : answer
 }
 
@@ -54,7 +72,7 @@ export async function moveAccounts(
   served: readonly Served[],
   before: StatusByCredential,
   answer: Answer,
-): Promise<{ readonly statuses: StatusByCredential; readonly waiting: readonly Declared[] }> {
+): Promise<{ readonly statuses: StatusByCredential; readonly waiting: readonly Moving[] }> {
   const waiting = new Set(findMovingAccounts(served))
   if ('problem' in answer || waiting.size === 0) return { statuses: before, waiting: [...waiting] }
 
@@ -108,7 +126,7 @@ function statusWithoutDatabase(
 }
 
 export function describeKeptAddress(
-  [first, ...others]: readonly Declared[],
+  [first, ...others]: readonly Moving[],
   answer: Answer,
 ): KeptAddress | undefined {
   if (first === undefined) return undefined

@@ -130,6 +130,35 @@ test.for(['missing', 'hidden'] as const)(
   },
 )
 
+test.for(['missing', 'hidden'] as const)(
+  'moves only the users that have a grant on a new database that is %s',
+  async (databaseState) => {
+    const world = await start()
+    Object.assign(world.server, { databaseState, usersWithGrant: ['web-a', 'web-b'] })
+    await world.editServer({ database: 'sales' })
+    const moved = expect.stringMatching(/\/sales$/)
+    expect(world.published()).toEqual([moved, moved, OLD, OLD])
+    expect(world.ready()).toMatchObject({
+      reason: 'AddressPending',
+      message: expect.stringContaining('grant the user "jane"'),
+    })
+  },
+)
+
+test.for([
+  ['the same database', {}, ['web-a', 'web-b', 'jane']],
+  ['a new database that only some users may use', { database: 'sales' }, ['web-a', 'web-b']],
+] as const)(
+  'stays away from a new server that has grants, but lacks %s',
+  async ([, edit, usersWithGrant]) => {
+    const world = await start()
+    Object.assign(world.server, { databaseState: 'missing', usersWithGrant })
+    await world.editServer({ host: 'new', ...edit })
+    expect(world.published()).toEqual(forAll(OLD))
+    expect(world.ready()).toMatchObject({ reason: 'NotPrepared' })
+  },
+)
+
 test('moves to a new server if the admin user cannot see a database whose name is unchanged', async () => {
   const world = await start()
   world.server.databaseState = 'hidden'
