@@ -60,6 +60,9 @@ const quote = ({ serverMessage, remedy }: Parts): Message =>
 const describeRejectedLogin = ({ host, serverMessage, remedy }: Parts): Message =>
   joinSentences([message`The server ${nameOf(host)} rejected the admin user: ${serverMessage}.`, remedy])
 
+const AFTER_RESTORE =
+  "If the Secret is correct, a restore may have brought back an earlier admin password, or that of another server. In that case, have an administrator set the Secret's password with ALTER USER."
+
 const ERRORS = {
   wrongPassword(parts: Parts) {
     const { adminAuth, password, passwordHint } = parts.endpoint
@@ -67,7 +70,7 @@ const ERRORS = {
     const remedy = joinSentences(
       adminAuth === 'token'
         ? [adviseOnRejectedToken(password), passwordHint]
-        : [checkSecret, passwordHint, parts.remedy],
+        : [checkSecret, passwordHint, AFTER_RESTORE, parts.remedy],
     )
     return new WrongPassword('LoginRefused', describeRejectedLogin({ ...parts, remedy }))
   },

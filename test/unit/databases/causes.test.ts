@@ -59,6 +59,10 @@ test('only a wrong password leads to "Check the Secret"', () => {
   expect([...new Set([...codes, '99999', 9999])].filter(blamesSecret)).toEqual(['28P01', 1045])
 })
 
+test.each(['28P01', 1045])('a wrong password (%s) also names a restore as a possible cause', (code) => {
+  expect(explained(code, 'no', true)).toMatch(/If the Secret is correct, a restore .* ALTER USER/)
+})
+
 test('a wrong password gets the hint about its Secret', () => {
   expect(explained('28P01', 'failed', true, { passwordHint: 'It ends with a newline.' })).toContain(
     'a newline',

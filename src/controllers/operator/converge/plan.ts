@@ -212,7 +212,7 @@ function findRejection(input: PlanInput): string | undefined {
   if (desired.adopt && !desired.isRemoved) return undefined
   const rename = 'Usernames are shared by the whole server, so give this account another name'
   if (marker)
-    return `${user} belongs to the AccountSet ${marker.owner}. ${rename}. With adopt: true, anything that connects as that user now would be locked out.`
+    return `${user} belongs to the AccountSet ${marker.owner}. If this server was restored from a backup of another one, as when staging is refreshed from production, set adopt: true. Do not do that if both AccountSets use this server, because anything that connects as that user now would be locked out. ${rename}.`
   return `${user} exists, and this AccountSet did not create it. ${rename}, or ${adviseOnAdoption(desired)}`
 }
 

@@ -111,7 +111,8 @@ const STEPS: readonly Row[] = [
 const REJECTIONS: readonly Row[] = [
   ['an existing user', {}, foreign, 'adopt: true'],
   ['a revocation of an existing user', { password: revoked }, foreign, 'adopt: true'],
-  ["another AccountSet's user is not offered for adoption", {}, user({ owner: 'db/other' }), 'would be locked out'],
+  ["another AccountSet's user, which may be in use", {}, user({ owner: 'db/other' }), 'would be locked out'],
+  ["another AccountSet's user, which may be a restored copy", {}, user({ owner: 'db/other' }), 'production, set adopt: true'],
   ["another AccountSet's user", {}, user({ owner: 'db/other' }), 'belongs to the AccountSet db/other'],
   ['adopting back', { adopt: true }, user({ owner: 'db/other', formerOwner: owner }), 'was adopted by'],
   ['a superuser', { adopt: true }, user(undefined, { ineligibility: 'superuser' }), 'can administer'],
