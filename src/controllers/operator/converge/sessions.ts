@@ -1,5 +1,6 @@
 /** Counts and terminates sessions, on the primary and on the replicas. */
 import { sleep } from '../../../core/time-limit.ts'
+import { UNKNOWN_SESSIONS } from '../../../core/unchecked-replicas.ts'
 import type {
   Connection,
   OwnershipMarker,
@@ -71,7 +72,7 @@ export async function snapshotSessions(hosts: Hosts, usernames: readonly string[
 }
 
 export const describeGap = ({ message }: Outage): string =>
-  `The sessions on a replica are unknown. ${message} If the replica is gone, remove it from server.replicas.`
+  `${UNKNOWN_SESSIONS} ${message} If the replica is gone, remove it from server.replicas.`
 
 export const describeLag = (replica: string): string =>
   `The replica ${replica} has not received the revocation. Check its replication. If it does not replicate users, lock the user there manually.`
