@@ -204,14 +204,15 @@ export async function prepare(
     return connectWith({ ...way, user, password, ...more })
   }
 
+  const replicationPassword = newPassword()
+  let lastServerId = 1
   const startReplica = (): Promise<Replica> =>
     installation.inPlace(`${engine}-replica`, async (other) => {
-      const password = newPassword()
-      await asAdmin(
-        `CREATE USER replica IDENTIFIED BY '${password}'; GRANT REPLICATION SLAVE ON *.* TO replica`,
-      )
-      const replica = await serve(installation, other, authority, ['--server-id=2', '--read-only'])
-      await replica.asAdmin(installation.follow(port, password))
+      const flags = [`--server-id=${++lastServerId}`, '--read-only']
+      await asAdmin(`CREATE USER IF NOT EXISTS replica IDENTIFIED BY '${replicationPassword}'`)
+      await asAdmin('GRANT REPLICATION SLAVE ON *.* TO replica')
+      const replica = await serve(installation, other, authority, flags)
+      await replica.asAdmin(installation.follow(port, replicationPassword))
       return {
         ...replica,
         pause: async () => void (await replica.asAdmin('STOP REPLICA SQL_THREAD')),

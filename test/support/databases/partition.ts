@@ -4,7 +4,7 @@ import { onTestFinished } from 'vitest'
 import { HOST } from './server.ts'
 
 /** A TCP proxy that can cut one client off from a server. Other clients and replication continue to reach the server. */
-export async function startPartition(target: number) {
+export async function openPartition(target: number) {
   const sockets = new Set<Socket>()
   let state: 'forwards' | 'resets' | 'drops' = 'forwards'
 
@@ -30,9 +30,16 @@ export async function startPartition(target: number) {
     state = next
     if (next !== 'drops') for (const socket of sockets) socket.destroy()
   }
-  onTestFinished(() => {
+  function stop(): void {
     set('resets')
     server.close()
-  })
-  return { host: HOST, port: (server.address() as AddressInfo).port, set }
+  }
+  return { host: HOST, port: (server.address() as AddressInfo).port, set, stop }
+}
+
+/** Like `openPartition`, until the test ends. */
+export async function startPartition(target: number) {
+  const partition = await openPartition(target)
+  onTestFinished(partition.stop)
+  return partition
 }

@@ -61,6 +61,8 @@ async function dieWithParent(): Promise<readonly string[]> {
 }
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+// Each running server adds its own listeners, and Node warns of a leak above ten.
+process.setMaxListeners(50)
 
 /** Calls `clean`, which must be synchronous, when this process ends. Returns a function that unregisters it. */
 export function onProcessEnd(clean: () => void): () => void {
