@@ -146,9 +146,9 @@ export async function observe(server: DatabaseServer) {
     }
   }
 
-  async function admits(name: string, text: string): Promise<boolean> {
+  async function admits(name: string, text: string, port = server.endpoint.port): Promise<boolean> {
     try {
-      const client = await server.connect(name, text)
+      const client = await server.connect(name, text, { port })
       client.close()
       return true
     } catch (error) {

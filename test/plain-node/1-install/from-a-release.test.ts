@@ -10,6 +10,7 @@ import { API_PODS, everything, openRelease } from '../../support/node/install.ts
 import type { Followed } from '../../support/pages/follow.ts'
 import { accepts } from '../../support/passwords/verify.ts'
 import { command, succeed } from '../../support/processes/command.ts'
+import { RELEASES } from '../../support/tools/releases.ts'
 import { withoutMintonce } from '../states.ts'
 import { installReleasedChart } from './released-chart.ts'
 
@@ -60,7 +61,9 @@ test.each([
   },
 )
 
-test("Helm upgrades from the last release's chart to the one in the clone, and rolls back", async () => {
+const SINCE_0_6_0 = RELEASES.slice(RELEASES.indexOf('c45c12a7'))
+
+test.each(SINCE_0_6_0)('Helm upgrades from the chart of %s, and rolls back', async (release) => {
   onTestFinished(async () => {
     await page.run('#release-chart', '#release-logins-too')
     await kubectl('delete namespace trial --ignore-not-found')
@@ -73,7 +76,7 @@ test("Helm upgrades from the last release's chart to the one in the clone, and r
     expect(images.split(' ')).toEqual([image, image, image])
   }
 
-  await installReleasedChart(KUBECONFIG, TEST_IMAGE)
+  await installReleasedChart(release, KUBECONFIG, TEST_IMAGE)
   await expectRunning(TEST_IMAGE)
   await kubectl('wait --for=condition=Available --timeout=3m apiservice/v1alpha1.credentials.cozystack.io')
   await page.run('#install-try-it')

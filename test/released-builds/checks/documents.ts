@@ -194,8 +194,9 @@ const BEFORE_FIXED_EXAMPLES: readonly Version[] = ['0fe9416', 'd68a1e7', 'bccfe7
 /** A patch release of the proxy needs no step from its users. */
 const PROXY_PATCH = /(?<=oauth2-proxy:v\d+\.\d+)\.\d+/
 
+/** Helm templates are not YAML. */
 const readExamples = (version: Version, pattern: string) =>
-  globSync(`examples/${pattern}`, { cwd: folderOf(version) })
+  globSync(`examples/${pattern}`, { cwd: folderOf(version), exclude: ['**/templates/**'] })
     .sort()
     .map((name) => ({
       name,
@@ -261,6 +262,7 @@ const MORE_VALUES: Partial<Record<Release, readonly string[]>> = {
   ],
   '4e1a3021': VALUES_OF_E474DE5E,
   c45c12a7: VALUES_OF_E474DE5E,
+  '9a559da7': [...VALUES_OF_E474DE5E, '-f ../c45c12a7/values.yaml'],
 }
 
 /** Flags that must leave out objects, and the flags to compare them with. */
@@ -288,7 +290,15 @@ const LEFT_OUT: Partial<Record<Release, readonly string[][]>> = {
     ['-f ../e474de5e/values.yaml', '--set logins.enabled=true --set operator.enabled=true'],
     ['--set logins.enabled=true --set operator.enabled=true', '--set variant=standalone -f values.yaml'],
   ],
+  '9a559da7': [
+    ['', '-f ../e474de5e/values-everything.yaml'],
+    ['-f ../e474de5e/values.yaml', '--set logins.enabled=true --set operator.enabled=true'],
+    ['--set logins.enabled=true --set operator.enabled=true', '-f ../c45c12a7/values.yaml'],
+  ],
 }
+
+/** Since 0.7.0, users install the chart from this path in a clone. */
+const CHART = 'deploy/charts/mintonce'
 
 function checkReleaseFiles(release: Release): void {
   test('the install files keep every field', () => expectNothingLost(release, readInstallFiles))
@@ -304,6 +314,13 @@ function checkReleaseFiles(release: Release): void {
   ])('the chart keeps every field with "%s"', (flags) =>
     expectNothingLost(release, (version) => helm(version, flags)),
   )
+
+  if (existsSync(join(folderOf(release), CHART)))
+    test(`the chart in ${CHART} keeps every field`, () =>
+      expectNothingLost(release, async (version) => {
+        const args = ['template', CHART, '-n', 'mintonce', '--set=logins.enabled=true,operator.enabled=true']
+        return objectsIn(await succeed(inject('helm'), args, { cwd: folderOf(version) }))
+      }))
 
   const switches = ['rbac.engines', 'rbac.allNamespaces', 'networkPolicy']
   test.each([...switches.map((value) => [`--set ${value}=false`, '']), ...(LEFT_OUT[release] ?? [])])(
@@ -326,7 +343,7 @@ function checkReleaseFiles(release: Release): void {
       const read = (file: string) => pathsIn(parse(readFileSync(file, 'utf8')))
       const used = new Set(['.variant', ...valueFiles.flatMap(read)])
       // Up to 0.6.0, the chart was in dev/release.
-      const [defaults = ''] = globSync('{deploy/charts/mintonce,dev/release/chart}/values.yaml', {
+      const [defaults = ''] = globSync(`{${CHART},dev/release/chart}/values.yaml`, {
         cwd: folderOf(release),
       })
       expect(read(join(folderOf(release), defaults)).filter((path) => !used.has(path))).toEqual([])

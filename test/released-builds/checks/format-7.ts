@@ -11,6 +11,7 @@ import { command } from '../../support/processes/command.ts'
 import { type Running, startProgram } from '../../support/processes/program.ts'
 import { findAccount, loadSets } from '../../support/samples/stored-account-sets.ts'
 import {
+  imported,
   lookupUser,
   madeAt,
   pathOf,
@@ -34,7 +35,7 @@ import {
   SOON,
   type StoredServer,
 } from '../stored-server.ts'
-import { expectImportFinishes, IMPORTED } from './format-7-import.ts'
+import { expectImportFinishes, type ImportFolder } from './helm-import.ts'
 
 /** One kind of server with its samples. */
 interface Site extends StoredRotation {
@@ -52,6 +53,14 @@ let controller: Running
 
 const CLOCK = Date.parse(madeAt)
 const ADMIN_USER = 'depot_admin'
+const WIKI: ImportFolder = {
+  name: 'wiki',
+  pathOf,
+  imported,
+  helmRelease: 'digest',
+  newUsers: { pages: 'pages-a', digest: 'digest-a', search: 'wiki_search' },
+  findings: ['old-password:wiki/deployment/pages', 'unused-secret:wiki/search-login'],
+}
 
 const onEachSite = (check: (site: Site) => Promise<unknown>) => Promise.all(sites.map(check))
 const onEachSet = (check: (set: Anything) => Promise<unknown>) =>
@@ -62,7 +71,7 @@ const readStatus = async ({ namespace }: Site) =>
   (await cluster.admin.get(`${setsIn(namespace)}/depot`)).status
 const admits = ({ server }: Site, { username, password }: Login) => server.admits(username, password)
 const namespaceFlags = () =>
-  [...sites.map(({ namespace }) => namespace), IMPORTED].map((name) => `--namespace=${name}`)
+  [...sites.map(({ namespace }) => namespace), WIKI.name].map((name) => `--namespace=${name}`)
 
 const start = (version: Version): Promise<Operator> =>
   startOperator(cluster, version, {
@@ -306,7 +315,7 @@ function checkLaterWork(release: Release): void {
   test(
     'the steps in the import folder move a Deployment, a kept user and a Helm release',
     { timeout: 600_000 },
-    () => expectImportFinishes(cluster, postgresql.server, release),
+    () => expectImportFinishes(cluster, postgresql.server, release, WIKI),
   )
 }
 

@@ -8,13 +8,14 @@ import { checkFormat4 } from '../checks/format-4.ts'
 import { checkFormat5 } from '../checks/format-5.ts'
 import { checkFormat6 } from '../checks/format-6.ts'
 import { checkFormat7 } from '../checks/format-7.ts'
+import { checkFormat8 } from '../checks/format-8.ts'
 import { startRealCluster } from '../control-plane.ts'
 import { onDemand } from '../on-demand.ts'
 
 await buildReleases([LAST_RELEASE])
 const cluster = onDemand(startRealCluster)
 const postgresql = onDemand(() => startPostgresql('debian'))
-/** The dumps of formats 5 to 7 record who granted each role, which older versions cannot restore. */
+/** The dumps of formats 5 to 8 record who granted each role, which older versions cannot restore. */
 const postgresql18 = onDemand(() => startPostgresql('conda-forge'))
 const mysql = onDemand(startMysql)
 const mariadb = onDemand(startMariadb)
@@ -23,3 +24,4 @@ describe('format 4', () => checkFormat4(LAST_RELEASE, cluster, { postgresql, mys
 describe('format 5', () => checkFormat5(LAST_RELEASE, cluster, { postgresql: postgresql18, mysql, mariadb }))
 describe('format 6', () => checkFormat6(LAST_RELEASE, cluster, { postgresql: postgresql18, mysql, mariadb }))
 describe('format 7', () => checkFormat7(LAST_RELEASE, cluster, { postgresql: postgresql18, mysql, mariadb }))
+describe('format 8', () => checkFormat8(LAST_RELEASE, cluster, { postgresql: postgresql18, mysql, mariadb }))

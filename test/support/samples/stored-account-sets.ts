@@ -46,6 +46,7 @@ export const withoutMessages = (value: object) =>
 
 /** No Secret of a test has this version. */
 const EARLIER_VERSION = '1'
+const VERSION_FIELDS = ['secretVersion', 'appliedVersions', 'uncheckedVersions']
 
 interface Loadable {
   readonly sets: readonly Anything[]
@@ -69,7 +70,7 @@ export async function loadSets(admin: Admin, { sets, accounts, teams = [] }: Loa
   }
   const translate = (version: string) => versions.get(version) ?? EARLIER_VERSION
   const translated: Anything[] = JSON.parse(JSON.stringify(sets), (key, value) =>
-    key === 'secretVersion' || key === 'appliedVersions' ? value.replace(/\d+/g, translate) : value,
+    VERSION_FIELDS.includes(key) ? value.replace(/\d+/g, translate) : value,
   )
   for (const set of translated) await load(set)
   return translated

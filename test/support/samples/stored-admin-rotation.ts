@@ -33,7 +33,7 @@ interface Stored {
 
 export const { madeAt, superuser, lookupUser, items: storedRotations }: Stored = fixture('account-sets', 7)
 
-interface Imported {
+export interface Imported {
   /** The port of the server, which the folder, the chart and the Secrets contain. */
   readonly port: number
   readonly adminUser: Login

@@ -8,8 +8,16 @@ import { ROOT } from '../root.ts'
 import { cachedFolder, report } from './cache.ts'
 import { program } from './programs.ts'
 
-export const EARLIER_RELEASES = ['0fe9416', 'd68a1e7', 'bccfe7f', 'd0388ec', 'e474de5e', '4e1a3021'] as const
-export const LAST_RELEASE = 'c45c12a7'
+export const EARLIER_RELEASES = [
+  '0fe9416',
+  'd68a1e7',
+  'bccfe7f',
+  'd0388ec',
+  'e474de5e',
+  '4e1a3021',
+  'c45c12a7',
+] as const
+export const LAST_RELEASE = '9a559da7'
 /** Oldest first. Each has a folder in test/released-builds/programs. */
 export const RELEASES = [...EARLIER_RELEASES, LAST_RELEASE] as const
 /** The test node upgrades from this release's image and manifests. */

@@ -1,0 +1,62 @@
+/** test/released-builds/checks/format-8.ts runs the controllers and the commands on the same samples, with real servers. */
+import { readFile } from 'node:fs/promises'
+import { describe, expect, test } from 'vitest'
+import { parse } from 'yaml'
+import { readAppliedPatches, withAnnotation } from '../../../src/cli/import/helm/applied-patches.ts'
+import { readRelease } from '../../../src/cli/import/helm/releases.ts'
+import { readRecord } from '../../../src/cli/import/verify/folder.ts'
+import { createClusterReader } from '../../../src/cli/shared/cluster/reader.ts'
+import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
+import { readDelivery, readUserCredentials, render } from '../../../src/controllers/logins/secret/secret.ts'
+import { callOver } from '../../support/in-memory/app-over.ts'
+import { syncPlace } from '../../support/in-memory/sync-place.ts'
+import type { Anything } from '../../support/kube.ts'
+import { loadSets, withoutMessages } from '../../support/samples/stored-account-sets.ts'
+import { imported, madeAt, pathOf, storedOutages } from '../../support/samples/stored-outage.ts'
+
+describe.each(storedOutages)('on $engine', (stored) => {
+  const { namespace, sets, teams, accounts, login, loginSecret } = stored
+
+  test('every team and every account is listed unchanged, with its unchecked replica or its previous address', async () => {
+    const place = await syncPlace()
+    place.pass(Date.parse(madeAt) - place.services.deps.now())
+    await loadSets(place.admin, stored)
+
+    const { items } = (await callOver(place, 'GET', 'credentials', namespace)).body
+    expect(items).toHaveLength(teams.length + accounts.length)
+    for (const { credential, shown } of [...teams, ...accounts]) {
+      const listed = items.find(({ metadata }: Anything) => metadata.name === credential)
+      expect(listed, credential).toMatchObject(withoutMessages({ spec: shown.spec, status: shown.status }))
+    }
+  })
+
+  test('the AccountSets and the Login are valid', () => {
+    for (const object of [...sets, login]) expect(findRejections(object.kind, object)).toEqual([])
+  })
+
+  test("the Login's Secret renders to the same bytes", () => {
+    const [delivery, pair] = [readDelivery(loginSecret), readUserCredentials(loginSecret)]
+    expect(delivery && pair && render(login, loginSecret, pair, delivery)).toEqual(loginSecret)
+  })
+})
+
+test('reads every field of import.json', async () => {
+  const { formatVersion: _, ...stored } = JSON.parse(await readFile(pathOf('atlas/import.json'), 'utf8'))
+  expect(await readRecord(pathOf('atlas'))).toMatchObject(stored)
+})
+
+test("a later import recovers the post-renderer's change from Helm's release record", async () => {
+  const reader = createClusterReader(async () => Response.json(imported.helmRecord))
+  const release = await readRelease(reader, {
+    namespace: 'atlas',
+    storageNamespace: 'atlas',
+    name: 'tiles',
+    revision: 2,
+  })
+  const { patches } = parse(
+    await readFile(pathOf('atlas/post-renderers/atlas-tiles/kustomization.yaml'), 'utf8'),
+  )
+  // The patches before and after it only preserve the order of the containers.
+  const { target, patch } = patches[1]
+  expect(release && readAppliedPatches(release).map(withAnnotation)).toEqual([{ target, body: parse(patch) }])
+})
