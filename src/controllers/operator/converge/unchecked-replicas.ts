@@ -1,6 +1,7 @@
 /**
  * Completes a revocation on the servers that it had to skip. The user may have a new password by now, and a session
- * does not show which password it used. Each of these servers therefore loses all sessions of the user, but only once.
+ * does not show which password it used. Each of these servers therefore loses all sessions of the user, for the last time
+ * when it has caught up.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Change, FoundUser, OwnershipMarker, UncheckedReplicas } from '../../../databases/connection.ts'
@@ -63,8 +64,9 @@ export async function checkSkippedServers(sweep: Sweep, user: SweptUser): Promis
       marker: { ...next, unchecked: toUnchecked(primary, replicas, left) },
     })
   })
-  // This compares the verifier again, now that no old session can change it.
-  return (await rejectionOf(checking)) ? user : convergeUser(sweep, user)
+  const rejection = await rejectionOf(checking)
+  // Compare the user again: no old session can change its verifier now, and a failed check may have left it locked.
+  return rejection && isChecked(primary) ? user : convergeUser(sweep, user)
 }
 
 /** Leaves out a replica that fails. */
