@@ -17,7 +17,7 @@ import { takeAndCheck } from './model/promise.ts'
 const HISTORIES = sized({ usual: 4, soak: 60 })
 const STEPS = 30
 /** Each revocation waits a few seconds for a paused replica. */
-const WITH_REPLICA = { histories: sized({ usual: 2, soak: 20 }), steps: 19 }
+const WITH_REPLICA = { histories: sized({ usual: 2, soak: 20 }), steps: 16 }
 
 const REPLAYED = process.env.MINTONCE_FUZZ_SEED
 const seedsFor = (length: number) =>

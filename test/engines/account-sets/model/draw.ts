@@ -131,6 +131,13 @@ function drawOpening(random: Random): readonly Step[] {
   ]
 }
 
+/** The replica pauses while one user is locked, and so misses that user's next password and its revocation. */
+function drawLag(random: Random): readonly Step[] {
+  const holder = pick(random, HOLDERS)
+  const revoking: readonly Step[] = [{ do: 'revoke', holder }, SETTLE]
+  return [...revoking, { do: 'pause the replica' }, { do: 'mint', holder }, SETTLE, ...revoking]
+}
+
 /** Every history ends with a restore across all its revocations. */
 const endingOf = (hasReplica: boolean): readonly Step[] => [
   ...(hasReplica ? ([{ do: 'let the replica catch up' }, SETTLE] as const) : []),
@@ -187,7 +194,7 @@ export async function* drawHistory(
   const random = seeded(seed)
   yield* drawOpening(random)
   const hasReplica = (await readState()).replica !== 'absent'
-  if (hasReplica) yield* [{ do: 'let the replica catch up' }, { do: 'pause the replica' }] as const
+  if (hasReplica) yield* drawLag(random)
   const deal = createDealer(random)
   for (let count = 1; count <= length; count++) {
     const step = deal(await readState())
