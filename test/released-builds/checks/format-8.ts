@@ -212,7 +212,7 @@ function checkTakeover(release: Release): void {
       expect(status).toEqual({ ...set.status, observedGeneration: 1, conditions: expect.any(Array) })
     }))
 
-  test("today's operator reports the unchecked replica from the markers, and changes nothing on a server or in a Secret", async () => {
+  test("today's operator reports the unchecked replica from the markers, and changes no password, privilege or Secret", async () => {
     await onEachSet((set) =>
       cluster.admin.change(`${urlOf(set)}/status`, ({ status }) => {
         for (const row of [...status.users, ...status.teams])
@@ -226,7 +226,13 @@ function checkTakeover(release: Release): void {
       )
       await today.passes()
     })
-    expect(writes).toEqual([])
+    // The operator may add to the marker of a member whose removal is still in progress.
+    const recordsRemoval = /^(COMMENT ON ROLE "|INSERT INTO mintonce\.users \(.*?\) VALUES \(')vera_[^;]*$/
+    expect(writes.filter((statement) => !recordsRemoval.test(statement))).toEqual([])
+    await onEachSite(async (site) => {
+      for (const account of withUncheckedReplica(site))
+        expect(await site.server.readNote(account.username)).toMatchObject(markerOf(account))
+    })
     expect(today.writes().filter((call) => call.includes('/secrets'))).toEqual([])
     await onEachSet(async (set) => expect(factsIn(await reread(set))).toEqual(factsIn(set)))
   })
