@@ -55,6 +55,8 @@ export interface FoundLevel {
   readonly privileges?: LevelPrivileges | undefined
   /** A preparation has granted the access level its privileges, or it needs no preparation. */
   readonly isReady: boolean
+  /** It has no role because the database does not exist, which may be a typo. */
+  readonly lacksDatabase?: boolean
   /** Why the operator must not use the role of the access level, and what to do. */
   readonly rejection?: string | undefined
 }

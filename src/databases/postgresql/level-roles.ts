@@ -105,7 +105,7 @@ export function toFoundAccess(
   additional: readonly Catalog[] = [],
 ): FoundAccess {
   function toLevel({ name, marker, rejection, hasDefaults }: LevelRole): FoundLevel {
-    if (marker === undefined) return { isReady: false, rejection }
+    if (marker === undefined) return { isReady: false, lacksDatabase: database === null, rejection }
     const hasPrivileges = marker.grants === undefined ? hasDefaults : marker.grants === 'done'
     // Nothing can be granted in a database that is gone. The survey warns of that.
     return { privileges: { memberOf: [name], settingsOf: name }, isReady: hasPrivileges || database === null }

@@ -85,6 +85,7 @@ export const MISTAKES: readonly Mistake[] = [
   { name: 'the port of another server that accepts the admin user', engines: ENGINES, hasRotated: true, edit: otherServer, warns: true, set: 'NotPrepared', ...WAITS },
   { name: 'a typo in database', edit: wrongDatabase, warns: true, set: 'UserPending', ...WAITS },
   { name: 'a typo in database', ...MARIADB, edit: wrongDatabase, warns: true, ...NO_ADDRESS },
+  { name: 'a typo in database, with write access', given: entry({ access: 'write' }), edit: wrongDatabase, warns: true, set: 'UserPending', ...WAITS },
   { name: 'a typo in database, with a role', given: roleOnly, hasRotated: true, edit: wrongDatabase, warns: true, set: 'UserPending', ...WAITS },
   { name: 'a typo in database, with dual passwords', ...MARIADB, given: entry({ dualPassword: true }), edit: wrongDatabase, warns: true, set: 'AddressPending', login: 'Delivered' },
   { name: 'a database that the admin user cannot see', ...MARIADB, edit: server({ database: 'shpo' }), warns: true, ...NO_ADDRESS },

@@ -182,6 +182,8 @@ function awaitsPreparation(accessState: AccessState, access: Access, level: Foun
   if (level.isReady) return false
   // No access level is higher, so the account can keep its current one for as long as it takes.
   if (access === 'owner') return true
+  // Its clients still use the previous database.
+  if (level.lacksDatabase) return true
   // A preparation that has failed must not let the account keep a higher access level.
   const hasFinished = level.rejection !== undefined || reportOn(accessState, access) !== undefined
   return !hasFinished
