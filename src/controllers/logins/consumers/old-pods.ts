@@ -38,9 +38,15 @@ export function findOldConsumers(consumers: readonly Consumer[], rollout: Rollou
   const isStatusCurrent = now > Date.parse(last.at) + STATUS_LAG_MS
   return consumers.filter((consumer) => {
     const isRestarted = consumer.annotations[restartAnnotation(login)] === last.id
-    const isNewer = consumer.createdAt > oldUntil
+    const isNewer = consumer.createdAt > oldUntil && !wasRestartedForOther(consumer, login, last)
     return !isRestarted && !isNewer && !hasReadNothing(consumer, isStatusCurrent)
   })
+}
+
+/** A workload whose last restart was for another password. */
+export function wasRestartedForOther(consumer: Consumer, login: Login, { id }: Delivery): boolean {
+  const restartedFor = consumer.annotations[restartAnnotation(login)]
+  return !isPod(consumer) && Boolean(restartedFor) && restartedFor !== id
 }
 
 /** A container gets its variables when it starts. Its volumes are filled earlier, as soon as the pod has a node. */

@@ -18,6 +18,7 @@ import { nextRotationTime } from '../status.ts'
 import { abandonRotation } from './abandon.ts'
 import { deliverNewPassword } from './delivery.ts'
 import { primeIdleAccount } from './prime.ts'
+import { resumeAfterRestore } from './recreated.ts'
 import { finishRotation, retireStrayPasswords } from './retirement.ts'
 import { respectRevoke } from './revoked.ts'
 import { type IntactDelivery, type LoginStep, type MintCause, type ObservedState, rest } from './step.ts'
@@ -39,6 +40,7 @@ export function plan(observed: ObservedState): LoginStep {
   if (!intact) return deliverNewPassword(observed, 'repair', last)
 
   return (
+    resumeAfterRestore(observed, intact) ??
     renderEdits(observed, intact) ??
     forgetRemovedRequest(observed, intact) ??
     awaitActiveAccount(observed, intact) ??

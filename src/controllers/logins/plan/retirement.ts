@@ -57,7 +57,7 @@ function replaceOldPods(observed: ObservedState, intact: IntactDelivery): LoginS
   const workloads = oldConsumers.filter((consumer) => mayRestart(consumer) && !isArgoRollout(consumer))
   const templates = findTemplatesToUpdate(consumers, login.spec.credentials.names.length)
   workloads.push(...templates.filter((template) => oldConsumers.includes(template)))
-  if (workloads.length > 0) return { do: 'restart', workloads, id: last.id }
+  if (workloads.length > 0) return awaitRestoredPassword(intact) ?? { do: 'restart', workloads, id: last.id }
 
   const pods = oldConsumers.filter(isPod)
   if (pods.length === 0) return undefined
@@ -73,6 +73,12 @@ function replaceOldPods(observed: ObservedState, intact: IntactDelivery): LoginS
   }
   const { message, waitingFor } = describeOldPods(login.metadata.namespace, pods, consumers, rotation)
   return rest('WaitingForPods', message, { waitingFor })
+}
+
+/** A password is applied before it is delivered, but a restored one may not be, and may turn out to be stale. */
+function awaitRestoredPassword({ active }: IntactDelivery): LoginStep | undefined {
+  const isUnreported = active.accountSet !== undefined && active.applied.reason === 'Pending'
+  return isUnreported ? awaitReport(active) : undefined
 }
 
 /** A workload whose restart is rejected or undone needs manual action. Only its pods hold up the rotation. */

@@ -94,19 +94,20 @@ export interface Given extends Partial<Omit<ObservedState, 'login' | 'accounts' 
   /** By default, one ordinary Deployment. */
   readonly consumers?: readonly Consumer[] | 'unknown'
   readonly spec?: Partial<LoginSpec>
-  readonly status?: LoginStatus
+  /** `none` for a Login that no controller has seen. */
+  readonly status?: LoginStatus | 'none'
   readonly accounts?: readonly LoginAccount[]
 }
 
 export function planFor({
   spec,
-  status,
+  status = { observedGeneration: 1 },
   accounts = [minted('a1'), unused('b')],
   consumers = [consumer('deployment', 'a1')],
   ...more
 }: Given): LoginStep {
   return plan({
-    login: { ...LOGIN, spec: { ...LOGIN.spec, ...spec }, ...(status && { status }) },
+    login: { ...LOGIN, spec: { ...LOGIN.spec, ...spec }, ...(status !== 'none' && { status }) },
     secret: SECRET,
     accounts: new Map(accounts.map((account) => [fullName(account), account])),
     held: undefined,

@@ -1,0 +1,17 @@
+/**
+ * A phase of the planner for a Login that was recreated with an older Secret. It has no status, so only its workloads
+ * show that their pods have a later password, which the restore may have invalidated.
+ */
+import { wasRestartedForOther } from '../consumers/old-pods.ts'
+import { render } from '../secret/secret.ts'
+import type { IntactDelivery, LoginStep, ObservedState } from './step.ts'
+
+export function resumeAfterRestore(
+  { login, consumers }: ObservedState,
+  { last, secret, credentials }: IntactDelivery,
+): LoginStep | undefined {
+  if (login.status !== undefined || last.isRolling || login.spec.restart === false) return undefined
+  if (!consumers) return { do: 'find-consumers' }
+  if (!consumers.some((consumer) => wasRestartedForOther(consumer, login, last))) return undefined
+  return { do: 'record', secret: render(login, secret, credentials, { ...last, isRolling: true }) }
+}
