@@ -62,14 +62,14 @@ async function checkCredential(
   const object = `credential/${view.metadata.name} in ${stored.namespace}`
   const note = view.status.password.message
   const found = note ? [toRemark(warning, 'credential', view.metadata, note)] : []
-  const { reason, message } = await judge(stored, { ...objects, failures: [] })
+  const { reason, message, report } = await judge(stored, { ...objects, failures: [] })
   if (reason === 'Failed') {
     const remedy =
       'correct the object that this message names (docs/people/password-status.md#the-applied-condition)'
     found.push(error(object, `the password is not applied: ${message}`, remedy))
   } else if (reason === 'Stale') {
-    const problem =
-      'the password is not applied, because it was minted before a revocation. Mint a new one, or revoke it (docs/operations/backup-and-restore.md#revoked-passwords)'
+    const newer = report?.hasOtherPassword ? ' The user can still log in with a newer one.' : ''
+    const problem = `the password is not applied, because it was minted before a revocation.${newer} Mint a new password, or revoke the account (docs/operations/backup-and-restore.md#revoked-passwords)`
     found.push(error(object, problem, `kubectl revoke -n ${stored.namespace} ${view.metadata.name}`))
   } else if (reason === 'Pending' && stored.at && age(stored.at) > PATIENCE_MS) {
     const remedy =
