@@ -88,10 +88,10 @@ export const findManagers = ({ metadata }: Secret, ...path: readonly string[]): 
     .flat()
     .filter((entry) => at(entry, 'fieldsV1', ...path.map((name) => `f:${name}`)))
 
-/** The field managers that may set a key again. docs/operations/backup-and-restore.md applies a backup only once, as `restore` with a suffix. */
+/** The field managers that may set a key again. docs/operations/backup-and-restore.md restores a backup as `restore`, only once. */
 export const findKeyManagers = (secret: Secret, key: string): readonly ManagedFields[] =>
   DATA_FIELDS.flatMap((field) => findManagers(secret, field, key)).filter(
-    ({ manager = '' }) => !/^restore(-\d+)?$/.test(manager),
+    ({ manager }) => manager !== 'restore',
   )
 
 /** The manifest of the last client-side apply. Server-side apply and Helm appear in the managed fields instead. */

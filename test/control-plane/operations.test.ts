@@ -153,8 +153,8 @@ test('the backup has the password of the Login, and not that of a person', async
   saved = { person, application, guest: await mint('orders.guest', '--ttl=10s') }
   await page.run('#operations-back-up')
   const file = (name: string) => readFile(join(page.folder, `backup/${name}.yaml`), 'utf8')
-  expect(await file('2-login-secrets')).toContain(btoa(application[0]))
-  expect(await file('1-accounts')).not.toContain(btoa(person))
+  expect(await file('login-secrets')).toContain(btoa(application[0]))
+  expect(await file('accounts')).not.toContain(btoa(person))
 })
 
 test('after the backup, both passwords are revoked, and no engine confirms it', async () => {
@@ -188,7 +188,7 @@ async function loseEverything(): Promise<void> {
 
 test('after a loss, the passwords of the backup work again', async () => {
   await loseEverything()
-  await page.run('#operations-restore')
+  await page.run('#operations-restore', '#operations-restore-resources')
   expect(await works(saved.person, 'orders.jane')).toBe(true)
   expect(await delivered()).toEqual(saved.application)
   const { adminSecret } = (await get('-n db accountset orders')).spec.server

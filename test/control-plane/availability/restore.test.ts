@@ -68,11 +68,14 @@ async function deploy(engine: Engine, dualPassword: boolean, context: TestContex
     },
     mintForPeople: () => Promise.all(PEOPLE.map(mint)),
     revokePeople: () => Promise.all(PEOPLE.map((name) => run('kubectl-revoke', name, '--wait=2m'))),
-    /** Returns the function that restores the backup. */
+    /** Returns the function that restores the Secrets and then applies the manifests. */
     async backUp() {
       const folder = await mkdtemp(join(plane.folder, 'backup-'))
       await runIn(folder, codeOf('#operations-back-up'))
-      return () => runIn(folder, codeOf('#operations-restore'))
+      return async () => {
+        await runIn(folder, codeOf('#operations-restore'))
+        await application.sync()
+      }
     },
     /** Leaves the pods running, as in a cluster that is being replaced. */
     async deleteResources(): Promise<void> {
@@ -153,7 +156,6 @@ test.concurrent.for(RESTORES)(
       const before = await shop.readUri()
       if (isEmptied) await shop.loseCluster()
       await restore()
-      await shop.sync()
       await vi.waitFor(async () => expect(await shop.readReasonsOfPeople()).toEqual(['Stale', 'Stale']), SOON)
       await expectRecovery(shop, [...revoked, before])
     }
@@ -215,5 +217,25 @@ test.concurrent.for(SHAPES)(
     await shop.serveRequests()
     for (const session of sessions) await session.query('SELECT 1')
     expect([await shop.readUri(), shop.failures]).toEqual([before, []])
+  },
+)
+
+test.concurrent.for(SHAPES)(
+  'pods with a later password are restarted if the Login was lost too: %s',
+  async ([, engine, isDual], context) => {
+    const shop = await deploy(engine, isDual, context)
+    await shop.run('mintonce', 'rotate', 'orders', '--wait')
+    const restore = await shop.backUp()
+    const restored = await shop.readUri()
+    await shop.run('mintonce', 'rotate', 'orders', '--wait')
+
+    await shop.deleteResources()
+    await restore()
+    await vi.waitFor(() => shop.logIn(restored), SOON)
+    await shop.serveRequests()
+    await shop.becomesHealthy()
+    shop.failures.length = 0
+    await shop.serveRequests()
+    expect([await shop.readUri(), shop.failures]).toEqual([restored, []])
   },
 )

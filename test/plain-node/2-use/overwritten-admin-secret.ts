@@ -48,7 +48,7 @@ export function testOverwrittenAdminSecret(): void {
     await page.run('#operations-back-up')
     await overwrite()
 
-    await page.run('#restore-delete-login', '#operations-restore')
+    await page.run('#restore-delete-login', '#operations-restore', '#operations-restore-resources')
     await loginIsReady()
     expect([(await readPassword()) === original, await isAccepted(original)]).toEqual([true, true])
   })

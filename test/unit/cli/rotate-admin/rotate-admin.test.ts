@@ -162,8 +162,7 @@ test.each([
 test.each([
   ['kubectl create', setBy('kubectl-create', 'Update')],
   ['an earlier rotation', setBy('mintonce-rotate-admin', 'Update')],
-  ['a restored backup', setBy('restore-1798761600', 'Apply')],
-  ['a backup that was restored with the command of 0.7.0', setBy('restore', 'Apply')],
+  ['a restored backup', setBy('restore', 'Apply')],
   ['the manager of another key', setBy('ca-injector', 'Apply', 'ca.crt')],
   ['a CSI driver that only reads the Secret', { labels: { 'secrets-store.csi.k8s.io/used': 'true' } }],
 ])('does not warn about %s', async (_, metadata) => {
