@@ -70,12 +70,22 @@ function testReports(kit: Kit): void {
     ])
   })
 
-  test('sets a condition when a second cluster keeps restoring a revoked password', async () => {
+  test('does not let a second cluster restore a revoked password', async () => {
+    const first = await createSet(kit)
+    const credentials = await first.mint()
+    const second = await createSet(kit, { name: first.name })
+    second.store(first.secret('app'))
+    await first.revoke()
+    await second.resync()
+    expect([await credentials.works(), second.user('app').hasStalePassword]).toEqual([false, true])
+  })
+
+  test('sets a condition when a second cluster keeps restoring a replaced password', async () => {
     const first = await createSet(kit)
     await first.mint()
     const second = await createSet(kit, { name: first.name })
     second.store(first.secret('app'))
-    await first.revoke()
+    await first.mint()
     for (const _ of [1, 2, 3]) for (const set of [second, first]) await set.resync()
     expect(first.status().conditions).toMatchObject([
       { type: 'Ready', status: 'True' },

@@ -123,7 +123,7 @@ async function rereadMember(cluster: Cluster, set: AccountSet, person: Person) {
 }
 
 function toRemoval(cluster: Cluster, set: AccountSet, person: Person) {
-  const removal = { password: toRevokedPassword(person), secretVersion: person.version }
+  const removal = { password: toRevokedPassword(set, person), secretVersion: person.version }
   async function reread() {
     if (teamOf(set, person) === undefined) return removal
     // In a team that is still listed, minting a new password keeps the member.
@@ -133,7 +133,10 @@ function toRemoval(cluster: Cluster, set: AccountSet, person: Person) {
   return { ...removal, isRemoved: true, reread }
 }
 
-function toRevokedPassword({ credential, secret, version }: Person): DesiredPassword {
+function toRevokedPassword(set: AccountSet, person: Person): DesiredPassword {
+  const { credential, secret, version } = person
+  // Cleaning up the Secret of a revoked password is not another revocation.
+  if (secret?.password.is === 'revoked' && teamOf(set, person)) return secret.password
   if (secret) return toRemovedPassword(secret)
   const id = shortDigest('removal', version)
   return { is: 'revoked', id, revocation: undatedRevocation(id, { credential }) }
