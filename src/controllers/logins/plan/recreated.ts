@@ -1,5 +1,5 @@
 /**
- * A phase of the planner for a Login that was recreated with an older Secret. It has no status, so only its workloads
+ * A phase of the planner for a Login that was recreated with an older Secret. Its status is empty, so only its workloads
  * show that their pods have a later password, which the restore may have invalidated.
  */
 import { wasRestartedForOther } from '../consumers/old-pods.ts'
@@ -10,7 +10,9 @@ export function resumeAfterRestore(
   { login, consumers }: ObservedState,
   { last, secret, credentials }: IntactDelivery,
 ): LoginStep | undefined {
-  if (login.status !== undefined || last.isRolling || login.spec.restart === false) return undefined
+  // The CRD's default for the status has this generation.
+  const isNew = login.status?.observedGeneration === -1 && login.status.delivering === undefined
+  if (!isNew || last.isRolling || login.spec.restart === false) return undefined
   if (!consumers) return { do: 'find-consumers' }
   if (!consumers.some((consumer) => wasRestartedForOther(consumer, login, last))) return undefined
   return { do: 'record', secret: render(login, secret, credentials, { ...last, isRolling: true }) }

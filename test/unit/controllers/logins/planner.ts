@@ -94,20 +94,19 @@ export interface Given extends Partial<Omit<ObservedState, 'login' | 'accounts' 
   /** By default, one ordinary Deployment. */
   readonly consumers?: readonly Consumer[] | 'unknown'
   readonly spec?: Partial<LoginSpec>
-  /** `none` for a Login that no controller has seen. */
-  readonly status?: LoginStatus | 'none'
+  readonly status?: LoginStatus
   readonly accounts?: readonly LoginAccount[]
 }
 
 export function planFor({
   spec,
-  status = { observedGeneration: 1 },
+  status,
   accounts = [minted('a1'), unused('b')],
   consumers = [consumer('deployment', 'a1')],
   ...more
 }: Given): LoginStep {
   return plan({
-    login: { ...LOGIN, spec: { ...LOGIN.spec, ...spec }, ...(status !== 'none' && { status }) },
+    login: { ...LOGIN, spec: { ...LOGIN.spec, ...spec }, ...(status && { status }) },
     secret: SECRET,
     accounts: new Map(accounts.map((account) => [fullName(account), account])),
     held: undefined,

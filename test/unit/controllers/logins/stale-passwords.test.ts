@@ -42,7 +42,7 @@ test.for<[string, Given, string]>([
   ['only the account was restored', { secret: secretOf('a2'), spec: only('a'), accounts: [minted('a1', STALE)] }, CLAIMS_A],
   ['only the idle account was restored', { accounts: [minted('a1'), minted('b0', STALE)] }, 'record a1, rolling, retiring b0'],
   ['the password that the controller holds is stale', { ...HOLDING, accounts: [minted('a1'), minted('b1', STALE)] }, 'mint b'],
-  ['the Login is new, and a workload was restarted for a later password', { status: 'none', consumers: [consumer('deployment', 'b1')] }, 'record a1, rolling'],
+  ['the Login is new, and a workload was restarted for a later password', { status: { observedGeneration: -1 }, consumers: [consumer('deployment', 'b1')] }, 'record a1, rolling'],
   ['that workload is newer than a1', { ...RESUMED, consumers: [consumer('deployment', 'b1', { createdAt: NOW })] }, 'restart deployment/web for a1'],
   ['the operator has not applied a1 again yet', { ...RESUMED, accounts: [minted('a1', { ...IN_SET, ...PENDING }), unused('b')] }, 'WaitingForEngine'],
   ['the Login is not new, and the workload was only rolled back', { status: statusOf('a1', 1), consumers: [consumer('deployment', 'b0')] }, 'Delivered'],
