@@ -36,12 +36,15 @@ export function testGrantees({ account, asAdmin, forThisTest, open }: Kit): void
     })
 
     test('matches % in a grant, but takes _ literally', async () => {
-      const [plain, prefix] = [await userWith('SELECT ON `new_app`.*'), await userWith('SELECT ON `new%`.*')]
-      expect((await survey('new_app', [plain, prefix])).usersWithGrant).toEqual([
+      const [plain, prefix] = [
+        await userWith('SELECT ON `later_app`.*'),
+        await userWith('SELECT ON `later%`.*'),
+      ]
+      expect((await survey('later_app', [plain, prefix])).usersWithGrant).toEqual([
         plain.username,
         prefix.username,
       ])
-      expect((await survey('new-app', [plain, prefix])).usersWithGrant).toEqual([prefix.username])
+      expect((await survey('later-app', [plain, prefix])).usersWithGrant).toEqual([prefix.username])
     })
 
     test("does not count the operator's own grant on a misspelled name", async () => {
