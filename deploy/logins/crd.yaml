@@ -305,6 +305,24 @@ spec:
                     if the Secret is lost.
                   type: array
                   items: *password
+                restarts:
+                  description: >-
+                    The workloads that the controller has restarted, until each has a new pod that has been ready for 30 seconds.
+                    At most 30 are listed.
+                  type: array
+                  items:
+                    type: object
+                    required: [workload, wasServing, hasReadyPod]
+                    properties:
+                      workload:
+                        description: The workload, such as `deployment/orders`.
+                        type: string
+                      wasServing:
+                        description: Whether it had a ready pod before the restart. If not, it does not make the Login `Degraded`.
+                        type: boolean
+                      hasReadyPod:
+                        description: Whether it has a ready pod now.
+                        type: boolean
                 observedRequest:
                   description: >-
                     The last `spec.rotation.request` that the controller observed while the active password was not revoked.

@@ -124,9 +124,9 @@ spec:
           for: 2m
           labels: {severity: critical}
           annotations:
-            summary: "A workload of Login {{ $labels.namespace }}/{{ $labels.login }} has had no ready pod since its old password stopped working."
+            summary: "A workload of Login {{ $labels.namespace }}/{{ $labels.login }} cannot log in or has no ready pod after a password change."
             description: >-
-              It may have saved the old password. See the Degraded condition in
+              For the workload, the cause and the fix, see the Degraded condition in
               `kubectl describe login -n {{ $labels.namespace }} {{ $labels.login }}`, then run `mintonce doctor`.
               See docs/operations/troubleshooting.md.
     - name: mintonce-operator

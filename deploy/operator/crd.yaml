@@ -601,7 +601,7 @@ spec:
                         type: string
                         enum: [SessionsEnded, SessionsKept]
                       sessions:
-                        description: The open sessions of the user. Present only while both users of a Login can log in.
+                        description: The open sessions of the user. Present only while both passwords of a Login work.
                         type: object
                         required: [count, addresses, checkedAt]
                         properties:

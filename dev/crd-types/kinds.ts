@@ -66,7 +66,12 @@ const ACCOUNT_SET: TypedKind = {
 const LOGIN: TypedKind = {
   ...KINDS.Login,
   file: 'login',
-  names: { spec: 'LoginSpec', status: 'LoginStatus', 'status.conditions[]': 'LoginCondition' },
+  names: {
+    spec: 'LoginSpec',
+    status: 'LoginStatus',
+    'status.restarts[]': 'WorkloadRestart',
+    'status.conditions[]': 'LoginCondition',
+  },
   values: { 'status.conditions[].type': ['Ready', 'Stalled', 'Rotatable', 'Degraded'] },
   alwaysSet: OBSERVED_GENERATIONS,
   allowsUndefinedInStatus: true,

@@ -4,3 +4,6 @@ export const describeUnchecked = (replicas: readonly string[]): string =>
 
 /** Begins the operator's report of an unreachable replica. `mintonce rotate` looks for these words, so do not change them. */
 export const UNKNOWN_SESSIONS = 'The sessions on a replica are unknown.'
+
+/** Part of the operator's report of a user that it cannot unlock. The Login controller looks for these words. */
+export const STAYS_LOCKED = 'The user stays locked'

@@ -37,7 +37,8 @@ async function healthOf(object: object): Promise<string> {
 /** The status that the helper writes, beside a warning that must not count. */
 function statusFor(reason: State['reason']) {
   const warning = { type: 'Rotatable', status: 'False', reason: 'StaleKey', message: 'a warning' } as const
-  const progress = { last: undefined, delivering: [], request: undefined, findings: [warning], now: 0 }
+  const reviews = { rotatable: { finding: warning } }
+  const progress = { last: undefined, delivering: [], request: undefined, reviews, now: 0 }
   return nextStatus(login, state(reason, 'the message'), progress)
 }
 

@@ -14,7 +14,7 @@ export const LOGIN_CONDITIONS: Readonly<Record<LoginCondition['type'], string>> 
   Rotatable:
     'Indicates [whether the next rotation can finish](../applications/rotation-problems.md#pre-rotation-checks). It does not affect `Ready`.',
   Degraded:
-    'Present if a workload has [lost all its ready pods](../applications/rotation-problems.md#the-application-saves-the-password) after the last rotation. It does not affect `Ready`.',
+    'Present if a rotation or a revocation has [taken the application down](../applications/rotation-problems.md#the-application-is-down). It does not affect `Ready`.',
 }
 
 export const READY_REASONS: Readonly<Record<State['reason'], Advice>> = {
@@ -114,12 +114,25 @@ export const ROTATABLE_REASONS: Readonly<Record<'NoObstacle' | Obstacle['reason'
       'No.',
       'See [A copy of the Secret](../applications/rotation-problems.md#the-application-reads-a-copy-of-the-secret).',
     ],
+    DowntimeOnRestart: [
+      'A restart stops the last pod of a workload before its replacement is ready. The workload has the strategy `Recreate` or a `maxUnavailable` that covers all replicas, or is a StatefulSet with one replica.',
+      'No.',
+      'Use a rolling update that keeps a pod running, or rotate when downtime is acceptable.',
+    ],
     NotChecked: ['The controller could not list the workloads.', 'No.', 'Read the message.'],
   }
 
 export const DEGRADED_REASONS: Readonly<Record<string, Advice>> = {
+  PodsLockedOut: [
+    'Running pods have a password that mintonce has revoked or replaced, and nothing is replacing them. They may still be ready.',
+    'Follow the message. See [Pods are locked out](../applications/rotation-problems.md#pods-are-locked-out).',
+  ],
+  WorkloadDown: [
+    'A workload was serving before the Login controller restarted it, and now has no ready pod.',
+    'Fix the cause that the message names. See [A workload has no ready pod](../applications/rotation-problems.md#a-workload-has-no-ready-pod).',
+  ],
   UnreadyAfterRotation: [
-    'A workload has had no ready pod since the rotation.',
+    'A workload has lost its ready pods since the rotation. The cause may be unrelated, so `mintonce doctor` only warns.',
     'Read its log. If it cannot log in, restart it. If it has [saved the old password](../applications/rotation-problems.md#the-application-saves-the-password), replace that first.',
   ],
 }

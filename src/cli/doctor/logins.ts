@@ -1,5 +1,6 @@
 /** Runs the checks of `check` on the live Logins, and reports the problems in their status. */
 
+import { hasOutage } from '../../controllers/logins/health/health.ts'
 import { REASONS } from '../../controllers/logins/status.ts'
 import { shellWord } from '../../core/text.ts'
 import { findCondition, type Login, type LoginCondition, readyCondition } from '../../k8s/crds/login.ts'
@@ -42,7 +43,13 @@ function examineLogin(
     remark: toRemark(level, 'login', login.metadata, message),
   })
   const fromReady = progress.map((remark) => ({ remark, message: remark.problem }))
-  const fromStatus = addNew(fromReady, [...checkRotatable(login), ...checkDegraded(login)])
+  const degraded = checkDegraded(login)
+  // While pods are locked out, Ready repeats the message of Degraded.
+  const isRepeated = ({ message }: Said) => degraded.some((outage) => message.includes(outage.message))
+  const fromStatus = addNew(
+    [...degraded, ...fromReady.filter((said) => !isRepeated(said))],
+    checkRotatable(login),
+  )
   const all = addNew(fromStatus, [...problems.map(say(error)), ...warnings.map(say(warning))])
   return all.map(({ remark }) => remark)
 }
@@ -77,7 +84,12 @@ function checkRotatable(login: Login): readonly Said[] {
 function checkDegraded(login: Login): readonly Said[] {
   const condition = findCurrent(login, 'Degraded')
   if (condition?.status !== 'True') return []
-  return [{ message: condition.message, remark: fromCondition(warning, login, condition) }]
+  return [
+    {
+      message: condition.message,
+      remark: fromCondition(hasOutage(login) ? error : warning, login, condition),
+    },
+  ]
 }
 
 const fromCondition = (level: typeof error, { metadata }: Login, condition: LoginCondition): Remark =>

@@ -86,6 +86,7 @@ function conclude(
     complain('for the next steps, see "Unavailable replicas" in docs/operations/leaked-passwords.md')
   if (verdicts.size > 0 && progress.hasDelivered === false)
     complain(`no new password has been delivered, so the application may be locked out: ${seeStatus}`)
+  if (progress.outage) complain(`warning: ${progress.outage}`)
 
   if (progress.is !== 'finished' || hasFailedRevoke) return EXIT.failed
   return open.length > 0 ? EXIT.unconfirmed : EXIT.done

@@ -1,4 +1,7 @@
 /** Determines the progress of a rotation request from the Login status. */
+import { kubectlIn } from '../../controllers/logins/consumers/remedies.ts'
+import { hasOutage } from '../../controllers/logins/health/health.ts'
+import { withOthers } from '../../core/lists.ts'
 import { findCondition, type Login, readyCondition, rotationRequest } from '../../k8s/crds/login.ts'
 
 type Stage =
@@ -12,6 +15,8 @@ export type Progress = Stage & {
   readonly hasDelivered?: boolean
   /** Set while the Login is in a step that every rotation goes through. */
   readonly routine?: RoutineStep | undefined
+  /** Set if the application is down. */
+  readonly outage?: string | undefined
 }
 
 interface RoutineStep {
@@ -25,8 +30,22 @@ interface RoutineStep {
 export const judgeProgress = (requested: Login, current: Login): Progress => ({
   ...findStage(requested, current),
   hasDelivered: hasNewPassword(requested, current),
-  routine: findRoutineStep(current),
+  routine: hasOutage(current) ? undefined : findRoutineStep(current),
+  outage: describeOutage(current),
 })
+
+/** A rotation can finish before the new pods are ready, and sooner than the Login controller reports an outage. */
+function describeOutage(login: Login): string | undefined {
+  const degraded = findCondition(login, 'Degraded')
+  if (degraded && hasOutage(login)) return degraded.message
+  const [first, ...others] = login.status?.restarts?.filter(({ hasReadyPod }) => !hasReadyPod) ?? []
+  if (!first) return undefined
+  const check = `${kubectlIn(login.metadata.namespace)} get ${first.workload}`
+  const state = first.wasServing
+    ? 'has no ready pod yet, so the application is down until a new one starts'
+    : 'has no ready pod, and had none before the restart'
+  return `${withOthers(first.workload, others.length)} ${state}: see "${check}"`
+}
 
 function findRoutineStep(login: Login): RoutineStep | undefined {
   const reason = readyCondition(login)?.reason

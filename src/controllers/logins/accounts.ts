@@ -17,6 +17,7 @@ export interface LoginAccount extends PasswordRef {
   readonly sessions?: Credential['status']['sessions']
   /** Its Secret was restored, and its user still has a newer password that pods may be using. */
   readonly hasNewerPassword?: boolean
+  readonly hasUncheckedReplicas?: boolean
   readonly origin: string
   readonly history: Credential['status']['history']
   readonly applied: Omit<Condition, 'type'>
@@ -65,6 +66,7 @@ export function toAccount(
     // A user that an AccountSet has adopted is in use, like one whose password was set manually.
     origin: setElsewhere && origin === 'NotIssued' ? 'Migrated' : origin,
     hasNewerPassword: setElsewhere && origin !== 'NotIssued',
+    hasUncheckedReplicas: status.uncheckedReplicas !== undefined,
     history: status.history,
     applied: status.conditions?.find(({ type }) => type === 'Applied') ?? NOT_REPORTED,
     preconditions: { uid, resourceVersion },

@@ -83,8 +83,15 @@ function createReconciler(options: LoginControllerOptions) {
 
 const scopes = (namespaces: readonly string[]) => (namespaces.length > 0 ? namespaces : [undefined])
 
-/** The delay until the next reconciliation. The longer a wait has lasted, the less often it is checked. */
-function nextDelay(
+/** The delay until the next reconciliation. */
+function nextDelay(entry: TrackedLogin, state: State, now: number, longestMs: number): number | undefined {
+  const delay = delayOfState(entry, state, now, longestMs)
+  if (state.recheckAt === undefined) return delay
+  return Math.min(Math.max(state.recheckAt - now, 0), delay ?? Number.POSITIVE_INFINITY)
+}
+
+/** The longer a wait has lasted, the less often it is checked. */
+function delayOfState(
   entry: TrackedLogin,
   { reason, until }: State,
   now: number,
@@ -212,11 +219,15 @@ const summarizeCredential = ({ metadata, spec: { deliverTo = '' }, status }: Cre
 /** A call gets this many tries before `--once` gives up on its Login. */
 const TRIES = 5
 
-/** A password that is minted and not delivered would be lost with this process. */
-const isWorthWaiting = ({ held, failures = 0 }: TrackedLogin, { reason }: State): boolean =>
-  REASONS[reason] === 'waiting' ||
-  (REASONS[reason] === 'blocked' && held !== undefined) ||
-  (reason === 'CallFailed' && failures < TRIES)
+function isWorthWaiting({ held, failures = 0, stalledSince }: TrackedLogin, state: State): boolean {
+  const { reason } = state
+  if (reason === 'CallFailed') return failures < TRIES || held !== undefined
+  // Only a process that outlasts the grace period can report a stalled workload.
+  if (stalledSince !== undefined) return true
+  if (isLoginReady(state)) return false
+  // A password that is minted and not delivered would be lost with this process.
+  return REASONS[reason] === 'waiting' || (REASONS[reason] === 'blocked' && held !== undefined)
+}
 
 /** `--once`: reconciles each Login until it is ready or needs intervention, or `signal` fires. Returns their states. */
 export async function runOnce(
@@ -236,7 +247,7 @@ export async function runOnce(
     const state = entry && (await reconcileEntry(entry))
     if (!state) states.delete(key)
     else states.set(key, state)
-    if (entry && state && !isLoginReady(state) && isWorthWaiting(entry, state)) {
+    if (entry && state && isWorthWaiting(entry, state)) {
       const delay = nextDelay(entry, state, now(), POLL_MS.blocked) ?? POLL_MS.longest
       return Math.min(delay, POLL_MS.longest)
     }

@@ -48,7 +48,7 @@ export function createLoginMetrics(now: () => number) {
   })
   const degraded = probes.gauge({
     name: 'mintonce_login_degraded',
-    help: '1 if a workload has had no ready pod since its old password stopped working, and 0 otherwise.',
+    help: '1 if a rotation or a revocation has left a workload unable to log in or without a ready pod, and 0 otherwise.',
     labelNames: ['namespace', 'login'],
   })
   const readiness = {

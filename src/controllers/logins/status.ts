@@ -1,7 +1,13 @@
 /** The state of a Login at the end of a reconciliation, and the status that reports it. */
 
 import { tidy, toTimestamp } from '../../core/text.ts'
-import { findCondition, type Login, type LoginCondition, type LoginStatus } from '../../k8s/crds/login.ts'
+import {
+  findCondition,
+  type Login,
+  type LoginCondition,
+  type LoginStatus,
+  type WorkloadRestart,
+} from '../../k8s/crds/login.ts'
 import { findScheduleProblem, nextScheduled } from './schedule.ts'
 import type { Delivery, PasswordRef } from './secret/secret.ts'
 
@@ -34,6 +40,8 @@ export interface State {
   readonly waitingFor?: string
   /** When time alone changes this state. */
   readonly until?: number | undefined
+  /** When the pods must be checked again, even if the state cannot have changed. */
+  readonly recheckAt?: number | undefined
   /** The Login counts as ready, although the reason is not `Delivered`. */
   readonly isReady?: boolean
 }
@@ -53,20 +61,25 @@ export function nextRotationTime({ spec: { rotation } }: Login, last: Delivery):
   return nextScheduled(rotation, Date.parse(last.abandonedAt ?? last.at))
 }
 
+/** What a reconciliation has found out about the consumers. The status keeps any part that is missing here. */
+export interface Reviews {
+  readonly rotatable?: { readonly finding: Finding | undefined } | undefined
+  readonly health?: { readonly degraded: Finding | undefined; readonly restarts: readonly WorkloadRestart[] }
+}
+
 interface Progress {
   readonly last: Delivery | undefined
   readonly delivering: readonly PasswordRef[]
   /** The value for `observedRequest`. */
   readonly request: string | undefined
-  /** Undefined if this reconciliation has not reviewed the consumers. Their conditions then stay unchanged. */
-  readonly findings: readonly Finding[] | undefined
+  readonly reviews: Reviews
   readonly now: number
 }
 
 export function nextStatus(
   login: Login,
   { reason, message, waitingFor, isReady }: State,
-  { last, delivering, request, findings, now }: Progress,
+  { last, delivering, request, reviews: { rotatable, health }, now }: Progress,
 ): LoginStatus {
   const observedGeneration = login.metadata.generation
   function toCondition(finding: Finding): LoginCondition {
@@ -79,7 +92,11 @@ export function nextStatus(
   const ready = toCondition({ type: 'Ready', status, reason, message })
   const stalled =
     REASONS[reason] === 'stalled' ? [{ ...ready, type: 'Stalled', status: 'True' } as const] : []
-  const kept = (['Rotatable', 'Degraded'] as const).flatMap((type) => findCondition(login, type) ?? [])
+  const reviewed = [
+    rotatable ? rotatable.finding && toCondition(rotatable.finding) : findCondition(login, 'Rotatable'),
+    health ? health.degraded && toCondition(health.degraded) : findCondition(login, 'Degraded'),
+  ]
+  const restarts = health?.restarts ?? login.status?.restarts
 
   const next = last && reason !== 'Revoked' ? nextRotationTime(login, last) : undefined
   return {
@@ -88,10 +105,11 @@ export function nextStatus(
     retiring: last?.retiring.length ? last.retiring : undefined,
     claim: last ? undefined : login.status?.claim,
     delivering: delivering.length > 0 ? delivering : undefined,
+    restarts: restarts?.length ? restarts : undefined,
     observedRequest: request,
     lastRotationTime: last?.at,
     nextRotationTime: next === undefined ? undefined : toTimestamp(next),
     waitingFor,
-    conditions: [ready, ...stalled, ...(findings?.map(toCondition) ?? kept)],
+    conditions: [ready, ...stalled, ...reviewed.filter((condition) => condition !== undefined)],
   }
 }

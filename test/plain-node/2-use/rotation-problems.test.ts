@@ -211,7 +211,8 @@ describe.concurrent('a rotation', () => {
         first: 'test -e /data/url || echo "$URL" > /data/url; saved=$(cat /data/url); ',
         container: { envFrom, volumeMounts: [{ name: 'data', mountPath: '/data' }] },
         pod: { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] },
-        spec: { strategy: { type: 'Recreate' } },
+        // If its new pod never becomes ready, it looks like a slow start until this deadline.
+        spec: { strategy: { type: 'Recreate' }, progressDeadlineSeconds: 90 },
       }),
     ])
     await app.rotate()
@@ -219,7 +220,7 @@ describe.concurrent('a rotation', () => {
     await retry(async () => expect(await app.origins()).toEqual(['Revoked', 'Minted']), 2000)
     await retry(async () => expect(await app.run('logs -l app=app --tail=3')).toContain('failed'), 2000)
     const message = await messageOf(app.login, { type: 'Degraded', status: 'True' })
-    const [, logs = ''] = /see "kubectl (.*?)"/.exec(message) ?? []
+    const [, logs = ''] = /"kubectl (.*?)"/.exec(message) ?? []
     expect(await kubectl(logs)).toContain('password authentication failed')
 
     await app.run('exec deployment/app -- sh -c', 'echo "$URL" > /data/url')

@@ -25,7 +25,7 @@ export async function followRemedies(login: string): Promise<readonly string[]> 
   await retry(async () => {
     const { metadata, status } = await get(login)
     const [{ status: isReady, message, observedGeneration }] = status.conditions
-    const [, command] = /Run: (kubectl .*)$/.exec(message) ?? []
+    const [, command] = /(?:Run|To restore service, run): (kubectl .*)$/.exec(message) ?? []
     if (command) {
       followed.push(message)
       await succeed('sh', ['-c', command])

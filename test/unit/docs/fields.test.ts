@@ -32,14 +32,16 @@ test('docs/applications/logins-and-rotation.md shows the Login and the variable 
   expect(parse(codeOf('#logins-example-variable'))).toEqual({ env })
 })
 
-test.each(['#logins-without-restarts', '#logins-secret-data', '#rotation-copied-secret'] as const)(
-  'a Login with the fields of %s is valid',
-  (id) => {
-    const login = parse(codeOf('#logins-example'))
-    const spec = { ...login.spec, ...parse(codeOf(id)).spec }
-    expect(findRejections('Login', { ...login, spec })).toEqual([])
-  },
-)
+test.each([
+  '#logins-without-restarts',
+  '#logins-secret-data',
+  '#rotation-copied-secret',
+  '#rotation-flagger',
+] as const)('a Login with the fields of %s is valid', (id) => {
+  const login = parse(codeOf('#logins-example'))
+  const spec = { ...login.spec, ...parse(codeOf(id)).spec }
+  expect(findRejections('Login', { ...login, spec })).toEqual([])
+})
 
 test('docs/databases/accounts.md shows the Secret and the role of its example', async () => {
   const example = await readText('examples/any-cluster/postgres.yaml')

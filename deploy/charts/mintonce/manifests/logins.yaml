@@ -399,6 +399,28 @@ spec:
                 description: The last `spec.rotation.request` that the controller
                   observed while the active password was not revoked.
                 type: string
+              restarts:
+                description: The workloads that the controller has restarted, until
+                  each has a new pod that has been ready for 30 seconds. At most 30
+                  are listed.
+                items:
+                  properties:
+                    hasReadyPod:
+                      description: Whether it has a ready pod now.
+                      type: boolean
+                    wasServing:
+                      description: Whether it had a ready pod before the restart.
+                        If not, it does not make the Login `Degraded`.
+                      type: boolean
+                    workload:
+                      description: The workload, such as `deployment/orders`.
+                      type: string
+                  required:
+                  - workload
+                  - wasServing
+                  - hasReadyPod
+                  type: object
+                type: array
               retiring:
                 description: The old passwords that the controller still has to revoke.
                   If one of them has been replaced, the newer password is not revoked.

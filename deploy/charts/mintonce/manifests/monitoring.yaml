@@ -449,11 +449,11 @@ spec:
         severity: warning
     - alert: MintonceLoginDegraded
       annotations:
-        description: It may have saved the old password. See the Degraded condition
+        description: For the workload, the cause and the fix, see the Degraded condition
           in `kubectl describe login -n {{ $labels.namespace }} {{ $labels.login }}`,
           then run `mintonce doctor`. See docs/operations/troubleshooting.md.
-        summary: A workload of Login {{ $labels.namespace }}/{{ $labels.login }} has
-          had no ready pod since its old password stopped working.
+        summary: A workload of Login {{ $labels.namespace }}/{{ $labels.login }} cannot
+          log in or has no ready pod after a password change.
       expr: max by (namespace, login) (mintonce_login_degraded) == 1
       for: 2m
       labels:

@@ -979,7 +979,7 @@ spec:
                       type: string
                     sessions:
                       description: The open sessions of the user. Present only while
-                        both users of a Login can log in.
+                        both passwords of a Login work.
                       properties:
                         addresses:
                           description: Up to five client addresses of these sessions.

@@ -1,10 +1,13 @@
 /** Consumers are the pods and workloads that use a Login's Secret. Only the fields that the controller needs are kept. */
 import { at, type Json, textAt } from '../../../core/json.ts'
 import { read } from '../../../core/shape.ts'
+import { cutBytes } from '../../../core/text.ts'
 import type { Login } from '../../../k8s/crds/login.ts'
 import { findKubectlKind, findTemplate, toKubectlKind } from '../../../k8s/pods/kinds.ts'
 import { findController, findOwner, formatReference } from '../../../k8s/pods/owners.ts'
 import { type PodSpec, podSpecOf } from '../../../k8s/pods/spec.ts'
+import { type DowntimeCause, findDowntimeCause } from './downtime.ts'
+import { describePod, findReadTimes, MAX_CAUSE_BYTES, type PodFailure } from './pod-status.ts'
 import { findLiterals, findUses, type SecretUsage } from './uses.ts'
 
 /**
@@ -46,12 +49,19 @@ export interface Consumer {
 
   // Only for a workload:
   readonly isScaledToZero?: boolean
+  readonly desiredPods?: number | undefined
   /** It still has pods from an earlier template. */
   readonly isRollingOut?: boolean
   /** Its controller has created a pod from the current template. */
   readonly hasNewPods?: boolean
   /** A Deployment whose new pods have not become ready within its progress deadline. */
   readonly hasFailedRollout?: boolean
+  /** Why the API server rejects the new pods of a Deployment or an Argo Rollout. */
+  readonly replicaFailure?: string | undefined
+  readonly progressDeadlineSeconds?: number | undefined
+  readonly minReadySeconds?: number | undefined
+  /** Set if a restart stops its last pod first. */
+  readonly downtimeCause?: DowntimeCause | undefined
   readonly restartBlocker?: RestartBlocker | undefined
   /** Why the API server rejects the restart. */
   readonly restartRejection?: string | undefined
@@ -72,9 +82,19 @@ export interface Consumer {
   readonly isScheduled?: boolean
   /** One of its containers has run. */
   readonly hasStarted?: boolean
+  /** When the containers that use the Secret were started. Undefined if they are waiting to start. */
+  readonly readSecretAt?: number | undefined
+  readonly images?: readonly string[]
   readonly isTerminating?: boolean
+  /** The end of its termination grace period. */
+  readonly stopsBy?: number | undefined
   /** Set while its condition Ready is false. */
   readonly unreadySince?: number | undefined
+  readonly readySince?: number | undefined
+  readonly hasNeverBeenReady?: boolean
+  /** When a container that keeps crashing was last started. */
+  readonly lastCrashAt?: number | undefined
+  readonly podFailure?: PodFailure | undefined
 }
 
 export const kubectlName = ({ kind, name }: Pick<Consumer, 'kind' | 'name'>): string => `${kind}/${name}`
@@ -114,11 +134,12 @@ const METADATA = {
   generation: Number,
   resourceVersion: String,
   creationTimestamp: String,
-  deletionTimestamp: String,
 }
 const WORKLOAD_SPEC = {
   replicas: Number,
   paused: Boolean,
+  minReadySeconds: Number,
+  progressDeadlineSeconds: Number,
   podManagementPolicy: String,
   updateStrategy: { type: String, rollingUpdate: { partition: Number } },
 }
@@ -126,22 +147,19 @@ const WORKLOAD_STATUS = {
   replicas: Number,
   updatedReplicas: Number,
   updateRevision: String,
+  desiredNumberScheduled: Number,
   currentNumberScheduled: Number,
   updatedNumberScheduled: Number,
   observedGeneration: Number,
   lastSuccessfulTime: String,
-  conditions: [{ reason: String }],
+  conditions: [{ type: String, status: String, reason: String, message: String }],
 }
 const ROLLOUT = {
   spec: { restartAt: String, workloadRef: { kind: String, name: String, scaleDown: String } },
   status: { restartedAt: String },
 }
-const CONTAINER_STATUSES = [{ restartCount: Number, state: Object }]
-const POD_STATUS = {
-  conditions: [{ type: String, status: String, lastTransitionTime: String }],
-  initContainerStatuses: CONTAINER_STATUSES,
-  containerStatuses: CONTAINER_STATUSES,
-}
+/** A Deployment with this progress deadline has none. */
+const MAX_INT32 = 2 ** 31 - 1
 
 /** Takes the place of a Secret's name. Every Argo Rollout is also filed under it, for `linkRollouts`. */
 export const ALL_ROLLOUTS = ''
@@ -167,10 +185,16 @@ export function toConsumers(kind: string, object: Json): ReadonlyMap<string, Con
     annotations: Object.fromEntries(annotationsOf(template).filter(isRestartAnnotation)),
     literals: hasListedWorkload ? undefined : findLiterals(pod),
     hasReloader: [object, template].flatMap(annotationsOf).some(isReloaderAnnotation),
-    ...(kind === 'Pod' ? describePod(object) : describeWorkload(kubectlKind, object, pod)),
+    ...(kind === 'Pod' ? describePod(object, pod) : describeWorkload(kubectlKind, object, pod)),
     ...(kind === 'Rollout' && { argo: describeRollout(object) }),
   }
-  return new Map([...uses].map(([secret, taken]) => [secret, { ...common, uses: taken }]))
+  const readTimes = kind === 'Pod' ? findReadTimes(object, pod) : undefined
+  return new Map(
+    [...uses].map(([secret, taken]) => [
+      secret,
+      { ...common, uses: taken, readSecretAt: readTimes?.get(secret) },
+    ]),
+  )
 }
 
 type Annotation = readonly [string, string]
@@ -188,15 +212,24 @@ const isReloaderAnnotation = ([key, value]: Annotation): boolean =>
   /^(secret\.)?reloader\.stakater\.com\/(auto|reload|search)$/.test(key) && value !== 'false'
 
 function describeWorkload(kind: string, object: Json, { containers }: PodSpec) {
-  const { replicas, podManagementPolicy } = read(WORKLOAD_SPEC, object.spec)
+  const { replicas, podManagementPolicy, minReadySeconds, progressDeadlineSeconds } = read(
+    WORKLOAD_SPEC,
+    object.spec,
+  )
   const hasProbe = containers.some(({ isInit, manifest }) => !isInit && hasFields(manifest.readinessProbe))
   const status = read(WORKLOAD_STATUS, object.status)
+  const failure = status.conditions.find((each) => each.type === 'ReplicaFailure' && each.status === 'True')
   return {
     isRollingOut: isRollingOut(kind, object),
     hasNewPods: Boolean(status.updatedReplicas) && !isStatusBehind(object),
     revision: isStatusBehind(object) ? undefined : status.updateRevision || undefined,
     hasFailedRollout: status.conditions.some(({ reason }) => reason === 'ProgressDeadlineExceeded'),
+    replicaFailure: failure && cutBytes(failure.message, MAX_CAUSE_BYTES),
+    progressDeadlineSeconds: progressDeadlineSeconds === MAX_INT32 ? undefined : progressDeadlineSeconds,
+    minReadySeconds,
+    downtimeCause: findDowntimeCause(kind, object, countReplicas(kind, object)),
     isScaledToZero: replicas === 0,
+    desiredPods: replicas ?? status.desiredNumberScheduled,
     restartBlocker: findRestartBlocker(kind, object),
     hasReadinessProbe: hasProbe,
     waitsForReadyPods: kind === 'statefulset' && podManagementPolicy !== 'Parallel' && hasProbe,
@@ -235,7 +268,7 @@ function isRollingOut(kind: string, object: Json): boolean {
 function findRestartBlocker(kind: string, object: Json): RestartBlocker | undefined {
   if (findKubectlKind(kind)?.isBatch) return undefined
   if (kind === 'ksvc' || findOwner(object)?.kind === 'Revision') return 'Knative'
-  if (kind === 'rollout') return hasOneReplica(object) ? 'oneReplica' : undefined
+  if (kind === 'rollout') return countReplicas(kind, object) === 1 ? 'oneReplica' : undefined
   if (!findKubectlKind(kind)?.logins?.restart) return 'foreign'
   const { paused, updateStrategy } = read(WORKLOAD_SPEC, object.spec)
   if (paused) return 'paused'
@@ -244,26 +277,10 @@ function findRestartBlocker(kind: string, object: Json): RestartBlocker | undefi
 }
 
 /** The default is one, but a manifest that omits the field usually leaves it to an autoscaler. */
-function hasOneReplica(object: Json): boolean {
+function countReplicas(kind: string, object: Json): number | undefined {
   const { replicas } = read(WORKLOAD_SPEC, object.spec)
   const isLive = read(METADATA, object.metadata).resourceVersion !== ''
-  return replicas === 1 || (replicas === undefined && isLive)
-}
-
-function describePod(pod: Json) {
-  const { conditions, initContainerStatuses, containerStatuses } = read(POD_STATUS, pod.status)
-  const unready = conditions.find(({ type, status }) => type === 'Ready' && status === 'False')
-  const hasStarted = [...initContainerStatuses, ...containerStatuses].some(
-    ({ state, restartCount }) => Boolean(restartCount) || !('waiting' in state),
-  )
-  return {
-    controller: findController(pod),
-    revision: textAt(pod, 'metadata', 'labels', 'controller-revision-hash'),
-    isScheduled: Boolean(textAt(pod, 'spec', 'nodeName')),
-    hasStarted,
-    isTerminating: read(METADATA, pod.metadata).deletionTimestamp !== '',
-    unreadySince: unready && (Date.parse(unready.lastTransitionTime) || 0),
-  }
+  return replicas ?? (isLive && kind !== 'daemonset' ? 1 : undefined)
 }
 
 const hasFields = (value: unknown): boolean => Object.keys(read(Object, value)).length > 0

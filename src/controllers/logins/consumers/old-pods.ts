@@ -15,7 +15,7 @@ const KUBELET_LAG_MS = 1000
 /** The kubelet reports a started container a moment later. */
 const STATUS_LAG_MS = 15_000
 /** Only for a Secret without managedFields, where the local clock must substitute for the API server's. */
-const CLOCK_SKEW_MS = 60_000
+export const CLOCK_SKEW_MS = 60_000
 
 interface Rollout {
   readonly login: Login
@@ -24,12 +24,15 @@ interface Rollout {
   readonly now: number
 }
 
-/** A pod created up to this time, by the API server's clock, may have read an earlier password. */
-export function findOldUntil(secret: Secret, last: Delivery): number {
-  const written = secret.metadata.managedFields?.find(({ manager }) => manager === PASSWORD_MANAGER)?.time
-  const deliveredAt = written ? Date.parse(written) : Date.parse(last.at) + CLOCK_SKEW_MS
-  return deliveredAt + KUBELET_LAG_MS
+/** When the Secret got its password, by the API server's clock. */
+export function findWriteTime({ metadata }: Secret): number | undefined {
+  const time = metadata.managedFields?.find(({ manager }) => manager === PASSWORD_MANAGER)?.time
+  return time ? Date.parse(time) : undefined
 }
+
+/** A pod created up to this time, by the API server's clock, may have read an earlier password. */
+export const findOldUntil = (secret: Secret, last: Delivery): number =>
+  (findWriteTime(secret) ?? Date.parse(last.at) + CLOCK_SKEW_MS) + KUBELET_LAG_MS
 
 /** The pods that may hold an earlier password, and the workloads that have not been restarted for this one. */
 export function findOldConsumers(consumers: readonly Consumer[], rollout: Rollout): readonly Consumer[] {
@@ -83,6 +86,8 @@ export const KEEP_OLD_PODS =
 
 interface RotationState {
   readonly oldPasswordWorks?: boolean
+  /** Some of the pods are known to have a password that no longer works. */
+  readonly hasLockout?: boolean
   /** The Argo Rollouts whose pod template the Login controller has annotated, as kubectl names them. */
   readonly updatedRollouts?: ReadonlySet<string>
 }
@@ -99,11 +104,16 @@ export function describeOldPods(
     pod,
     ...advise(namespace, pod, workloads.get(pod.controller ?? ''), rotation),
   }))
-  const { pod, text } = advised.reduce((chosen, other) =>
+  const { pod, text, needsPerson } = advised.reduce((chosen, other) =>
     other.needsPerson && !chosen.needsPerson ? other : chosen,
   )
-  return { message: `${listOldPods(pods)}. ${text}`, waitingFor: kubectlName(pod) }
+  const advice = rotation.hasLockout && !needsPerson ? LOCKED_OUT : text
+  return { message: `${listOldPods(pods)}. ${advice}`, waitingFor: kubectlName(pod) }
 }
+
+/** Takes the place of any advice to wait. */
+const LOCKED_OUT =
+  'That password no longer works, so they cannot log in until they are replaced. If that stalls, the Degraded condition gives the cause and the fix'
 
 const withCaution = (text: string, { oldPasswordWorks }: RotationState): string =>
   oldPasswordWorks ? `${text}. ${KEEP_OLD_PODS}` : text
@@ -126,17 +136,9 @@ function advise(
 
   if (pod.isTerminating)
     return wait(`Wait until ${name} has stopped. If it stays, check its node and its finalizers`)
-  if (!pod.controller) return act(`Nothing replaces ${name}. Wait until it terminates, or run: ${deletePod}`)
   if (isBatch(pod))
     return wait(`Wait until ${pod.controller} has finished, or run: ${kubectl} delete ${pod.controller}`)
-  if (!workload && isRolloutPod(pod))
-    return act(
-      `They stay because ${describeUnlistedRollout(pod.controller)}. Update that role, or replace the pods manually. ${deleteInTurn}`,
-    )
-  if (!workload)
-    return act(
-      `The Login controller does not restart ${pod.controller}. Wait if it is replacing its pods. ${deleteInTurn}`,
-    )
+  if (!workload || !pod.controller) return act(adviseWithoutWorkload(pod, deletePod, rotation))
 
   const [rollout = pod.controller] = workload.templateOf ?? []
   if (rotation.updatedRollouts?.has(rollout)) {
@@ -165,6 +167,18 @@ function advise(
     needsPerson: workload.hasFailedRollout === true,
     text: withCaution(state, rotation),
   }
+}
+
+function adviseWithoutWorkload(pod: Consumer, deletePod: string, rotation: RotationState): string {
+  if (!pod.controller) {
+    const remedy = rotation.hasLockout ? 'Run' : 'Wait until it terminates, or run'
+    return `Nothing replaces ${kubectlName(pod)}. ${remedy}: ${deletePod}`
+  }
+  const deleteInTurn = adviseDeletion(deletePod, rotation)
+  if (isRolloutPod(pod))
+    return `They stay because ${describeUnlistedRollout(pod.controller)}. Update that role, or replace the pods manually. ${deleteInTurn}`
+  const mayWait = rotation.hasLockout ? '' : 'Wait if it is replacing its pods. '
+  return `The Login controller does not restart ${pod.controller}. ${mayWait}${deleteInTurn}`
 }
 
 /** The Login controller has set `spec.restartAt`, and the rest is up to Argo. */

@@ -49,6 +49,9 @@ export const keysAtStart = ({ variables, fixedFiles }: SecretUsage): readonly st
 
 export const allKeys = (uses: SecretUsage): readonly string[] => [...keysAtStart(uses), ...uses.files]
 
+export const takesAny = (keys: readonly string[], wanted: ReadonlySet<string>): boolean =>
+  keys.some((key) => wanted.has(key))
+
 /** Short enough for a username. Numbers and booleans are excluded, because the matches are kept in memory. */
 const MAY_BE_USERNAME = /^(?!(\d+|true|false|yes|no)$)[-.@\w]{1,80}$/
 

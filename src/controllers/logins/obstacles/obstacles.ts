@@ -3,7 +3,6 @@
  * before it mints, and so do `check` and `doctor`. They are pure, and use only what the manifests show.
  */
 
-import { addressTemplates } from '../../../core/server-address.ts'
 import { findTemplatesToUpdate, rolloutsOf } from '../consumers/argo-rollouts.ts'
 import {
   type Consumer,
@@ -13,11 +12,11 @@ import {
   isReadyPod,
   kubectlName,
 } from '../consumers/consumers.ts'
+import type { DowntimeCause } from '../consumers/downtime.ts'
 import { describeRestartBlocker, findRestartCommand } from '../consumers/remedies.ts'
-import { ALL_KEYS, allKeys, keysAtStart } from '../consumers/uses.ts'
-import { hasUsername } from '../secret/placeholders.ts'
+import { ALL_KEYS, allKeys, keysAtStart, takesAny } from '../consumers/uses.ts'
 import { adviseOnUsername, findUsernameVariable } from './fixed-username.ts'
-import type { RotationSetup } from './setup.ts'
+import { findKeysWith, type RotationSetup } from './setup.ts'
 
 export const OBSTACLE_REASONS = [
   'FixedUsername',
@@ -28,6 +27,7 @@ export const OBSTACLE_REASONS = [
   'OrderedRollout',
   'NoRestart',
   'NoReaders',
+  'DowntimeOnRestart',
 ] as const
 
 export interface Obstacle {
@@ -81,8 +81,11 @@ export function findObstacles(setup: RotationSetup): readonly Obstacle[] {
     }),
   )
   const all = [...ofConsumers, ...findFixedTemplates(context)]
-  return [...all.filter(({ blocks }) => blocks), ...all.filter(({ blocks }) => !blocks)]
+  return all.toSorted((a, b) => rank(a) - rank(b))
 }
+
+/** Rotatable shows only the first obstacle, so downtime that the team has accepted must not hide another warning. */
+const rank = ({ blocks, reason }: Obstacle): number => (blocks ? 0 : reason === 'DowntimeOnRestart' ? 2 : 1)
 
 /** A workload that is scaled to zero at night starts again. A bare pod does not, and Knative keeps old revisions. */
 const willStartAgain = (consumer: Consumer): boolean =>
@@ -98,16 +101,6 @@ function hasOvercome(
   if (reason === 'FixedUsername') return trackRecord.hasChangedUsername
   if (reason === 'ManualRestart') return consumer.restartBlocker !== 'paused'
   return reason === 'StaleKey'
-}
-
-function findKeysWith(
-  field: 'username' | 'password',
-  { spec, accounts }: RotationSetup,
-): ReadonlySet<string> {
-  const templates = Object.entries({ ...addressTemplates(accounts[0]?.address), ...spec.secret?.data })
-  const hasField = (text: string) => (field === 'username' ? hasUsername(text) : text.includes('{password}'))
-  const rendered = templates.filter(([, text]) => hasField(text)).map(([key]) => key)
-  return new Set([ALL_KEYS, field, ...rendered])
 }
 
 /** A workload represents its pods. For a controller of a kind that is not listed, one of its pods represents it. */
@@ -126,9 +119,6 @@ function withoutControlledPods(consumers: readonly Consumer[]): readonly Consume
   }
   return [...byName.values()]
 }
-
-const takesAny = (keys: readonly string[], wanted: ReadonlySet<string>): boolean =>
-  keys.some((key) => wanted.has(key))
 
 const describeNoConsumers = ({ secretName }: RotationSetup): Obstacle => ({
   reason: 'NoReaders',
@@ -276,6 +266,27 @@ const findMissingRestart: Rule = (consumer, { spec, passwordKeys }) => {
   }
 }
 
+/** Each continues a sentence that starts with the workload's name. */
+const DOWNTIME_CAUSES: Readonly<Record<DowntimeCause, readonly [cause: string, remedy: string]>> = {
+  Recreate: ['has the strategy Recreate', 'use the strategy RollingUpdate'],
+  maxUnavailable: [
+    'may stop all its pods during a rolling update',
+    'set maxUnavailable below the number of replicas',
+  ],
+  oneReplica: ['has one replica', 'add a replica'],
+}
+
+const findDowntime: Rule = (consumer, { spec }) => {
+  const { downtimeCause, restartBlocker } = consumer
+  if (spec.restart === false || !downtimeCause || restartBlocker) return undefined
+  const [cause, remedy] = DOWNTIME_CAUSES[downtimeCause]
+  return {
+    reason: 'DowntimeOnRestart',
+    blocks: false,
+    message: `${kubectlName(consumer)} ${cause}, so each rotation stops its last pod before a new one is ready: ${remedy}, or rotate when downtime is acceptable`,
+  }
+}
+
 const RULES: readonly Rule[] = [
   findFixedUsername,
   findStaleKey,
@@ -283,4 +294,5 @@ const RULES: readonly Rule[] = [
   findFailedRollout,
   findOrderedRollout,
   findMissingRestart,
+  findDowntime,
 ]

@@ -1,5 +1,8 @@
+import { addressTemplates } from '../../../core/server-address.ts'
 import type { LoginSpec } from '../../../k8s/crds/login.ts'
 import type { Consumer } from '../consumers/consumers.ts'
+import { ALL_KEYS } from '../consumers/uses.ts'
+import { hasUsername } from '../secret/placeholders.ts'
 import type { TrackRecord } from './track-record.ts'
 
 /** The input of the checks: a Login, its accounts and the consumers of its Secret. */
@@ -20,4 +23,19 @@ export interface RotationSetup {
   /** Keys that others have put into the Secret, and that contain the current password. */
   readonly staleKeys?: readonly string[]
   readonly trackRecord?: TrackRecord | undefined
+}
+
+interface Templates extends Pick<RotationSetup, 'spec'> {
+  readonly accounts: readonly { readonly address?: string | undefined }[]
+}
+
+/** The keys of the Secret whose values contain this field. */
+export function findKeysWith(
+  field: 'username' | 'password',
+  { spec, accounts }: Templates,
+): ReadonlySet<string> {
+  const templates = Object.entries({ ...addressTemplates(accounts[0]?.address), ...spec.secret?.data })
+  const hasField = (text: string) => (field === 'username' ? hasUsername(text) : text.includes('{password}'))
+  const rendered = templates.filter(([, text]) => hasField(text)).map(([key]) => key)
+  return new Set([ALL_KEYS, field, ...rendered])
 }

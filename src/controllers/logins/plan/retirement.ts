@@ -6,6 +6,8 @@ import { findTemplatesToUpdate, rolloutsOf } from '../consumers/argo-rollouts.ts
 import { type Consumer, isArgoRollout, isPod, isRestartable, kubectlName } from '../consumers/consumers.ts'
 import { describeOldPods, findOldConsumers, findOldUntil } from '../consumers/old-pods.ts'
 import { chooseRestartTimes } from '../consumers/restart-at.ts'
+import { findLockedOutPods } from '../health/lockouts.ts'
+import { addRestarts } from '../health/restarts.ts'
 import { findUnrecorded } from '../secret/record.ts'
 import { type Delivery, isUnfinished, readClaim, render } from '../secret/secret.ts'
 import { awaitFormerAccountSet, isOfFormerAccountSet } from './former-account-set.ts'
@@ -53,11 +55,13 @@ function replaceOldPods(observed: ObservedState, intact: IntactDelivery): LoginS
   if (!last.isRolling) return undefined
   if (!consumers) return { do: 'find-consumers' }
   const oldConsumers = findOldConsumers(consumers, { login, secret, last, now })
+  const restart = (workloads: readonly Consumer[]) =>
+    ({ do: 'restart', workloads, id: last.id, restarts: addRestarts(observed, last, workloads) }) as const
 
   const workloads = oldConsumers.filter((consumer) => mayRestart(consumer) && !isArgoRollout(consumer))
   const templates = findTemplatesToUpdate(consumers, login.spec.credentials.names.length)
   workloads.push(...templates.filter((template) => oldConsumers.includes(template)))
-  if (workloads.length > 0) return awaitRestoredPassword(intact) ?? { do: 'restart', workloads, id: last.id }
+  if (workloads.length > 0) return awaitRestoredPassword(intact) ?? restart(workloads)
 
   const pods = oldConsumers.filter(isPod)
   if (pods.length === 0) return undefined
@@ -65,10 +69,11 @@ function replaceOldPods(observed: ObservedState, intact: IntactDelivery): LoginS
   const rollouts = consumers.filter((consumer) => isArgoRollout(consumer) && mayRestart(consumer))
   const times = chooseRestartTimes(rollouts, pods, findOldUntil(secret, last), now)
   const due = rollouts.filter((rollout) => times.has(kubectlName(rollout)))
-  if (due.length > 0) return { do: 'restart', workloads: due, id: last.id, times }
+  if (due.length > 0) return { ...restart(due), times }
 
   const rotation = {
     oldPasswordWorks: findUnrevoked(observed, intact).length > 0,
+    hasLockout: findLockedOutPods(observed, last, pods).length > 0,
     updatedRollouts: rolloutsOf(templates),
   }
   const { message, waitingFor } = describeOldPods(login.metadata.namespace, pods, consumers, rotation)

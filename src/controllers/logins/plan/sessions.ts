@@ -3,8 +3,9 @@
  * cannot, such as those that use a copy of the Secret or a saved password, or that run outside the cluster.
  */
 
-import { fullName } from '../../../k8s/crds/login.ts'
+import { fullName, secretName } from '../../../k8s/crds/login.ts'
 import type { LoginAccount } from '../accounts.ts'
+import { type Consumer, kubectlName } from '../consumers/consumers.ts'
 import { type LoginStep, type ObservedState, rest } from './step.ts'
 
 /** The first two checks that the Login controller sees may have started before the last old pod terminated. */
@@ -12,22 +13,41 @@ export const CHECKS_NEEDED = 3
 
 /** Waits until a check that started after the last old pod terminated finds no sessions for the old account. */
 export function awaitSessions(
-  { sessionChecks }: ObservedState,
+  observed: ObservedState,
   old: LoginAccount,
   active: LoginAccount,
 ): LoginStep | undefined {
   // The operator counts sessions only between the accounts of one Login in one AccountSet.
   const isSameSet = old.accountSet === active.accountSet && old.namespace === active.namespace
   if (old.accountSet === undefined || !isSameSet || old.deliverTo === '') return undefined
-  // With dualPassword, a session does not show which password it came with.
-  if (old.username === active.username) return undefined
+  if (old.username === active.username) return awaitOtherClients(observed, old)
 
   const { sessions } = old
-  const isRecent = (sessionChecks?.get(fullName(old))?.size ?? 0) >= CHECKS_NEEDED
+  const isRecent = (observed.sessionChecks?.get(fullName(old))?.size ?? 0) >= CHECKS_NEEDED
   if (sessions?.count === 0 && isRecent) return undefined
   const message = `${describeSessions(old)}. To revoke its password and terminate its sessions now, run: kubectl revoke -n ${old.namespace} ${old.name}`
   return rest('WaitingForSessions', message, { waitingFor: `credential/${old.name}` })
 }
+
+/**
+ * With dualPassword, a session does not show which password it came with. But if no consumer has a pod, it must belong
+ * to a client that the rotation has not reached. Flagger, for example, serves from a copy of the Deployment and the Secret.
+ */
+function awaitOtherClients(
+  { login, consumers = [] }: ObservedState,
+  old: LoginAccount,
+): LoginStep | undefined {
+  const { restart, rotation } = login.spec
+  if (restart === false || rotation?.skipChecks || !old.sessions?.count) return undefined
+  const isIdle = ({ kind, isScaledToZero }: Consumer) => kind === 'deployment' && isScaledToZero
+  const [first] = consumers
+  if (!first || !consumers.every(isIdle)) return undefined
+  const message = `${kubectlName(first)} is scaled to zero, but the user ${old.username} has sessions${describeOrigin(old)}, so the old password keeps working: make that client read Secret ${secretName(login)}. With Flagger, add flagger.app/config-tracking: disabled to spec.secret.annotations, and promote a new revision. To revoke the old password anyway, set spec.rotation.skipChecks: true`
+  return rest('WaitingForSessions', message, { waitingFor: `credential/${old.name}` })
+}
+
+const describeOrigin = ({ sessions }: LoginAccount): string =>
+  sessions?.addresses.length ? `, from ${sessions.addresses.join(', ')}` : ''
 
 function describeSessions(old: LoginAccount): string {
   const { sessions, accountSet, applied } = old
@@ -38,6 +58,5 @@ function describeSessions(old: LoginAccount): string {
       sessions || doubt ? '' : '. If this persists, check its status for an unreachable server or replica'
     return `waiting for AccountSet ${accountSet} to confirm that ${name} has no session${doubt}${hint}`
   }
-  const from = sessions.addresses.length > 0 ? `, from ${sessions.addresses.join(', ')}` : ''
-  return `${name} still has ${sessions.count === 1 ? 'a session' : 'sessions'}${from}: give that client the new password, or stop it`
+  return `${name} still has ${sessions.count === 1 ? 'a session' : 'sessions'}${describeOrigin(old)}: give that client the new password, or stop it`
 }

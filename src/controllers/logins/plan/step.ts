@@ -1,5 +1,5 @@
 /** What the planner is given, and what it returns. */
-import type { Login } from '../../../k8s/crds/login.ts'
+import type { Login, WorkloadRestart } from '../../../k8s/crds/login.ts'
 import type { Secret } from '../../../k8s/objects.ts'
 import type { Accounts, LoginAccount } from '../accounts.ts'
 import type { Consumer } from '../consumers/consumers.ts'
@@ -73,6 +73,8 @@ export type LoginStep =
       readonly do: 'restart'
       readonly workloads: readonly Consumer[]
       readonly id: string
+      /** The value for `status.restarts`, which is written first. */
+      readonly restarts: readonly WorkloadRestart[]
       /** By Argo Rollout: its new `spec.restartAt`. The other workloads get an annotation with `id`. */
       readonly times?: ReadonlyMap<string, number>
     }

@@ -23,7 +23,7 @@ interface Context {
 type Step<Name> = Extract<LoginStep, { do: Name }>
 
 export async function carryOut(context: Context, step: LoginStep): Promise<void> {
-  const { observed, consumerView } = context
+  const { observed } = context
   switch (step.do) {
     case 'record':
       return writeSecret(context, step.secret)
@@ -38,9 +38,7 @@ export async function carryOut(context: Context, step: LoginStep): Promise<void>
       await writeSecret(context, step.secret)
       return say(context, 'Abandoned', 'gave up the rotation, and kept the password')
     case 'restart':
-      for (const name of await consumerView.restart(observed.login, step))
-        await say(context, 'Restarted', `restarted ${name}`)
-      return
+      return restart(context, step)
     case 'revoke':
       await revoke(context, step.account)
       await warnIfStale(context, step.account)
@@ -104,6 +102,13 @@ async function deliver(context: Context, { account, secret, cause }: Step<'deliv
   services.onDelivery(cause)
   const note = `wrote the password of ${fullName(account)} to Secret ${secretName(observed.login)}`
   await say(context, 'Delivered', `${note}: ${CAUSES[cause]}`)
+}
+
+async function restart(context: Context, step: Step<'restart'>): Promise<void> {
+  const { observed, consumerView } = context
+  if (step.restarts.length > 0) await recordInStatus(context, { restarts: step.restarts })
+  for (const name of await consumerView.restart(observed.login, step))
+    await say(context, 'Restarted', `restarted ${name}`)
 }
 
 /** The write fails if the Login has changed since the plan. */

@@ -11,7 +11,8 @@ import { readDelivery } from '../secret/secret.ts'
 import type { State } from '../status.ts'
 import { carryOut, SecretRejected } from './act.ts'
 import { observe, type PartialObservation } from './observe.ts'
-import { report, reportFailure, reportRest } from './report.ts'
+import { report, reportFailure } from './report.ts'
+import { reportRest } from './rest.ts'
 import type { LoginServices, Memory } from './services.ts'
 import { type ConsumerView, createConsumerView } from './workloads.ts'
 
@@ -79,7 +80,7 @@ async function takeSteps(
     }
     if (step.do === 'rest') {
       startCountingSessionChecks(memory, observed, step.state)
-      return reportRest(services, observed, step.state, consumerView)
+      return reportRest({ services, observed, memory, consumerView }, step.state)
     }
     if (step.do === 'render') renderedFor = generation
     await carryOut({ services, observed, partial, memory, consumerView }, step)

@@ -11,77 +11,18 @@ import {
   rotationRequest,
 } from '../../../k8s/crds/login.ts'
 import { type EventContent, sendEvent } from '../../runtime/report.ts'
-import { findEndOfOldPassword, review } from '../obstacles/review.ts'
 import { requestBeforeRevoke } from '../plan/revoked.ts'
-import type { ObservedState } from '../plan/step.ts'
 import { keepDelivering, lastDelivery } from '../secret/record.ts'
-import type { Delivery } from '../secret/secret.ts'
-import { type Finding, nextStatus, REASONS, type State, state } from '../status.ts'
+import { nextStatus, REASONS, type Reviews, type State, state } from '../status.ts'
 import type { PartialObservation } from './observe.ts'
 import type { LoginServices } from './services.ts'
-import type { ConsumerView } from './workloads.ts'
-
-/** In these states the Secret has a working password, so the controller checks whether the next rotation would work. */
-const REVIEWED: readonly State['reason'][] = [
-  'Delivered',
-  'RotationBlocked',
-  'Invalid',
-  'Overlapping',
-  'WaitingForRollout',
-  'WaitingForPods',
-]
-const FIRST_REVIEW_MS = 5000
-/** An application that has saved its password fails soon after a rotation, and its owner is probably watching. */
-const AFTER_ROTATION = { forMs: 300_000, longestPauseMs: 30_000 }
-
-/** Writes the status when there is nothing more to do. Returns the state, with the time of the next reconciliation. */
-export async function reportRest(
-  services: LoginServices,
-  observed: ObservedState,
-  rest: State,
-  consumerView: ConsumerView,
-): Promise<State> {
-  const last = lastDelivery(observed.login, observed.secret)
-  if (!last || !REVIEWED.includes(rest.reason)) {
-    await report(services, observed, rest)
-    return rest
-  }
-  const findings = await consumerView.forReview(observed).then(
-    (found) => review(observed, last, found),
-    (error) => describeFailedReview(observed.login, error),
-  )
-  const status = await report(services, observed, rest, findings)
-  if (rest.reason !== 'Delivered') return rest
-  const nextReview = findNextReview(observed, last, status)
-  return { ...rest, until: Math.min(rest.until ?? nextReview, nextReview) }
-}
-
-/** A Login that works stays ready. Earlier findings stay until a review succeeds. */
-function describeFailedReview(login: Login, error: unknown): readonly Finding[] | undefined {
-  const hasFinding = findCondition(login, 'Degraded') || findCondition(login, 'Rotatable')?.status === 'False'
-  if (hasFinding || login.spec.rotation?.skipChecks) return undefined
-  return [{ type: 'Rotatable', status: 'Unknown', reason: 'NotChecked', message: describeError(error) }]
-}
-
-/**
- * Workload changes do not trigger a reconciliation, so the consumers are reviewed soon after the status changes and
- * then at growing intervals.
- */
-function findNextReview(observed: ObservedState, last: Delivery, { conditions = [] }: LoginStatus): number {
-  const transitions = conditions.map(({ lastTransitionTime }) => Date.parse(lastTransitionTime))
-  const endedAt = findEndOfOldPassword(observed, last)
-  const changedAt = Math.max(endedAt, ...transitions)
-  const pauseMs = Math.max(Math.abs(observed.now - changedAt), FIRST_REVIEW_MS)
-  const hasJustRotated = last.revision > 1 && observed.now - endedAt < AFTER_ROTATION.forMs
-  return observed.now + (hasJustRotated ? Math.min(pauseMs, AFTER_ROTATION.longestPauseMs) : pauseMs)
-}
 
 /** Writes the status, if it has changed. */
 export async function report(
   services: LoginServices,
   { login, secret, accounts }: PartialObservation,
   current: State,
-  findings?: readonly Finding[],
+  reviews: Reviews = {},
 ): Promise<LoginStatus> {
   const last = lastDelivery(login, secret)
   const active = last && accounts?.get(fullName(last))
@@ -89,7 +30,7 @@ export async function report(
   // After a revocation, keep the old observedRequest, so that a new request still differs from it.
   const request = last && (isLive ? rotationRequest(login) : requestBeforeRevoke(login, last))
   const delivering = keepDelivering(login, last, accounts)
-  const status = nextStatus(login, current, { last, delivering, request, findings, now: services.now() })
+  const status = nextStatus(login, current, { last, delivering, request, reviews, now: services.now() })
   if (isDeepStrictEqual(JSON.parse(JSON.stringify(status)), login.status)) return status
 
   await services.cluster.setStatus(login, status)

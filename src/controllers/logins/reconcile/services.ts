@@ -38,6 +38,8 @@ export interface Memory {
   sessions?: { readonly id: string; readonly checks: Map<string, Set<string>> } | undefined
   /** The accounts of a Login whose last reconciliation ended with `Delivered`. */
   accountsAtRest?: Accounts | undefined
+  /** `Health.stalledSince` of the last review. */
+  stalledSince?: number | undefined
   /** The number of consecutive failed reconciliations. */
   failures?: number
 }

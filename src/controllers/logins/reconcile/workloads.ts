@@ -27,7 +27,7 @@ const TRIAL_TIME = 0
 /** The status codes with which admission policies and webhooks reject a request. */
 const REJECTION_STATUSES: readonly (number | undefined)[] = [400, 403, 422]
 
-type Restart = Omit<Extract<LoginStep, { do: 'restart' }>, 'do'>
+type Restart = Omit<Extract<LoginStep, { do: 'restart' }>, 'do' | 'restarts'>
 
 export type ConsumerView = ReturnType<typeof createConsumerView>
 
@@ -100,11 +100,11 @@ export function createConsumerView({ cluster }: LoginServices, memory: Memory) {
       return withTrials(observed, consumers)
     },
 
-    async forReview(observed: ObservedState): Promise<readonly Consumer[]> {
-      const consumers =
-        (await watched(observed.login)) ?? listed?.consumers ?? (await list(observed.login, RECENT_MS))
-      return withTrials(observed, consumers)
+    async forReview({ login }: ObservedState): Promise<readonly Consumer[]> {
+      return (await watched(login)) ?? listed?.consumers ?? list(login, RECENT_MS)
     },
+    withRestarts,
+    withTrials,
 
     /** Returns the workloads that were restarted. Rejected restarts appear in the next result of `current`. */
     async restart(login: Login, restart: Restart): Promise<readonly string[]> {

@@ -1,6 +1,6 @@
 /** Counts and terminates sessions, on the primary and on the replicas. */
 import { sleep } from '../../../core/time-limit.ts'
-import { UNKNOWN_SESSIONS } from '../../../core/unchecked-replicas.ts'
+import { STAYS_LOCKED, UNKNOWN_SESSIONS } from '../../../core/unchecked-replicas.ts'
 import type {
   Connection,
   OwnershipMarker,
@@ -83,8 +83,7 @@ export async function signalSessions(connection: Connection, username: string): 
   if (sessions.length > 0) await connection.terminateSessions(sessions.map((session) => session.id))
 }
 
-const MAY_BE_WRITABLE =
-  'The user stays locked, because the replica is not known to be read_only and a session there could change a new password.'
+const MAY_BE_WRITABLE = `${STAYS_LOCKED}, because the replica is not known to be read_only and a session there could change a new password.`
 
 /**
  * The user must be locked on the primary. Resolves when no host has a session of it and none can appear, except on the

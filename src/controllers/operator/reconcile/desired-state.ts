@@ -51,15 +51,14 @@ export const isInUse = (secret: AccountSecret, lastStatus: StatusByCredential): 
   loginOf(secret) !== undefined && canLogIn(secret, lastStatus)
 
 /**
- * The users whose sessions a Login waits for: it has two that can log in, so it is about to revoke one. They may belong
+ * The users whose sessions a Login waits for: it has two passwords that work, so it is about to revoke one. They may belong
  * to different accounts, as after a rename.
  */
 export function findOverlapping(items: readonly Served[], lastStatus: StatusByCredential): readonly Served[] {
   const inUse = items.filter(({ secret }) => isInUse(secret, lastStatus))
   const byLogin = Map.groupBy(inUse, ({ secret }) => loginOf(secret))
   const hasMinted = (users: readonly Served[]) => users.some(({ secret }) => secret.password.is === 'live')
-  const areDifferent = (users: readonly Served[]) => new Set(users.map(({ username }) => username)).size > 1
-  return [...byLogin.values()].filter((users) => areDifferent(users) && hasMinted(users)).flat()
+  return [...byLogin.values()].filter((users) => users.length > 1 && hasMinted(users)).flat()
 }
 
 /** One for each user in the database. Only with `dualPassword` do several items have the same one. */

@@ -393,7 +393,7 @@ export interface UserStatus {
    */
   readonly afterRevoke?: 'SessionsEnded' | 'SessionsKept'
   /**
-   * The open sessions of the user. Present only while both users of a Login can log in.
+   * The open sessions of the user. Present only while both passwords of a Login work.
    */
   readonly sessions?: {
     /**

@@ -26,6 +26,12 @@ export const LOGIN_SPEC = {
   standbyLagSeconds: Number,
 }
 
+export const WORKLOAD_RESTART = {
+  workload: String,
+  wasServing: Boolean,
+  hasReadyPod: Boolean,
+}
+
 export const LOGIN_CONDITION = {
   type: String,
   status: String,
@@ -58,6 +64,7 @@ export const LOGIN_STATUS = {
     name: String,
     id: String,
   }],
+  restarts: [WORKLOAD_RESTART],
   observedRequest: String,
   lastRotationTime: String,
   nextRotationTime: String,

@@ -226,6 +226,11 @@ export interface LoginStatus {
       }[]
     | undefined
   /**
+   * The workloads that the controller has restarted, until each has a new pod that has been ready for 30
+   * seconds. At most 30 are listed.
+   */
+  readonly restarts?: readonly WorkloadRestart[] | undefined
+  /**
    * The last `spec.rotation.request` that the controller observed while the active password was not
    * revoked.
    */
@@ -246,6 +251,20 @@ export interface LoginStatus {
    * The state of the Login and of its next rotation.
    */
   readonly conditions?: readonly LoginCondition[] | undefined
+}
+export interface WorkloadRestart {
+  /**
+   * The workload, such as `deployment/orders`.
+   */
+  readonly workload: string
+  /**
+   * Whether it had a ready pod before the restart. If not, it does not make the Login `Degraded`.
+   */
+  readonly wasServing: boolean
+  /**
+   * Whether it has a ready pod now.
+   */
+  readonly hasReadyPod: boolean
 }
 export interface LoginCondition {
   /**

@@ -318,6 +318,20 @@ describe('rotation obstacles', () =>
       (c) => addCondition(c, 'Degraded', 'True', 'no ready pod'),
       /^warning logins .* Degraded is True \(Why\): no ready pod/,
     ],
+    [
+      'pods that are locked out, which Ready repeats',
+      (c) => {
+        const message = 'deployment/web has a pod whose password no longer works'
+        setReady(c, 'WaitingForPods', { message, lastTransitionTime: ago(1_800_000) })
+        login(c).status.conditions.push({
+          ...login(c).status.conditions[0],
+          type: 'Degraded',
+          status: 'True',
+          reason: 'PodsLockedOut',
+        })
+      },
+      /^error logins .* Degraded is True \(PodsLockedOut\): deployment\/web has a pod/,
+    ],
     ['a long overlap', (c) => setReady(c, 'Overlapping')],
     [
       'a long wait for standbys',

@@ -86,6 +86,19 @@ test('without flags, only requests a rotation', async () => {
 })
 
 describe('--wait', () => {
+  test('succeeds, and ends with a warning if the restarted workload has no ready pod', async () => {
+    const { world, hooks, helper, run } = await start()
+    world.isRolloutStuck = true
+    hooks.duringPause = async () => {
+      if (world.login.status?.restarts) world.pods = []
+      await helper.reconcile()
+    }
+    expect(await run(WAIT)).toMatchObject({
+      code: 0,
+      stderr: expect.stringMatching(/^warning: deployment\/orders has no ready pod yet.*$/),
+    })
+  })
+
   test('prints each step once, and ignores a stale Ready condition', async () => {
     const { world, run, old } = await start({ spec: { rotation: { schedule: '@monthly', suspend: true } } })
     const { code, stdout } = await run(WAIT)

@@ -45,6 +45,12 @@ const REFUSING = { consumers: [{ ...consumer('Deployment', TAKES_ALL), restartRe
 const FAILED = consumer('Deployment', TAKES_ALL, {
   status: { conditions: [{ reason: 'ProgressDeadlineExceeded' }] },
 })
+const RECREATE = { strategy: { type: 'Recreate' } }
+const rolling = (replicas: number | undefined, rollingUpdate: object) => ({
+  replicas,
+  strategy: { rollingUpdate },
+})
+const DOWNTIME = 'DowntimeOnRestart warns'
 const NO_RESTART = { spec: { restart: false } }
 const OF_DEPLOYMENT = { ...ownedBy('ReplicaSet', 'web-5d4'), labels: { 'pod-template-hash': '5d4' } }
 
@@ -135,6 +141,19 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['rereads a file', { ...deployment(mounted({}, {}), { paused: true }), ...NO_RESTART }, ''],
     ['has Reloader', { ...a('Deployment', TAKES_ALL, { metadata: { annotations: { 'reloader.stakater.com/auto': 'true' } } }), ...NO_RESTART }, ''],
     ['is a CronJob', { ...a('CronJob', TAKES_ALL), ...NO_RESTART }, ''],
+  ],
+  'a restart stops the last pod first': [
+    ['Recreate', deployment(TAKES_ALL, RECREATE), DOWNTIME, 'deployment/web has the strategy Recreate'],
+    ['maxUnavailable covers all replicas', deployment(TAKES_ALL, rolling(2, { maxUnavailable: 2 })), DOWNTIME],
+    ['maxUnavailable is 100%', deployment(TAKES_ALL, rolling(undefined, { maxUnavailable: '100%' })), DOWNTIME],
+    ['one replica may not surge', deployment(TAKES_ALL, rolling(1, { maxUnavailable: '25%', maxSurge: 0 })), DOWNTIME],
+    ['a StatefulSet has one replica', a('StatefulSet', TAKES_ALL, { spec: { replicas: 1 } }), DOWNTIME, 'add a replica'],
+    ['but not with a replica to spare', deployment(TAKES_ALL, rolling(3, { maxUnavailable: 2 })), ''],
+    ['but not with the defaults for one replica', deployment(TAKES_ALL, rolling(1, { maxUnavailable: '25%', maxSurge: '25%' })), ''],
+    ['but not if an autoscaler sets the replicas', deployment(TAKES_ALL, rolling(undefined, { maxUnavailable: 1 })), ''],
+    ['but not without replicas', deployment(TAKES_ALL, { ...RECREATE, replicas: 0 }), ''],
+    ['but not without restarts', { ...deployment(mounted({}, {}), RECREATE), ...NO_RESTART }, ''],
+    ['and another warning comes first', { consumers: [consumer('Deployment', TAKES_ALL, { spec: RECREATE }), consumer('StatefulSet', TAKES_ALL, ON_DELETE)] }, `ManualRestart warns, ${DOWNTIME}`],
   ],
 }
 

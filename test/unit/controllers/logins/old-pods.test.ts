@@ -33,6 +33,8 @@ test.for<[string, Consumer, Consumer | undefined, string]>([
 ])('%s', ([, old, workload, ending]) => {
   const { message } = describeOldPods('shop', [old], workload ? [old, workload] : [old], { oldPasswordWorks: true })
   expect(message.slice(-ending.length)).toBe(ending)
+  const lockedOut = describeOldPods('shop', [old], workload ? [old, workload] : [old], { hasLockout: true })
+  expect(lockedOut.message).not.toMatch(/wait/i)
 })
 
 test('reports the pod that requires manual intervention instead of the first pod', () => {

@@ -98,14 +98,16 @@ export interface Given extends Partial<Omit<ObservedState, 'login' | 'accounts' 
   readonly accounts?: readonly LoginAccount[]
 }
 
-export function planFor({
+export const planFor = (given: Given): LoginStep => plan(observedFor(given))
+
+export function observedFor({
   spec,
   status,
   accounts = [minted('a1'), unused('b')],
   consumers = [consumer('deployment', 'a1')],
   ...more
-}: Given): LoginStep {
-  return plan({
+}: Given): ObservedState {
+  return {
     login: { ...LOGIN, spec: { ...LOGIN.spec, ...spec }, ...(status && { status }) },
     secret: SECRET,
     accounts: new Map(accounts.map((account) => [fullName(account), account])),
@@ -116,7 +118,7 @@ export function planFor({
     mayMintAt: 0,
     ...(consumers !== 'unknown' && { consumers }),
     ...more,
-  })
+  }
 }
 
 function describeRecord(secret: Secret): string {

@@ -59,6 +59,39 @@ test.for<[string, number, (world: World) => void]>([
   expect(findCondition(world.login, 'Degraded')).toBeUndefined()
 })
 
+test('pods that a rotation has locked out are reported after a grace period, until they are replaced', async () => {
+  const world = new World({ accounts: ['a'] })
+  const controller = new SimulatedController(world)
+  await controller.until('Delivered')
+  controller.letWorldMove()
+  world.pods = world.pods.map((pod) => ({ ...pod, readSecretAt: pod.createdAt }))
+  world.wait(MINUTE_MS)
+  world.isRolloutStuck = true
+  world.requestRotation()
+  await controller.until('WaitingForPods')
+  expect(findCondition(world.login, 'Degraded')).toBeUndefined()
+  expect(readyCondition(world.login)?.message).not.toMatch(/wait/i)
+
+  const startedAt = world.now
+  while (!findCondition(world.login, 'Degraded') && world.now - startedAt < MINUTE_MS) {
+    world.wait((controller.state?.recheckAt ?? Number.POSITIVE_INFINITY) - world.now)
+    await controller.reconcile({ isOnlyTimer: true })
+  }
+  expect(world.now - startedAt).toBe(20_000)
+  const degraded = findCondition(world.login, 'Degraded')
+  expect(degraded).toMatchObject({ reason: 'PodsLockedOut', message: readyCondition(world.login)?.message })
+
+  controller.kill()
+  const successor = new SimulatedController(world)
+  await successor.reconcile()
+  expect(findCondition(world.login, 'Degraded'), 'after a restart of the controller').toEqual(degraded)
+  expect(world.published.filter((text) => /"Warning".*PodsLockedOut/.test(text))).toHaveLength(1)
+
+  world.isRolloutStuck = false
+  await successor.until('Delivered')
+  expect(findCondition(world.login, 'Degraded')).toBeUndefined()
+})
+
 test('rechecks after a rotation at increasing intervals, without calling the mint service', async () => {
   const { world, controller } = await afterRotations(1)
   controller.calls.length = 0

@@ -16,12 +16,12 @@ function accountsOf({ server }: World): readonly DualAccount[] {
 const statesOf = (world: World) =>
   Object.fromEntries(accountsOf(world).map(({ credential, password }) => [credential, password.is]))
 
-test('two Secrets share one user, whose sessions are not counted', async () => {
+test('two Secrets share one user, whose sessions are counted while both passwords work', async () => {
   const world = await readyWorld([BLOG])
   for (const account of ['blog-a', 'blog-b']) world.mint(account)
   await world.reconcile()
   expect(statesOf(world)).toEqual({ 'orders.blog-a': 'live', 'orders.blog-b': 'live' })
-  expect(world.server.asked[0]?.countsSessions).toBe(false)
+  expect(world.server.asked[0]?.countsSessions).toBe(true)
   for (const account of ['blog-a', 'blog-b']) {
     const { data, metadata } = world.secret(account)
     expect(decode(data.username)).toBe('wordpress')

@@ -1,0 +1,74 @@
+/** Derives the Degraded condition from the pods. It reports whether the application works, whatever the cause. */
+import { withOthers } from '../../../core/lists.ts'
+import { findCondition, type Login, type WorkloadRestart } from '../../../k8s/crds/login.ts'
+import type { Consumer } from '../consumers/consumers.ts'
+import type { ObservedState } from '../plan/step.ts'
+import { type Delivery, recordedPasswords } from '../secret/secret.ts'
+import type { Finding, State } from '../status.ts'
+import { isInvalidated } from './lockouts.ts'
+import { findOutages, OUTAGE_REASONS, type Outage } from './outages.ts'
+import { groupPods } from './pods.ts'
+import { updateRestarts } from './restarts.ts'
+import { findUnreadyWorkloads } from './unready.ts'
+
+/** A healthy rollout also has short gaps, for example between the last old pod and the first new one. */
+const GRACE_MS = 20_000
+/** Changes to pods do not trigger a reconciliation, so a workload that is at risk is checked this often. */
+const RECHECK_MS = 10_000
+
+export interface Health {
+  readonly degraded: Finding | undefined
+  readonly restarts: readonly WorkloadRestart[]
+  /** Set while a workload is stalled and the grace period has not ended: when this process first saw that. */
+  readonly stalledSince: number | undefined
+  /** When to check again. Undefined if nothing is at risk. */
+  readonly recheckAt: number | undefined
+}
+
+/** Whether the Login reports that its application is down. Any other reason for Degraded is a warning. */
+export const hasOutage = (login: Login): boolean =>
+  OUTAGE_REASONS.some((reason) => reason === findCondition(login, 'Degraded')?.reason)
+
+/** If this is false, listing the pods can wait. */
+export const isAtRisk = ({ login, accounts }: ObservedState, last: Delivery): boolean =>
+  findCondition(login, 'Degraded') !== undefined ||
+  login.status?.restarts !== undefined ||
+  recordedPasswords(last).some((password) => isInvalidated(accounts, password))
+
+interface Review {
+  readonly last: Delivery
+  readonly rest: State
+  readonly consumers: readonly Consumer[]
+  /** From the previous review. */
+  readonly stalledSince: number | undefined
+}
+
+export function reviewHealth(observed: ObservedState, review: Review): Health {
+  const { login, now } = observed
+  const { last, rest, consumers } = review
+  const groups = groupPods(consumers)
+  const restarts = updateRestarts(observed, last, groups)
+  const situation = { observed, last, rest, groups, restarts }
+  const outages = findOutages(situation)
+
+  const stalledSince = outages.some(({ advice }) => advice) ? (review.stalledSince ?? now) : undefined
+  const graceEndsAt = (stalledSince ?? Number.POSITIVE_INFINITY) + GRACE_MS
+  // A reported outage lasts until the application works again, and not just until a new pod is created.
+  const outage = hasOutage(login) || now >= graceEndsAt ? describeOutages(outages) : undefined
+  if (outage) {
+    // Only a change to the Login or an account ends a revocation, and both trigger a reconciliation.
+    const recheckAt = rest.reason === 'Revoked' ? undefined : now + RECHECK_MS
+    return { degraded: outage, restarts, stalledSince: undefined, recheckAt }
+  }
+  const isWatched = outages.length > 0 || restarts.some(({ wasServing }) => wasServing)
+  const recheckAt = isWatched ? Math.min(graceEndsAt, now + RECHECK_MS) : undefined
+  return { degraded: findUnreadyWorkloads(situation), restarts, stalledSince, recheckAt }
+}
+
+function describeOutages(outages: readonly Outage[]): Finding | undefined {
+  const worst = outages.find(({ advice }) => advice) ?? outages[0]
+  if (!worst) return undefined
+  const { reason, workload, effect, advice = 'It is recovering' } = worst
+  const message = `${withOthers(workload, outages.length - 1)} ${effect}. ${advice}`
+  return { type: 'Degraded', status: 'True', reason, message }
+}

@@ -1,0 +1,80 @@
+/**
+ * Finds the pods whose password mintonce has invalidated. Where the evidence is unclear, a password counts as working.
+ * That is the opposite of `consumers/old-pods.ts`, which must not miss any pod that might have an old one.
+ */
+import { STAYS_LOCKED } from '../../../core/unchecked-replicas.ts'
+import { fullName } from '../../../k8s/crds/login.ts'
+import { type Accounts, holds, isStale, type LoginAccount } from '../accounts.ts'
+import { type Consumer, isPod, isReadyPod, restartAnnotation } from '../consumers/consumers.ts'
+import { CLOCK_SKEW_MS, findWriteTime } from '../consumers/old-pods.ts'
+import { allKeys, takesAny } from '../consumers/uses.ts'
+import { findKeysWith } from '../obstacles/setup.ts'
+import type { ObservedState } from '../plan/step.ts'
+import { findUnrecorded } from '../secret/record.ts'
+import { type Delivery, type PasswordRef, readDelivery } from '../secret/secret.ts'
+import { findFailure, isServing } from './pods.ts'
+
+/** Whether the database has stopped accepting this password. */
+export function isInvalidated(accounts: Accounts, password: PasswordRef): boolean {
+  const account = accounts.get(fullName(password))
+  if (!account || account.hasNewerPassword) return false
+  if (isStale(account)) return true
+  // After any other change, such as the loss of the account Secret, the database may keep the password.
+  const wasReplaced =
+    account.origin === 'Revoked' || (account.origin === 'Minted' && account.id !== password.id)
+  return wasReplaced && hasReachedPrimary(account)
+}
+
+/** A revocation stays pending for a replica, although the primary has already locked the user. */
+const hasReachedPrimary = ({ applied, hasUncheckedReplicas }: LoginAccount): boolean =>
+  applied.status !== 'False' || hasUncheckedReplicas === true || applied.message.includes(STAYS_LOCKED)
+
+/** The pods that were working, and cannot open a new connection. */
+export function findLockedOutPods(
+  observed: ObservedState,
+  last: Delivery,
+  consumers: readonly Consumer[],
+): readonly Consumer[] {
+  const { login, secret, accounts, now } = observed
+  // After a restore, the records do not show which password the pods have.
+  const isRestored = [...accounts.values()].some(({ hasNewerPassword }) => hasNewerPassword)
+  if (isRestored || findUnrecorded(login, last).some((each) => !isInvalidated(accounts, each))) return []
+
+  const passwordKeys = findKeysWith('password', { spec: login.spec, accounts: [last] })
+  const writtenAt = secret && readDelivery(secret)?.id === last.id ? findWriteTime(secret) : undefined
+  const deliveredAt = writtenAt ?? Date.parse(last.at) - CLOCK_SKEW_MS
+
+  function isLockedOut(pod: Consumer): boolean {
+    const reloadsFile = login.spec.restart === false && takesAny(pod.uses.files, passwordKeys)
+    const isRestarted = pod.annotations[restartAnnotation(login)] === last.id
+    // A container that is not running reads the Secret when it starts.
+    const readAt = Math.max(pod.createdAt, pod.readSecretAt ?? now)
+    if (reloadsFile || isRestarted || readAt >= deliveredAt) return isInvalidated(accounts, last)
+    // A pod from before the first delivery has a password that mintonce knows nothing about.
+    return last.revision > 1 && !last.retiring.some((old) => mayStillUse(accounts, old, readAt))
+  }
+
+  return consumers
+    .filter((pod) => isPod(pod) && pod.hasStarted && !pod.isTerminating)
+    .filter((pod) => takesAny(allKeys(pod.uses), passwordKeys))
+    .filter((pod) => isLockedOut(pod) && !wasAlreadyFailing(pod, accounts))
+}
+
+/** Whether this password still works, and is old enough for a pod that read the Secret at that time. */
+function mayStillUse(accounts: Accounts, password: PasswordRef, readAt: number): boolean {
+  const account = accounts.get(fullName(password))
+  const mintedAt = holds(account, password) ? Date.parse(account.history[0]?.at ?? '') || 0 : 0
+  return !isInvalidated(accounts, password) && mintedAt <= readAt + CLOCK_SKEW_MS
+}
+
+/** The pod was unready before any password changed during its lifetime. */
+function wasAlreadyFailing(pod: Consumer, accounts: Accounts): boolean {
+  if (isReadyPod(pod)) return false
+  const changes = [...accounts.values()].flatMap(({ history }) => history.map(({ at }) => Date.parse(at)))
+  const firstChange = Math.min(...changes.filter((at) => at > pod.createdAt))
+  return pod.hasNeverBeenReady === true || (pod.unreadySince ?? 0) < firstChange
+}
+
+/** The pod serves now, or has only stopped because it is locked out. */
+export const wasServing = (pod: Consumer, lockedOut: readonly Consumer[], now: number): boolean =>
+  isServing(pod, now) || (lockedOut.includes(pod) && !findFailure(pod, now))

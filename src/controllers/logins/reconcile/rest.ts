@@ -1,0 +1,96 @@
+/** Ends a reconciliation that has nothing more to do: reviews the consumers, and decides when to look at them again. */
+import { describeError } from '../../../k8s/client/call-error.ts'
+import { findCondition, type Login, type LoginStatus } from '../../../k8s/crds/login.ts'
+import type { Consumer } from '../consumers/consumers.ts'
+import { type Health, isAtRisk, reviewHealth } from '../health/health.ts'
+import { findEndOfOldPassword } from '../health/unready.ts'
+import { judgeNextRotation } from '../obstacles/review.ts'
+import type { ObservedState } from '../plan/step.ts'
+import { lastDelivery } from '../secret/record.ts'
+import type { Delivery } from '../secret/secret.ts'
+import type { Reviews, State } from '../status.ts'
+import { report } from './report.ts'
+import type { LoginServices, Memory } from './services.ts'
+import type { ConsumerView } from './workloads.ts'
+
+/** In these states the Secret has a working password, so the controller checks whether the next rotation would work. */
+const REVIEWED: readonly State['reason'][] = [
+  'Delivered',
+  'RotationBlocked',
+  'Invalid',
+  'Overlapping',
+  'WaitingForRollout',
+  'WaitingForPods',
+]
+const FIRST_REVIEW_MS = 5000
+/** An application that has saved its password fails soon after a rotation, and its owner is probably watching. */
+const AFTER_ROTATION = { forMs: 300_000, longestPauseMs: 30_000 }
+
+interface Context {
+  readonly services: LoginServices
+  readonly observed: ObservedState
+  readonly memory: Memory
+  readonly consumerView: ConsumerView
+}
+
+/** Writes the status. Returns the state, with the time of the next reconciliation. */
+export async function reportRest(context: Context, rest: State): Promise<State> {
+  const { services, observed, memory } = context
+  const last = lastDelivery(observed.login, observed.secret)
+  const reviews = last ? await review(context, last, rest) : {}
+  memory.stalledSince = reviews.health?.stalledSince
+  const current = withLockout(rest, reviews.health)
+  const status = await report(services, observed, current, reviews)
+
+  const recheckAt = reviews.health?.recheckAt
+  if (!last || rest.reason !== 'Delivered') return { ...current, recheckAt }
+  const nextReview = findNextReview(observed, last, status)
+  return { ...current, recheckAt, until: Math.min(rest.until ?? nextReview, nextReview) }
+}
+
+async function review({ observed, memory, consumerView }: Context, last: Delivery, rest: State) {
+  const checksNextRotation = REVIEWED.includes(rest.reason)
+  const reviews: { rotatable?: Reviews['rotatable']; health?: Health } = {}
+  if (!checksNextRotation && !isAtRisk(observed, last)) return reviews
+  const judgeHealth = (found: readonly Consumer[]) => {
+    const consumers = consumerView.withRestarts(observed, found)
+    return reviewHealth(observed, { last, rest, consumers, stalledSince: memory.stalledSince })
+  }
+  try {
+    const consumers = await consumerView.forReview(observed)
+    reviews.health = judgeHealth(consumers)
+    if (!checksNextRotation) return reviews
+    const tried = await consumerView.withTrials(observed, consumers)
+    reviews.rotatable = { finding: judgeNextRotation(observed, last, tried) }
+  } catch (error) {
+    if (checksNextRotation) reviews.rotatable = describeFailedReview(observed.login, error)
+  }
+  return reviews
+}
+
+/** A Login that works stays ready. Earlier findings stay until a review succeeds. */
+function describeFailedReview(login: Login, error: unknown): Reviews['rotatable'] {
+  if (findCondition(login, 'Rotatable')?.status === 'False' || login.spec.rotation?.skipChecks)
+    return undefined
+  const message = describeError(error)
+  return { finding: { type: 'Rotatable', status: 'Unknown', reason: 'NotChecked', message } }
+}
+
+/** Ready is what people read first, so it must not give other advice for the same pods. */
+function withLockout(rest: State, health: Health | undefined): State {
+  const isLockout = rest.reason === 'WaitingForPods' && health?.degraded?.reason === 'PodsLockedOut'
+  return isLockout ? { ...rest, message: health.degraded.message } : rest
+}
+
+/**
+ * Workload changes do not trigger a reconciliation, so the consumers are reviewed soon after the status changes and
+ * then at growing intervals.
+ */
+function findNextReview(observed: ObservedState, last: Delivery, { conditions = [] }: LoginStatus): number {
+  const transitions = conditions.map(({ lastTransitionTime }) => Date.parse(lastTransitionTime))
+  const endedAt = findEndOfOldPassword(observed, last)
+  const changedAt = Math.max(endedAt, ...transitions)
+  const pauseMs = Math.max(Math.abs(observed.now - changedAt), FIRST_REVIEW_MS)
+  const hasJustRotated = last.revision > 1 && observed.now - endedAt < AFTER_ROTATION.forMs
+  return observed.now + (hasJustRotated ? Math.min(pauseMs, AFTER_ROTATION.longestPauseMs) : pauseMs)
+}

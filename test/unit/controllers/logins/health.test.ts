@@ -1,0 +1,252 @@
+/** When a Login is Degraded. Unless a row says otherwise, a rotation delivered the password b2 five minutes ago. */
+import { describe, expect, test } from 'vitest'
+import type { LoginAccount } from '../../../../src/controllers/logins/accounts.ts'
+import type { Consumer } from '../../../../src/controllers/logins/consumers/consumers.ts'
+import { PASSWORD_MANAGER } from '../../../../src/controllers/logins/consumers/old-pods.ts'
+import { reviewHealth } from '../../../../src/controllers/logins/health/health.ts'
+import { addRestarts, MAX_RESTARTS } from '../../../../src/controllers/logins/health/restarts.ts'
+import { type Delivery, readDelivery } from '../../../../src/controllers/logins/secret/secret.ts'
+import { type State, state } from '../../../../src/controllers/logins/status.ts'
+import { tidy, toTimestamp } from '../../../../src/core/text.ts'
+import { STAYS_LOCKED } from '../../../../src/core/unchecked-replicas.ts'
+import type { LoginSpec, WorkloadRestart } from '../../../../src/k8s/crds/login.ts'
+import type { Anything } from '../../../support/kube.ts'
+import { consumer, ownedBy, variable } from './consumers.ts'
+import { minted, NOW, observedFor, PENDING, ref, revoked, SILENT, secretOf } from './planner.ts'
+
+const ago = (seconds: number) => toTimestamp(NOW - seconds * 1000)
+const DELIVERY = 300
+const HOUR = 3600
+
+const specOf = (image = 'app:1', key = 'password') => ({
+  containers: [{ name: 'app', image, env: [variable(key)] }],
+})
+const MOUNTED = {
+  containers: [{ name: 'app', volumeMounts: [{ name: 'login' }] }],
+  volumes: [{ name: 'login', secret: { secretName: 'orders' } }],
+}
+const OF_DEPLOYMENT = { ...ownedBy('ReplicaSet', 'web-5d4'), labels: { 'pod-template-hash': '5d4' } }
+const OF_STATEFUL_SET = ownedBy('StatefulSet', 'web')
+
+/** All times are in seconds before now. By default, the pod became ready five seconds after its start. */
+function pod(name: string, age: number, more: Anything = {}): Consumer {
+  const { spec = specOf(), owner = OF_DEPLOYMENT, metadata, container, unready, ready = age - 5 } = more
+  const condition = {
+    type: 'Ready',
+    status: unready === undefined ? 'True' : 'False',
+    lastTransitionTime: ago(unready ?? ready),
+  }
+  const status = {
+    startTime: ago(age),
+    conditions: [condition],
+    containerStatuses: [{ name: 'app', state: { running: { startedAt: ago(age - 1) } }, ...container }],
+    ...more.status,
+  }
+  const identity = { name, creationTimestamp: ago(age), ...owner, ...metadata }
+  return consumer('Pod', spec, { metadata: identity, status })
+}
+const old = (more?: Anything) => pod('old', HOUR, more)
+const starting = (age = 200, more?: Anything) => pod('new', age, { unready: age, ...more })
+const waiting = (reason: string, more?: Anything) =>
+  starting(200, { container: { state: { waiting: { reason } }, restartCount: more?.restartCount }, ...more })
+const UNSCHEDULABLE = starting(200, {
+  status: {
+    conditions: [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message: 'no room' }],
+    containerStatuses: [],
+  },
+})
+const stopping = (secondsLeft: number) => old({ metadata: { deletionTimestamp: ago(-secondsLeft) } })
+
+const deployment = (spec?: object, status?: object) => consumer('Deployment', specOf(), { spec, status })
+const WEB = deployment()
+const rejecting = (message: string) =>
+  deployment({}, { conditions: [{ type: 'ReplicaFailure', status: 'True', message }] })
+const quota = (used: number, limit: number) =>
+  rejecting(`exceeded quota: pods, requested: pods=1, used: pods=${used}, limited: pods=${limit}`)
+const statefulSet = (replicas: number) => consumer('StatefulSet', specOf(), { spec: { replicas } })
+
+const changed = (operation: string, seconds: number) =>
+  ({ history: [{ operation, by: 'helper', at: ago(seconds) }] }) as Pick<LoginAccount, 'history'>
+const ACTIVE = minted('b2', changed('Mint', DELIVERY + 2))
+const RETIRED = revoked('a', 'helper', changed('Revoke', DELIVERY + 3))
+
+interface Given {
+  readonly consumers: readonly Consumer[]
+  readonly accounts?: readonly LoginAccount[]
+  readonly delivery?: Partial<Delivery>
+  readonly spec?: Partial<LoginSpec>
+  readonly rest?: State
+  readonly restarts?: readonly WorkloadRestart[]
+  /** The reason of the current Degraded condition. */
+  readonly reported?: string
+  readonly stalledForMs?: number
+}
+
+function observe({
+  consumers,
+  accounts = [RETIRED, ACTIVE],
+  delivery,
+  spec = {},
+  restarts,
+  reported,
+}: Given) {
+  const secret = secretOf('b2', { revision: 2, at: ago(DELIVERY), ...delivery })
+  const managedFields = [{ manager: PASSWORD_MANAGER, time: ago(DELIVERY) }]
+  const conditions: Anything = reported ? [{ type: 'Degraded', status: 'True', reason: reported }] : []
+  const observed = observedFor({
+    secret: { ...secret, metadata: { ...secret.metadata, managedFields } },
+    status: { observedGeneration: 1, restarts, conditions },
+    accounts,
+    consumers,
+    spec,
+  })
+  return { observed, last: readDelivery(secret) as Delivery }
+}
+
+function review(given: Given) {
+  const { consumers, rest = state('WaitingForPods', ''), stalledForMs = 20_000 } = given
+  const { observed, last } = observe(given)
+  return reviewHealth(observed, { last, rest, consumers, stalledSince: NOW - stalledForMs })
+}
+
+const of = (...consumers: Consumer[]) => ({ consumers })
+const restart = (wasServing: boolean, workload = 'deployment/web') => ({
+  restarts: [{ workload, wasServing, hasReadyPod: true }],
+})
+const restarted = (...consumers: Consumer[]) => ({ consumers, ...restart(true) })
+const overlapping = (more: Partial<LoginAccount> = {}, age = 2 * HOUR) => ({
+  accounts: [minted('a1', { ...changed('Mint', age), ...more }), ACTIVE],
+  delivery: { retiring: [ref('a1')] },
+})
+const afterRevoke = (more: Partial<LoginAccount> = {}) => ({
+  ...of(WEB, pod('new', 200)),
+  accounts: [RETIRED, revoked('b', 'jane', { ...changed('Revoke', 60), ...more })],
+  rest: state('Revoked', ''),
+})
+const NO_RESTART = { spec: { restart: false } }
+const LOCKED = 'PodsLockedOut'
+const DOWN = 'WorkloadDown'
+const RESTORES = 'To restore service, run: kubectl -n shop delete pod/old'
+const AFTER_FIX = 'and then run: kubectl -n shop delete pod/old'
+
+// biome-ignore format: one row on each line
+const TABLE: Record<string, [title: string, Given, reason?: string, ...parts: string[]][]> = {
+  'the old password no longer works': [
+    ['a quota is used up', of(quota(1, 1), old()), LOCKED, 'deployment/web has a pod', 'exceeded quota', 'stops its last ready pod', RESTORES],
+    ['a quota was lowered', of(quota(1, 0), old()), LOCKED, AFTER_FIX],
+    ['a policy rejects every pod', of(rejecting('denied by no-latest'), old()), LOCKED, 'denied by no-latest', AFTER_FIX],
+    ['the Deployment is paused', of(deployment({ paused: true }), old()), LOCKED, 'is paused', RESTORES],
+    ['no node has room', of(WEB, old(), UNSCHEDULABLE), LOCKED, 'Unschedulable: no room', RESTORES],
+    ['a new image is missing', of(WEB, old(), waiting('ImagePullBackOff', { spec: specOf('app:2') })), LOCKED, RESTORES],
+    ['the same image is missing', of(WEB, old(), waiting('ImagePullBackOff')), LOCKED, 'describe pod/new', AFTER_FIX],
+    ['the replacement keeps crashing', of(WEB, old(), waiting('CrashLoopBackOff', { restartCount: 3 })), LOCKED, 'logs pod/new', AFTER_FIX],
+    ['the replacement is past its deadline', of(deployment({ progressDeadlineSeconds: 60 }), old(), starting()), LOCKED, 'within 60 s'],
+    ['the lockout has made the old pod unready', of(WEB, old({ unready: DELIVERY })), LOCKED, RESTORES],
+    ['a StatefulSet waits for an unready pod', of(statefulSet(1), old({ owner: OF_STATEFUL_SET, unready: DELIVERY })), LOCKED, RESTORES],
+    ['a StatefulSet has lost a pod', of(statefulSet(2), old({ owner: OF_STATEFUL_SET })), LOCKED, AFTER_FIX],
+    ['a Job is running', of(old({ owner: ownedBy('Job', 'import') })), LOCKED, 'job/import', 'backoffLimit', RESTORES],
+    ['a bare pod is running', of(old({ owner: {} })), LOCKED, 'create it again'],
+    ['restarts are disabled', { ...of(WEB, old()), ...NO_RESTART }, LOCKED, RESTORES],
+    ['the pod is older than the password that still works', { ...of(WEB, old()), ...overlapping({}, 600) }, LOCKED],
+    ['a reported lockout has a replacement that is starting', { ...of(WEB, old(), starting()), reported: LOCKED }, LOCKED, 'recovering'],
+    ['the replacement is slow to start', of(WEB, old({ unready: DELIVERY }), starting())],
+    ['the replacement is pulling its image', of(WEB, old(), waiting('ContainerCreating'))],
+    ['the replacement is waiting for minReadySeconds', of(deployment({ minReadySeconds: 300 }), old(), pod('new', 200))],
+    ['another old pod is terminating', of(WEB, pod('older', HOUR), stopping(30))],
+    ['the stall has just begun', { ...of(quota(1, 1), old()), stalledForMs: 19_000 }],
+    ['the pod was already failing', of(WEB, old({ unready: HOUR / 2 }))],
+    ['the container has restarted since', of(WEB, old({ container: { restartCount: 1, state: { running: { startedAt: ago(100) } } } }))],
+    ['the pod does not take the password', of(WEB, old({ spec: specOf('app:1', 'host') }))],
+    ['the pod reloads a mounted file', { ...of(WEB, old({ spec: MOUNTED })), ...NO_RESTART }],
+    ['it was the first delivery', { ...of(quota(1, 1), old()), delivery: { revision: 1 } }],
+    ['a restore has left a newer password in the database', { ...of(WEB, old()), accounts: [{ ...RETIRED, hasNewerPassword: true }, ACTIVE] }],
+  ],
+  'the old password still works': [
+    ['the rollout is stuck', { ...restarted(quota(1, 1), old()), ...overlapping() }],
+    ['its revocation has not reached the database', { ...of(WEB, old()), ...overlapping({ origin: 'Revoked', ...PENDING }) }],
+    ['its account Secret was lost', { ...of(WEB, old()), ...overlapping({ origin: 'NotIssued', id: '' }) }],
+  ],
+  'the current password was revoked': [
+    ['nothing delivers another', afterRevoke(), LOCKED, 'To restore service, run: mintonce rotate orders -n shop'],
+    ['the engine never reports', afterRevoke(SILENT), LOCKED],
+    ['only a replica is missing the revocation', afterRevoke({ ...PENDING, hasUncheckedReplicas: true }), LOCKED],
+    ['the operator cannot unlock the user', afterRevoke({ applied: { ...PENDING.applied, message: STAYS_LOCKED } }), LOCKED],
+    ['the engine rejects the next one', { ...afterRevoke(), rest: state('EngineRefuses', 'no such role') }, LOCKED, 'no such role'],
+    ['the Login waits for settleSeconds', { ...afterRevoke(), rest: state('WaitingForEngine', '', { until: NOW + 1000 }) }],
+    ['the operator is down', afterRevoke(PENDING)],
+  ],
+  'a restarted workload has no ready pod': [
+    ['its pods are rejected', restarted(rejecting('denied by no-latest')), DOWN, 'denied by no-latest', 'and then run: kubectl -n shop rollout restart deployment/web'],
+    ['its pod cannot be scheduled', restarted(WEB, UNSCHEDULABLE), DOWN, 'no room'],
+    ['its pod lacks a ConfigMap', restarted(WEB, waiting('CreateContainerConfigError')), DOWN, 'describe pod/new'],
+    ['its pod is ready between two crashes', restarted(WEB, pod('new', 200, { ready: 1, container: { restartCount: 4, state: { running: { startedAt: ago(1) } } } })), DOWN, 'CrashLoopBackOff'],
+    ['its pod is past the default deadline', restarted(deployment({ progressDeadlineSeconds: 2 ** 31 - 1 }), starting(601, { metadata: { annotations: { 'login.credentials.cozystack.io/orders': 'b2' } } })), DOWN, 'within 600 s'],
+    ['its old pod is stuck terminating', restarted(WEB, stopping(-1)), DOWN, 'finalizers'],
+    ['it is a StatefulSet', { ...of(statefulSet(1), waiting('ErrImagePull', { owner: OF_STATEFUL_SET })), ...restart(true, 'statefulset/web') }, DOWN, 'delete pod/new'],
+    ['its pod was ready until the revocation', restarted(WEB, pod('new', 200, { unready: 100 })), 'UnreadyAfterRotation'],
+    ['its pod is slow to start', restarted(WEB, starting())],
+    ['its old pod is terminating', restarted(WEB, stopping(30))],
+    ['it was scaled to zero', restarted(deployment({ replicas: 0 }))],
+    ['it was already down', { ...of(WEB, waiting('CrashLoopBackOff', { restartCount: 3 })), ...restart(false) }],
+  ],
+}
+
+describe.each(Object.entries(TABLE))('%s', (_title, rows) => {
+  test.for(rows)('%s', ([, given, reason, ...parts]) => {
+    const { degraded } = review(given)
+    expect(degraded?.reason, degraded?.message).toBe(reason)
+    for (const part of parts) expect(degraded?.message).toContain(part)
+    if (reason === LOCKED) expect(degraded?.message).not.toMatch(/\bwait/i)
+  })
+})
+
+test('the next check is due when the grace period ends', () => {
+  const health = review({ ...of(quota(1, 1), old()), stalledForMs: 17_000 })
+  expect(health).toMatchObject({ stalledSince: NOW - 17_000, recheckAt: NOW + 3000 })
+})
+
+test('progress resets the grace period', () => {
+  expect(review(of(WEB, old(), starting())).stalledSince).toBeUndefined()
+})
+
+test('a reported outage ends when a replacement is ready', () => {
+  const health = review({ ...restarted(WEB, pod('new', 10)), reported: DOWN })
+  expect(health).toMatchObject({ degraded: undefined, restarts: [{ hasReadyPod: true }] })
+})
+
+test('a workload is no longer checked once its new pod has stayed ready', () => {
+  expect(review(restarted(WEB, pod('new', 40)))).toMatchObject({ restarts: [], recheckAt: undefined })
+})
+
+test('the command fits into the status, however many pods are locked out', () => {
+  const pods = Array.from({ length: 200 }, (_, index) => pod(`${'web-'.repeat(14)}${index}`, HOUR))
+  const message = review(of(rejecting('denied '.repeat(500)), ...pods)).degraded?.message ?? ''
+  expect(message).toMatch(/200 pods.* delete( pod\/\S+)+$/)
+  expect(tidy(message)).toBe(message)
+})
+
+describe('before a restart', () => {
+  function record(given: Given, workloads = [WEB]) {
+    const { observed, last } = observe(given)
+    return addRestarts(observed, last, workloads)
+  }
+
+  // biome-ignore format: one row on each line
+  test.for<[string, Given, boolean | undefined]>([
+    ['a ready pod', { ...of(WEB, old()), ...overlapping() }, true],
+    ['a pod that the lockout has made unready', of(WEB, old({ unready: DELIVERY })), true],
+    ['an outage from an earlier restart', restarted(WEB), true],
+    ['a pod that was already unready', of(WEB, old({ unready: HOUR / 2 })), false],
+    ['a pod between two crashes', of(WEB, old({ container: { restartCount: 9, state: { running: { startedAt: ago(1) } } } })), false],
+    ['no replicas', of(deployment({ replicas: 0 })), undefined],
+    ['its first delivery', { ...of(WEB, old()), delivery: { revision: 1 } }, undefined],
+  ])('a workload with %s', ([, given, wasServing]) => {
+    expect(record(given)[0]?.wasServing).toBe(wasServing)
+  })
+
+  test('the workloads that are serving come first if the list is full', () => {
+    const idle = Array.from({ length: MAX_RESTARTS }, (_, index) => ({ ...WEB, name: `idle-${index}` }))
+    const restarts = record(of(...idle, WEB, old()), [...idle, WEB])
+    expect([restarts.length, restarts[0]?.workload]).toEqual([MAX_RESTARTS, 'deployment/web'])
+  })
+})
