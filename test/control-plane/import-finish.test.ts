@@ -95,10 +95,10 @@ describe.each(STRATEGIES)('%s', (strategy) => {
     const { shop, lineOf } = migration
     await follow(shop, (await migration.plan()).slice(0, -1))
     const runs = await Promise.all([attempt(shop, lineOf('finish')), attempt(shop, lineOf('finish'))])
-    // The slower one may see the first rotation's rollout, which is a finding.
+    // The slower one may see the first rotation's rollout, which is a finding, or lose its session to the revocation.
     const [first, second] = runs.toSorted((a, b) => a.code - b.code)
     expect(first?.code, JSON.stringify(runs)).toBe(0)
-    if (second?.code !== 0) expect(second?.stderr).toContain('nothing was changed')
+    if (second?.code !== 0) expect(second?.stderr).toMatch(/nothing was changed|another command revokes/)
     await migration.expectFinished()
     const { metadata, status } = await migration.readLogin()
     expect([metadata.generation, status.active.revision]).toEqual(

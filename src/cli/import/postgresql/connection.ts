@@ -9,6 +9,8 @@ import { ImportError } from '../findings.ts'
 import type { Connection } from '../plan.ts'
 
 export const APPLICATION_NAME = 'mintonce-import'
+/** The SQLSTATE of a session that the server has terminated. */
+const ADMIN_SHUTDOWN = '57P01'
 
 /** Without `database`, the session is in the admin database. */
 export async function asAdmin<T>(
@@ -93,8 +95,12 @@ export async function logIn(
     try {
       return (await withTimeout(host, QUERY_MS, client.query(sql, [...values]))).rows
     } catch (error) {
+      const advice =
+        POSTGRESQL_ERRORS.codeOf(error) === ADMIN_SHUTDOWN
+          ? 'This happens if the server restarts, or if another command revokes this password. Run the command again'
+          : 'Check that this user can read pg_catalog, and run the command again'
       throw new ImportError(
-        `a query of the catalog failed in a session of ${username}: ${describe(error)}. Check that this user can read pg_catalog, and run the command again`,
+        `a query of the catalog failed in a session of ${username}: ${describe(error)}. ${advice}`,
       )
     }
   }
