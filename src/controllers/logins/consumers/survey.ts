@@ -6,8 +6,8 @@ import { ALL_ROLLOUTS, type Consumer, kubectlName, toConsumers } from './consume
 import { createPodIndex } from './pod-index.ts'
 
 const MIB = 2 ** 20
-/** A typical consumer takes about 350 bytes. */
-export const MAX_MIB = { ofSecret: 4, ofAll: 16 }
+/** A typical consumer takes about 500 bytes. */
+export const MAX_MIB = { ofSecret: 6, ofAll: 16 }
 const SMALL_BYTES = 64 * 1024
 
 /** The consumers of one Secret. They are stored as JSON, which is compact and has a known size. */

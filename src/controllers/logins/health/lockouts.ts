@@ -76,5 +76,5 @@ function wasAlreadyFailing(pod: Consumer, accounts: Accounts): boolean {
 }
 
 /** The pod serves now, or has only stopped because it is locked out. */
-export const wasServing = (pod: Consumer, lockedOut: readonly Consumer[], now: number): boolean =>
-  isServing(pod, now) || (lockedOut.includes(pod) && !findFailure(pod, now))
+export const wasServing = (pod: Consumer, lockedOut: ReadonlySet<Consumer>, now: number): boolean =>
+  isServing(pod, now) || (lockedOut.has(pod) && !findFailure(pod, now))

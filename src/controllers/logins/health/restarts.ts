@@ -22,7 +22,7 @@ export function addRestarts(
   // A first delivery is never reported.
   if (last.revision < 2) return []
   const groups = groupPods(consumers)
-  const lockedOut = findLockedOutPods(observed, last, consumers)
+  const lockedOut = new Set(findLockedOutPods(observed, last, consumers))
   // By now, the pods of a long lockout may be crash-looping.
   const wasLockedOut = findCondition(login, 'Degraded')?.reason === 'PodsLockedOut'
   const restarts = new Map(login.status?.restarts?.map((restart) => [restart.workload, restart]))

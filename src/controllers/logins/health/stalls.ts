@@ -19,7 +19,8 @@ export function findStall(group: PodGroup, oldPods: readonly Consumer[], now: nu
   if (oldPods.some((pod) => isBatch(pod) || !pod.controller))
     return { cause: 'A rotation does not replace such a pod', yieldsToDeletion: oldPods.every(isBatch) }
 
-  const replacements = pods.filter((pod) => !pod.isTerminating && !oldPods.includes(pod))
+  const old = new Set(oldPods)
+  const replacements = pods.filter((pod) => !pod.isTerminating && !old.has(pod))
   const isNotYetAvailable = (pod: Consumer) =>
     isServing(pod, now) && now < (pod.readySince ?? 0) + (workload?.minReadySeconds ?? 0) * 1000
   const isProgressing =

@@ -140,7 +140,7 @@ test('Secrets without a Login use no memory, however many a pod names', async ()
 
 test('a Secret with too many consumers fails its own Login only, and never gets a partial list', async () => {
   const { find } = start({
-    'shop/pods': [...times(5, (index) => heavyPod(`${index}`, 'a')), pod('p', 'a', 'b')],
+    'shop/pods': [...times(7, (index) => heavyPod(`${index}`, 'a')), pod('p', 'a', 'b')],
   })
   const [a, b] = await soon(Promise.all([find('a'), find('b')]))
   expect(a).toBeInstanceOf(CallError)
@@ -322,7 +322,7 @@ describe('watches', () => {
 
   test('return no result for a Secret that the lists did not cover, or that has too many consumers', async () => {
     const { watched, pods } = await startLarge()
-    for (const name of times(5, String)) pods()?.send('ADDED', heavyPod(name, 'b'), '2')
+    for (const name of times(7, String)) pods()?.send('ADDED', heavyPod(name, 'b'), '2')
     expect([await watched('c'), await watched('b'), await watched('a')]).toEqual([
       undefined,
       undefined,
