@@ -1,4 +1,5 @@
 # Like config.capnp, but the mint service authenticates with the PEM files client.crt and client.key, next to ca.crt.
+# The certificate must be for system:serviceaccount:mintonce:mintonce, or the admission policies do not apply.
 #
 #   workerd serve -e kube=HOST:PORT client-certificate.capnp      (no https:// before HOST)
 

@@ -29,7 +29,7 @@ export async function execKubeconfig(plane: ControlPlane): Promise<string> {
 }
 
 /** Gives somebody the rights that the function has in a cluster. */
-export const bindingOf = (subject: {
+const bindingOf = (subject: {
   readonly kind: string
   readonly name: string
   readonly namespace?: string

@@ -5,11 +5,13 @@ import type { Backend } from '../contract/backend.ts'
 import { createTenant } from '../contract/tenant.ts'
 import { type RealApiServer, startRealApiServer } from '../support/backends/real-api-server.ts'
 import { sendLines } from '../support/backends/send-lines.ts'
+import { build } from '../support/control-plane/shipped.ts'
 import { startControlPlane } from '../support/control-plane/start.ts'
 import { decode } from '../support/kube.ts'
 import { type BlockId, codeOf } from '../support/pages/code.ts'
 import { accepts } from '../support/passwords/verify.ts'
 import { runInShell, serveCommand, serveWorker } from '../support/processes/cli.ts'
+import { startDaemon } from '../support/processes/daemon.ts'
 import type { Running } from '../support/processes/program.ts'
 import {
   createWorkerProject,
@@ -17,7 +19,7 @@ import {
   type WorkerProject,
 } from '../support/processes/worker-project.ts'
 import { ROOT } from '../support/root.ts'
-import { bindingOf, execKubeconfig } from './exec-kubeconfig.ts'
+import { execKubeconfig } from './exec-kubeconfig.ts'
 
 const CREDENTIAL = 'postgres-orders.web'
 
@@ -118,23 +120,64 @@ describe('workerd with what deploy/workerd configures', () => {
   }
 
   /** The lines of docs/installation/running-as-a-worker.md, on a port that is free. */
-  async function startAsDocumented(id: BlockId, kubeconfig: string) {
+  async function startAsDocumented(id: BlockId) {
     const lines = codeOf(id)
     expect(lines).toContain('npx workerd serve ')
     const elsewhere = lines.replace('npx workerd serve ', 'npx workerd serve -s http=127.0.0.1:8080 ')
     // workerd needs only this one of the bundles.
     const quicker = elsewhere.replace('npm run build', 'npm run build -- worker')
-    return startListening(await project(kubeconfig), quicker)
+    const created = await project(api.plane.kubeconfig)
+    return { ...(await startListening(created, quicker)), folder: join(created.folder, 'deploy/workerd') }
   }
 
-  test('mints with the token of the ServiceAccount', async () => {
-    await expectMints(backendOf(await startAsDocumented('#worker-workerd', api.plane.kubeconfig)))
+  /** `credentials` are flags of kubectl. The role allows the write, so only the admission policy can deny it. */
+  async function expectConfined(...credentials: readonly string[]): Promise<void> {
+    const { plane } = api
+    const metadata = { namespace: 'default', name: 'unrelated' }
+    await plane.apply([{ apiVersion: 'v1', kind: 'Secret', metadata }])
+    const secret = await plane.kubectl(['-n', 'default', 'get', 'secret', 'unrelated', '-o', 'json'])
+    const edited = JSON.stringify({ ...JSON.parse(secret.stdout), stringData: { token: 'replaced' } })
+    const cluster = [
+      '--kubeconfig=/dev/null',
+      `--server=${plane.url}`,
+      `--certificate-authority=${plane.caFile}`,
+    ]
+    const write = ['replace', '--dry-run=server', '--validate=false', '-f', '-']
+    await expect
+      .poll(async () => (await plane.kubectl([...cluster, ...credentials, ...write], edited)).stderr)
+      .toContain("ValidatingAdmissionPolicy 'mintonce-secrets'")
+  }
+
+  beforeAll(async () => api.plane.apply(await build('deploy/base', api.plane)))
+
+  test('mints with the token of the ServiceAccount, which cannot overwrite another Secret', async () => {
+    await expectMints(backendOf(await startAsDocumented('#worker-workerd')))
+    await expectConfined(`--token=${await api.plane.tokenOf('mintonce', 'mintonce')}`)
   })
 
-  test('mints with a client certificate whose user has the permissions of the mint service', async () => {
-    await api.plane.apply([bindingOf({ kind: 'User', name: 'worker' })])
-    const kubeconfig = await api.plane.kubeconfigFor('worker', [])
-    await expectMints(backendOf(await startAsDocumented('#worker-workerd-certificate', kubeconfig)))
+  test('mints with a client certificate, which cannot overwrite another Secret', async () => {
+    const { binaries, kubeconfig, caFile, folder } = api.plane
+    const flags = [
+      `--kubeconfig=${kubeconfig}`,
+      '--controllers=certificatesigningrequest-signing-controller',
+      `--cluster-signing-cert-file=${caFile}`,
+      `--cluster-signing-key-file=${caFile.replace(/\.crt$/, '.key')}`,
+      '--leader-elect=false',
+      '--secure-port=0',
+    ]
+    const signer = await startDaemon(
+      'signer',
+      binaries.kubeControllerManager,
+      flags,
+      join(folder, 'signer.log'),
+    )
+    onTestFinished(signer.end)
+    const worker = await startAsDocumented('#worker-workerd-certificate')
+    await expectMints(backendOf(worker))
+    await expectConfined(
+      `--client-certificate=${join(worker.folder, 'client.crt')}`,
+      `--client-key=${join(worker.folder, 'client.key')}`,
+    )
   })
 
   test('rejects an API server whose certificate is signed by another CA', async () => {
