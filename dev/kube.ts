@@ -43,5 +43,5 @@ run(async (started) => {
   process.stdout.write(
     `The service "${NAME}" is ${what}. It needs the KUBE_TOKEN in ${file}. In another terminal:\n\nnpx wrangler dev --port 8080\n\n`,
   )
-  process.stdout.write(invitationOf({ ...config, origin: 'http://127.0.0.1:8080', cluster }))
+  process.stdout.write(invitationOf({ ...config, origin: 'http://127.0.0.1:8080', cluster, hasWebUi: false }))
 })

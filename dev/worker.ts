@@ -69,7 +69,7 @@ run(async (started) => {
   const banner =
     cluster !== undefined && (await isDevelopmentCluster(fetch))
       ? `${introduceCluster(origin, cluster)}\n${DEVELOPMENT_NOTICE}`
-      : invitationOf({ origin, group, audiences, cluster })
+      : invitationOf({ origin, group, audiences, cluster, hasWebUi: false })
   process.stdout.write(`${banner}\n`)
   // Ctrl-C also reaches workerd, and can stop it during this probe.
   await warnUnlessReady(origin, complain).catch(() => undefined)

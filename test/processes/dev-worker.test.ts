@@ -27,6 +27,10 @@ describe('dev:worker, by default on the sandbox', () => {
   })
   afterAll(async () => void (await sandbox?.stop()))
 
+  test('does not offer the web UI, which a worker serves only behind a proxy', () => {
+    expect(sandbox.output()).not.toContain('/ui/')
+  })
+
   test('prints lines that list, mint, read and revoke when they are pasted', async () => {
     const answers = await answersTo(pasteable(sandbox.output()))
     expect(answers).toMatchObject([

@@ -81,14 +81,16 @@ export interface Invitation {
   readonly audiences: readonly string[]
   /** Undefined for the sandbox. */
   readonly cluster: NamedCluster | undefined
+  /** A worker serves the web UI only behind an authenticating proxy. The default is true. */
+  readonly hasWebUi?: boolean
 }
 
 /** The commands that `dev` prints, ready to paste into a shell. */
-export function invitationOf({ origin, group, audiences, cluster }: Invitation): string {
+export function invitationOf({ origin, group, audiences, cluster, hasWebUi }: Invitation): string {
   const api = (namespace: string) => credentialsUrl(origin, group, namespace)
   if (cluster === undefined) {
     return [
-      ...introduceSandbox(origin),
+      ...introduceSandbox(origin, hasWebUi),
       '',
       `API=${api('db')}`,
       ...callsOf('tenant-admin', 'orders.web'),
@@ -130,9 +132,9 @@ export function invitationOf({ origin, group, audiences, cluster }: Invitation):
 export const introduceCluster = (origin: string, cluster: NamedCluster): string =>
   `Served on ${origin}: context ${cluster.context} (${cluster.server}), with the permissions of that context.`
 
-export const introduceSandbox = (origin: string): readonly string[] => [
+export const introduceSandbox = (origin: string, hasWebUi = true): readonly string[] => [
   `The sandbox is served on ${origin}. It is not secure, because its tokens are fixed.`,
-  `Open the web UI at ${origin}/ui/, or call the API:`,
+  hasWebUi ? `Open the web UI at ${origin}/ui/, or call the API:` : 'Call the API:',
 ]
 
 export const adviseOnTls = (origin: string): readonly string[] =>
