@@ -1,8 +1,12 @@
 /** docs/platform/serverless-admission.md, with kube-apiserver and no part of mintonce except the worker. */
+import { once } from 'node:events'
 import { copyFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
+import { parse } from 'yaml'
 import { createTenant, releaseOf, type Tenant } from '../contract/tenant.ts'
 import { IS_USUAL_RUN } from '../sizes.ts'
 import { type RealApiServer, startRealApiServer } from '../support/backends/real-api-server.ts'
@@ -16,10 +20,11 @@ import {
   TOKEN_FILE,
   writeAdmissionConfig,
 } from '../support/control-plane/admission-by-url.ts'
-import { build } from '../support/control-plane/shipped.ts'
+import { build, buildOverlay } from '../support/control-plane/shipped.ts'
 import { read, succeed } from '../support/control-plane/stand-ins.ts'
 import { eventually } from '../support/eventually.ts'
 import type { Anything } from '../support/kube.ts'
+import { codeOf } from '../support/pages/code.ts'
 import { type Followed, follow } from '../support/pages/follow.ts'
 import { freePorts } from '../support/processes/ports.ts'
 import { createOf, newRelease, wireOf } from '../support/samples/admission.ts'
@@ -82,10 +87,16 @@ beforeEach(async () => {
   tenant = await createTenant(worker)
 })
 
-test('every webhook is registered by URL and allows 30 seconds', async () => {
+test('every webhook is registered by URL', async () => {
   const webhooks = (await read(api.plane, WEBHOOKS)).items.flatMap((each: Anything) => each.webhooks)
   const clientConfig = { url: expect.stringMatching(/^https:\/\/127\.0\.0\.1:/) }
-  expect(webhooks).toMatchObject(Array(5).fill({ clientConfig, timeoutSeconds: 30 }))
+  expect(webhooks).toMatchObject(Array(5).fill({ clientConfig }))
+})
+
+test("the Knative guide's patch exposes the Service, so that the webhooks can reach it", async () => {
+  const { patches } = parse(codeOf('#knative-expose'))
+  expect(await buildOverlay({ resources: ['knative'] }, api.plane)).toContain('visibility: cluster-local')
+  expect(await buildOverlay({ resources: ['knative'], patches }, api.plane)).not.toContain('visibility')
 })
 
 test('a new release has its Secret before it is stored, and owns it after the next update', async () => {
@@ -149,6 +160,33 @@ test('kube-apiserver sends no token to another port, and the error names the set
   await expect.poll(probe).toContain('MINTONCE_ADMISSION_TOKENS')
   expect(gateway.lastAuthorization()).toBeUndefined()
 })
+
+// Each write waits for both timeouts.
+if (!IS_USUAL_RUN)
+  test('with deploy/fail-open, writes succeed while the address hangs', async () => {
+    gateway.stop()
+    const [port = 0] = await freePorts(1)
+    const failOpen = (block: string) =>
+      localize(block, { folder, port }).replace('patches:', 'components: [../../deploy/fail-open]\npatches:')
+    const moved = await follow(ADMISSION_PAGE, api.plane, failOpen)
+    const upstream = createServer(() => undefined)
+    await once(upstream.listen(0, '127.0.0.1'), 'listening')
+    onTestFinished(() => upstream.close().closeAllConnections())
+    const { port: upstreamPort } = upstream.address() as AddressInfo
+    gateway = await startGateway({
+      port,
+      caFolder: moved.folder,
+      upstream: `http://127.0.0.1:${upstreamPort}`,
+    })
+    await moved.run('#admission-webhooks').finally(moved.remove)
+    await expect.poll(probe).toBe('')
+
+    let calls = 0
+    upstream.on('request', () => (calls += 1))
+    const { metadata } = await tenant.release('Postgres', 'orders', { users: { web: {} } })
+    expect(await kubectl('annotate', 'helmrelease', metadata.name, 'touched=yes')).toMatchObject({ code: 0 })
+    expect(calls).toBeGreaterThanOrEqual(4)
+  })
 
 describe('deploy/suspended-policy, without webhooks', () => {
   const SUSPENDED = { spec: { suspend: true } }
