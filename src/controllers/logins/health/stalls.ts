@@ -13,6 +13,9 @@ export interface Stall {
   readonly yieldsToDeletion: boolean
 }
 
+/** The scheduler's words for a node that an old pod may be filling. A cordon or a taint would outlast that pod. */
+const LACKS_ROOM = /Insufficient |Too many pods|free ports|anti-affinity/
+
 /** Undefined while the workload is making progress. `oldPods` are those that need to be replaced. */
 export function findStall(group: PodGroup, oldPods: readonly Consumer[], now: number): Stall | undefined {
   const { workload, pods } = group
@@ -34,7 +37,10 @@ export function findStall(group: PodGroup, oldPods: readonly Consumer[], now: nu
   const cause = failure
     ? `${kubectlName(pod)} cannot start (${[failure.reason, failure.message].filter(Boolean).join(': ')})`
     : `${kubectlName(pod)} has not become ready within ${deadlineSecondsOf(workload)} s`
-  const yieldsToDeletion = failure?.reason === UNSCHEDULABLE || avoidsFailure(group, oldPods, pod, failure)
+  const yieldsToDeletion =
+    failure?.reason === UNSCHEDULABLE
+      ? LACKS_ROOM.test(failure.message ?? '')
+      : avoidsFailure(group, oldPods, pod, failure)
   return { cause, pod, yieldsToDeletion }
 }
 

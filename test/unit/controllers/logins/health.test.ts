@@ -49,12 +49,13 @@ const old = (more?: Anything) => pod('old', HOUR, more)
 const starting = (age = 200, more?: Anything) => pod('new', age, { unready: age, ...more })
 const waiting = (reason: string, more?: Anything) =>
   starting(200, { container: { state: { waiting: { reason } }, restartCount: more?.restartCount }, ...more })
-const UNSCHEDULABLE = starting(200, {
-  status: {
-    conditions: [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message: 'no room' }],
-    containerStatuses: [],
-  },
-})
+const unschedulable = (message: string) =>
+  starting(200, {
+    status: {
+      conditions: [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message }],
+      containerStatuses: [],
+    },
+  })
 const stopping = (secondsLeft: number) => old({ metadata: { deletionTimestamp: ago(-secondsLeft) } })
 
 const deployment = (spec?: object, status?: object) => consumer('Deployment', specOf(), { spec, status })
@@ -136,7 +137,8 @@ const TABLE: Record<string, [title: string, Given, reason?: string, ...parts: st
     ['a quota was lowered', of(quota(1, 0), old()), LOCKED, AFTER_FIX],
     ['a policy rejects every pod', of(rejecting('denied by no-latest'), old()), LOCKED, 'denied by no-latest', AFTER_FIX],
     ['the Deployment is paused', of(deployment({ paused: true }), old()), LOCKED, 'is paused', RESTORES],
-    ['no node has room', of(WEB, old(), UNSCHEDULABLE), LOCKED, 'Unschedulable: no room', RESTORES],
+    ['no node has room', of(WEB, old(), unschedulable('1 Insufficient cpu')), LOCKED, 'Unschedulable: 1 Insufficient cpu', RESTORES],
+    ['every node is cordoned', of(WEB, old(), unschedulable('1 node(s) were unschedulable')), LOCKED, AFTER_FIX],
     ['a new image is missing', of(WEB, old(), waiting('ImagePullBackOff', { spec: specOf('app:2') })), LOCKED, RESTORES],
     ['the same image is missing', of(WEB, old(), waiting('ImagePullBackOff')), LOCKED, 'describe pod/new', AFTER_FIX],
     ['the replacement keeps crashing', of(WEB, old(), waiting('CrashLoopBackOff', { restartCount: 3 })), LOCKED, 'logs pod/new', AFTER_FIX],
@@ -177,7 +179,7 @@ const TABLE: Record<string, [title: string, Given, reason?: string, ...parts: st
   ],
   'a restarted workload has no ready pod': [
     ['its pods are rejected', restarted(rejecting('denied by no-latest')), DOWN, 'denied by no-latest', 'and then run: kubectl -n shop rollout restart deployment/web'],
-    ['its pod cannot be scheduled', restarted(WEB, UNSCHEDULABLE), DOWN, 'no room'],
+    ['its pod cannot be scheduled', restarted(WEB, unschedulable('1 Insufficient cpu')), DOWN, 'Insufficient cpu'],
     ['its pod lacks a ConfigMap', restarted(WEB, waiting('CreateContainerConfigError')), DOWN, 'describe pod/new'],
     ['its pod is ready between two crashes', restarted(WEB, pod('new', 200, { ready: 1, container: { restartCount: 4, state: { running: { startedAt: ago(1) } } } })), DOWN, 'CrashLoopBackOff'],
     ['its pod is past the default deadline', restarted(deployment({ progressDeadlineSeconds: 2 ** 31 - 1 }), starting(601, { metadata: { annotations: { 'login.credentials.cozystack.io/orders': 'b2' } } })), DOWN, 'within 600 s'],
