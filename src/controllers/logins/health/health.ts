@@ -68,7 +68,7 @@ export function reviewHealth(observed: ObservedState, review: Review): Health {
 function describeOutages(outages: readonly Outage[]): Finding | undefined {
   const worst = outages.find(({ advice }) => advice) ?? outages[0]
   if (!worst) return undefined
-  const { reason, workload, effect, advice = 'It is recovering' } = worst
+  const { reason, workload, effect, advice = 'Its pods are being replaced' } = worst
   const message = `${withOthers(workload, outages.length - 1)} ${effect}. ${advice}`
   return { type: 'Degraded', status: 'True', reason, message }
 }

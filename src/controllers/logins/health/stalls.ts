@@ -13,8 +13,9 @@ export interface Stall {
   readonly yieldsToDeletion: boolean
 }
 
-/** The scheduler's words for a node that an old pod may be filling. A cordon or a taint would outlast that pod. */
-const LACKS_ROOM = /Insufficient |Too many pods|free ports|anti-affinity/
+/** An old pod may be filling the node. A cordon or a taint would outlast that pod. */
+const lacksRoom = ({ reason, message = '' }: PodFailure): boolean =>
+  reason === UNSCHEDULABLE && /Insufficient |Too many pods|free ports|anti-affinity/.test(message)
 
 /** Undefined while the workload is making progress. `oldPods` are those that need to be replaced. */
 export function findStall(group: PodGroup, oldPods: readonly Consumer[], now: number): Stall | undefined {
@@ -26,9 +27,12 @@ export function findStall(group: PodGroup, oldPods: readonly Consumer[], now: nu
   const replacements = pods.filter((pod) => !pod.isTerminating && !old.has(pod))
   const isNotYetAvailable = (pod: Consumer) =>
     isServing(pod, now) && now < (pod.readySince ?? 0) + (workload?.minReadySeconds ?? 0) * 1000
+  // A replacement may be waiting for a terminating pod, unless it has failed for a reason of its own.
+  const awaitsOldPod =
+    pods.some(({ stopsBy = 0 }) => now < stopsBy) &&
+    replacements.every((pod) => !pod.podFailure || lacksRoom(pod.podFailure))
   const isProgressing =
-    pods.some(({ stopsBy = 0 }) => now < stopsBy) ||
-    replacements.some((pod) => isStarting(pod, workload, now) || isNotYetAvailable(pod))
+    awaitsOldPod || replacements.some((pod) => isStarting(pod, workload, now) || isNotYetAvailable(pod))
   if (isProgressing) return undefined
 
   const pod = replacements.find((each) => !isServing(each, now))
@@ -38,9 +42,7 @@ export function findStall(group: PodGroup, oldPods: readonly Consumer[], now: nu
     ? `${kubectlName(pod)} cannot start (${[failure.reason, failure.message].filter(Boolean).join(': ')})`
     : `${kubectlName(pod)} has not become ready within ${deadlineSecondsOf(workload)} s`
   const yieldsToDeletion =
-    failure?.reason === UNSCHEDULABLE
-      ? LACKS_ROOM.test(failure.message ?? '')
-      : avoidsFailure(group, oldPods, pod, failure)
+    failure?.reason === UNSCHEDULABLE ? lacksRoom(failure) : avoidsFailure(group, oldPods, pod, failure)
   return { cause, pod, yieldsToDeletion }
 }
 
