@@ -1,8 +1,8 @@
 /** Reconciles one AccountSet: read, write the Secrets, converge the database, delete what was removed, and report. */
 
-import type { Repair } from '../../../databases/database.ts'
+import type { Converged, Repair } from '../../../databases/database.ts'
 import { describeError, isConflict } from '../../../k8s/client/call-error.ts'
-import type { AccountSet, UserStatus } from '../../../k8s/crds/account-set.ts'
+import type { AccountSet, Removals, TeamStatus, UserStatus } from '../../../k8s/crds/account-set.ts'
 import { prepareConvergeRequest, type ServerMemory, type Work } from './converge-options.ts'
 import type { DatabaseCache } from './database-cache.ts'
 import { findOverlapping, isServed, type Served, type StatusByCredential } from './desired-state.ts'
@@ -18,6 +18,8 @@ import { writeSecrets } from './secrets.ts'
 import type { OperatorServices } from './services.ts'
 import {
   type Answer,
+  type Found,
+  type KeptAddress,
   nextStatus,
   type Problem,
   type Row,
@@ -66,49 +68,112 @@ export async function reconcileAccountSet(
   }
 }
 
-/** The phases run in this order: the Secrets, the database, new addresses, the removals, and the status. */
+/** The phases run in this order. Each one gets the results of the earlier ones. */
 async function apply(
   services: OperatorServices,
   observed: Observed,
   memory: Memory,
-  { outdated, findNeighbor }: Watched,
+  watched: Watched,
 ): Promise<Outcome> {
+  const context = { services, observed, memory }
+  const afterSecrets = await declareAccounts(context)
+  const afterDatabase = await convergeDatabase(context, afterSecrets, watched)
+  const afterMoves = await publishAddresses(context, afterDatabase)
+  const afterRemovals = await finishRemovals(context, afterMoves)
+  return reportResults(context, afterRemovals)
+}
+
+interface Context {
+  readonly services: OperatorServices
+  readonly observed: Observed
+  readonly memory: Memory
+}
+
+interface AfterSecrets {
+  readonly teamWork: TeamWork
+  readonly items: readonly Item[]
+  readonly served: readonly Served[]
+  /** The writes to a Secret that have failed. */
+  readonly failures: readonly Error[]
+}
+
+/** Phase 1: creates and updates the Secrets of the teams and accounts. */
+async function declareAccounts({ services, observed, memory }: Context): Promise<AfterSecrets> {
   const teamWork = await beginTeamsIfAny(services, observed, memory)
   const { items, failures } = await writeSecrets(services.cluster, observed.set, observed.items)
-  const served = items.filter(isServed)
+  return { teamWork, items, served: items.filter(isServed), failures }
+}
 
+interface AfterDatabase extends AfterSecrets, Pick<ConvergeOutcome, 'answer' | 'strayUsers'> {
+  readonly repairLog: RepairLog
+  /** After a thorough search for other users: the usernames that were listed then. */
+  readonly searched: readonly string[] | undefined
+}
+
+/** Phase 2: applies the passwords, revocations and privileges. */
+async function convergeDatabase(
+  { services, observed, memory }: Context,
+  previous: AfterSecrets,
+  { outdated, findNeighbor }: Watched,
+): Promise<AfterDatabase> {
+  const { items, served, teamWork } = previous
   const repairLog = openRepairLog(memory.repairLog, observed.set)
   memory.repairLog = repairLog
   const work = { items, teamWork, memory, repairLog, outdated, findNeighbor }
   const outcome = await convergeAndReport(services, observed, work)
   const answer = rejectWrongServer(outcome.answer, [...findMovingAccounts(served), ...teamWork.findMoving()])
-  const converged = 'problem' in answer ? undefined : answer
-  if (!converged) memory.lastServer ??= { serverId: undefined, seenAt: services.now() }
-  const results = converged?.results ?? []
-  const openUsers = converged?.openUsers ?? []
-  const reported = statusOfServed(observed.set, served, answer)
-  const { statuses, waiting } = await moveAccounts(services.cluster, served, reported, answer)
+  if ('problem' in answer) memory.lastServer ??= { serverId: undefined, seenAt: services.now() }
 
-  const searched = converged?.otherUsers && [
+  const searched = toConverged(answer)?.otherUsers && [
     ...items.map(({ username }) => username),
     ...teamWork.getUsernames(),
   ]
+  return { ...previous, answer, strayUsers: outcome.strayUsers, repairLog, searched }
+}
+
+interface AfterMoves extends AfterDatabase {
+  readonly statuses: StatusByCredential
+  readonly teams: readonly TeamStatus[]
+  readonly keptAddress: KeptAddress | undefined
+}
+
+/** Phase 3: gives the accounts and teams a new address that works. This also finishes the work for team members. */
+async function publishAddresses(
+  { services, observed }: Context,
+  previous: AfterDatabase,
+): Promise<AfterMoves> {
+  const { served, teamWork, answer } = previous
+  const reported = statusOfServed(observed.set, served, answer)
+  const { statuses, waiting } = await moveAccounts(services.cluster, served, reported, answer)
   const teams = await teamWork.finish(answer)
+  const keptAddress = describeKeptAddress([...waiting, ...teamWork.findMoving()], answer)
+  return { ...previous, statuses, teams, keptAddress }
+}
+
+interface AfterRemovals extends AfterMoves {
+  /** It is newer than the observed one if this phase has written the status. */
+  readonly set: AccountSet
+  readonly users: readonly UserStatus[]
+  readonly removed: Removals | undefined
+}
+
+/** Phase 4: records the removed users that are locked, and deletes their Secrets. */
+async function finishRemovals({ services, observed }: Context, previous: AfterMoves): Promise<AfterRemovals> {
+  const { items, served, statuses, teams, answer } = previous
+  const { results = [], openUsers = [] } = toConverged(answer) ?? {}
   const set = await rememberLocked(services, observed.set, served, statuses, results)
   const users = await finishAccounts(services, set, items, statuses)
   const removed = nextRemovals(set, { items, teams, openUsers }, services.now())
-  const repairs = listRepairs(set, repairLog, services.now())
-  const found = {
-    users,
-    teams,
-    strayUsers: outcome.strayUsers,
-    keptAddress: describeKeptAddress([...waiting, ...teamWork.findMoving()], answer),
-    removed,
-    repairs,
-    otherUsers: converged?.otherUsers ?? set.status?.otherUsers,
-    poolerAuth: set.spec.server.poolerAuth && (converged ?? set.status)?.poolerAuth,
-  }
+  return { ...previous, set, users, removed }
+}
 
+/** Phase 5: writes the status, and decides what the next reconciliation waits for. */
+async function reportResults(
+  { services, observed, memory }: Context,
+  previous: AfterRemovals,
+): Promise<Outcome> {
+  const { set, answer, failures, searched, served, statuses } = previous
+  const found = collectFindings(previous, services.now())
   const rows = rowsOf(found)
   const failure = failures.find((error) => !isConflict(error) || memory.retries >= QUIET_RETRIES)
   const problem = findProblem(observed, answer, failure, rows)
@@ -119,9 +184,29 @@ async function apply(
     problem || found.keptAddress || failures.length > 0 || rows.some(({ state }) => state === 'Pending')
   memory.retries = mustRetry ? memory.retries + 1 : 0
   // While the server cannot be used, the people wait for the next retry.
-  const peopleDelay = converged ? memory.scheduler?.nextDelay(services.now()) : undefined
+  const peopleDelay = 'problem' in answer ? undefined : memory.scheduler?.nextDelay(services.now())
   return { set: written, overlap: nameOverlap(findOverlapping(served, statuses)), peopleDelay }
 }
+
+/** What the server did not report this time stays as it is in the status. */
+function collectFindings(
+  { set, answer, users, teams, strayUsers, keptAddress, removed, repairLog }: AfterRemovals,
+  now: number,
+): Found {
+  const converged = toConverged(answer)
+  return {
+    users,
+    teams,
+    strayUsers,
+    keptAddress,
+    removed,
+    repairs: listRepairs(set, repairLog, now),
+    otherUsers: converged?.otherUsers ?? set.status?.otherUsers,
+    poolerAuth: set.spec.server.poolerAuth && (converged ?? set.status)?.poolerAuth,
+  }
+}
+
+const toConverged = (answer: Answer): Converged | undefined => ('problem' in answer ? undefined : answer)
 
 async function beginTeamsIfAny(
   services: OperatorServices,
