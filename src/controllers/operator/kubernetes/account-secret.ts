@@ -1,6 +1,6 @@
 /** What the operator reads from an account Secret, and what it writes to one. It never writes a password. */
 import { hash } from 'node:crypto'
-import type { PublicCa } from '../../../core/client-tls.ts'
+import { checksCertificate, type PublicCa } from '../../../core/client-tls.ts'
 import { textAt } from '../../../core/json.ts'
 import { ACCOUNT_SET_LABEL, TEAM_LABEL } from '../../../core/labels.ts'
 import { cutBytes, encodeData, utf8 } from '../../../core/text.ts'
@@ -162,12 +162,16 @@ export interface Declaration {
   readonly username: string
   /** An undefined value removes the annotation. An absent one leaves it alone. */
   readonly annotations: Annotations
+  /** The annotations that hold the CA with which the operator verifies the server itself. */
+  readonly sharedCas?: readonly (keyof Annotations)[]
 }
 
 /** What the server's Secrets say about clients. All are undefined while the admin Secret cannot be read. */
 export interface ForClients {
   readonly address?: string | undefined
   readonly clientCa?: PublicCa | undefined
+  /** The operator verifies the server with `clientCa` too. */
+  readonly sharesCa?: boolean | undefined
   readonly tunnelEnd?: TunnelEnd | undefined
 }
 
@@ -186,7 +190,15 @@ export const declare = (
     [REQUIRE_REASON]: account.requireReason ? 'true' : undefined,
     ...declareForClients(set, forClients),
   },
+  sharedCas: listSharedCas(set.spec.server, forClients),
 })
+
+/** A tunnel that has a TLS mode of its own always has the operator's CA. */
+export function listSharedCas(server: ServerSpec, { sharesCa }: ForClients): readonly (keyof Annotations)[] {
+  const clientsShare = sharesCa && checksCertificate(server.clientTLS?.mode ?? '')
+  const tunnelShares = checksCertificate(tunnelTlsMode(server) ?? '')
+  return [...(clientsShare ? ([TLS_CA] as const) : []), ...(tunnelShares ? ([TUNNEL_TLS_CA] as const) : [])]
+}
 
 export const declareForClients = (
   set: AccountSet,

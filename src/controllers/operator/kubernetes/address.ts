@@ -1,4 +1,4 @@
-/** The address in an account or team Secret. Clients get a new one only after the operator has found that it works. */
+/** The address and the CA in an account or team Secret. Clients get new ones only after the operator has found that they work. */
 
 import { parseServerAddress } from '../../../core/server-address.ts'
 import { SECRET_SUFFIX } from '../../../credentials/naming.ts'
@@ -26,12 +26,23 @@ export const addressIn = (holder: Pick<Declaration, 'annotations'> | undefined) 
   parseServerAddress(holder?.annotations[ADDRESS])
 
 /** Whether the Secret has an address, and the declaration would send its clients somewhere else. */
-export function isMoving({ secret, declaration }: Declared): boolean {
+export function changesAddress({ secret, declaration }: Declared): boolean {
   if (secret === undefined) return false
   // While the admin Secret is unusable, the address is unknown, and a TLS or tunnel change may belong to a new one.
   const keys = ADDRESS in declaration.annotations ? ([ADDRESS, TUNNEL_ADDRESS] as const) : FOR_CLIENTS
   return !fitsAnnotations(secret, declaration, keys) && addressIn(secret) !== undefined
 }
+
+/** Whether the Secret has a CA, and the declaration would replace it with one that the operator's connection can test. */
+function replacesSharedCa({ secret, declaration }: Declared): boolean {
+  if (secret === undefined) return false
+  const published = (declaration.sharedCas ?? []).filter((key) => secret.annotations[key] !== undefined)
+  return !fitsAnnotations(secret, declaration, published)
+}
+
+/** Whether the settings for clients must wait until the operator has tried them. */
+export const isMoving = (declared: Declared): boolean =>
+  changesAddress(declared) || replacesSharedCa(declared)
 
 /** The part of the declaration that can be written before the operator has tried the server. */
 export function withoutMove(declared: Declared): Declaration {
@@ -42,7 +53,7 @@ export function withoutMove(declared: Declared): Declaration {
   return { ...declaration, annotations }
 }
 
-/** Whether the Secret exists, and lacks nothing except a new address. */
+/** Whether the Secret exists, and lacks nothing except a new address or CA. */
 export const fitsExceptForMove = (declared: Declared): boolean =>
   declared.secret !== undefined && fitsDeclaration(declared.secret, withoutMove(declared))
 

@@ -1,6 +1,7 @@
 /** The CA that the operator gives to an AccountSet's clients. */
 import { CA_KEY, checksCertificate, type PublicCa, toPublicCa } from '../../../core/client-tls.ts'
 import { readPem } from '../../../databases/admin-secret/decode.ts'
+import type { Endpoint } from '../../../databases/database.ts'
 import type { ServerSpec } from '../../../k8s/crds/account-set.ts'
 import type { Secret } from '../../../k8s/objects.ts'
 
@@ -32,3 +33,7 @@ export async function readClientCa(
   if (!ca.problem) return ca
   return { problem: `for the clients, ${CA_KEY} in ${where} ${ca.problem}. ${field} can name another Secret` }
 }
+
+/** Whether the operator verifies the server with the clients' CA. Its own connection then shows whether that CA works. */
+export const isOperatorsCa = ({ pem }: PublicCa, { mode, ca }: Endpoint['tls']): boolean =>
+  checksCertificate(mode) && pem === (ca ? toPublicCa(ca).pem : undefined)

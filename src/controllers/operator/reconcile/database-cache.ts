@@ -12,7 +12,7 @@ import { withLostRotationHint } from '../../../databases/admin-secret/lost-rotat
 import { type PasswordTime, readPasswordTime } from '../../../databases/admin-secret/rotation.ts'
 import type { AdminPasswords, Database, Endpoint, PasswordSource } from '../../../databases/database.ts'
 import type { AccountSet } from '../../../k8s/crds/account-set.ts'
-import { readClientCa } from '../kubernetes/client-ca.ts'
+import { isOperatorsCa, readClientCa } from '../kubernetes/client-ca.ts'
 import { describeTunnelEnd, type TunnelEnd } from '../kubernetes/tunnel.ts'
 import { type LegacyNames, resolveLegacyNames } from './legacy-names.ts'
 import type { OperatorServices } from './services.ts'
@@ -23,12 +23,14 @@ export type DatabaseOrProblem =
       readonly database: Database
       readonly address: string
       readonly clientCa: PublicCa
+      readonly sharesCa: boolean
       readonly tunnelEnd: TunnelEnd
     }
   | {
       readonly problem: Problem
       readonly address?: undefined
       readonly clientCa?: undefined
+      readonly sharesCa?: undefined
       readonly tunnelEnd?: undefined
     }
 
@@ -36,6 +38,7 @@ interface Open {
   readonly database: Database
   readonly address: string
   readonly clientCa: PublicCa
+  readonly sharesCa: boolean
   readonly tunnelEnd: TunnelEnd
   /** Without its passwords, so that a new password alone keeps the connection and any grants in progress. */
   readonly endpoint: Endpoint
@@ -118,6 +121,7 @@ export function createDatabaseCache({ cluster, openDatabase, now, resyncMs }: Op
         openDatabase({ ...endpoint, ...passwords, passwordSource: followPasswords(latest) }),
       address,
       clientCa,
+      sharesCa: isOperatorsCa(clientCa, endpoint.tls),
       tunnelEnd: describeTunnelEnd(set, endpoint),
       endpoint,
       given,

@@ -1,5 +1,5 @@
 /**
- * Decides when the accounts and teams get a new address, and what the status reports until then. `Applied` must
+ * Decides when the accounts and teams get a new address or CA, and what the status reports until then. `Applied` must
  * always mean that the password works at the address in the same Secret, because a Login delivers the two together.
  */
 
@@ -7,7 +7,7 @@ import { andMore } from '../../../core/lists.ts'
 import type { Converged } from '../../../databases/database.ts'
 import { CallError } from '../../../k8s/client/call-error.ts'
 import type { UserStatus } from '../../../k8s/crds/account-set.ts'
-import { addressIn, type Declared, isMoving, publishAddress } from '../kubernetes/address.ts'
+import { addressIn, changesAddress, type Declared, isMoving, publishAddress } from '../kubernetes/address.ts'
 import type { Cluster } from '../kubernetes/cluster.ts'
 import { findOverlapping, type Served, type StatusByCredential } from './desired-state.ts'
 import type { Listed } from './match.ts'
@@ -26,9 +26,11 @@ const EVEN_IF_EMPTY = 'Clients move as soon as the operator finds the database, 
 
 /** Why the new address does not lead to a database, if it does not. */
 export function findMissingDatabase(
-  { secret, declaration, username }: Moving,
+  moving: Moving,
   { databaseState, lacksDatabase, usersWithGrant }: Converged,
 ): string | undefined {
+  if (!changesAddress(moving)) return undefined
+  const { secret, declaration, username } = moving
   const database = addressIn(declaration)?.database
   const isNewName = database !== addressIn(secret)?.database
   // An admin user that grants nothing on the database may never have seen it. Only a new name is then in doubt.
@@ -85,7 +87,8 @@ export async function moveAccounts(
     const message = findMissingDatabase(account, answer)
     const isLive = secret.password.is === 'live'
     if (message === undefined) {
-      if (isLive && status.state !== 'Applied') continue
+      // A new CA alone has been proven by the connection. An account that fails needs it as much as any other.
+      if (isLive && status.state !== 'Applied' && changesAddress(account)) continue
       const published = await tryPublish(cluster, account, status)
       statuses.set(credential, published.status)
       if (published.hasMoved) waiting.delete(account)
@@ -132,8 +135,11 @@ export function describeKeptAddress(
   if (first === undefined) return undefined
   const subject = `${first.secret?.credential} ${others.length > 0 ? `${andMore(others.length)} keep` : 'keeps'}`
   const missing = 'results' in answer ? findMissingDatabase(first, answer) : undefined
+  const kept = changesAddress(first)
+    ? `the address ${addressIn(first.secret)?.rest} until the new settings work`
+    : 'the previous CA until the operator can connect with the new one'
   return {
-    notice: `${subject} the address ${addressIn(first.secret)?.rest} until the new settings work.`,
+    notice: `${subject} ${kept}.`,
     cause: missing ?? 'The operator could not update the Secret, and will try again.',
   }
 }

@@ -108,7 +108,7 @@ function statusWithoutServer(item: Served, before: UserStatus | undefined, { mes
   return statusOfResult(item, before, { username, secretVersion: secret.version, state: 'Pending', message })
 }
 
-/** Some Secrets still have an earlier address. */
+/** Some Secrets still have an earlier address or CA. */
 export interface KeptAddress {
   /** Precedes the message of the condition Ready. */
   readonly notice: string

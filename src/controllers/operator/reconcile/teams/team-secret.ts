@@ -18,6 +18,7 @@ import {
   emptySecret,
   type ForClients,
   fitsDeclaration,
+  listSharedCas,
   summarizeSecret,
   withDeclaration,
 } from '../../kubernetes/account-secret.ts'
@@ -58,6 +59,7 @@ const declareTeam = (set: AccountSet, team: TeamSpec, forClients: ForClients): D
     [REQUIRE_REASON]: team.requireReason ? 'true' : undefined,
     ...declareForClients(set, forClients),
   },
+  sharedCas: listSharedCas(set.spec.server, forClients),
 })
 
 export function listTeams(

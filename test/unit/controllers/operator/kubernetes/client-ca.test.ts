@@ -1,5 +1,5 @@
 /** `spec.server.clientTLS` reaches the account Secrets, and from there the Credentials. */
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { readCredential } from '../../../../../src/credentials/view/view.ts'
 import {
   createWorld,
@@ -86,4 +86,62 @@ test("while the CA's Secret is missing, clients keep their CA, and revocation wo
     { jane: 'revoked' },
     first,
   ])
+})
+
+describe('a CA that is replaced before the server reloads', () => {
+  const REJECTED = { reason: 'CertificateRefused', message: 'The certificate is not trusted.' } as const
+  const TUNNEL = { tunnel: { service: 'pg', port: 5432 } }
+
+  async function replaceCa(world: World, secret = 'admin'): Promise<void> {
+    world.store(secretWith(secret, { ...ADMIN, 'ca.crt': second }))
+    world.clock.aheadMs += RESYNC_MS
+    await world.reconcile()
+  }
+  const casIn = (world: World, name: string): readonly unknown[] =>
+    Object.entries(world.secret(name).metadata.annotations).flatMap(([key, value]) =>
+      key.endsWith('tls-ca') ? [value] : [],
+    )
+
+  test.each([VERIFY, TUNNEL])('waits until the operator can connect, with %j', async (server) => {
+    const world = await worldWith(server, { admin: first })
+    world.edit({ teams: [{ name: 'analysts', maxTTL: '8h', memberOf: ['readers'] }] })
+    world.mint('jane')
+    await world.reconcile()
+
+    world.server.problem = REJECTED
+    await replaceCa(world)
+    expect([casIn(world, 'jane'), casIn(world, 'analysts')]).toEqual([[first], [first]])
+    expect(world.ready()).toMatchObject({
+      reason: 'CertificateRefused',
+      message: expect.stringContaining('orders.jane and 1 more keep the previous CA'),
+    })
+
+    world.server.problem = undefined
+    await world.reconcile()
+    expect([casIn(world, 'jane'), casIn(world, 'analysts')]).toEqual([[second], [second]])
+    expect(world.ready().reason).toBe('Applied')
+    expect(world.user('jane').secretVersion).toBe(world.secret('jane').metadata.resourceVersion)
+  })
+
+  test('does not wait for a failed account or a missing database', async () => {
+    const world = await worldWith(VERIFY, { admin: first })
+    world.mint('jane')
+    world.server.remarks.set('jane', { state: 'Failed', message: 'The role does not exist.' })
+    world.server.databaseState = 'missing'
+    await replaceCa(world)
+    expect(tlsOf(world)?.ca).toBe(second)
+  })
+
+  test.each([
+    [OF_POOLER, 'pooler'],
+    [{ ...VERIFY, tls: { mode: 'require' } }, 'admin'],
+  ])(
+    'is published immediately if the operator does not verify with it, as with %j',
+    async (server, secret) => {
+      const world = await worldWith(server, { admin: first, pooler: first })
+      world.server.problem = { reason: 'Unreachable', message: 'The server does not answer.' }
+      await replaceCa(world, secret)
+      expect(tlsOf(world)?.ca).toBe(second)
+    },
+  )
 })
