@@ -572,6 +572,12 @@ spec:
                           The objects that the access level cannot read or write. The Credential also shows this field. See
                           `warnings` for the fix.
                         type: string
+                      unequalUsers:
+                        description: >-
+                          How the two users of the entry differ, if a rotation could break the application. The Credential also
+                          shows this field. The `warnings` of the first user have the complete fix. See
+                          docs/databases/unequal-users.md.
+                        type: string
                       hasOtherPassword:
                         description: >-
                           True if the user can log in with a password that the account Secret does not have, for example after

@@ -1,6 +1,7 @@
 /** The interface that each kind of server implements, and the types that they share. */
 
 import type { AccessCalls } from './access.ts'
+import type { Comparison, Difference } from './comparison.ts'
 import type {
   Converged,
   Endpoint,
@@ -10,10 +11,9 @@ import type {
   Revocation,
   Scope,
 } from './database.ts'
+import type { Privilege } from './privilege.ts'
 
-/** A membership in a role, or a privilege on one database. */
-export type Privilege =
-  { readonly memberOf: string } | { readonly privilege: string; readonly database: string }
+export type { Privilege }
 
 /**
  * What the operator stores in the database for each user. It holds no secret. The property names are a stored format.
@@ -132,6 +132,13 @@ export interface FoundRole {
 /** Stands for a way to log in that the server cannot keep beside a minted password. */
 export const UNRETAINABLE = 'unkeepable'
 
+/** A warning about one user. */
+export interface UserWarning {
+  /** It ends with the SQL, if there is any. */
+  readonly message: string
+  readonly sql?: string
+}
+
 /** A user as the server has it. Never log or show this: it may have the verifier. */
 export interface FoundUser {
   /** Why the operator must not adopt this user or give it a password. */
@@ -160,9 +167,9 @@ export interface FoundUser {
   /** The server's default would expire its password by age. */
   readonly hasLifetime?: boolean | undefined
   /** It has its own password expiry interval, which is kept. The text gives the impact and a remedy. */
-  readonly lifetimeWarning?: string | undefined
+  readonly lifetimeWarning?: UserWarning | undefined
   /** PostgreSQL: it has an attribute such as BYPASSRLS. The text is for a user with `read` or `write`, and has a remedy. */
-  readonly attributeWarning?: string | undefined
+  readonly attributeWarning?: UserWarning | undefined
   /** In milliseconds, or infinite. Absent if the server has no expiry times. */
   readonly validUntil?: number | undefined
   /** The roles that its sessions start as. The one for all databases has no `database`. */
@@ -176,7 +183,7 @@ export interface FoundUser {
   /**
    * MySQL and MariaDB: it has a grant on a pattern of names, which `privileges` leaves out. The text includes a remedy.
    */
-  readonly wildcardWarning?: string | undefined
+  readonly wildcardWarning?: UserWarning | undefined
   /** Those of `privileges` that a new session does not get. */
   readonly inactivePrivileges?: readonly Privilege[] | undefined
 }
@@ -191,7 +198,12 @@ export type Change =
   | { readonly do: 'removePassword'; readonly marker: OwnershipMarker }
   | { readonly do: 'removeLifetime' }
   | { readonly do: 'writeMarker'; readonly marker: OwnershipMarker }
-  | { readonly do: 'grant' | 'revokePrivileges'; readonly privileges: readonly Privilege[] }
+  | {
+      readonly do: 'grant' | 'revokePrivileges'
+      readonly privileges: readonly Privilege[]
+      /** The other user of the entry. It is not changed, but SQL for an administrator covers it too. */
+      readonly partner?: string | undefined
+    }
   /** Also removes the user's roles in these `databases`. */
   | { readonly do: 'actAs'; readonly role: string | undefined; readonly databases: readonly string[] }
   /** The server may reject individual settings, which the user then lacks. */
@@ -261,6 +273,8 @@ export interface Survey {
   readonly warnings: readonly string[]
   /** The users that may not connect to the database, each with its warning. */
   readonly cannotConnect?: ReadonlyMap<string, string>
+  /** The answers to the comparisons. */
+  readonly differences?: readonly Difference[]
   /** MySQL and MariaDB, if the survey was asked for them. They may be a minute old. */
   readonly definers?: readonly Definer[]
 }
@@ -336,6 +350,7 @@ export interface Connection extends AccessCalls {
     database: string | undefined,
     usernames: readonly string[],
     needsDefiners: boolean,
+    comparisons: readonly Comparison[],
   ) => Promise<Survey>
   readonly findStoredCode: (username: string) => Promise<readonly StoredCode[]>
   readonly change: (username: string, change: Change) => Promise<void>
@@ -373,6 +388,8 @@ export interface Driver {
   readonly privileges: readonly string[]
   /** Absent if users have no settings. */
   readonly settingSql?: SettingSql
+  /** Joins statements into a script for a message. */
+  readonly printSql: (statements: readonly string[]) => string
   /** The SQL with which an administrator locks a user. `hosts` is for MySQL and MariaDB. */
   readonly lockSql: (username: string, hosts: readonly string[]) => string
   readonly findNameProblem: (name: string) => string | undefined

@@ -184,6 +184,8 @@ export interface DesiredUser extends PrivilegeSpec, LevelPrivileges, Pick<Accoun
   readonly missingDatabases?: readonly string[]
   /** How a Login rotates its password, if one does. */
   readonly rotates?: 'oneUser' | 'twoUsers' | undefined
+  /** The other user of its entry, if that has two. */
+  readonly partner?: string
   readonly countsSessions: boolean
   /** The `versionOf` that is known to have been applied for the current spec, usually from the status. */
   readonly appliedVersion?: string | undefined

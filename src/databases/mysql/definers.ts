@@ -39,7 +39,11 @@ export function queryDefiners({ dialect }: Server, databases: readonly string[])
 
 /** Code in any other database than `main` is named with its database. */
 export function readDefiners(rows: readonly DefinerRow[], main: string): readonly Definer[] {
-  return rows.flatMap(({ definer, canSetPassword, example, place }) => {
+  // A join with other rows repeats each one.
+  const distinct = new Map(
+    rows.map((row) => [JSON.stringify([row.definer, row.canSetPassword, row.place]), row]),
+  )
+  return [...distinct.values()].flatMap(({ definer, canSetPassword, example, place }) => {
     if (definer === null) return []
     const [kind = '', ...name] = example.split(':')
     const qualifier = place === '' || place === main ? '' : `${identifier(place)}.`

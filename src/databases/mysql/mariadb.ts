@@ -3,7 +3,7 @@ import { mysqlNative } from '../../formats/mysql-native.ts'
 import type { Driver, StoredCode } from '../connection.ts'
 import { identifier, type Query } from './client.ts'
 import { connectWith } from './connect.ts'
-import { DEFINER_NAME, findNameProblem, lockSql, PRIVILEGES } from './names.ts'
+import { bytes, DEFINER_NAME, findNameProblem, lockSql, PRIVILEGES, printSql } from './names.ts'
 import type { Dialect } from './server.ts'
 
 /**
@@ -71,6 +71,13 @@ const DIALECT: Dialect = {
   accounts: `mysql.global_priv WHERE ${IS_USER}`,
   unlocked: `mysql.global_priv WHERE ${IS_USER} AND NOT JSON_CONTAINS(Priv, 'true', '$.account_locked') <=> 1`,
   memberships: { table: 'mysql.roles_mapping', user: 'User', host: 'Host', role: 'Role' },
+  // A session gets only the default role. Revoking that role leaves its name in Priv.
+  otherGrants: {
+    table: 'mysql.roles_mapping JOIN mysql.global_priv USING (User, Host)',
+    level: "'ROLE'",
+    object: 'Role',
+    privileges: `IF(${bytes('Role')} = ${bytes("JSON_VALUE(Priv, '$.default_role')")}, 'DEFAULT', '')`,
+  },
   plugin: 'mysql_native_password',
   noPassword: `*${'0'.repeat(40)}`,
   identified: (verifier) => `IDENTIFIED VIA ${via(verifier)}`,
@@ -95,6 +102,7 @@ export const mariadb: Driver = {
   verifier: mysqlNative.canonical,
   roleFields: [],
   privileges: PRIVILEGES,
+  printSql,
   lockSql,
   findNameProblem: (name) => findNameProblem(name, 128),
   connect: (endpoint, host) => connectWith(DIALECT, endpoint, host),

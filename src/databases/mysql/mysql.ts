@@ -3,7 +3,7 @@ import { toHex, utf8 } from '../../core/text.ts'
 import { cachingSha2Password } from '../../formats/caching-sha2-password.ts'
 import type { Driver } from '../connection.ts'
 import { connectWith } from './connect.ts'
-import { findNameProblem, lockSql, PRIVILEGES } from './names.ts'
+import { findNameProblem, lockSql, PRIVILEGES, printSql } from './names.ts'
 import type { Dialect } from './server.ts'
 
 /** The users and roles that can administer the server. */
@@ -45,6 +45,7 @@ const DIALECT: Dialect = {
     LEFT JOIN mysql.default_roles defaults
       ON (defaults.USER, defaults.HOST, DEFAULT_ROLE_USER, DEFAULT_ROLE_HOST) = (TO_USER, TO_HOST, FROM_USER, FROM_HOST)
     WHERE FROM_HOST = '%' AND TO_HOST = '%' AND TO_USER IN (?)`,
+  otherGrants: { table: 'mysql.global_grants', level: "'GLOBAL'", privileges: 'PRIV' },
   plugin: 'caching_sha2_password',
   // MySQL's own system users have this value.
   noPassword: `0x${toHex(utf8('$A$005$THISISACOMBINATIONOFINVALIDSALTANDPASSWORDTHATMUSTNEVERBRBEUSED'))}`,
@@ -80,6 +81,7 @@ export const mysql: Driver = {
   verifier: cachingSha2Password.canonical,
   roleFields: ['memberOf'],
   privileges: PRIVILEGES,
+  printSql,
   lockSql,
   findNameProblem: (name) => findNameProblem(name, 32),
   connect: (endpoint, host) => connectWith(DIALECT, endpoint, host),

@@ -37,6 +37,9 @@ export function findNameProblem(name: string, maxCharacters: number): string | u
 
 export const accountOf = (name: string, host = '%'): string => `${identifier(name)}@${identifier(host)}`
 
+export const printSql = (statements: readonly string[]): string =>
+  statements.map((statement) => `${statement};`).join(' ')
+
 export const lockSql = (name: string, hosts: readonly string[]): string =>
   hosts.map((host) => `ALTER USER ${accountOf(name, host)} ACCOUNT LOCK;`).join(' ')
 

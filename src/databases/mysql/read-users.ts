@@ -88,9 +88,8 @@ function readLifetime(row: UserRow | undefined): Pick<FoundUser, 'hasLifetime' |
   const cause = `The user has its own PASSWORD EXPIRE INTERVAL ${row.ownLifetimeDays} DAY.`
   const harm = 'Each password expires at that age, and its Credential does not show this.'
   const sql = `ALTER USER ${accountOf(row.name)} PASSWORD EXPIRE NEVER;`
-  return {
-    lifetimeWarning: `${cause} ${harm} Mint or rotate before then, or run as an administrator: ${sql}`,
-  }
+  const message = `${cause} ${harm} Mint or rotate before then, or run as an administrator: ${sql}`
+  return { lifetimeWarning: { message, sql } }
 }
 
 type Passwords = Pick<FoundUser, 'verifier' | 'verifiers' | 'whyUnretainable' | 'lacksPasswordSettings'>
@@ -180,7 +179,11 @@ const privilegesIn = (server: Server, row: GrantRow): readonly Privilege[] =>
   privilegeNamesIn(row).map((privilege) => ({ privilege, database: databaseOf(server, row) }))
 
 /** Most of these come from a GRANT on a name such as my_app, whose author did not know that _ is a wildcard. */
-function warnOfWildcard(server: Server, username: string, grants: readonly GrantRow[]): string | undefined {
+function warnOfWildcard(
+  server: Server,
+  username: string,
+  grants: readonly GrantRow[],
+): FoundUser['wildcardWarning'] {
   const row = grants.find((each) => !isExact(server, each))
   if (row === undefined) return undefined
   const pattern = identifier(row.Db)
@@ -189,7 +192,7 @@ function warnOfWildcard(server: Server, username: string, grants: readonly Grant
   const hasExactGrant = grants.some(
     (each) => isExact(server, each) && databaseOf(server, each) === server.endpoint.database,
   )
-  if (!hasExactGrant) return what
+  if (!hasExactGrant) return { message: what }
   const sql = `REVOKE ALL PRIVILEGES ON ${pattern}.* FROM ${accountOf(username)};`
-  return `${what} If the user needs none of those, run as an administrator: ${sql}`
+  return { message: `${what} If the user needs none of those, run as an administrator: ${sql}`, sql }
 }

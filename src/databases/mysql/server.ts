@@ -4,6 +4,16 @@ import type { StoredCode } from '../connection.ts'
 import type { Endpoint, HostAndPort } from '../database.ts'
 import type { Query } from './client.ts'
 
+/** A table of grants that has the columns `User` and `Host`, and an expression for each part of a grant that it has. */
+export interface GrantSource {
+  readonly table: string
+  readonly level: string
+  readonly database?: string
+  readonly object?: string
+  readonly column?: string
+  readonly privileges: string
+}
+
 /** The differences between MySQL and MariaDB. */
 export interface Dialect {
   readonly engine: 'mysql' | 'mariadb'
@@ -27,6 +37,8 @@ export interface Dialect {
   readonly memberships: Readonly<Record<'table' | 'user' | 'host' | 'role', string>>
   /** A query for the `RoleRow`s of the names in `?`. */
   readonly roles?: string
+  /** The grants that only this kind of server has. */
+  readonly otherGrants: GrantSource
   /** The authentication plugin that a user gets with a minted password. */
   readonly plugin: string
   /** A verifier that no password matches. A user without any would admit everybody once it is unlocked. */

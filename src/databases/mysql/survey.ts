@@ -4,6 +4,8 @@ import type { Connection, Definer, Survey } from '../connection.ts'
 import { Missing, Rejection } from '../errors.ts'
 import { identifier } from './client.ts'
 import { type DefinerRow, queryDefiners, readDefiners } from './definers.ts'
+import { findDifferences, listGrantees } from './differences/differences.ts'
+import { type GrantRow, queryGrants, readGrants } from './differences/grants.ts'
 import { findUsersWithGrant } from './grantees.ts'
 import { bytes } from './names.ts'
 import type { Server } from './server.ts'
@@ -37,30 +39,64 @@ const surveyWith = (users: string, databases: readonly string[]): string => `
  */
 const DEFINERS_SECONDS = 2
 
-/** For one connection. It looks for definers only once, and adds no statement for that. */
+interface Statement {
+  readonly sql: string
+  readonly values: readonly unknown[]
+}
+
+/** Each row of `survey` appears with each row of `more`, or once if there are none. */
+const join = (survey: Statement, more: Statement): Statement => ({
+  sql: `SELECT * FROM (${survey.sql}) survey LEFT JOIN (${more.sql}) more ON TRUE`,
+  values: [...survey.values, ...more.values],
+})
+
+/** For one connection. It looks for definers only once. Neither they nor the comparisons add a statement. */
 export function createSurvey(server: Server): Connection['survey'] {
   const { query, dialect, adminUser } = server
   const databases = listDatabasesOf(server.endpoint, server.lowersDatabaseNames)
-  const sql = surveyWith(dialect.users, databases)
-  const values = [[adminUser.name], adminUser.host, ...databases]
+  const basic = {
+    sql: surveyWith(dialect.users, databases),
+    values: [[adminUser.name], adminUser.host, ...databases],
+  }
   let known: readonly Definer[] | undefined
 
-  async function queryWithDefiners() {
-    const definers = queryDefiners(server, databases)
-    const both = `SELECT * FROM (${sql}) survey LEFT JOIN (${definers.sql}) definers ON TRUE`
-    const limited = dialect.limitTime(both, DEFINERS_SECONDS)
-    return query<Row & DefinerRow>(limited, [...values, ...definers.values]).catch((error: unknown) => {
+  /** Empty if the server rejects it. A warning must not prevent a revocation from being reported. */
+  const tryQuery = <More>({ sql, values }: Statement) =>
+    query<Row & More>(sql, values).catch((error: unknown) => {
       if (error instanceof Rejection) return []
       throw error
     })
+
+  async function queryWithDefiners(survey: Statement, database: string) {
+    const { sql, values } = join(survey, queryDefiners(server, databases))
+    const rows = await tryQuery<DefinerRow & Partial<GrantRow>>({
+      sql: dialect.limitTime(sql, DEFINERS_SECONDS),
+      values,
+    })
+    known = readDefiners(rows, database)
+    return rows
   }
 
-  return async (database, usernames, needsDefiners) => {
-    const mustQueryDefiners = needsDefiners && known === undefined && database !== undefined
-    const rows = mustQueryDefiners ? await queryWithDefiners() : []
-    if (mustQueryDefiners) known = readDefiners(rows, database)
-    const [row] = rows.length > 0 ? rows : await query<Row>(sql, values)
-    const survey = { ...(await toSurvey(server, database, row as Row)), definers: known ?? [] }
+  async function readRows(
+    definersOf: string | undefined,
+    grantees: readonly string[],
+  ): Promise<readonly (Row & Partial<GrantRow>)[]> {
+    const survey = grantees.length > 0 ? join(basic, queryGrants(server, grantees)) : basic
+    const withDefiners = definersOf === undefined ? [] : await queryWithDefiners(survey, definersOf)
+    if (withDefiners.length > 0) return withDefiners
+    const withGrants = grantees.length > 0 ? await tryQuery<GrantRow>(survey) : []
+    return withGrants.length > 0 ? withGrants : query<Row>(basic.sql, basic.values)
+  }
+
+  return async (database, usernames, needsDefiners, comparisons) => {
+    const definersOf = needsDefiners && known === undefined ? database : undefined
+    const rows = await readRows(definersOf, listGrantees(comparisons))
+    const grants = readGrants(rows)
+    const survey = {
+      ...(await toSurvey(server, database, rows[0] as Row)),
+      definers: known ?? [],
+      differences: comparisons.flatMap((comparison) => findDifferences(server, grants, comparison)),
+    }
     if (database === undefined || survey.databaseState === undefined) return survey
     return {
       ...survey,

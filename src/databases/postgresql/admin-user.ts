@@ -6,17 +6,20 @@ import { cannotTerminateSessions, notPrepared, readOnly } from '../errors.ts'
 import { identifier, type Query } from './client.ts'
 import { printSql } from './printed-sql.ts'
 import { adviseOnIam } from './rds-iam.ts'
+import { MAY_READ_RULES } from './trust.ts'
 
 export interface AdminUser {
   readonly name: string
   /** From version 16 on, CREATEROLE applies only to the roles on which the admin user has the ADMIN option. */
   readonly needsAdminOption: boolean
+  /** It could read pg_hba.conf when it connected. */
+  readonly mayReadRules: boolean
   readonly serverId: string
 }
 
 const ADMIN_USER = `
   SELECT current_user AS name, current_setting('server_version_num')::int >= 160000 AS "needsAdminOption",
-    extract(epoch FROM pg_postmaster_start_time())::text AS "serverId"`
+    extract(epoch FROM pg_postmaster_start_time())::text AS "serverId", ${MAY_READ_RULES} AS "mayReadRules"`
 
 export async function readAdminUser(query: Query): Promise<AdminUser> {
   const [adminUser] = await query<AdminUser>(ADMIN_USER)

@@ -1,18 +1,16 @@
 /** The SQL for each change of a user. */
 
 import { toTimestamp } from '../../core/text.ts'
-import type { Change, Privilege } from '../connection.ts'
+import type { Change } from '../connection.ts'
 import { Blocked, Denied, Rejection, rejectionOf } from '../errors.ts'
 import { writeMarker } from '../ownership-marker.ts'
+import { rolesAmong } from '../privilege.ts'
 import { type AdminUser, adviseAdminOption } from './admin-user.ts'
 import { identifier, literal, type Query } from './client.ts'
 import { printSql } from './printed-sql.ts'
 import { locksOutCurrentUser } from './rds-iam.ts'
 import { resetSetting, setSetting } from './settings.ts'
 import { requireOrdinaryRoles } from './unsafe-grants.ts'
-
-const rolesIn = (privileges: readonly Privilege[]): readonly string[] =>
-  privileges.flatMap((grant) => ('memberOf' in grant ? [grant.memberOf] : []))
 
 function statementsOf(user: string, change: Change): readonly string[] {
   switch (change.do) {
@@ -30,9 +28,9 @@ function statementsOf(user: string, change: Change): readonly string[] {
     case 'unlock':
       throw new Rejection('Failed', 'PostgreSQL has only one password for each user. Remove dualPassword.')
     case 'grant':
-      return rolesIn(change.privileges).map((role) => `GRANT ${identifier(role)} TO ${user}`)
+      return rolesAmong(change.privileges).map((role) => `GRANT ${identifier(role)} TO ${user}`)
     case 'revokePrivileges':
-      return rolesIn(change.privileges).map((role) => `REVOKE ${identifier(role)} FROM ${user}`)
+      return rolesAmong(change.privileges).map((role) => `REVOKE ${identifier(role)} FROM ${user}`)
     case 'actAs':
       return [
         `ALTER ROLE ${user} ${change.role === undefined ? 'RESET role' : `SET role = ${literal(change.role)}`}`,
@@ -61,8 +59,8 @@ export async function applyChange(
 ): Promise<void> {
   // Before version 16, a REVOKE removes the membership no matter who has granted it.
   if (change.do === 'revokePrivileges' && adminUser.needsAdminOption)
-    return revokeGrants(query, username, rolesIn(change.privileges))
-  if (change.do === 'grant') await requireOrdinaryRoles(query, rolesIn(change.privileges), lookupUser)
+    return revokeGrants(query, username, rolesAmong(change.privileges), change.partner)
+  if (change.do === 'grant') await requireOrdinaryRoles(query, rolesAmong(change.privileges), lookupUser)
   if (change.do === 'copySettings') await copySettings(query, username, change)
   const user = identifier(username)
   const comment =
@@ -74,7 +72,7 @@ export async function applyChange(
   } catch (error) {
     if (error instanceof Blocked) throw (await findPreparedTransactions(query)) ?? error
     if (!(error instanceof Denied)) throw error
-    const roles = 'privileges' in change ? rolesIn(change.privileges) : [username]
+    const roles = 'privileges' in change ? rolesAmong(change.privileges) : [username]
     throw new Rejection('Failed', `${error.message} ${await adviseGrant(query, adminUser, roles)}`)
   }
 }
@@ -93,11 +91,12 @@ async function copySettings(
 }
 
 const GRANTS = `
-  SELECT pg_get_userbyid(roleid) AS role, pg_get_userbyid(grantor) AS grantor, pg_has_role(grantor, 'USAGE') AS "mayRevoke"
+  SELECT rolname AS member, pg_get_userbyid(roleid) AS role, pg_get_userbyid(grantor) AS grantor, pg_has_role(grantor, 'USAGE') AS "mayRevoke"
   FROM pg_auth_members JOIN pg_roles r ON r.oid = member
-  WHERE rolname = $1 AND pg_get_userbyid(roleid) = ANY($2::text[]) ORDER BY 1, 2`
+  WHERE rolname = $1 AND pg_get_userbyid(roleid) = ANY($2::text[]) ORDER BY 2, 3`
 
 interface Grant {
+  readonly member: string
   readonly role: string
   readonly grantor: string
   /** The admin user has the grantor's privileges, as a superuser always does. */
@@ -108,9 +107,14 @@ interface Grant {
  * A user can have one role from several grantors. A plain REVOKE removes only the admin user's grant, and still
  * succeeds.
  */
-async function revokeGrants(query: Query, username: string, roles: readonly string[]): Promise<void> {
-  const toRevoke = ({ role, grantor }: Grant) =>
-    `REVOKE ${identifier(role)} FROM ${identifier(username)} GRANTED BY ${identifier(grantor)};`
+async function revokeGrants(
+  query: Query,
+  username: string,
+  roles: readonly string[],
+  partner: string | undefined,
+): Promise<void> {
+  const toRevoke = ({ member, role, grantor }: Grant) =>
+    `REVOKE ${identifier(role)} FROM ${identifier(member)} GRANTED BY ${identifier(grantor)};`
   const grants = await query<Grant>(GRANTS, [username, roles])
   const own = grants.filter(({ mayRevoke }) => mayRevoke)
   if (own.length > 0) await query(own.map(toRevoke).join(' '))
@@ -119,7 +123,9 @@ async function revokeGrants(query: Query, username: string, roles: readonly stri
   const [first] = others
   if (first === undefined) return
   const cause = `The user still has the role ${identifier(first.role)}, because the admin user cannot revoke what ${identifier(first.grantor)} has granted.`
-  throw new Rejection('Failed', `${cause} Run as a superuser: ${printSql(others.map(toRevoke))}`)
+  const ofPartner = partner === undefined ? [] : await query<Grant>(GRANTS, [partner, roles])
+  const remaining = [...others, ...ofPartner.filter(({ mayRevoke }) => !mayRevoke)]
+  throw new Rejection('Failed', `${cause} Run as a superuser: ${printSql(remaining.map(toRevoke))}`)
 }
 
 const WITHOUT_ADMIN = `

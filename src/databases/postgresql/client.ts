@@ -28,6 +28,8 @@ export interface Client {
 const SETTINGS = {
   search_path: 'pg_catalog,pg_temp',
   role: 'none',
+  // The planner overestimates queries of the catalog. Compiling one would take far longer than running it.
+  jit: 'off',
   lock_timeout: `${LOCK_WAIT_SECONDS}s`,
   statement_timeout: `${QUERY_MS}ms`,
   idle_session_timeout: `${IDLE_SECONDS}s`,

@@ -9,6 +9,7 @@ import { checkAdminUser, readAdminUser, requireWritable } from './admin-user.ts'
 import { openClient } from './client.ts'
 import { MAX_NAME_BYTES, readCatalog } from './level-roles.ts'
 import { poolerAwareCalls } from './pooler/calls.ts'
+import { printSql } from './printed-sql.ts'
 import {
   createUserReader,
   findAccounts,
@@ -20,7 +21,7 @@ import {
 import { sessionCalls } from './sessions.ts'
 import { settingSql } from './settings.ts'
 import { findStoredCode } from './stored-code.ts'
-import { survey } from './survey.ts'
+import { createSurvey } from './survey.ts'
 import { warnOfTrust } from './trust.ts'
 
 export const postgresql: Driver = {
@@ -29,6 +30,7 @@ export const postgresql: Driver = {
   builtInRoles: /^pg_\w{1,60}$/,
   privileges: [],
   settingSql,
+  printSql,
   lockSql,
   findNameProblem(name) {
     if (utf8(name).length > MAX_NAME_BYTES) return `is longer than ${MAX_NAME_BYTES} bytes`
@@ -66,7 +68,7 @@ async function connect(endpoint: Endpoint, host: HostAndPort): Promise<Connectio
     findOtherUsers: (owner, databases) => findOtherUsers(query, owner, databases),
     hasDatabase: async (name) => (await readCatalog(query, name)).database !== null,
     findRoles: (names) => findRoles(query, names),
-    survey: (database, usernames) => survey(query, adminUser, database, usernames),
+    survey: createSurvey(query, adminUser, connectTo),
     findStoredCode: (username) => findStoredCode(query, username, connectTo),
     ...poolerAwareCalls(query, adminUser, endpoint),
     ...sessionCalls(query),

@@ -128,7 +128,7 @@ function toUser(adminUser: AdminUser, row: UserRow): FoundUser {
   }
 }
 
-function warnOfAttributes(row: UserRow): string | undefined {
+function warnOfAttributes(row: UserRow): FoundUser['attributeWarning'] {
   const attributes = [
     ...(row.bypassesRowSecurity ? ['BYPASSRLS'] : []),
     ...(row.createsDatabases ? ['CREATEDB'] : []),
@@ -139,7 +139,8 @@ function warnOfAttributes(row: UserRow): string | undefined {
   const sql = printSql([
     `ALTER ROLE ${identifier(row.name)} ${attributes.map((name) => `NO${name}`).join(' ')}`,
   ])
-  return `The user has ${attributes.join(', ')}, which its access level does not include. Unless that is intended, run as a superuser: ${sql}`
+  const message = `The user has ${attributes.join(', ')}, which its access level does not include. Unless that is intended, run as a superuser: ${sql}`
+  return { message, sql }
 }
 
 /** These say who a session is. They are never copied. */

@@ -1,9 +1,13 @@
 /** Queries PostgreSQL, in a single statement, for every condition that causes a warning. */
 
 import { toTimestamp } from '../../core/text.ts'
-import type { Survey } from '../connection.ts'
+import type { Comparison } from '../comparison.ts'
+import type { Connection } from '../connection.ts'
+import { Rejection } from '../errors.ts'
 import type { AdminUser } from './admin-user.ts'
-import { identifier, type Query } from './client.ts'
+import { type Client, identifier, type Query } from './client.ts'
+import { type ComparedRow, comparedRow, createComparer } from './differences/differences.ts'
+import { toParameter } from './differences/objects.ts'
 import { printSql } from './printed-sql.ts'
 
 interface Row {
@@ -11,6 +15,7 @@ interface Row {
   readonly standbys: number
   readonly adminValidUntil: number | null
   readonly withoutConnect: readonly string[]
+  readonly compared?: ComparedRow
 }
 
 /** Of those that stream from the server, a backup replays nothing, and a logical subscriber has a database. */
@@ -24,24 +29,52 @@ const SURVEY = `
       WHERE rolname IN (SELECT unnest($2::text[])) AND datname = $1 AND NOT has_database_privilege(r.oid, d.oid, 'CONNECT')
     ) AS "withoutConnect"`
 
-export async function survey(
+const withComparisons = (readsRules: boolean): string =>
+  `${SURVEY}, ${comparedRow('$3', readsRules)} AS compared`
+
+/** For one connection. */
+export function createSurvey(
   query: Query,
   adminUser: AdminUser,
-  database: string | undefined,
-  usernames: readonly string[],
-): Promise<Survey> {
-  const [row] = await query<Row>(SURVEY, [database ?? null, usernames])
-  const { hasDatabase, standbys, adminValidUntil, withoutConnect } = row as Row
-  return {
-    databaseState: database === undefined || hasDatabase ? undefined : 'missing',
-    otherServers: standbys,
-    warnings: adminValidUntil === null ? [] : [warnOfExpiry(adminUser, adminValidUntil)],
-    cannotConnect: new Map(withoutConnect.map((name) => [name, warnOfConnect(name, database ?? '')])),
+  connectTo: (database: string) => Promise<Client>,
+): Connection['survey'] {
+  const compare = createComparer(query, connectTo)
+  let readsRules = adminUser.mayReadRules
+
+  async function readRow(values: readonly unknown[], comparisons: readonly Comparison[]): Promise<Row> {
+    if (comparisons.length === 0) return (await query<Row>(SURVEY, values))[0] as Row
+    try {
+      return (await query<Row>(withComparisons(readsRules), [...values, toParameter(comparisons)]))[0] as Row
+    } catch (error) {
+      // A warning must not prevent a revocation from being reported. pg_hba.conf may have become unreadable.
+      if (!(error instanceof Rejection)) throw error
+      if (!readsRules) return readRow(values, [])
+      readsRules = false
+      return readRow(values, comparisons)
+    }
+  }
+
+  return async (database, usernames, _needsDefiners, comparisons) => {
+    const row = await readRow([database ?? null, usernames], comparisons)
+    const { hasDatabase, standbys, adminValidUntil, withoutConnect, compared } = row
+    const withPartner = (name: string) => [
+      name,
+      ...comparisons.filter(({ holder }) => holder === name).map(({ other }) => other),
+    ]
+    return {
+      databaseState: database === undefined || hasDatabase ? undefined : 'missing',
+      otherServers: standbys,
+      warnings: adminValidUntil === null ? [] : [warnOfExpiry(adminUser, adminValidUntil)],
+      cannotConnect: new Map(
+        withoutConnect.map((name) => [name, warnOfConnect(withPartner(name).sort(), database ?? '')]),
+      ),
+      differences: compared ? await compare(compared, comparisons) : [],
+    }
   }
 }
 
 const warnOfExpiry = ({ name }: AdminUser, ends: number): string =>
   `The admin password expires at ${toTimestamp(ends)}, after which the operator cannot revoke passwords. Replace it before then, or run: ${printSql([`ALTER ROLE ${identifier(name)} VALID UNTIL 'infinity'`])}`
 
-const warnOfConnect = (username: string, database: string): string =>
-  `The user is not allowed to connect to its database. Grant that privilege to one of its roles, or run as the database's owner: ${printSql([`GRANT CONNECT ON DATABASE ${identifier(database)} TO ${identifier(username)}`])}`
+const warnOfConnect = (usernames: readonly string[], database: string): string =>
+  `The user is not allowed to connect to its database. Grant that privilege to one of its roles, or run as the database's owner: ${printSql([`GRANT CONNECT ON DATABASE ${identifier(database)} TO ${usernames.map(identifier).join(', ')}`])}`

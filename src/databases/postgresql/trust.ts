@@ -3,9 +3,10 @@ import { Rejection } from '../errors.ts'
 import type { Query } from './client.ts'
 
 /** Querying the view without these privileges would put an error into the server's log. */
-const MAY_READ = `
-  SELECT has_table_privilege('pg_catalog.pg_hba_file_rules', 'SELECT')
-    AND has_function_privilege('pg_catalog.pg_hba_file_rules()', 'EXECUTE') AS "mayRead"`
+export const MAY_READ_RULES = `has_table_privilege('pg_catalog.pg_hba_file_rules', 'SELECT')
+  AND has_function_privilege('pg_catalog.pg_hba_file_rules()', 'EXECUTE')`
+
+const MAY_READ = `SELECT ${MAY_READ_RULES} AS "mayRead"`
 
 /** A rule for replication alone is left out: it lets nobody act as another user. */
 const RULES = `

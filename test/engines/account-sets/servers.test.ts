@@ -16,9 +16,11 @@ import { testMysql } from './mysql.ts'
 import { testPostgresql } from './postgresql.ts'
 import { testReadBack } from './read-back.ts'
 import { testRepairs } from './repairs.ts'
+import { testReplacedCa } from './replaced-ca.ts'
 import { testRevokes } from './revokes.ts'
 import { testStoredCode } from './stored-code.ts'
 import { testTeams } from './teams.ts'
+import { testUnequalUsers } from './unequal-users.ts'
 import { testUnlistedUsers } from './unlisted-users.ts'
 import { testUsers } from './users.ts'
 import { testWarnings } from './warnings.ts'
@@ -44,6 +46,7 @@ describe.each(FIELD_SERVERS.map((each) => [each.name, each] as const))(
     testAdminUser(kit, isImitation)
     testWarnings(kit)
     testAdminSecret(kit)
+    testReplacedCa(kit)
     if (engine === 'postgresql') testPostgresql(kit)
     else testMysql(kit)
     if (engine !== 'postgresql') testDualPassword(kit)
@@ -52,5 +55,6 @@ describe.each(FIELD_SERVERS.map((each) => [each.name, each] as const))(
     testTeams(kit, isImitation)
     testRepairs(kit)
     testUnlistedUsers(kit)
+    testUnequalUsers(kit)
   },
 )

@@ -1018,6 +1018,12 @@ spec:
                       items:
                         type: string
                       type: array
+                    unequalUsers:
+                      description: How the two users of the entry differ, if a rotation
+                        could break the application. The Credential also shows this
+                        field. The `warnings` of the first user have the complete
+                        fix. See docs/databases/unequal-users.md.
+                      type: string
                     username:
                       description: The database username.
                       type: string

@@ -11,7 +11,7 @@ import {
 } from '../../../databases/index.ts'
 
 export type Target = Pick<Endpoint, 'engine' | 'database' | 'createDatabase' | 'owners' | 'warning'>
-type Spec = LevelPrivileges & Pick<DesiredUser, 'adopt' | 'missingDatabases'>
+type Spec = LevelPrivileges & Pick<DesiredUser, 'adopt' | 'missingDatabases' | 'partner'>
 
 export const rolesOf = ({ role, memberOf = [] }: Spec): readonly string[] => [
   ...new Set(role === undefined ? memberOf : [role, ...memberOf]),
@@ -36,7 +36,7 @@ export function findPrivilegeSpecProblem({ engine, database }: Target, spec: Spe
   return undefined
 }
 
-function desiredPrivileges({ engine, database = '' }: Target, spec: Spec): readonly Privilege[] {
+export function desiredPrivileges({ engine, database = '' }: Target, spec: Spec): readonly Privilege[] {
   const privileges = (spec.privileges ?? []).flatMap((word) =>
     expandPrivilege(SERVERS[engine].privileges, word),
   )
@@ -80,14 +80,17 @@ function keepDatabases(
 const warnOfKeptDatabases = (missing: string): string =>
   `The user keeps its privileges on its previous databases, because the database ${JSON.stringify(missing)} does not exist or the admin user has no privileges on it. If the name is a mistake, correct it. The privileges move as soon as the operator finds that database.`
 
-const describe = (grant: Privilege): string =>
+export const describePrivilege = (grant: Privilege): string =>
   'memberOf' in grant
     ? `the role ${JSON.stringify(grant.memberOf)}`
     : `${grant.privilege} on ${grant.database}`
 
-function without(privileges: readonly Privilege[], others: readonly Privilege[]): readonly Privilege[] {
-  const known = new Set(others.map(describe))
-  return privileges.filter((grant) => !known.has(describe(grant)))
+export function without(
+  privileges: readonly Privilege[],
+  others: readonly Privilege[],
+): readonly Privilege[] {
+  const known = new Set(others.map(describePrivilege))
+  return privileges.filter((grant) => !known.has(describePrivilege(grant)))
 }
 
 interface PrivilegesPlan {
@@ -145,7 +148,7 @@ function planGrants(server: Target, spec: Spec, found: FoundUser, marker: Owners
   if (spec.role === undefined && marker.role !== undefined && found.actsAs.length > 0) {
     steps.push(actAs(undefined, found))
   }
-  if (obsolete.length > 0) steps.push({ do: 'revokePrivileges', privileges: obsolete })
+  if (obsolete.length > 0) steps.push({ do: 'revokePrivileges', privileges: obsolete, partner: spec.partner })
   if (!isRecorded)
     steps.push({ do: 'writeMarker', marker: { ...marker, role: spec.role, rights: privileges } })
   if (missing.length > 0) steps.push({ do: 'grant', privileges: missing })
@@ -155,11 +158,11 @@ function planGrants(server: Target, spec: Spec, found: FoundUser, marker: Owners
   // privileges.
   const isOnlyAdopted = spec.adopt === true && desired.length === 0
   if (isOnlyAdopted) return { steps, warnings: [] }
-  const ofWildcards = found.wildcardWarning === undefined ? [] : [found.wildcardWarning]
+  const ofWildcards = found.wildcardWarning === undefined ? [] : [found.wildcardWarning.message]
   if (foreign.length === 0) return { steps, warnings: ofWildcards }
   const more =
     foreign.length > NAMED_PRIVILEGES ? ` ${andMore(foreign.length - NAMED_PRIVILEGES)} privileges` : ''
-  const list = foreign.slice(0, NAMED_PRIVILEGES).map(describe).join(', ') + more
+  const list = foreign.slice(0, NAMED_PRIVILEGES).map(describePrivilege).join(', ') + more
   const warning = `The user also has ${list}, which its entry does not list. Add that to the entry, or revoke it manually if no application needs it.`
   return { steps, warnings: [warning, ...ofWildcards] }
 }

@@ -11,10 +11,12 @@ import {
   type TeamResult,
   type UserResult,
 } from '../../../databases/database.ts'
+import { withPartnersSql } from './pairs.ts'
 import type { Plan } from './plan-types.ts'
 import { findPrivilegeSpecProblem } from './privileges.ts'
 import { describeGap, describeLag, type SessionSnapshot, sessionsOf } from './sessions.ts'
 import { uncheckedOf } from './unchecked-replicas.ts'
+import { describeInequality } from './unequal-users.ts'
 import type { SweptUser } from './user.ts'
 import {
   findMissingRole,
@@ -30,7 +32,8 @@ const MAX_ADDRESSES = 5
 export function toUserResult(user: SweptUser, facts: ServerFacts, snapshot: SessionSnapshot): UserResult {
   const { desired, plan } = user
   const leftAlone = plan?.leftAlone === undefined ? [] : [plan.leftAlone]
-  const warnings = [...leftAlone, ...(plan?.warnings ?? []), ...findWarnings(facts, user)]
+  const ownWarnings = [...leftAlone, ...(plan?.warnings ?? []), ...findWarnings(facts, user)]
+  const { warnings, unequalUsers } = withPairWarnings(facts, desired, ownWarnings)
   const isLeavingPerson = desired.identity !== undefined && desired.isRemoved
   const [leftBehind] = isLeavingPerson ? [...leftAlone, ...warnOfStoredCode(facts, desired)] : []
   const result: UserResult = {
@@ -39,6 +42,7 @@ export function toUserResult(user: SweptUser, facts: ServerFacts, snapshot: Sess
     secretVersion: desired.secretVersion,
     ...stateOf(user),
     ...(warnings.length > 0 && { warnings }),
+    ...(unequalUsers && { unequalUsers }),
     ...(leftBehind && { leftBehind }),
     ...(leftAlone.length > 0 && { isLeftAlone: true }),
     ...(plan?.hasOtherPassword && { hasOtherPassword: true }),
@@ -49,6 +53,20 @@ export function toUserResult(user: SweptUser, facts: ServerFacts, snapshot: Sess
   }
   const unchecked = result.state === 'Applied' || result.hasStalePassword ? uncheckedOf(user) : undefined
   return unchecked ? withUnchecked(result, desired, unchecked.replicas, facts) : result
+}
+
+/** Only the first of two unequal users gets the warning, so that it causes one Event. Both get the summary. */
+function withPairWarnings(
+  { server, survey, pairs }: ServerFacts,
+  { username }: DesiredUser,
+  ownWarnings: readonly string[],
+): { readonly warnings: readonly string[]; readonly unequalUsers?: string | undefined } {
+  const pair = pairs.get(username)
+  if (pair === undefined) return { warnings: ownWarnings }
+  const warnings = ownWarnings.map((warning) => withPartnersSql(warning, pair))
+  const inequality = describeInequality(server, pair, survey.differences ?? [])
+  if (inequality && username < pair[1].desired.username) warnings.unshift(inequality.warning)
+  return { warnings, unequalUsers: inequality?.summary }
 }
 
 /** An unchecked replica keeps a revocation pending. For a new password, it is only a warning. */

@@ -50,6 +50,9 @@ function findSource({ role, settingsOf = role }: LevelPrivileges, found: FoundUs
   }
 }
 
+export const listSourceSettings = (privileges: LevelPrivileges, found: FoundUser): readonly Setting[] =>
+  findSource(privileges, found).settings
+
 /** See `shared-settings.ts`. */
 export const listSharedSettings = (role: string, found: FoundUser) => ({
   ofRole: found.settingsOfRoles?.get(role) ?? [],
@@ -95,10 +98,17 @@ export const NAMED_SETTINGS = 8
 export const namesOf = (settings: readonly Setting[]): string =>
   [...new Set(settings.map(({ name }) => name))].join(', ')
 
+/** A remedy for only one of two users would make them unequal. */
+const forEachUser = (
+  usernames: readonly string[],
+  settings: readonly Setting[],
+  toSql: (username: string, setting: Setting) => string,
+): readonly string[] => usernames.flatMap((username) => settings.map((setting) => toSql(username, setting)))
+
 /** After a revocation: the settings that neither the operator nor one of the user's roles accounts for. */
 export function warnOfForeignSettings(
   { engine }: Target,
-  username: string,
+  usernames: readonly string[],
   found: FoundUser,
 ): readonly string[] {
   const { settingSql } = SERVERS[engine]
@@ -111,7 +121,7 @@ export function warnOfForeignSettings(
   )
   if (foreign.length === 0) return []
 
-  const sql = settingSql.print(foreign.map((setting) => settingSql.reset(username, setting)))
+  const sql = settingSql.print(forEachUser(usernames, foreign, settingSql.reset))
   return [
     `The user has settings that the operator did not make and that persist after revocation: ${namesOf(foreign)}. An earlier session may have made them. If they are yours, add the same settings to one of the user's roles. Otherwise run as an administrator: ${sql}`,
   ]
@@ -121,13 +131,14 @@ export function warnOfForeignSettings(
  * No message has the value of such a setting. One with a dot in its name is an extension's or an application's, and may
  * hold a key. A value beyond ASCII could end its quotes in a client encoding that the database's owner has chosen.
  */
-const isCustom = ({ name, value }: Setting): boolean => name.includes('.') || /[^ -~]/.test(value)
+export const isCustom = ({ name, value }: Setting): boolean => name.includes('.') || /[^ -~]/.test(value)
 
 /** The settings of the user's role that the user lacks. */
 export function warnOfMissingSettings(
   { engine }: Target,
-  user: LevelPrivileges & { readonly username: string },
+  user: LevelPrivileges,
   found: FoundUser,
+  usernames: readonly string[],
 ): readonly string[] {
   const { settingSql } = SERVERS[engine]
   const source = findSource(user, found)
@@ -136,10 +147,12 @@ export function warnOfMissingSettings(
 
   const custom = missing.filter(isCustom)
   const others = missing.filter((setting) => !isCustom(setting)).slice(0, NAMED_SETTINGS)
-  const sql = settingSql.print(others.map((setting) => settingSql.set(user.username, setting)))
+  const sql = settingSql.print(forEachUser(usernames, others, settingSql.set))
   const sentences = [
     `The role ${JSON.stringify(source.role)} has settings that the user's sessions do not get: ${namesOf(missing)}.`,
-    ...(custom.length > 0 ? [`Copy ${namesOf(custom)} with ALTER ROLE … SET.`] : []),
+    ...(custom.length > 0
+      ? [`Copy ${namesOf(custom)} ${usernames.length > 1 ? 'to both users ' : ''}with ALTER ROLE … SET.`]
+      : []),
     ...(others.length > 0
       ? [
           `Any of the role's sessions can have made them, so reset them on the role after a leak. If you trust them, run as an administrator: ${sql}`,
@@ -152,8 +165,9 @@ export function warnOfMissingSettings(
 /** The settings that can block a login: those that the operator has not copied, and those that an earlier version has. */
 export function warnOfBlockingSettings(
   { engine }: Target,
-  user: LevelPrivileges & { readonly username: string },
+  user: LevelPrivileges,
   found: FoundUser,
+  usernames: readonly string[],
 ): readonly string[] {
   const { settingSql } = SERVERS[engine]
   const { role = '', blocking } = findSource(user, found)
@@ -168,11 +182,11 @@ export function warnOfBlockingSettings(
   if (skipped.length > 0) {
     const sql = settingSql.print(skipped.map((setting) => settingSql.reset(role, setting)))
     warnings.push(
-      `The role ${JSON.stringify(role)} has settings that can block a login, and the operator does not copy them: ${namesOf(skipped)}. Any of its members can have made them. If they are yours, set them on the user. Otherwise run as an administrator: ${sql}`,
+      `The role ${JSON.stringify(role)} has settings that can block a login, and the operator does not copy them: ${namesOf(skipped)}. Any of its members can have made them. If they are yours, set them on ${usernames.length > 1 ? 'both users' : 'the user'}. Otherwise run as an administrator: ${sql}`,
     )
   }
   if (copied.length > 0) {
-    const sql = settingSql.print(copied.map((setting) => settingSql.reset(user.username, setting)))
+    const sql = settingSql.print(forEachUser(usernames, copied, settingSql.reset))
     warnings.push(
       `The user has settings from its role that can block a login: ${namesOf(copied)}. If it cannot log in, run as an administrator: ${sql}`,
     )

@@ -11,6 +11,7 @@ import { beginSweep, type Sweep, type SweepInput } from './context.ts'
 import { lockImmediately } from './lock.ts'
 import { createDatabaseCheck } from './missing-database.ts'
 import { findOpenUsers, findOtherUsers } from './other-users.ts'
+import { findPairs } from './pairs.ts'
 import { plan } from './plan.ts'
 import { syncPoolerAuth } from './pooler-auth.ts'
 import { describeRevokeProblems, toTeamResult, toUserResult } from './results.ts'
@@ -172,7 +173,8 @@ async function report(
   teams: readonly DesiredTeam[],
   snapshot: SessionSnapshot,
 ): Promise<Swept> {
-  const facts = await readServerFacts(sweep, withValidNames(sweep, desiredOf(users)), teams)
+  const pairs = findPairs(sweep.owner, users)
+  const facts = await readServerFacts(sweep, withValidNames(sweep, desiredOf(users)), teams, pairs)
   const ofTeams = new Map(teams.map((team) => [team.name, toTeamResult(team, facts)]))
   return {
     users: desiredOf(users),

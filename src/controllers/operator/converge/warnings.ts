@@ -7,6 +7,7 @@ import type { FoundRole, Survey } from '../../../databases/connection.ts'
 import { type DesiredTeam, type DesiredUser, isRevoked } from '../../../databases/database.ts'
 import type { PrivilegeSpec } from '../../../k8s/crds/account-set.ts'
 import type { Sweep } from './context.ts'
+import { type Pair, toComparison } from './pairs.ts'
 import { findPrivilegeSpecProblem, rolesOf, type Target } from './privileges.ts'
 import { describeGap, type Replica } from './sessions.ts'
 import { warnOfBlockingSettings, warnOfForeignSettings, warnOfMissingSettings } from './settings.ts'
@@ -20,6 +21,8 @@ export interface ServerFacts {
   readonly replicas: readonly Replica[]
   readonly canTerminateSessions: boolean
   readonly teamWarnings: readonly string[]
+  /** By username. */
+  readonly pairs: ReadonlyMap<string, Pair>
 }
 
 /** The names of `users` must be valid. */
@@ -27,6 +30,7 @@ export async function readServerFacts(
   sweep: Sweep,
   users: readonly DesiredUser[],
   teams: readonly DesiredTeam[],
+  pairs: ServerFacts['pairs'],
 ): Promise<ServerFacts> {
   const { server, primary } = sweep
   const withUsablePrivileges = [...users, ...teams].filter(
@@ -35,10 +39,12 @@ export async function readServerFacts(
   const roleNames = [...new Set(withUsablePrivileges.flatMap(rolesOf))]
   const usernames = users.map((user) => user.username)
   const needsDefiners = users.some((user) => user.rotates || isPersonOrRevoked(user))
+  const comparisons = [...pairs.values()].map((pair) => toComparison(server, pair))
   return {
     server,
+    pairs,
     roles: roleNames.length > 0 ? await primary.findRoles(roleNames) : [],
-    survey: await primary.survey(server.database, usernames, needsDefiners),
+    survey: await primary.survey(server.database, usernames, needsDefiners, comparisons),
     replicas: await sweep.replicas(),
     canTerminateSessions: (await sweep.checkAdminUser()).canTerminateSessions,
     teamWarnings: teams.length > 0 ? ((await primary.warnOfTeams?.()) ?? []) : [],
@@ -119,9 +125,9 @@ function warnOfLogin(facts: ServerFacts, { desired, found }: SweptUser): readonl
   if (cannotConnect !== undefined) warnings.push(cannotConnect)
 
   const hasLevelRole = desired.settingsOf !== undefined
-  if (hasLevelRole && found?.attributeWarning !== undefined) warnings.push(found.attributeWarning)
+  if (hasLevelRole && found?.attributeWarning !== undefined) warnings.push(found.attributeWarning.message)
 
-  if (found?.lifetimeWarning !== undefined) warnings.push(found.lifetimeWarning)
+  if (found?.lifetimeWarning !== undefined) warnings.push(found.lifetimeWarning.message)
 
   if (found?.otherPlugin !== undefined && desired.password.is === 'notIssued') {
     const replaced = `The user logs in with the plugin ${quoted(found.otherPlugin)}, which is replaced when you first mint a password.`
@@ -132,18 +138,25 @@ function warnOfLogin(facts: ServerFacts, { desired, found }: SweptUser): readonl
   return warnings
 }
 
-function warnOfSettings({ server, roles }: ServerFacts, { desired, found }: SweptUser): readonly string[] {
+function warnOfSettings(
+  { server, roles, pairs }: ServerFacts,
+  { desired, found }: SweptUser,
+): readonly string[] {
   if (desired.isRemoved || found === undefined) return []
   const actsAs = roles.find((role) => role.name === desired.role)
+  const usernames = pairs
+    .get(desired.username)
+    ?.map((user) => user.desired.username)
+    .sort() ?? [desired.username]
   const afterRevoke = [
-    ...warnOfForeignSettings(server, desired.username, found),
+    ...warnOfForeignSettings(server, usernames, found),
     ...warnOfSharedSettings(server, desired, found, actsAs),
   ]
   if (isRevoked(desired)) return afterRevoke
   return [
     ...afterRevoke,
-    ...warnOfBlockingSettings(server, desired, found),
-    ...warnOfMissingSettings(server, desired, found),
+    ...warnOfBlockingSettings(server, desired, found, usernames),
+    ...warnOfMissingSettings(server, desired, found, usernames),
   ]
 }
 

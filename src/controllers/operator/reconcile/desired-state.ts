@@ -76,6 +76,7 @@ export function toDesiredUsers(
       username,
       ...(listed ? privilegesOf(listed.account) : { isRemoved: true }),
       ...(listed?.account.deliverTo && { rotates: rotationOf(listed.account) }),
+      ...(listed && findPartner(set, listed)),
       ...readPasswords(accounts, lastStatus),
       countsSessions: accounts.some((item) => overlapping.has(item)),
       ...(isStatusCurrent && findAppliedVersion(accounts, lastStatus)),
@@ -97,6 +98,11 @@ function findAppliedVersion(
   )
   const isApplied = rows.every((row) => row?.state === 'Applied' && row.username === accounts[0]?.username)
   return isApplied ? { appliedVersion: rows.map((row) => row?.secretVersion).join() } : {}
+}
+
+function findPartner({ metadata }: AccountSet, { account, username }: Listed): Pick<DesiredUser, 'partner'> {
+  const other = listCredentials(metadata.name, account).find((each) => each.username !== username)
+  return other ? { partner: other.username } : {}
 }
 
 const rotationOf = (account: AccountSpec): DesiredUser['rotates'] =>

@@ -6,7 +6,7 @@
 import { andMore } from '../../../core/lists.ts'
 import type { Converged } from '../../../databases/database.ts'
 import { CallError } from '../../../k8s/client/call-error.ts'
-import type { UserStatus } from '../../../k8s/crds/account-set.ts'
+import { hasTwoUsers, listCredentials, type UserStatus } from '../../../k8s/crds/account-set.ts'
 import { addressIn, changesAddress, type Declared, isMoving, publishAddress } from '../kubernetes/address.ts'
 import type { Cluster } from '../kubernetes/cluster.ts'
 import { findOverlapping, type Served, type StatusByCredential } from './desired-state.ts'
@@ -19,7 +19,7 @@ export const findMovingAccounts = (served: readonly Served[]): readonly Account[
   served.filter((item): item is Account => item.is === 'listed' && isMoving(item))
 
 /** An account, or a team, which has no user. */
-type Moving = Declared & { readonly username?: string }
+type Moving = Declared & Partial<Pick<Listed, 'username' | 'account'>>
 
 const IF_MISTAKE = 'If that is a mistake, correct spec.server or the admin Secret.'
 const EVEN_IF_EMPTY = 'Clients move as soon as the operator finds the database, even if it is empty.'
@@ -47,10 +47,17 @@ export function findMissingDatabase(
           'does not exist, or the admin user has no privileges on it',
           'grant the admin user a privilege on it',
         ]
-  const alternative = acceptsGrant
-    ? `, or manually grant the user ${JSON.stringify(username)} its privileges on it, which moves that user at once`
-    : ''
+  const alternative = acceptsGrant ? `, or ${adviseOnGrant(moving)}` : ''
   return `The database ${JSON.stringify(database)} ${problem}. ${IF_MISTAKE} Otherwise ${remedy}${alternative}. ${EVEN_IF_EMPTY}`
+}
+
+function adviseOnGrant({ account, username }: Moving): string {
+  const usernames =
+    account && hasTwoUsers(account) ? listCredentials('', account).map((each) => each.username) : [username]
+  const names = usernames.map((name) => JSON.stringify(name)).join(' and ')
+  return usernames.length > 1
+    ? `manually grant the users ${names} their privileges on it, which moves them at once`
+    : `manually grant the user ${names} its privileges on it, which moves that user at once`
 }
 
 function changesServer({ secret, declaration }: Declared): boolean {

@@ -79,6 +79,7 @@ export const USER_STATUS = {
   message: String,
   warnings: [String],
   missingRights: String,
+  unequalUsers: String,
   hasOtherPassword: Boolean,
   hasStalePassword: Boolean,
   keepsSessions: Boolean,

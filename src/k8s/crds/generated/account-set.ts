@@ -367,6 +367,12 @@ export interface UserStatus {
    */
   readonly missingRights?: string
   /**
+   * How the two users of the entry differ, if a rotation could break the application. The Credential
+   * also shows this field. The `warnings` of the first user have the complete fix. See
+   * docs/databases/unequal-users.md.
+   */
+  readonly unequalUsers?: string
+  /**
    * True if the user can log in with a password that the account Secret does not have, for example after
    * `adopt`. Present only if no password has been minted yet, or with `hasStalePassword`.
    */

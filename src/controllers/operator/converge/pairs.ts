@@ -1,0 +1,80 @@
+/**
+ * The two users of an entry, between which a Login alternates. The operator changes the privileges of the idle one only
+ * with its next password, so the two are compared as they will be by then.
+ */
+import type { Comparison } from '../../../databases/comparison.ts'
+import type { FoundUser, Privilege } from '../../../databases/connection.ts'
+import type { DesiredUser } from '../../../databases/database.ts'
+import { desiredPrivileges, findPrivilegeSpecProblem, type Target, without } from './privileges.ts'
+import type { SweptUser } from './user.ts'
+
+export interface PairedUser {
+  readonly desired: DesiredUser
+  readonly found: FoundUser
+}
+
+/** One user, and the other user of its entry. */
+export type Pair = readonly [PairedUser, PairedUser]
+
+/** By username, for each of the two users. A user that is missing or belongs to somebody else has its own problem. */
+export function findPairs(owner: string, users: readonly SweptUser[]): ReadonlyMap<string, Pair> {
+  const own = new Map<string, PairedUser>()
+  for (const { desired, found } of users)
+    if (desired.partner !== undefined && found?.marker?.owner === owner && !found.ineligibility)
+      own.set(desired.username, { desired, found })
+
+  const pairs = new Map<string, Pair>()
+  for (const [username, user] of own) {
+    const partner = own.get(user.desired.partner ?? '')
+    if (partner) pairs.set(username, [user, partner])
+  }
+  return pairs
+}
+
+/** While the entry's privileges are unknown or invalid, the user keeps those that the operator has granted. */
+function listedPrivileges(server: Target, { desired, found }: PairedUser): readonly Privilege[] {
+  const keepsPrivileges =
+    desired.access !== undefined || findPrivilegeSpecProblem(server, desired) !== undefined
+  return keepsPrivileges ? (found.marker?.rights ?? []) : desiredPrivileges(server, desired)
+}
+
+/** The privileges that a new session has, and that the operator neither grants nor revokes. */
+function manualPrivileges(server: Target, user: PairedUser): readonly Privilege[] {
+  const { privileges, inactivePrivileges = [], marker } = user.found
+  return without(privileges, [
+    ...inactivePrivileges,
+    ...(marker?.rights ?? []),
+    ...listedPrivileges(server, user),
+  ])
+}
+
+/**
+ * The holder's privileges that the other user lacks. The operator will revoke the `dropped` ones from that user,
+ * because its entry used to list them. A manual GRANT cannot prevent that.
+ */
+export function findExtraPrivileges(server: Target, [holder, other]: Pair) {
+  const lacking = without(manualPrivileges(server, holder), manualPrivileges(server, other))
+  const grantable = without(lacking, other.found.marker?.rights ?? [])
+  return { grantable, dropped: without(lacking, grantable) }
+}
+
+export function toComparison(server: Target, pair: Pair): Comparison {
+  const [holder, other] = pair
+  return {
+    holder: holder.desired.username,
+    other: other.desired.username,
+    otherPrivileges: [...listedPrivileges(server, other), ...manualPrivileges(server, other)],
+    extraPrivileges: findExtraPrivileges(server, pair).grantable,
+    actsAsRole: holder.desired.role !== undefined || pair.every(({ found }) => found.actsAs.length > 0),
+    passwordId: holder.found.marker?.passwordId,
+  }
+}
+
+const WARNINGS_WITH_SQL = ['attributeWarning', 'lifetimeWarning', 'wildcardWarning'] as const
+
+/** If both users have the problem, the remedy for one of them would make them unequal. */
+export function withPartnersSql(warning: string, [user, partner]: Pair): string {
+  const kind = WARNINGS_WITH_SQL.find((each) => user.found[each]?.message === warning)
+  const sql = kind && user.found[kind]?.sql && partner.found[kind]?.sql
+  return sql ? `${warning} ${sql}` : warning
+}

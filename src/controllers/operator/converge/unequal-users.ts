@@ -1,0 +1,143 @@
+/** The warning about an entry whose two users differ. It never holds back a password, because the difference may be unused. */
+import { shortList } from '../../../core/lists.ts'
+import { cutBytes, utf8 } from '../../../core/text.ts'
+import { UNEQUAL_USERS } from '../../../core/unequal-users.ts'
+import type { Difference } from '../../../databases/comparison.ts'
+import type { Setting } from '../../../databases/connection.ts'
+import { SERVERS } from '../../../databases/index.ts'
+import { findExtraPrivileges, type Pair, type PairedUser } from './pairs.ts'
+import { describePrivilege, type Target } from './privileges.ts'
+import { idOf, isCustom, listSourceSettings } from './settings.ts'
+
+export interface Inequality {
+  /** For the AccountSet's warnings. */
+  readonly warning: string
+  /** The same if it fits into a condition of a Login. Otherwise it has no SQL. */
+  readonly summary: string
+}
+
+/** Both are below the limits of their places, which would cut the SQL. */
+const MAX_WARNING_BYTES = 8000
+const MAX_SUMMARY_BYTES = 800
+const NAMED_DIFFERENCES = 3
+const MAX_NAME_BYTES = 160
+
+/** `onServer` may be about other entries too. Both directions of a pair give the same result. */
+export function describeInequality(
+  server: Target,
+  pair: Pair,
+  onServer: readonly Difference[],
+): Inequality | undefined {
+  const [first, second] = pair[0].desired.username < pair[1].desired.username ? pair : [pair[1], pair[0]]
+  const differences = [
+    ...listDifferences(server, [first, second], onServer),
+    ...listDifferences(server, [second, first], onServer),
+  ]
+  if (differences.length === 0) return undefined
+
+  const finding = describeFinding([first, second], differences)
+  const warning = withRemedy(server, finding, differences)
+  if (utf8(warning).length <= MAX_SUMMARY_BYTES) return { warning, summary: warning }
+  const ending = ' The status of the AccountSet has the remedy.'
+  return { warning, summary: `${cutBytes(finding, MAX_SUMMARY_BYTES - ending.length)}${ending}` }
+}
+
+function listDifferences(server: Target, pair: Pair, onServer: readonly Difference[]): readonly Difference[] {
+  const holder = pair[0].desired.username
+  const dropped = findExtraPrivileges(server, pair).dropped.map((privilege) => ({
+    holder,
+    what: describePrivilege(privilege),
+    statements: [],
+    manualStep: 'The operator revokes what the entry no longer lists, so add that to the entry again.',
+  }))
+  return [...dropped, ...onServer.filter((each) => each.holder === holder), ...compareSettings(server, pair)]
+}
+
+/** The settings that the operator copies from a role have their own warnings. */
+function manualSettings({ desired, found }: PairedUser): readonly Setting[] {
+  const { marker, settings = [] } = found
+  const copied = [
+    ...((marker?.copiesSettings && marker.settings) || []),
+    ...listSourceSettings(desired, found).map(idOf),
+  ]
+  const managesRole = (desired.role ?? desired.access ?? marker?.role) !== undefined
+  const roles = managesRole
+    ? []
+    : found.actsAs.map(({ role, database }) => ({ name: 'role', value: role, database }))
+  return [...settings.filter((setting) => !copied.includes(idOf(setting))), ...roles]
+}
+
+function compareSettings({ engine }: Target, [holder, other]: Pair): readonly Difference[] {
+  const { settingSql } = SERVERS[engine]
+  if (settingSql === undefined) return []
+  const ofOther = manualSettings(other)
+  const ids = [...ofOther, ...(other.found.settings ?? [])].map(idOf)
+  return manualSettings(holder)
+    .filter((setting) => !ids.includes(idOf(setting)))
+    .map((setting) => {
+      const { name, database } = setting
+      const place = database === undefined ? '' : ` in the database ${JSON.stringify(database)}`
+      const found = { holder: holder.desired.username, what: `its value of the setting ${name}${place}` }
+      // If each user has a value of its own, only a person can choose.
+      const isContested = ofOther.some((each) => each.name === name && each.database === database)
+      return isContested || isCustom(setting)
+        ? { ...found, statements: [], manualStep: `Give both users the same ${name} with ALTER ROLE … SET.` }
+        : { ...found, statements: [settingSql.set(other.desired.username, setting)] }
+    })
+}
+
+function describeFinding(pair: Pair, differences: readonly Difference[]): string {
+  const names = pair.map(({ desired }) => JSON.stringify(desired.username)).join(' and ')
+  const shorten = (text: string) =>
+    utf8(text).length > MAX_NAME_BYTES ? `${cutBytes(text, MAX_NAME_BYTES)}…` : text
+  const ofHolders = [...Map.groupBy(differences, ({ holder }) => holder)].map(([holder, own]) => {
+    const list = shortList(
+      own.map(({ what }) => shorten(what)),
+      NAMED_DIFFERENCES,
+      '; ',
+    )
+    return `Only ${JSON.stringify(holder)} has ${list}.`
+  })
+  return [`The users ${names} ${UNEQUAL_USERS}.`, ...ofHolders].join(' ')
+}
+
+/** Prints the statements of as many differences as fit. */
+function withRemedy(server: Target, finding: string, differences: readonly Difference[]): string {
+  const steps = [...new Set(differences.flatMap(({ manualStep }) => manualStep ?? []))]
+  const advice = [
+    finding,
+    'Remove what the application does not need or you did not set up, and give the rest to both users.',
+    ...steps.slice(0, NAMED_DIFFERENCES).map((step) => cutBytes(step, 2 * MAX_NAME_BYTES)),
+  ]
+  const toMessage = (printed: readonly Difference[], notice: readonly string[]) =>
+    [...advice, ...notice, ...printScripts(server, printed)].join(' ')
+  const fits = (message: string) => utf8(message).length <= MAX_WARNING_BYTES
+
+  const whole = toMessage(differences, [])
+  if (fits(whole)) return whole
+  const notice = [
+    'The SQL is too long for one message, and the rest appears here after you have run this part.',
+  ]
+  const printed: Difference[] = []
+  for (const difference of differences.filter(({ statements }) => statements.length > 0)) {
+    if (!fits(toMessage([...printed, difference], notice))) break
+    printed.push(difference)
+  }
+  return toMessage(printed, notice)
+}
+
+/** One script for each database. The statements that can run anywhere are in the first one. */
+function printScripts({ engine }: Target, differences: readonly Difference[]): readonly string[] {
+  const withSql = differences.filter(({ statements }) => statements.length > 0)
+  const firstDatabase = withSql.find(({ database }) => database !== undefined)?.database
+  const printed = new Set<string>()
+  return [...Map.groupBy(withSql, ({ database }) => database ?? firstDatabase)].map(([database, group]) => {
+    // Only a role belongs to the whole server, and cannot be created twice.
+    const statements = [...new Set(group.flatMap((each) => each.statements))].filter(
+      (statement) => !(statement.startsWith('CREATE ROLE') && printed.has(statement)),
+    )
+    for (const statement of statements) printed.add(statement)
+    const place = database === undefined ? '' : ` in the database ${JSON.stringify(database)}`
+    return `Run as an administrator${place}: ${SERVERS[engine].printSql(statements)}`
+  })
+}

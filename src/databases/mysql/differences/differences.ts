@@ -1,0 +1,127 @@
+/** Compares the grants of the two users of an entry. */
+import { visible } from '../../../core/text.ts'
+import type { Comparison, Difference } from '../../comparison.ts'
+import type { Privilege } from '../../connection.ts'
+import { rolesAmong } from '../../privilege.ts'
+import { identifier } from '../client.ts'
+import { accountOf, patternOf } from '../names.ts'
+import type { Server } from '../server.ts'
+import type { Grant } from './grants.ts'
+
+type Naming = Pick<Server, 'hasWildcards'>
+
+/** The users and roles whose grants `findDifferences` needs. */
+export const listGrantees = (comparisons: readonly Comparison[]): readonly string[] => [
+  ...new Set(comparisons.flatMap(({ other, otherPrivileges }) => [other, ...rolesAmong(otherPrivileges)])),
+]
+
+export function findDifferences(
+  server: Naming,
+  grants: readonly Grant[],
+  comparison: Comparison,
+): readonly Difference[] {
+  const { holder, other, otherPrivileges, extraPrivileges } = comparison
+  // The comparison has the grants on exactly one database, and knows which of them the operator will change.
+  const grantsOf = (user: string) =>
+    grants.filter((grant) => grant.grantee === user && !isOnOneDatabase(server, grant))
+  const roles = rolesAmong(otherPrivileges)
+  const ofOther = [
+    ...grantsOf(other),
+    ...toGrants(server, other, otherPrivileges),
+    ...grants.filter(({ grantee }) => roles.includes(grantee)),
+  ]
+  const lacking = [...toGrants(server, holder, extraPrivileges), ...grantsOf(holder)].filter(
+    (grant) =>
+      !isHidden(server, grant, otherPrivileges) && !ofOther.some((each) => includes(server, each, grant)),
+  )
+  const byTarget = Map.groupBy(lacking, (grant) => JSON.stringify({ ...grant, privilege: undefined }))
+  return [
+    ...rolesAmong(extraPrivileges).map((role) => toRoleDifference(comparison, role)),
+    ...[...byTarget.values()].flatMap((group) => toDifference(comparison, group)),
+  ].map(withPrintableSql)
+}
+
+const toGrants = (server: Naming, grantee: string, privileges: readonly Privilege[]): readonly Grant[] =>
+  privileges.flatMap((each) => {
+    if ('memberOf' in each) return []
+    const database = patternOf(server, each.database)
+    return { grantee, level: 'DATABASE', database, object: '', column: '', privilege: each.privilege }
+  })
+
+const withoutEscapes = (pattern: string): string => pattern.replace(/\\(.)/g, '$1')
+
+const isOnOneDatabase = (server: Naming, { level, database }: Grant): boolean =>
+  level === 'DATABASE' && (!server.hasWildcards || patternOf(server, withoutEscapes(database)) === database)
+
+/**
+ * A grant on my_app with an unescaped `_` is meant for that one database. The server ignores it there if the user also
+ * has a grant on the exact name.
+ */
+function isHidden(server: Naming, grant: Grant, privileges: readonly Privilege[]): boolean {
+  if (grant.level !== 'DATABASE' || isOnOneDatabase(server, grant)) return false
+  return privileges.some((each) => 'database' in each && each.database === grant.database)
+}
+
+function matches({ hasWildcards }: Naming, pattern: string, database: string): boolean {
+  if (!hasWildcards) return pattern === database
+  const source = pattern.replace(/\\?(.)/gsu, (whole, character: string) => {
+    if (whole === '%') return '.*'
+    return whole === '_' ? '.' : RegExp.escape(character)
+  })
+  return new RegExp(`^${source}$`, 'su').test(database)
+}
+
+/** Whether a user with `wide` can do everything that `narrow` allows. */
+function includes(server: Naming, wide: Grant, narrow: Grant): boolean {
+  if (wide.privilege !== narrow.privilege) return false
+  if (wide.level === 'GLOBAL') return true
+  const isOnObject = narrow.object !== ''
+  if (wide.level === 'DATABASE' && isOnObject) return matches(server, wide.database, narrow.database)
+  if (wide.database !== narrow.database || wide.object !== narrow.object) return false
+  if (wide.level === 'TABLE' && narrow.level === 'COLUMN') return true
+  return wide.level === narrow.level && wide.column === narrow.column
+}
+
+/** MySQL. A session gets only the default roles. */
+const toRoleDifference = ({ holder, other }: Comparison, role: string): Difference => ({
+  holder,
+  what: `the role ${identifier(role)}`,
+  statements: [
+    `GRANT ${accountOf(role)} TO ${accountOf(other)}`,
+    `ALTER USER ${accountOf(other)} DEFAULT ROLE ALL`,
+  ],
+})
+
+/** The grants differ only in their privilege. */
+function toDifference({ holder, other }: Comparison, grants: readonly Grant[]): readonly Difference[] {
+  const [first] = grants
+  if (first === undefined) return []
+  const account = accountOf(other)
+  if (first.level === 'ROLE') {
+    const role = identifier(first.object)
+    const statements = [`GRANT ${role} TO ${account}`, `SET DEFAULT ROLE ${role} FOR ${account}`]
+    return [{ holder, what: `the default role ${role}`, statements }]
+  }
+  const column = first.level === 'COLUMN' ? ` (${identifier(first.column)})` : ''
+  const privileges = grants.map(({ privilege }) => `${privilege}${column}`).join(', ')
+  const target = targetOf(first)
+  const statements = [`GRANT ${privileges} ON ${target} TO ${account}`]
+  return [{ holder, what: `${privileges} on ${target}`, statements }]
+}
+
+function targetOf({ level, database, object }: Grant): string {
+  if (level === 'GLOBAL') return '*.*'
+  if (level === 'DATABASE') return `${identifier(database)}.*`
+  const name = `${identifier(database)}.${identifier(object)}`
+  return level === 'TABLE' || level === 'COLUMN' ? name : `${level} ${name}`
+}
+
+/** A status cannot show a control character, and the statement would name another object without it. */
+function withPrintableSql(difference: Difference): Difference {
+  if (difference.statements.every((statement) => visible(statement) === statement)) return difference
+  return {
+    ...difference,
+    statements: [],
+    manualStep: 'Copy the grants on unprintable names from SHOW GRANTS.',
+  }
+}

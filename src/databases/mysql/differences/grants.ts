@@ -1,0 +1,86 @@
+/** Reads the grants of some users and roles, at every level. */
+import { bytes, COLUMNS } from '../names.ts'
+import type { GrantSource, Server } from '../server.ts'
+
+export interface GrantRow {
+  readonly grantee: string
+  readonly grantLevel: Grant['level']
+  readonly grantDatabase: string
+  readonly grantObject: string
+  readonly grantColumn: string
+  /** With commas between them. */
+  readonly grantPrivileges: string
+}
+
+/** One privilege. The names that do not apply to its level are empty. */
+export interface Grant {
+  readonly grantee: string
+  readonly level: 'GLOBAL' | 'DATABASE' | 'TABLE' | 'COLUMN' | 'ROLE' | RoutineType
+  /** At the level DATABASE, this is a pattern. */
+  readonly database: string
+  /** The name of the table, the routine or the role. */
+  readonly object: string
+  readonly column: string
+  readonly privilege: string
+}
+
+type RoutineType = 'FUNCTION' | 'PROCEDURE' | 'PACKAGE' | 'PACKAGE BODY'
+
+/** The privileges that make a user an administrator are left out. The operator sets no password for such a user. */
+const GLOBAL_COLUMNS: Readonly<Record<string, string>> = {
+  ...COLUMNS,
+  FILE: 'File_priv',
+  PROCESS: 'Process_priv',
+  RELOAD: 'Reload_priv',
+  'REPLICATION CLIENT': 'Repl_client_priv',
+  'REPLICATION SLAVE': 'Repl_slave_priv',
+  'SHOW DATABASES': 'Show_db_priv',
+}
+
+const listOf = (columns: Readonly<Record<string, string>>): string => {
+  const names = Object.entries(columns).map(
+    ([privilege, column]) => `IF(CAST(${column} AS BINARY) = 'Y', '${privilege}', NULL)`,
+  )
+  return `CONCAT_WS(',', ${names.join(', ')})`
+}
+
+// biome-ignore format: a table
+const SOURCES: readonly GrantSource[] = [
+  { table: 'mysql.user', level: "'GLOBAL'", privileges: listOf(GLOBAL_COLUMNS) },
+  { table: 'mysql.db', level: "'DATABASE'", database: 'Db', privileges: listOf(COLUMNS) },
+  { table: 'mysql.tables_priv', level: "'TABLE'", database: 'Db', object: 'Table_name', privileges: 'Table_priv' },
+  { table: 'mysql.columns_priv', level: "'COLUMN'", database: 'Db', object: 'Table_name', column: 'Column_name', privileges: 'Column_priv' },
+  { table: 'mysql.procs_priv', level: 'Routine_type', database: 'Db', object: 'Routine_name', privileges: 'Proc_priv' },
+]
+
+/** The system tables have different collations, which a UNION would reject. */
+const text = (expression = "''"): string => `CONVERT(${bytes(expression)} USING utf8mb4)`
+
+const select = ({ table, level, database, object, column, privileges }: GrantSource): string => `
+  SELECT ${text('User')} AS grantee, ${text(level)} AS grantLevel, ${text(database)} AS grantDatabase,
+    ${text(object)} AS grantObject, ${text(column)} AS grantColumn, ${text(privileges)} AS grantPrivileges
+  FROM ${table} WHERE Host = '%' AND User IN (?) AND LENGTH(${privileges}) > 0`
+
+/** A query for `GrantRow`s. */
+export function queryGrants({ dialect }: Server, grantees: readonly string[]) {
+  const sources = [...SOURCES, dialect.otherGrants]
+  return { sql: sources.map(select).join(' UNION ALL '), values: sources.map(() => grantees) }
+}
+
+/** A join that has found no grant has one row of nulls. */
+const isGrantRow = (row: Partial<GrantRow>): row is GrantRow => typeof row.grantee === 'string'
+
+/** A join may repeat a row. The option to grant is left out, because no application needs it. */
+export function readGrants(rows: readonly Partial<GrantRow>[]): readonly Grant[] {
+  const grants = rows.filter(isGrantRow).flatMap(({ grantee, ...row }): readonly Grant[] => {
+    const { grantLevel: level, grantDatabase: database, grantObject: object, grantColumn: column } = row
+    return row.grantPrivileges
+      .toUpperCase()
+      .replace('DELETE VERSIONING ROWS', 'DELETE HISTORY')
+      .split(',')
+      .filter((privilege) => privilege !== 'GRANT')
+      .map((privilege) => ({ grantee, level, database, object, column, privilege }))
+  })
+  const byText = new Map(grants.map((grant) => [JSON.stringify(grant), grant]))
+  return [...byText.keys()].sort().flatMap((key) => byText.get(key) ?? [])
+}

@@ -1,0 +1,116 @@
+/**
+ * Compares two users inside the databases. The survey reads only pg_shdepend, which shows where to look. Users that
+ * only the operator has set up have no rows there, and cause no further query.
+ */
+import { countOf } from '../../../core/text.ts'
+import type { Comparison, Difference } from '../../comparison.ts'
+import { Outage, Rejection } from '../../errors.ts'
+import { type Client, identifier, type Query } from '../client.ts'
+import { comparisonsIn, HERE, HERE_AND_SHARED, type ObjectRow, toParameter } from './objects.ts'
+import { toCopyScript, toObjectDifferences } from './statements.ts'
+
+/** What pg_shdepend shows of one user in one database. */
+export interface DatabaseRow {
+  readonly database: string
+  /** The operator is connected to it. The objects that belong to the server count as part of this database. */
+  readonly isCurrent: boolean
+  readonly holder: string
+  /** Changes when the user gains or loses an object. */
+  readonly fingerprint: string
+  /** How many grants and policies name the user, on objects that the other user has nothing to do with. */
+  readonly unshared: number
+  readonly adminMayConnect: boolean
+}
+
+/** It needs `comparisonsIn`. */
+export const DATABASES = `
+  SELECT datname AS database, datname = current_database() AS "isCurrent", holder,
+    count(*) || '/' || sum(objid::bigint + objsubid + ascii(deptype::text)) AS fingerprint,
+    count(*) FILTER (WHERE deptype <> 'o' AND (dbid, classid, objid, objsubid, other_id) NOT IN (
+      SELECT dbid, classid, objid, objsubid, refobjid FROM held)) AS unshared,
+    bool_and(datallowconn AND has_database_privilege(d.oid, 'CONNECT')) AS "adminMayConnect"
+  FROM compared JOIN held ON refobjid = holder_id JOIN pg_database d ON d.oid = dbid OR (dbid = 0 AND datname = current_database())
+  WHERE dbid = 0 OR NOT acts_as_role GROUP BY datname, holder ORDER BY datname, holder`
+
+const IN_CURRENT_DATABASE = `WITH ${comparisonsIn('$1')} ${HERE_AND_SHARED}`
+const IN_OTHER_DATABASE = `WITH ${comparisonsIn('$1')} ${HERE}`
+
+/** Each connection delays the status. */
+const MAX_CONNECTIONS = 5
+
+/** Undefined if the operator could not look into the database. */
+type Objects = readonly ObjectRow[] | undefined
+
+/**
+ * For one connection. A database is visited again only after its rows or a password have changed. A further privilege
+ * on the same object changes neither, and is found by the next connection.
+ */
+export function createDatabaseComparer(query: Query, connectTo: (database: string) => Promise<Client>) {
+  const known = new Map<string, { readonly key: string; readonly objects: Objects }>()
+
+  /** A warning must not prevent a revocation from being reported. */
+  const visitCurrent = (parameter: string): Promise<Objects> =>
+    query<ObjectRow>(IN_CURRENT_DATABASE, [parameter]).catch((error: unknown) => {
+      if (error instanceof Rejection) return []
+      throw error
+    })
+
+  /** The database's owner can shut the operator out, which must not look like an outage of the server. */
+  async function visitOther(database: string, parameter: string): Promise<Objects> {
+    let client: Client | undefined
+    try {
+      client = await connectTo(database)
+      return await client.query<ObjectRow>(IN_OTHER_DATABASE, [parameter])
+    } catch (error) {
+      if (error instanceof Outage || error instanceof Rejection) return undefined
+      throw error
+    } finally {
+      client?.close()
+    }
+  }
+
+  async function readObjects(
+    database: string,
+    rows: readonly DatabaseRow[],
+    all: readonly Comparison[],
+  ): Promise<Objects> {
+    const comparisons = all.filter(({ holder, other }) =>
+      rows.some((row) => [holder, other].includes(row.holder)),
+    )
+    const key = JSON.stringify([rows, comparisons])
+    if (known.get(database)?.key !== key) {
+      const parameter = toParameter(comparisons)
+      const objects = await (rows.some((row) => row.isCurrent)
+        ? visitCurrent(parameter)
+        : visitOther(database, parameter))
+      known.set(database, { key, objects })
+    }
+    return known.get(database)?.objects
+  }
+
+  return async (all: readonly DatabaseRow[], comparisons: readonly Comparison[]) => {
+    const byDatabase = Map.groupBy(all, (row) => row.database)
+    const open = new Set(
+      all.filter((row) => !row.isCurrent && row.adminMayConnect).map((row) => row.database),
+    )
+    const toConnect = [...open].slice(0, MAX_CONNECTIONS)
+    const differences: Difference[] = []
+    for (const [database, rows] of byDatabase) {
+      const mayVisit = rows.some((row) => row.isCurrent) || toConnect.includes(database)
+      const objects = mayVisit ? await readObjects(database, rows, comparisons) : undefined
+      if (objects) differences.push(...toObjectDifferences(objects, comparisons, database))
+      else differences.push(...rows.flatMap((row) => describeUnvisited(row, comparisons)))
+    }
+    return differences
+  }
+}
+
+/** Ownership is left out, because the object may be a temporary table. */
+function describeUnvisited(
+  { database, holder, unshared }: DatabaseRow,
+  comparisons: readonly Comparison[],
+): readonly Difference[] {
+  if (unshared === 0) return []
+  const what = `a grant or a policy on ${countOf(unshared, 'object')} in the database ${identifier(database)}`
+  return [{ holder, what, database, statements: [toCopyScript(holder, comparisons)] }]
+}

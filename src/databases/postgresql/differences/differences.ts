@@ -1,0 +1,32 @@
+/** Compares the two users of each entry. The query is a part of the survey, and so adds no round trip. */
+import type { Comparison, Difference } from '../../comparison.ts'
+import type { Client, Query } from '../client.ts'
+import { createDatabaseComparer, DATABASES, type DatabaseRow } from './databases.ts'
+import { compareRules, RULES, type Rule } from './hba.ts'
+import { comparisonsIn } from './objects.ts'
+import { ATTRIBUTES, type AttributeRow, toAttributeDifference, toRoleDifferences } from './statements.ts'
+
+export interface ComparedRow {
+  readonly attributes: readonly AttributeRow[]
+  readonly databases: readonly DatabaseRow[]
+  readonly rules: readonly Rule[]
+}
+
+const asList = (query: string): string => `(SELECT coalesce(json_agg(listed), '[]') FROM (${query}) listed)`
+
+/** An expression for a `ComparedRow`. Without permission to read the rules, the server rejects any query that names them. */
+export const comparedRow = (parameter: string, readsRules: boolean): string => `(
+  WITH ${comparisonsIn(parameter)}
+  SELECT json_build_object('attributes', ${asList(ATTRIBUTES)}, 'databases', ${asList(DATABASES)},
+    'rules', ${readsRules ? asList(RULES) : "'[]'::json"}))`
+
+/** For one connection. */
+export function createComparer(query: Query, connectTo: (database: string) => Promise<Client>) {
+  const compareDatabases = createDatabaseComparer(query, connectTo)
+  return async (row: ComparedRow, comparisons: readonly Comparison[]): Promise<readonly Difference[]> => [
+    ...comparisons.flatMap((comparison) => compareRules(row.rules, comparison)),
+    ...comparisons.flatMap(toRoleDifferences),
+    ...row.attributes.map(toAttributeDifference),
+    ...(await compareDatabases(row.databases, comparisons)),
+  ]
+}

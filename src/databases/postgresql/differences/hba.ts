@@ -1,0 +1,81 @@
+/** Finds the rules in pg_hba.conf that treat the two users of an entry differently. */
+import { BlockList, isIP } from 'node:net'
+import type { Comparison, Difference } from '../../comparison.ts'
+import { identifier } from '../client.ts'
+
+export interface Rule {
+  readonly line: number
+  readonly type: string
+  readonly databases: readonly string[]
+  /** An IP address, a hostname or a keyword. Null for a local rule. */
+  readonly address: string | null
+  readonly netmask: string | null
+  readonly method: string
+  /** Those of the compared users that it matches. */
+  readonly users: readonly string[]
+}
+
+/**
+ * It needs `comparisonsIn`, and leaves out the options, which may hold secrets. A rule for a group matches both users if it
+ * matches one: the idle user gets its roles with its next password, and any other role is a difference of its own.
+ */
+export const RULES = `
+  SELECT line_number AS line, type, database AS databases, address, netmask, auth_method AS method,
+    ARRAY(SELECT holder FROM compared, unnest(user_name) listed WHERE CASE
+      WHEN starts_with(listed, '+') THEN EXISTS (SELECT FROM pg_roles WHERE rolname = substr(listed, 2)
+        AND (pg_has_role(holder_id, oid, 'MEMBER') OR pg_has_role(other_id, oid, 'MEMBER')))
+      WHEN starts_with(listed, '/') AND current_setting('server_version_num')::int >= 160000 THEN holder ~ substr(listed, 2)
+      ELSE listed IN ('all', holder) END) AS users
+  FROM pg_hba_file_rules WHERE error IS NULL`
+
+/** `rules` must be in the order of the file. */
+export function compareRules(rules: readonly Rule[], { holder, other }: Comparison): readonly Difference[] {
+  const decidingRule = (username: string, connections: Rule) =>
+    rules.find((rule) => rule.users.includes(username) && includes(rule, connections))
+  const takesEffect = (rule: Rule) =>
+    outcomeOf(decidingRule(holder, rule)) !== outcomeOf(decidingRule(other, rule))
+  return rules
+    .filter((rule) => rule.users.includes(holder) && !rule.users.includes(other) && takesEffect(rule))
+    .map(({ line }) => ({
+      holder,
+      what: `the rule in line ${line} of pg_hba.conf`,
+      statements: [],
+      manualStep: `Add ${identifier(other)} to line ${line} of pg_hba.conf, and reload the server.`,
+    }))
+}
+
+/** A minted password works with each of these. */
+const PASSWORD_METHODS = ['scram-sha-256', 'md5', 'password', 'trust']
+
+/** The server rejects a connection that matches no rule. */
+function outcomeOf(rule: Rule | undefined): string {
+  const method = rule?.method ?? 'reject'
+  return PASSWORD_METHODS.includes(method) ? 'password' : method
+}
+
+/** Whether `wide` matches every connection that `narrow` does, apart from the user. */
+function includes(wide: Rule, narrow: Rule): boolean {
+  const hasType = wide.type === narrow.type || (wide.type === 'host' && narrow.type !== 'local')
+  const hasDatabase = (name: string) =>
+    wide.databases.includes(name) || (wide.databases.includes('all') && name !== 'replication')
+  return hasType && narrow.databases.every(hasDatabase) && includesAddress(wide, narrow)
+}
+
+function includesAddress(wide: Rule, narrow: Rule): boolean {
+  if (wide.address === 'all') return true
+  if (wide.address === narrow.address && wide.netmask === narrow.netmask) return true
+  const [outer, inner] = [toNetwork(wide), toNetwork(narrow)]
+  if (!outer || !inner || outer.family !== inner.family || outer.prefix > inner.prefix) return false
+  const network = new BlockList()
+  network.addSubnet(outer.address, outer.prefix, outer.family)
+  return network.check(inner.address, inner.family)
+}
+
+/** Undefined for a hostname or a keyword. */
+function toNetwork({ address, netmask }: Rule) {
+  if (address === null || netmask === null || isIP(address) === 0) return undefined
+  const isIpv4 = isIP(address) === 4
+  const groups = netmask.split(/[.:]/).map((group) => Number.parseInt(group || '0', isIpv4 ? 10 : 16))
+  const bits = groups.map((group) => group.toString(2)).join('')
+  return { address, prefix: bits.replaceAll('0', '').length, family: isIpv4 ? 'ipv4' : 'ipv6' } as const
+}

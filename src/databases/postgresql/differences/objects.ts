@@ -1,0 +1,153 @@
+/**
+ * The query for the grants, policies and objects that only one user of an entry has. All databases share pg_shdepend,
+ * which leads from a role to those objects without a scan. Their names and privileges exist only in their own database.
+ */
+import { shortDigest } from '../../../credentials/secret/value-location.ts'
+import type { Comparison } from '../../comparison.ts'
+import { rolesAmong } from '../../privilege.ts'
+import { identifier } from '../client.ts'
+
+export interface ObjectRow {
+  readonly holder: string
+  readonly what: string
+  /** Null if no statement can remove the difference. */
+  readonly statement: string | null
+  readonly isOwnership: boolean
+  /** The statement needs the role of `toCreateSharedRole`. */
+  readonly needsSharedRole: boolean
+  /** It belongs to the server, not to one database. */
+  readonly isShared: boolean
+}
+
+/** Both users of an entry arrive at the same name. The digest keeps it from matching an existing role. */
+const sharedRoleOf = ({ holder, other }: Comparison): string =>
+  `shared_${shortDigest('shared role', JSON.stringify([holder, other].sort()))}`
+
+/**
+ * A new owner for the objects of one user. An existing role would not do: a view or a function runs with its owner's
+ * privileges, and the other members of that role would own the objects too.
+ */
+export function toCreateSharedRole(comparison: Comparison): string {
+  const users = [comparison.holder, comparison.other].sort().map(identifier).join(', ')
+  const roles = rolesAmong(comparison.otherPrivileges).map(identifier).sort().join(', ')
+  return `CREATE ROLE ${identifier(sharedRoleOf(comparison))} NOLOGIN${roles && ` IN ROLE ${roles}`} ROLE ${users}`
+}
+
+/** The value for `comparisonsIn`. */
+export const toParameter = (comparisons: readonly Comparison[]): string =>
+  JSON.stringify(
+    comparisons.map((comparison) => ({
+      holder: comparison.holder,
+      other: comparison.other,
+      roles: rolesAmong(comparison.otherPrivileges),
+      acts_as_role: comparison.actsAsRole,
+      shared_role: sharedRoleOf(comparison),
+    })),
+  )
+
+/** A user may own millions of large objects, and a revocation is reported only after this query. */
+const MAX_DEPENDENCIES = 10_000
+
+/**
+ * Defines `compared` and `held` for a WITH clause. `held` has the users' rows of pg_shdepend, where `a` is a grant, `r`
+ * a policy, and `o` ownership. With = in place of BETWEEN, the planner would expect as many rows as the role of an
+ * access level has, and scan the whole table.
+ */
+export const comparisonsIn = (parameter: string): string => `
+  compared AS MATERIALIZED (
+    SELECT given.*, h.oid AS holder_id, o.oid AS other_id, ARRAY(SELECT oid FROM pg_roles WHERE rolname = ANY(roles)) AS role_ids
+    FROM json_to_recordset(${parameter}::json) given (holder name, other name, roles name[], acts_as_role boolean, shared_role name)
+    JOIN pg_roles h ON h.rolname = holder JOIN pg_roles o ON o.rolname = other),
+  held AS MATERIALIZED (
+    SELECT own.* FROM compared, LATERAL (
+      SELECT * FROM pg_shdepend WHERE refclassid = 'pg_authid'::regclass AND refobjid BETWEEN holder_id AND holder_id
+        AND deptype IN ('a', 'r', 'o') LIMIT ${MAX_DEPENDENCIES}) own)`
+
+/** The catalog of each kind of object that has privileges, their column, and the kind's name in a GRANT. */
+const KINDS = [
+  ['pg_class', 'relacl', 'TABLE'],
+  ['pg_namespace', 'nspacl', 'SCHEMA'],
+  ['pg_proc', 'proacl', 'ROUTINE'],
+  ['pg_type', 'typacl', 'TYPE'],
+  ['pg_language', 'lanacl', 'LANGUAGE'],
+  ['pg_foreign_server', 'srvacl', 'FOREIGN SERVER'],
+  ['pg_foreign_data_wrapper', 'fdwacl', 'FOREIGN DATA WRAPPER'],
+  ['pg_database', 'datacl', 'DATABASE'],
+  ['pg_tablespace', 'spcacl', 'TABLESPACE'],
+] as const
+
+/** For the object in `held`: its privileges, those that include them, and the parts of a GRANT around the privileges. */
+const GRANTABLE = [
+  ...KINDS.map(
+    ([catalog, acl, kind]) =>
+      `SELECT ${acl}, ${acl}, 'GRANT ', ' ON ${kind} ' || identity FROM ${catalog} WHERE classid = '${catalog}'::regclass AND oid = objid AND objsubid = 0`,
+  ),
+  `SELECT attacl, attacl || relacl, 'GRANT ', format(' (%I) ON TABLE %s', attname, attrelid::regclass)
+    FROM pg_attribute JOIN pg_class c ON c.oid = attrelid WHERE classid = 'pg_class'::regclass AND attrelid = objid AND attnum = objsubid`,
+  `SELECT lomacl, lomacl, 'GRANT ', ' ON LARGE OBJECT ' || objid FROM pg_largeobject_metadata WHERE classid = 'pg_largeobject'::regclass AND oid = objid`,
+  `SELECT defaclacl, defaclacl,
+      format('ALTER DEFAULT PRIVILEGES FOR ROLE %s%s GRANT ', defaclrole::regrole, ' IN SCHEMA ' || nullif(defaclnamespace, 0)::regnamespace),
+      ' ON ' || upper(substring(identity FROM '.* on (.*)'))
+    FROM pg_default_acl WHERE classid = 'pg_default_acl'::regclass AND oid = objid`,
+].join(' UNION ALL ')
+
+/** Whether the other user has what this role has. The role 0 is PUBLIC. */
+const reachesOther = (role: string): string =>
+  `(${role} IN (0, other_id) OR EXISTS (SELECT FROM unnest(role_ids) role_id WHERE pg_has_role(role_id, ${role}, 'USAGE')))`
+
+const isOther = (role: string): string => `${role} = other_id`
+
+/** The server checks only CONNECT against the user that logs in, and everything else against the role that it acts as. */
+const grants = (isEnough: (role: string) => string): string => `
+  SELECT privileges || ' on the ' || description AS what, before_privileges || listed || ' TO ' || quote_ident(other) AS statement, FALSE
+  FROM (${GRANTABLE}) object (acl, including, before_privileges, after_privileges), LATERAL (
+    SELECT string_agg(DISTINCT privilege_type, ', ') AS privileges FROM aclexplode(acl) own
+    WHERE grantee = holder_id AND (NOT acts_as_role OR privilege_type = 'CONNECT')
+      AND NOT EXISTS (SELECT FROM aclexplode(including) g WHERE g.privilege_type = own.privilege_type AND ${isEnough('g.grantee')})
+  ) lacking, LATERAL (
+    SELECT CASE WHEN objsubid = 0 THEN privileges
+      ELSE replace(privileges, ',', format(' (%I),', (SELECT attname FROM pg_attribute WHERE attrelid = objid AND attnum = objsubid)))
+      END || after_privileges AS listed) printed
+  WHERE deptype = 'a' AND privileges IS NOT NULL`
+
+const policies = (isEnough: (role: string) => string): string => `
+  SELECT 'the ' || description, format('ALTER POLICY %I ON %s TO %s', polname, polrelid::regclass,
+    array_to_string((polroles || other_id)::regrole[], ', ')), FALSE
+  FROM pg_policy WHERE deptype = 'r' AND oid = objid AND NOT acts_as_role
+    AND NOT EXISTS (SELECT FROM unnest(polroles) listed WHERE ${isEnough('listed')})`
+
+/**
+ * A temporary object lasts only for its session. Default privileges belong to the role whose future objects they
+ * concern, and those objects are reported when they exist. REASSIGN OWNED skips a user mapping.
+ */
+const OWNERSHIP = `
+  SELECT 'ownership of the ' || description,
+    CASE WHEN is_reassigned THEN format('REASSIGN OWNED BY %I TO %I', holder, coalesce(database_owner, shared_role)) END,
+    is_reassigned AND database_owner IS NULL
+  FROM (SELECT classid <> 'pg_user_mapping'::regclass AS is_reassigned,
+    (SELECT pg_get_userbyid(datdba) FROM pg_database WHERE oid = dbid AND datdba <> other_id
+      AND pg_has_role(holder_id, datdba, 'USAGE') AND ${reachesOther('datdba')}) AS database_owner) target
+  WHERE deptype = 'o' AND NOT acts_as_role AND classid <> 'pg_default_acl'::regclass
+    AND NOT starts_with(coalesce(schema, ''), 'pg_temp')`
+
+const CURRENT_DATABASE = '(SELECT oid FROM pg_database WHERE datname = current_database())'
+
+/** For each user. This is more than a message can hold. */
+const MAX_ROWS = 500
+
+/** An object that is dropped meanwhile has no identity. */
+const objectRows = (databases: string, parts: readonly string[], limit: number | 'ALL'): string => `
+  SELECT holder, own.* FROM compared, LATERAL (
+    SELECT found.*, deptype = 'o' AS "isOwnership", dbid = 0 AS "isShared"
+    FROM held, pg_identify_object(classid, objid, objsubid), pg_describe_object(classid, objid, objsubid) description,
+      LATERAL (${parts.join(' UNION ALL ')}) found (what, statement, "needsSharedRole")
+    WHERE refobjid = holder_id AND dbid IN (${databases}) AND identity IS NOT NULL AND what IS NOT NULL LIMIT ${limit}) own`
+
+const ALL_PARTS = [grants(reachesOther), policies(reachesOther), OWNERSHIP]
+
+/** These are queries for `ObjectRow`s, and need `comparisonsIn`. The first includes the objects that belong to the server. */
+export const HERE_AND_SHARED = objectRows(`0, ${CURRENT_DATABASE}`, ALL_PARTS, MAX_ROWS)
+export const HERE = objectRows(CURRENT_DATABASE, ALL_PARTS, MAX_ROWS)
+
+/** Every grant and policy that names only the holder, even if the other user has the same through a role. */
+export const UNSHARED_HERE = objectRows(CURRENT_DATABASE, [grants(isOther), policies(isOther)], 'ALL')

@@ -1,0 +1,86 @@
+/** Turns the rows about two users into differences, with statements that are safe to paste. */
+import type { Comparison, Difference } from '../../comparison.ts'
+import { rolesAmong } from '../../privilege.ts'
+import { identifier, literal } from '../client.ts'
+import { comparisonsIn, type ObjectRow, toCreateSharedRole, toParameter, UNSHARED_HERE } from './objects.ts'
+
+/**
+ * Whoever creates an object chooses its name. A status cannot show a control character, and a character beyond ASCII
+ * could end its quotes in a client encoding that the database's owner has chosen.
+ */
+function toAscii(statement: string): string {
+  if (!/[^ -~]/.test(statement)) return statement
+  const toEscape = (character: string) => `\\U${character.codePointAt(0)?.toString(16).padStart(8, '0')}`
+  return `DO ${literal(`BEGIN ${statement}; END`).replace(/[^ -~]/gu, toEscape)}`
+}
+
+/** One statement that finds and copies the grants and policies of an entry's users, however many there are. */
+export function toCopyScript(holder: string, comparisons: readonly Comparison[]): string {
+  const ofEntry = comparisons.filter((each) => each.holder === holder || each.other === holder)
+  const query = `WITH ${comparisonsIn(literal(toParameter(ofEntry)))} SELECT statement FROM (${UNSHARED_HERE}) found`
+  const body = `DECLARE s text; BEGIN FOR s IN ${query} LOOP EXECUTE s; END LOOP; END`
+  return `DO ${literal(body.replace(/\s*\n\s*/g, ' '))}`
+}
+
+/** Plain statements are easier to review. After a GRANT … ON ALL TABLES, they would not fit into a message. */
+const MAX_PLAIN_CHARACTERS = 3500
+
+function withScriptIfLong(
+  rows: readonly ObjectRow[],
+  comparisons: readonly Comparison[],
+): readonly ObjectRow[] {
+  const isCopied = ({ isOwnership, isShared }: ObjectRow) => !isOwnership && !isShared
+  return [...Map.groupBy(rows, ({ holder }) => holder)].flatMap(([holder, own]) => {
+    const length = own.filter(isCopied).reduce((sum, { statement }) => sum + (statement?.length ?? 0), 0)
+    if (length <= MAX_PLAIN_CHARACTERS) return own
+    const statement = toCopyScript(holder, comparisons)
+    return own.map((row) => (isCopied(row) ? { ...row, statement } : row))
+  })
+}
+
+/** `database` is the one in which the query has run. */
+export function toObjectDifferences(
+  rows: readonly ObjectRow[],
+  comparisons: readonly Comparison[],
+  database: string,
+): readonly Difference[] {
+  const sorted = withScriptIfLong(rows, comparisons).toSorted((a, b) => (a.what < b.what ? -1 : 1))
+  return sorted.map(({ holder, what, statement, needsSharedRole, isShared }) => {
+    const place = isShared ? { what } : { what: `${what} in the database ${identifier(database)}`, database }
+    if (statement === null)
+      return { holder, ...place, statements: [], manualStep: 'Create the same user mapping for both users.' }
+    const creation = comparisons.filter((each) => needsSharedRole && each.holder === holder)
+    return { holder, ...place, statements: [...creation.map(toCreateSharedRole), statement].map(toAscii) }
+  })
+}
+
+export interface AttributeRow {
+  readonly holder: string
+  readonly other: string
+  readonly attribute: string
+}
+
+/** It needs `comparisonsIn`. Only REPLICATION is checked against the user that logs in. */
+export const ATTRIBUTES = `
+  SELECT holder, other, attribute FROM compared JOIN pg_roles h ON h.oid = holder_id JOIN pg_roles o ON o.oid = other_id,
+    LATERAL (VALUES ('BYPASSRLS', h.rolbypassrls > o.rolbypassrls), ('CREATEDB', h.rolcreatedb > o.rolcreatedb),
+      ('INHERIT', h.rolinherit > o.rolinherit AND current_setting('server_version_num')::int < 160000),
+      ('REPLICATION', h.rolreplication > o.rolreplication)) attributes (attribute, differs)
+  WHERE differs AND (NOT acts_as_role OR attribute = 'REPLICATION') ORDER BY 1, 3`
+
+export function toAttributeDifference({ holder, other, attribute }: AttributeRow): Difference {
+  const found = { holder, what: `the attribute ${attribute}` }
+  if (attribute !== 'REPLICATION')
+    return { ...found, statements: [`ALTER ROLE ${identifier(other)} ${attribute}`] }
+  // Before version 16, only a superuser can lock such a user.
+  const manualStep =
+    'Prefer a separate account for REPLICATION, which may keep the admin user from revoking a password.'
+  return { ...found, statements: [], manualStep }
+}
+
+export const toRoleDifferences = ({ holder, other, extraPrivileges }: Comparison): readonly Difference[] =>
+  rolesAmong(extraPrivileges).map((role) => ({
+    holder,
+    what: `the role ${identifier(role)}`,
+    statements: [toAscii(`GRANT ${identifier(role)} TO ${identifier(other)}`)],
+  }))

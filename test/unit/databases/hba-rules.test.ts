@@ -1,0 +1,49 @@
+/** Which rules of pg_hba.conf make two users unequal. */
+import { expect, test } from 'vitest'
+import { compareRules, type Rule } from '../../../src/databases/postgresql/differences/hba.ts'
+
+const COMPARISON = {
+  holder: 'a',
+  other: 'b',
+  otherPrivileges: [],
+  extraPrivileges: [],
+  actsAsRole: false,
+  passwordId: undefined,
+}
+
+/** TYPE DATABASES USERS ADDRESS[/NETMASK] METHOD */
+function toRule(text: string, index: number): Rule {
+  const [type = '', databases = '', users = '', network = '', method = ''] = text.split(' ')
+  const [address = '', netmask = null] = network.split('/')
+  return {
+    line: index + 1,
+    type,
+    databases: databases.split(','),
+    users: users.split(','),
+    address,
+    netmask,
+    method,
+  }
+}
+
+// biome-ignore format: one row on each line
+test.for<[string, readonly string[], readonly number[]]>([
+  ['a rule for one user', ['host all a all md5'], [1]],
+  ['the same rule for each user', ['host all a all md5', 'host all b all scram-sha-256'], []],
+  ['a rejection for one user', ['host all a all reject', 'host all a,b all md5'], [1]],
+  ['a rejection that the other user gets anyway', ['host all a all reject'], []],
+  ['a rule after a rejection for both', ['host all a,b all reject', 'host all a all md5'], []],
+  ['an exception from a rejection', ['host all a all md5', 'host all a,b all reject'], [1]],
+  ['another method', ['hostssl all a all md5', 'host all a,b all ldap'], [1]],
+  ['a wider network for both', ['hostssl shop a 10.1.0.0/255.255.0.0 md5', 'host all a,b 10.0.0.0/255.0.0.0 md5'], []],
+  ['a narrower network for both', ['host all a 10.0.0.0/255.0.0.0 md5', 'host all a,b 10.0.0.0/255.255.0.0 md5'], [1]],
+  ['a wider IPv6 network for both', ['host all a fd00:1::/ffff:ffff:: md5', 'host all a,b fd00::/ff00:: md5'], []],
+  ['another address family for both', ['host all a fd00::/ff00:: md5', 'host all a,b 0.0.0.0/0.0.0.0 md5'], [1]],
+  ['only TLS for both', ['host all a all md5', 'hostssl all a,b all md5'], [1]],
+  ['another database for both', ['host shop a all md5', 'host reports a,b all md5'], [1]],
+  ['replication, which "all" does not include', ['host replication a all md5', 'host all a,b all md5'], [1]],
+])('%s', ([, rules, lines]) => {
+  expect(compareRules(rules.map(toRule), COMPARISON).map(({ what }) => what)).toEqual(
+    lines.map((line) => `the rule in line ${line} of pg_hba.conf`),
+  )
+})
