@@ -78,6 +78,8 @@ export interface Credential {
     readonly clientHost?: string
     /** The objects that the access level of the account cannot read or write. */
     readonly missingRights?: string
+    /** How the two users of the account's entry in an AccountSet differ, if a rotation could break the application. */
+    readonly unequalUsers?: string
     /** The user's open sessions. An AccountSet reports them while a Login moves between its accounts. */
     readonly sessions?: {
       readonly count: number

@@ -117,13 +117,23 @@ const findUser = ({ users, teams }: Status, stored: Stored): User | undefined =>
 
 function judgeStatus(who: string, found: Status, stored: Stored): EngineVerdict {
   const user = findUser(found, stored)
-  if (user?.secretVersion === stored.resourceVersion) return withUnchecked(judgeUser(who, user, stored), user)
+  if (user?.secretVersion === stored.resourceVersion)
+    return withUnchecked(withUnequalUsers(judgeUser(who, user, stored)), user)
   const why = user?.message || found.problem
   return pending(
     who,
     `has not applied the ${stored.value ? 'password' : 'account'} yet${why ? `: ${why}` : ''}`,
   )
 }
+
+/** A watch sends a Credential again only if this message changes, and the Login controller should not wait for its resync. */
+const withUnequalUsers = (verdict: EngineVerdict): EngineVerdict =>
+  verdict.status === 'True' && verdict.report?.unequalUsers
+    ? {
+        ...verdict,
+        message: `${verdict.message}. The two users of its entry differ: see status.unequalUsers`,
+      }
+    : verdict
 
 const withUnchecked = (verdict: EngineVerdict, { uncheckedReplicas }: User): EngineVerdict =>
   uncheckedReplicas.length > 0 ? { ...verdict, report: { ...verdict.report, uncheckedReplicas } } : verdict
@@ -158,7 +168,7 @@ function findObstacle(found: Status | undefined, stored: Stored): Sentence {
 }
 
 function judgeUser(who: string, user: User, { value, isRevoked }: Stored): EngineVerdict {
-  const { state, message, hasOtherPassword, missingRights, keepsSessions, sessions } = user
+  const { state, message, hasOtherPassword, missingRights, keepsSessions, sessions, unequalUsers } = user
   const { count, addresses, checkedAt } = sessions
   const counted = count === undefined ? {} : { sessions: { count, addresses, checkedAt } }
   if (user.hasStalePassword) {
@@ -173,6 +183,7 @@ function judgeUser(who: string, user: User, { value, isRevoked }: Stored): Engin
   const report = {
     ...counted,
     ...(keepsSessions && { keepsSessions }),
+    ...(unequalUsers && { unequalUsers }),
     ...(missingRights && {
       missingRights: `${missingRights} An administrator finds the remedy in the status of ${who}.`,
     }),

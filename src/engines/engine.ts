@@ -178,6 +178,8 @@ export interface DatabaseReport {
   readonly hasOtherPassword?: true
   /** What the user's access level cannot read or write. */
   readonly missingRights?: string
+  /** How the user differs from the other user of its entry. */
+  readonly unequalUsers?: string
   /** Revoking a password does not terminate the user's sessions. */
   readonly keepsSessions?: true
   /** The replicas on which a revoked password and its sessions may still work, although the primary is up to date. */

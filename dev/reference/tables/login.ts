@@ -119,6 +119,11 @@ export const ROTATABLE_REASONS: Readonly<Record<'NoObstacle' | Obstacle['reason'
       'No.',
       'Use a rolling update that keeps a pod running, or rotate when downtime is acceptable.',
     ],
+    UnequalUsers: [
+      'The AccountSet operator has found a grant, a role or a setting that only one of the two database users has.',
+      'No.',
+      'Run the SQL in the message. See [Unequal users](../databases/unequal-users.md).',
+    ],
     NotChecked: ['The controller could not list the workloads.', 'No.', 'Read the message.'],
   }
 

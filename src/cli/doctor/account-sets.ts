@@ -13,6 +13,7 @@ import { error, fine, orOk, PATIENCE_MS, type Remark, warning } from './finding.
 import { type Installation, KUBECTL, servedNamespaces, upgrade } from './installation.ts'
 import type { Live } from './live.ts'
 import { toRemarks } from './remarks.ts'
+import { fitWarning } from './unequal-users.ts'
 
 /** `installation` is undefined if the user may not see it. */
 export function checkAccountSets(
@@ -56,8 +57,10 @@ function checkProgress({ metadata, spec, status }: AccountSet, installation: Ins
   }
   const remedy = 'follow the message, or see "The status" in docs/databases/accountsets.md'
   const rows = [...(status?.users ?? []), ...(status?.teams ?? [])]
-  const warnings = rows.flatMap(({ credential, warnings = [] }) =>
-    warnings.map((text) => warning(object, `${credential}: ${text}`, remedy)),
+  const warnings = rows.flatMap((row) =>
+    (row.warnings ?? []).map((text) =>
+      warning(object, `${row.credential}: ${fitWarning(text, row)}`, remedy),
+    ),
   )
   if (ready.status === 'True') return warnings
   // A new server may still be starting.

@@ -12,6 +12,7 @@ import { type Installation, KUBECTL, servedNamespaces, upgrade } from './install
 import type { Live } from './live.ts'
 import { toRemark } from './remarks.ts'
 import { SERVING } from './serving.ts'
+import { isReportedByAccountSet } from './unequal-users.ts'
 
 /** `installation` is undefined if the user may not see it. */
 export function checkLogins(live: Live, installation: Installation | undefined): readonly Remark[] {
@@ -31,7 +32,7 @@ const EXPLAINED_BY_CHECKS = ['WaitingForAccount', 'SecretUnusable', 'Invalid']
 
 function examineLogin(
   login: Login,
-  { entries, input }: Live,
+  { entries, input, accountSets }: Live,
   installation: Installation | undefined,
 ): readonly Remark[] {
   const { problems, warnings } = checkLogin(entries.get(login)?.login ?? readLogin({ ...login }), input)
@@ -48,7 +49,7 @@ function examineLogin(
   const isRepeated = ({ message }: Said) => degraded.some((outage) => message.includes(outage.message))
   const fromStatus = addNew(
     [...degraded, ...fromReady.filter((said) => !isRepeated(said))],
-    checkRotatable(login),
+    checkRotatable(login, accountSets),
   )
   const all = addNew(fromStatus, [...problems.map(say(error)), ...warnings.map(say(warning))])
   return all.map(({ remark }) => remark)
@@ -72,9 +73,10 @@ function findCurrent(login: Login, type: LoginCondition['type']): LoginCondition
   return condition?.observedGeneration === login.metadata.generation ? condition : undefined
 }
 
-function checkRotatable(login: Login): readonly Said[] {
+function checkRotatable(login: Login, accountSets: Live['accountSets']): readonly Said[] {
   const condition = findCurrent(login, 'Rotatable')
   if (!condition || condition.status === 'True') return []
+  if (condition.reason === 'UnequalUsers' && isReportedByAccountSet(login, accountSets)) return []
   const { status, message } = condition
   const { schedule, suspend } = login.spec.rotation ?? {}
   const level = status === 'False' && schedule && !suspend ? error : warning

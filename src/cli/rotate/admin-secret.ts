@@ -73,7 +73,10 @@ const isSetAtEachStart = ({ metadata, spec }: Credential): boolean =>
   metadata.name === 'orders-admin' && spec.user === 'mintonce' && spec.address !== undefined
 
 /** Omits the accounts that cannot be read. */
-async function readAccounts({ mintonce }: RotateServices, login: Login): Promise<readonly Credential[]> {
+export async function readAccounts(
+  { mintonce }: RotateServices,
+  login: Login,
+): Promise<readonly Credential[]> {
   const answers = await Promise.all(
     accountNames(login).map((name) => within((signal) => mintonce.get(name, { signal }))),
   )

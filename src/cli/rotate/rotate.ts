@@ -9,6 +9,7 @@ import { printingAfter, warnOfLockout } from './lockout.ts'
 import { FIELD_MANAGER, type StoredLogin } from './login-api.ts'
 import { type Revokes, revokeAccounts } from './revokes.ts'
 import { EXIT, type RotateServices } from './services.ts'
+import { warnOfUnequalUsers } from './unequal-users.ts'
 
 export interface RotateOptions {
   readonly isLeaked: boolean
@@ -53,7 +54,8 @@ async function rotateLogin(
   }
   if (!needsRotation) services.complain('nothing was revoked, because no account belongs to the Login')
   if (!requested) return EXIT.failed
-  return timeoutMs === undefined ? EXIT.done : follow(services, requested, stored, timeoutMs)
+  const watchful = await warnOfUnequalUsers(services, requested)
+  return timeoutMs === undefined ? EXIT.done : follow(watchful, requested, stored, timeoutMs)
 }
 
 async function readLogin({ logins, complain }: RotateServices, name: Name, { isLeaked }: RotateOptions) {

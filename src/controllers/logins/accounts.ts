@@ -15,6 +15,7 @@ export interface LoginAccount extends PasswordRef {
   readonly tls?: ClientTls | undefined
   readonly accountSet?: string | undefined
   readonly sessions?: Credential['status']['sessions']
+  readonly unequalUsers?: string | undefined
   /** Its Secret was restored, and its user still has a newer password that pods may be using. */
   readonly hasNewerPassword?: boolean
   readonly hasUncheckedReplicas?: boolean
@@ -63,6 +64,7 @@ export function toAccount(
     tls: toClientTls(spec.tls),
     accountSet,
     sessions: status.sessions,
+    unequalUsers: status.unequalUsers,
     // A user that an AccountSet has adopted is in use, like one whose password was set manually.
     origin: setElsewhere && origin === 'NotIssued' ? 'Migrated' : origin,
     hasNewerPassword: setElsewhere && origin !== 'NotIssued',

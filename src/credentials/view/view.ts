@@ -67,6 +67,7 @@ export interface CredentialView {
     readonly uncheckedReplicas?: readonly string[]
     readonly clientHost?: string
     readonly missingRights?: string
+    readonly unequalUsers?: string
     readonly sessions?: DatabaseReport['sessions']
   }
 }
@@ -194,7 +195,15 @@ export function completeView(
   }: StoredCredential & { readonly applied: Applied; readonly report?: DatabaseReport | undefined },
   now: number,
 ): CredentialView {
-  const { hasOtherPassword, keepsSessions, clientHost, missingRights, sessions, uncheckedReplicas } = report
+  const {
+    hasOtherPassword,
+    keepsSessions,
+    clientHost,
+    missingRights,
+    sessions,
+    uncheckedReplicas,
+    unequalUsers,
+  } = report
   const password = { ...view.status.password, ...(hasOtherPassword && { setElsewhere: true as const }) }
   // The record knows better than an operator why there is no value.
   const message = (applied.reason === 'NoPassword' && password.message) || applied.message
@@ -207,6 +216,7 @@ export function completeView(
     ...(uncheckedReplicas && { uncheckedReplicas }),
     ...(clientHost && { clientHost }),
     ...(missingRights && { missingRights }),
+    ...(unequalUsers && { unequalUsers }),
   }
   if (!hasPassed(password.expiresAt, now)) return { ...view, status }
   const overdue = { overdue: true, message: [OVERDUE, password.message ?? []].flat().join('; ') } as const

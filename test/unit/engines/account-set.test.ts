@@ -146,6 +146,17 @@ test("a Credential shows the privileges that its access level lacks, and none of
   expect((await viewOf(ISSUED, reporting({}))).status).not.toHaveProperty('missingRights')
 })
 
+test('a Credential shows that its users are unequal, and changes its message so that a watch sends it', async () => {
+  const { status } = await viewOf(ISSUED, reporting({ unequalUsers: 'Only "web-a" has a grant.' }))
+  const equal = (await viewOf(ISSUED, reporting({}))).status
+  expect(status).toMatchObject({
+    unequalUsers: 'Only "web-a" has a grant.',
+    conditions: [{ status: 'True' }],
+  })
+  expect(status.conditions?.[0]?.message).not.toBe(equal.conditions?.[0]?.message)
+  expect(equal).not.toHaveProperty('unequalUsers')
+})
+
 const notReady = (reason: string) => ({
   conditions: [{ type: 'Ready', status: 'False', reason, message: 'its words' }],
 })

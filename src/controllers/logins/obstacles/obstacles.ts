@@ -28,6 +28,7 @@ export const OBSTACLE_REASONS = [
   'NoRestart',
   'NoReaders',
   'DowntimeOnRestart',
+  'UnequalUsers',
 ] as const
 
 export interface Obstacle {

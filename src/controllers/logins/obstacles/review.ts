@@ -7,6 +7,7 @@ import { type Delivery, findStaleKeys, isUnfinished } from '../secret/secret.ts'
 import type { Finding } from '../status.ts'
 import { findObstacles, type Obstacle } from './obstacles.ts'
 import { findTrackRecord } from './track-record.ts'
+import { withUnequalUsers } from './unequal-users.ts'
 
 export function findLoginObstacles(
   observed: ObservedState,
@@ -37,7 +38,7 @@ export function judgeNextRotation(
 ): Finding | undefined {
   if (observed.login.spec.rotation?.skipChecks) return undefined
   const type = 'Rotatable'
-  const [worst, ...others] = findLoginObstacles(observed, consumers)
+  const [worst, ...others] = withUnequalUsers(observed, findLoginObstacles(observed, consumers))
   if (!worst)
     return {
       type,
@@ -50,7 +51,9 @@ export function judgeNextRotation(
   // A rotation in progress proves nothing about the workloads yet. The warning that let it start stays until it
   // finishes.
   const earlier = findCondition(observed.login, type)
-  const staysWarning = isUnfinished(last) && earlier?.status === 'Unknown' && earlier.reason === reason
+  // UnequalUsers may have hidden that warning.
+  const wasWarning = earlier?.status === 'Unknown' && [reason, 'UnequalUsers'].includes(earlier.reason)
+  const staysWarning = isUnfinished(last) && wasWarning
   return blocks && !staysWarning
     ? { type, status: 'False', reason, message: `${describeBlock(worst)}${more}` }
     : { type, status: 'Unknown', reason, message: `${message}${more}` }

@@ -85,6 +85,29 @@ test('without flags, only requests a rotation', async () => {
   expect(revision(world)).toBe(2)
 })
 
+describe('unequal users', () => {
+  const warned = { code: 0, stderr: expect.stringMatching(/^warning: .*Only a has it\.$/) }
+
+  test.for([ASK, WAIT])('prints a known difference once, with %j', async (options) => {
+    const { world, helper, run } = await start()
+    world.database.reported.unequalUsers = 'Only a has it.'
+    await helper.reconcile()
+    expect(await run(options)).toMatchObject(warned)
+  })
+
+  test('prints a difference that the Login reports only during the rotation', async () => {
+    const { world, run } = await start()
+    world.database.reported.unequalUsers = 'Only a has it.'
+    expect(await run(WAIT)).toMatchObject(warned)
+  })
+
+  test('reads the accounts if the Login skips its checks', async () => {
+    const { world, run } = await start({ spec: { rotation: { skipChecks: true } } })
+    world.database.reported.unequalUsers = 'Only a has it.'
+    expect(await run(ASK)).toMatchObject(warned)
+  })
+})
+
 describe('--wait', () => {
   test('succeeds, and ends with a warning if the restarted workload has no ready pod', async () => {
     const { world, hooks, helper, run } = await start()

@@ -72,6 +72,9 @@ export function createDatabase(deps: Omit<Deps, 'metrics'>, isEngineSilent: bool
   }
   const asHelper = clientOf('helper')
 
+  /** What the engine reports for every account. */
+  const reported: { unequalUsers?: string } = {}
+
   /** The sandbox has no operators, so the model adds the engine's report. */
   async function get({ namespace, name }: Name): Promise<Answer<Credential>> {
     const answer = credentials.get(name) ?? (await asHelper.get({ namespace, name }))
@@ -79,13 +82,17 @@ export function createDatabase(deps: Omit<Deps, 'metrics'>, isEngineSilent: bool
     if (!answer.ok) return answer
     const report = applied.get(name) === stored.get(name) ? APPLIED : PENDING
     const conditions = isEngineSilent || !stored.has(name) ? [] : [report]
-    return { ...answer, value: { ...answer.value, status: { ...answer.value.status, conditions } } }
+    return {
+      ...answer,
+      value: { ...answer.value, status: { ...answer.value.status, ...reported, conditions } },
+    }
   }
 
   const acceptedBy = (verifiers: ReadonlyMap<string, string>) => (pair: UserCredentials | undefined) =>
     pair !== undefined && accepts(verifiers.get(pair.username) ?? 'no verifier', pair.password)
   return {
     asHelper: { ...asHelper, get },
+    reported,
     asAdministrator: clientOf('administrator'),
     /** Whether the engine accepts this login now. */
     works: acceptedBy(applied),

@@ -1,0 +1,31 @@
+/** An AccountSet and a Login both report unequal users. `doctor` shows the report once. */
+import { utf8 } from '../../core/text.ts'
+import { UNEQUAL_USERS } from '../../core/unequal-users.ts'
+import type { AccountSet, UserStatus } from '../../k8s/crds/account-set.ts'
+import { accountNames, type Login } from '../../k8s/crds/login.ts'
+
+/** With `-n`, `doctor` may see the Login without its AccountSet. */
+export const isReportedByAccountSet = (login: Login, sets: readonly AccountSet[]): boolean =>
+  accountNames(login).some(({ namespace, name }) =>
+    sets.some(
+      ({ metadata, status }) =>
+        metadata.namespace === namespace &&
+        status?.users?.some(
+          ({ credential, warnings }) => credential === name && warnings?.some(isAboutUnequalUsers),
+        ),
+    ),
+  )
+
+const isAboutUnequalUsers = (warning: string): boolean => warning.includes(UNEQUAL_USERS)
+
+/** A finding has room for this much, next to the name of its Credential. */
+const MAX_WARNING_BYTES = 1700
+
+/** Half a script must not look like something to run, so the summary replaces a warning that would be cut. */
+export const fitWarning = (
+  warning: string,
+  { unequalUsers }: Pick<UserStatus, 'credential' | 'unequalUsers'>,
+): string =>
+  unequalUsers && isAboutUnequalUsers(warning) && utf8(warning).length > MAX_WARNING_BYTES
+    ? unequalUsers
+    : warning

@@ -1,0 +1,43 @@
+/** Prints the warning that the two users of a Login differ. It does not change the exit code. */
+import { findCondition, type Login } from '../../k8s/crds/login.ts'
+import { readAccounts } from './admin-secret.ts'
+import type { RotateServices } from './services.ts'
+
+/**
+ * Warns now, or when a later read through the returned services shows the condition. The operator may find a recent
+ * grant only when it applies the new password.
+ */
+export async function warnOfUnequalUsers(
+  services: RotateServices,
+  requested: Login,
+): Promise<RotateServices> {
+  let hasWarned = false
+  function warn(message: string | undefined): void {
+    if (hasWarned || message === undefined) return
+    hasWarned = true
+    services.complain(`warning: ${message}`)
+  }
+  const get: RotateServices['logins']['get'] = async (name) => {
+    const login = await services.logins.get(name)
+    warn(findInCondition(login))
+    return login
+  }
+
+  warn(
+    requested.spec.rotation?.skipChecks
+      ? await findInAccounts(services, requested)
+      : findInCondition(requested),
+  )
+  return { ...services, logins: { ...services.logins, get } }
+}
+
+function findInCondition(login: Login): string | undefined {
+  const condition = findCondition(login, 'Rotatable')
+  return condition?.reason === 'UnequalUsers' ? condition.message : undefined
+}
+
+/** With `skipChecks`, the Login has no condition Rotatable. Not everybody who may rotate it can read its accounts. */
+async function findInAccounts(services: RotateServices, login: Login): Promise<string | undefined> {
+  const accounts = await readAccounts(services, login)
+  return accounts.map(({ status }) => status.unequalUsers).find((message) => message !== undefined)
+}

@@ -1,0 +1,45 @@
+import { expect, test } from 'vitest'
+import { UNEQUAL_USERS } from '../../../../src/core/unequal-users.ts'
+import { complaints, login } from './cases.ts'
+import { createCluster, object } from './cluster.ts'
+
+const SUMMARY = `The users "web-a" and "web-b" ${UNEQUAL_USERS}.`
+
+/** Without `warning`, doctor does not see the AccountSet. */
+async function findReports(warning?: string): Promise<readonly string[]> {
+  const cluster = createCluster('apiserver')
+  const { metadata, spec, status } = login(cluster)
+  const condition = { type: 'Rotatable', status: 'Unknown', reason: 'UnequalUsers', message: SUMMARY }
+  status.conditions.push({ ...condition, observedGeneration: metadata.generation })
+  if (warning) {
+    const users = [
+      { credential: 'orders.web-a', state: 'Applied', unequalUsers: SUMMARY, warnings: [warning] },
+      { credential: 'orders.web-b', state: 'Applied', unequalUsers: SUMMARY },
+    ]
+    const namespace = spec.credentials.namespace ?? metadata.namespace
+    const set = object('delivery.credentials.cozystack.io/v1alpha1', 'AccountSet', `${namespace}/orders`, {
+      spec: { server: { engine: 'postgresql', adminSecret: 'admin' } },
+      status: { users, conditions: [{ type: 'Ready', status: 'True', observedGeneration: 1 }] },
+    })
+    cluster.add({ ...set, metadata: { ...set.metadata, generation: 1 } })
+    // Without an operator, doctor reports only that.
+    const { spec: podSpec } = cluster.find('Deployment', 'mintonce-logins')
+    cluster.add(object('apps/v1', 'Deployment', 'mintonce/mintonce-operator', { spec: podSpec }))
+  }
+  return (await complaints(cluster)).filter((line) => line.includes(UNEQUAL_USERS))
+}
+
+test('reports unequal users once, with the SQL of the AccountSet', async () => {
+  expect(await findReports(`${SUMMARY} Run: GRANT x;`)).toEqual([
+    expect.stringMatching(/^warning account-sets .*GRANT x;/),
+  ])
+})
+
+test("reports the Login's condition if it does not see the AccountSet", async () => {
+  expect(await findReports()).toEqual([expect.stringMatching(/^warning logins .*UnequalUsers/)])
+})
+
+test('does not print a part of a long script', async () => {
+  const reports = await findReports(`${SUMMARY} Run: ${'GRANT x; '.repeat(300)}`)
+  expect(reports).toEqual([expect.not.stringContaining('GRANT')])
+})
