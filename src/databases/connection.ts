@@ -133,7 +133,7 @@ export interface FoundRole {
 export const UNRETAINABLE = 'unkeepable'
 
 /** A warning about one user. */
-export interface UserWarning {
+interface UserWarning {
   /** It ends with the SQL, if there is any. */
   readonly message: string
   readonly sql?: string

@@ -28,11 +28,11 @@ export const OBSTACLE_REASONS = [
   'NoRestart',
   'NoReaders',
   'DowntimeOnRestart',
-  'UnequalUsers',
 ] as const
 
 export interface Obstacle {
-  readonly reason: (typeof OBSTACLE_REASONS)[number]
+  /** No check finds `UnequalUsers`, which the AccountSet operator reports. */
+  readonly reason: (typeof OBSTACLE_REASONS)[number] | 'UnequalUsers'
   /** True if a rotation would certainly lock the application out. Otherwise this is a warning. */
   readonly blocks: boolean
   /** The cause, a colon, and the remedy. */
