@@ -1,13 +1,12 @@
 /** Consumers are the pods and workloads that use a Login's Secret. Only the fields that the controller needs are kept. */
 import { at, type Json, textAt } from '../../../core/json.ts'
 import { read } from '../../../core/shape.ts'
-import { cutBytes } from '../../../core/text.ts'
 import type { Login } from '../../../k8s/crds/login.ts'
 import { findKubectlKind, findTemplate, toKubectlKind } from '../../../k8s/pods/kinds.ts'
 import { findController, findOwner, formatReference } from '../../../k8s/pods/owners.ts'
 import { type PodSpec, podSpecOf } from '../../../k8s/pods/spec.ts'
 import { type DowntimeCause, findDowntimeCause } from './downtime.ts'
-import { describePod, findReadTimes, MAX_CAUSE_BYTES, type PodFailure } from './pod-status.ts'
+import { describePod, findReadTimes, type PodFailure, shortenCause } from './pod-status.ts'
 import { findLiterals, findUses, type SecretUsage } from './uses.ts'
 
 /**
@@ -224,7 +223,7 @@ function describeWorkload(kind: string, object: Json, { containers }: PodSpec) {
     hasNewPods: Boolean(status.updatedReplicas) && !isStatusBehind(object),
     revision: isStatusBehind(object) ? undefined : status.updateRevision || undefined,
     hasFailedRollout: status.conditions.some(({ reason }) => reason === 'ProgressDeadlineExceeded'),
-    replicaFailure: failure && cutBytes(failure.message, MAX_CAUSE_BYTES),
+    replicaFailure: failure && shortenCause(failure.message),
     progressDeadlineSeconds: progressDeadlineSeconds === MAX_INT32 ? undefined : progressDeadlineSeconds,
     minReadySeconds,
     downtimeCause: findDowntimeCause(kind, object, countReplicas(kind, object)),

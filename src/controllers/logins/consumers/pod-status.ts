@@ -19,8 +19,8 @@ export interface PodFailure {
 export const UNSCHEDULABLE = 'Unschedulable'
 export const CRASH_LOOP = 'CrashLoopBackOff'
 
-/** The rest of a status message must still fit. */
-export const MAX_CAUSE_BYTES = 300
+const MAX_CAUSE_BYTES = 300
+const MAX_IMAGE_BYTES = 300
 const MAX_REASON_BYTES = 64
 /** A container that has crashed only once may have been waiting for another service. */
 const RESTARTS_OF_CRASH_LOOP = 2
@@ -56,6 +56,12 @@ function containerStatusesOf(pod: Json): readonly ContainerStatus[] {
   return [...initContainerStatuses, ...containerStatuses]
 }
 
+/** Leaves room for the remedy in a status message. */
+export function shortenCause(message: string): string {
+  const start = cutBytes(message, MAX_CAUSE_BYTES)
+  return start === message ? message : `${start}…`
+}
+
 const toTime = (text: string | undefined): number | undefined => Date.parse(text ?? '') || undefined
 
 export function describePod(pod: Json, spec: PodSpec) {
@@ -69,7 +75,7 @@ export function describePod(pod: Json, spec: PodSpec) {
   return {
     controller: findController(pod),
     revision: textAt(pod, 'metadata', 'labels', 'controller-revision-hash'),
-    images: spec.containers.map(({ image }) => cutBytes(image, MAX_CAUSE_BYTES)),
+    images: spec.containers.map(({ image }) => cutBytes(image, MAX_IMAGE_BYTES)),
     isScheduled: Boolean(textAt(pod, 'spec', 'nodeName')),
     hasStarted: containers.some(({ state, restartCount }) => Boolean(restartCount) || !('waiting' in state)),
     isTerminating: Boolean(deletionTimestamp),
@@ -84,7 +90,7 @@ export function describePod(pod: Json, spec: PodSpec) {
 
 function findSchedulingFailure(conditions: readonly Shaped<typeof CONDITION>[]): PodFailure | undefined {
   const found = conditions.find(({ type, reason }) => type === 'PodScheduled' && reason === UNSCHEDULABLE)
-  return found && { reason: UNSCHEDULABLE, message: cutBytes(found.message, MAX_CAUSE_BYTES) }
+  return found && { reason: UNSCHEDULABLE, message: shortenCause(found.message) }
 }
 
 /** The kubelet's message is left out, because it can quote the value of a variable. */

@@ -225,7 +225,7 @@ test('a workload is no longer checked once its new pod has stayed ready', () => 
 test('the command fits into the status, however many pods are locked out', () => {
   const pods = Array.from({ length: 200 }, (_, index) => pod(`${'web-'.repeat(14)}${index}`, HOUR))
   const message = review(of(rejecting('denied '.repeat(500)), ...pods)).degraded?.message ?? ''
-  expect(message).toMatch(/200 pods.* delete( pod\/\S+)+$/)
+  expect(message).toMatch(/200 pods.*…\).* delete( pod\/\S+)+$/)
   expect(tidy(message)).toBe(message)
 })
 
