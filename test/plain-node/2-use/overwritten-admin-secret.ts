@@ -66,8 +66,11 @@ export function testOverwrittenAdminSecret(): void {
     const [password, pod] = [await readPassword(), await readPodUid()]
     const findings = await readFindings()
     const commands = codeOf('#detach-admin-login').trim().replaceAll('\n', ' && ')
-    expect(findings).toMatchObject([{ level: 'warning', remedy: expect.stringContaining(commands) }])
-    for (const { remedy } of findings) await succeed('bash', ['-c', remedy])
+    expect(findings).toMatchObject([
+      { level: 'warning', remedy: expect.stringContaining(commands) },
+      { level: 'warning', problem: expect.stringContaining('DowntimeOnRestart') },
+    ])
+    await succeed('bash', ['-c', findings[0]?.remedy ?? ''])
     expect(await readFindings()).toEqual([])
 
     await kubectl('apply -f examples/quick-start')

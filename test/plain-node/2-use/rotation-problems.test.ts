@@ -219,7 +219,12 @@ describe.concurrent('a rotation', () => {
     // Each step has its own time limit, because a busy node can take minutes for the three together.
     await retry(async () => expect(await app.origins()).toEqual(['Revoked', 'Minted']), 2000)
     await retry(async () => expect(await app.run('logs -l app=app --tail=3')).toContain('failed'), 2000)
-    const message = await messageOf(app.login, { type: 'Degraded', status: 'True' })
+    // On a slow node, the gap before the new pod may be reported first.
+    const message = await retry(async () => {
+      const reported = await messageOf(app.login, { type: 'Degraded', status: 'True' })
+      expect(reported).toContain('saved the old username or password')
+      return reported
+    }, 2000)
     const [, logs = ''] = /"kubectl (.*?)"/.exec(message) ?? []
     expect(await kubectl(logs)).toContain('password authentication failed')
 

@@ -12,7 +12,7 @@ import { updateRestarts } from './restarts.ts'
 import { findUnreadyWorkloads } from './unready.ts'
 
 /** A healthy rollout also has short gaps, for example between the last old pod and the first new one. */
-const GRACE_MS = 20_000
+const GRACE_MS = 30_000
 /** Changes to pods do not trigger a reconciliation, so a workload that is at risk is checked this often. */
 const RECHECK_MS = 10_000
 

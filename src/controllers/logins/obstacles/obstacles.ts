@@ -284,7 +284,7 @@ const findDowntime: Rule = (consumer, { spec }) => {
   return {
     reason: 'DowntimeOnRestart',
     blocks: false,
-    message: `${kubectlName(consumer)} ${cause}, so each rotation stops its last pod before a new one is ready: ${remedy}, or rotate when downtime is acceptable`,
+    message: `${kubectlName(consumer)} ${cause}, so each rotation stops its last pod before a new one is ready: ${remedy} if two of its pods can safely run at once, or rotate when downtime is acceptable`,
   }
 }
 

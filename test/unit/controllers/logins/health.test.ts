@@ -105,7 +105,7 @@ function observe({
 }
 
 function review(given: Given) {
-  const { consumers, rest = state('WaitingForPods', ''), stalledForMs = 20_000 } = given
+  const { consumers, rest = state('WaitingForPods', ''), stalledForMs = 30_000 } = given
   const { observed, last } = observe(given)
   return reviewHealth(observed, { last, rest, consumers, stalledSince: NOW - stalledForMs })
 }
@@ -155,7 +155,7 @@ const TABLE: Record<string, [title: string, Given, reason?: string, ...parts: st
     ['the replacement is pulling its image', of(WEB, old(), waiting('ContainerCreating'))],
     ['the replacement is waiting for minReadySeconds', of(deployment({ minReadySeconds: 300 }), old(), pod('new', 200))],
     ['another old pod is terminating', of(WEB, pod('older', HOUR), stopping(30))],
-    ['the stall has just begun', { ...of(quota(1, 1), old()), stalledForMs: 19_000 }],
+    ['the stall has just begun', { ...of(quota(1, 1), old()), stalledForMs: 29_000 }],
     ['the pod was already failing', of(WEB, old({ unready: HOUR / 2 }))],
     ['the container has restarted since', of(WEB, old({ container: { restartCount: 1, state: { running: { startedAt: ago(100) } } } }))],
     ['the pod does not take the password', of(WEB, old({ spec: specOf('app:1', 'host') }))],
@@ -205,8 +205,8 @@ describe.each(Object.entries(TABLE))('%s', (_title, rows) => {
 })
 
 test('the next check is due when the grace period ends', () => {
-  const health = review({ ...of(quota(1, 1), old()), stalledForMs: 17_000 })
-  expect(health).toMatchObject({ stalledSince: NOW - 17_000, recheckAt: NOW + 3000 })
+  const health = review({ ...of(quota(1, 1), old()), stalledForMs: 27_000 })
+  expect(health).toMatchObject({ stalledSince: NOW - 27_000, recheckAt: NOW + 3000 })
 })
 
 test('progress resets the grace period', () => {

@@ -77,7 +77,7 @@ test('pods that a rotation has locked out are reported after a grace period, unt
     world.wait((controller.state?.recheckAt ?? Number.POSITIVE_INFINITY) - world.now)
     await controller.reconcile({ isOnlyTimer: true })
   }
-  expect(world.now - startedAt).toBe(20_000)
+  expect(world.now - startedAt).toBe(30_000)
   const degraded = findCondition(world.login, 'Degraded')
   expect(degraded).toMatchObject({ reason: 'PodsLockedOut', message: readyCondition(world.login)?.message })
 
