@@ -31,6 +31,7 @@ spec:
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
         - {name: Message, type: string, priority: 1, jsonPath: '.status.conditions[?(@.type=="Ready")].message'}
         - {name: Rotatable, type: string, priority: 1, jsonPath: '.status.conditions[?(@.type=="Rotatable")].status'}
+        - {name: Degraded, type: string, jsonPath: '.status.conditions[?(@.type=="Degraded")].reason'}
       schema:
         openAPIV3Schema:
           description: >-

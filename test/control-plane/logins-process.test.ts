@@ -125,7 +125,7 @@ test('watches detect a deleted Secret, a forced password and a revocation despit
 
   const table = (await place.plane.kubectl(['-n', shop.namespace, 'get', 'logins'])).stdout
   expect(table).toMatch(
-    /^NAME +READY +REASON +CREDENTIAL +LAST ROTATION +NEXT ROTATION +WAITING FOR +AGE\norders +False +Revoked +a +\d+s/,
+    /^NAME +READY +REASON +CREDENTIAL +LAST ROTATION +NEXT ROTATION +WAITING FOR +AGE +DEGRADED\norders +False +Revoked +a +\d+s/,
   )
   for (const path of ['/livez', '/readyz']) expect((await helper.get(path)).status).toBe(200)
   const scrape = async () => (await helper.get('/metrics')).text()

@@ -44,15 +44,32 @@ function examineLogin(
     remark: toRemark(level, 'login', login.metadata, message),
   })
   const fromReady = progress.map((remark) => ({ remark, message: remark.problem }))
-  const degraded = checkDegraded(login)
-  // While pods are locked out, Ready repeats the message of Degraded.
-  const isRepeated = ({ message }: Said) => degraded.some((outage) => message.includes(outage.message))
-  const fromStatus = addNew(
-    [...degraded, ...fromReady.filter((said) => !isRepeated(said))],
-    checkRotatable(login, accountSets),
-  )
+  const fromStatus = addNew(fromReady, [...checkRotatable(login, accountSets), ...checkDegraded(login)])
   const all = addNew(fromStatus, [...problems.map(say(error)), ...warnings.map(say(warning))])
-  return all.map(({ remark }) => remark)
+  const [outage] = hasOutage(login) ? checkDegraded(login) : []
+  if (!outage) return [...checkRestarts(login), ...all.map(({ remark }) => remark)]
+
+  // During an outage, there must be one piece of advice. Warnings about the next rotation can wait.
+  const isCovered = ({ message, remark }: Said) =>
+    remark.level !== 'error' ||
+    message.includes(outage.message) ||
+    (ready?.reason === 'Revoked' && progress.includes(remark))
+  return [outage, ...all.filter((said) => !isCovered(said))].map(({ remark }) => remark)
+}
+
+/** The Login is not Degraded while a new pod may still be starting, but the application is down all the same. */
+function checkRestarts(login: Login): readonly Remark[] {
+  const { name, namespace } = login.metadata
+  if (findCondition(login, 'Degraded')) return []
+  return (login.status?.restarts ?? [])
+    .filter(({ wasServing, hasReadyPod }) => wasServing && !hasReadyPod)
+    .map(({ workload }) =>
+      warning(
+        `login/${name} in ${namespace}`,
+        `${workload} has had no ready pod since its restart. It may still be starting`,
+        `kubectl -n ${namespace} logs ${shellWord(workload)}`,
+      ),
+    )
 }
 
 const addNew = (said: readonly Said[], more: readonly Said[]): readonly Said[] => [

@@ -42,7 +42,7 @@ function describeOutage(login: Login): string | undefined {
   if (!first) return undefined
   const check = `${kubectlIn(login.metadata.namespace)} get ${first.workload}`
   const state = first.wasServing
-    ? 'has no ready pod yet, so the application is down until a new one starts'
+    ? 'has no ready pod yet, so the application is down until a new one is ready'
     : 'has no ready pod, and had none before the restart'
   return `${withOthers(first.workload, others.length)} ${state}: see "${check}"`
 }

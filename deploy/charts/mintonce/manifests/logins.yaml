@@ -44,6 +44,9 @@ spec:
       name: Rotatable
       priority: 1
       type: string
+    - jsonPath: .status.conditions[?(@.type=="Degraded")].reason
+      name: Degraded
+      type: string
     name: v1alpha1
     schema:
       openAPIV3Schema:

@@ -129,7 +129,9 @@ function adviseOnDowntime({ login, now }: ObservedState, group: PodGroup, stall:
 
 function adviseOnCause(kubectl: string, { name, workload }: PodGroup, { pod }: Stall, now: number): string {
   if (!pod)
-    return workload?.replicaFailure ? 'Fix that' : `Fix the cause that "${kubectl} describe ${name}" shows`
+    return workload?.replicaFailure
+      ? 'Remove the cause of that rejection'
+      : `Fix the cause that "${kubectl} describe ${name}" shows`
   if (pod.isTerminating) return 'Check its node and its finalizers'
   const hasRun = pod.hasStarted && [undefined, CRASH_LOOP].includes(findFailure(pod, now)?.reason)
   return `Fix the cause that "${kubectl} ${hasRun ? 'logs' : 'describe'} ${kubectlName(pod)}" shows`

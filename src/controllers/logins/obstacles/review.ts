@@ -46,7 +46,9 @@ export function judgeNextRotation(
       reason: 'NoObstacle',
       message: 'the Login controller found nothing that would block a rotation',
     }
-  const more = others.length > 0 ? `. "mintonce doctor" lists ${others.length} more` : ''
+  // A message that ends with SQL must stay easy to copy.
+  const more =
+    others.length > 0 && !worst.message.endsWith(';') ? `. "mintonce doctor" lists ${others.length} more` : ''
   const { reason, blocks, message } = worst
   // A rotation in progress proves nothing about the workloads yet. The warning that let it start stays until it
   // finishes.

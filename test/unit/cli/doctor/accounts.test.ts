@@ -332,6 +332,29 @@ describe('rotation obstacles', () =>
       },
       /^error logins .* Degraded is True \(PodsLockedOut\): deployment\/web has a pod/,
     ],
+    [
+      'an outage after a revocation, which hides the warnings and the second remedy',
+      (c) => {
+        setReady(c, 'Revoked')
+        addCondition(c, 'Rotatable', 'Unknown', 'the old password keeps working')
+        const degraded = {
+          type: 'Degraded',
+          status: 'True',
+          reason: 'PodsLockedOut',
+          message: 'run: mintonce rotate',
+        }
+        login(c).status.conditions.push({ ...degraded, observedGeneration: 1 })
+      },
+      /^error logins .* Degraded is True \(PodsLockedOut\): run: mintonce rotate/,
+    ],
+    [
+      'a restarted workload whose new pod is not ready yet',
+      (c) =>
+        set(login(c).status, {
+          restarts: [{ workload: 'deployment/web', wasServing: true, hasReadyPod: false }],
+        }),
+      /^warning logins .* deployment\/web has had no ready pod since its restart.* => kubectl -n shop logs deployment\/web/,
+    ],
     ['a long overlap', (c) => setReady(c, 'Overlapping')],
     [
       'a long wait for standbys',
