@@ -52,6 +52,9 @@ const FIXED_USER =
 /** With the released timing, a token that Google had cached could expire before the next run. */
 const CLOUD_SQL_TIMING = /^\/examples\/admin-token\/cloud-sql\.yaml\/.*\/(schedule|activeDeadlineSeconds)=/
 
+/** Two of these timeouts exceeded the time that kube-apiserver allows for a write, so the webhooks could not fail open. */
+const WEBHOOK_TIMEOUTS = /WebhookConfiguration:mintonce\/webhooks\/[^/]+\/timeoutSeconds=30$/
+
 /** Only contributors and npm itself ran these scripts. Other scripts do their work. */
 const REMOVED_SCRIPTS = [
   ...['check', 'unused', 'package', 'prebuild', 'predemo', 'prerelease'],
@@ -78,6 +81,7 @@ async function expectNothingLost(
   const released = flatten(before, byIndex)
   const today = new Set(flatten(now, byIndex))
   const excused = [
+    WEBHOOK_TIMEOUTS,
     ...(BEFORE_FIXED_INDEXES.includes(release) ? [FIXED_USER] : []),
     ...(release === '0fe9416' ? CHANGED_SINCE_0FE9416 : []),
     ...(release === 'c45c12a7' ? [CLOUD_SQL_TIMING] : []),
