@@ -1,6 +1,7 @@
 /** Determines the progress of a rotation request from the Login status. */
 import { kubectlIn } from '../../controllers/logins/consumers/remedies.ts'
 import { hasOutage } from '../../controllers/logins/health/health.ts'
+import { reportsLockout } from '../../controllers/logins/health/lockouts.ts'
 import { withOthers } from '../../core/lists.ts'
 import { findCondition, type Login, readyCondition, rotationRequest } from '../../k8s/crds/login.ts'
 
@@ -37,8 +38,11 @@ export const judgeProgress = (requested: Login, current: Login): Progress => ({
 /** A rotation can finish before the new pods are ready, and sooner than the Login controller reports an outage. */
 function describeOutage(login: Login): string | undefined {
   const degraded = findCondition(login, 'Degraded')
-  if (degraded && hasOutage(login)) return degraded.message
   const [first, ...others] = login.status?.restarts?.filter(({ hasReadyPod }) => !hasReadyPod) ?? []
+  if (degraded && hasOutage(login))
+    return first && reportsLockout(login)
+      ? `${first.workload} has no ready pod. ${degraded.message}`
+      : degraded.message
   if (!first) return undefined
   const check = `${kubectlIn(login.metadata.namespace)} get ${first.workload}`
   const state = first.wasServing

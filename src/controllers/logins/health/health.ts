@@ -30,10 +30,10 @@ export const hasOutage = (login: Login): boolean =>
   OUTAGE_REASONS.some((reason) => reason === findCondition(login, 'Degraded')?.reason)
 
 /** If this is false, listing the pods can wait. */
-export const isAtRisk = ({ login, accounts }: ObservedState, last: Delivery): boolean =>
-  findCondition(login, 'Degraded') !== undefined ||
-  login.status?.restarts !== undefined ||
-  recordedPasswords(last).some((password) => isInvalidated(accounts, password))
+export const isAtRisk = (observed: ObservedState, last: Delivery): boolean =>
+  findCondition(observed.login, 'Degraded') !== undefined ||
+  observed.login.status?.restarts !== undefined ||
+  recordedPasswords(last).some((password) => isInvalidated(observed, password))
 
 interface Review {
   readonly last: Delivery

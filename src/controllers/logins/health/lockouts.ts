@@ -3,7 +3,7 @@
  * That is the opposite of `consumers/old-pods.ts`, which must not miss any pod that might have an old one.
  */
 import { STAYS_LOCKED } from '../../../core/unchecked-replicas.ts'
-import { fullName } from '../../../k8s/crds/login.ts'
+import { findCondition, fullName, type Login } from '../../../k8s/crds/login.ts'
 import { type Accounts, holds, isStale, type LoginAccount } from '../accounts.ts'
 import { type Consumer, isPod, isReadyPod, restartAnnotation } from '../consumers/consumers.ts'
 import { CLOCK_SKEW_MS, findWriteTime } from '../consumers/old-pods.ts'
@@ -15,15 +15,19 @@ import { type Delivery, type PasswordRef, readDelivery } from '../secret/secret.
 import { findFailure, isServing } from './pods.ts'
 
 /** Whether the database has stopped accepting this password. */
-export function isInvalidated(accounts: Accounts, password: PasswordRef): boolean {
+export function isInvalidated({ login, accounts }: ObservedState, password: PasswordRef): boolean {
   const account = accounts.get(fullName(password))
   if (!account || account.hasNewerPassword) return false
   if (isStale(account)) return true
   // After any other change, such as the loss of the account Secret, the database may keep the password.
   const wasReplaced =
     account.origin === 'Revoked' || (account.origin === 'Minted' && account.id !== password.id)
-  return wasReplaced && hasReachedPrimary(account)
+  // Any write to the account makes it pending again, which does not end a lockout.
+  return wasReplaced && (hasReachedPrimary(account) || reportsLockout(login))
 }
+
+export const reportsLockout = (login: Login): boolean =>
+  findCondition(login, 'Degraded')?.reason === 'PodsLockedOut'
 
 /** A revocation stays pending for a replica, although the primary has already locked the user. */
 const hasReachedPrimary = ({ applied, hasUncheckedReplicas }: LoginAccount): boolean =>
@@ -38,7 +42,7 @@ export function findLockedOutPods(
   const { login, secret, accounts, now } = observed
   // After a restore, the records do not show which password the pods have.
   const isRestored = [...accounts.values()].some(({ hasNewerPassword }) => hasNewerPassword)
-  if (isRestored || findUnrecorded(login, last).some((each) => !isInvalidated(accounts, each))) return []
+  if (isRestored || findUnrecorded(login, last).some((each) => !isInvalidated(observed, each))) return []
 
   const passwordKeys = findKeysWith('password', { spec: login.spec, accounts: [last] })
   const writtenAt = secret && readDelivery(secret)?.id === last.id ? findWriteTime(secret) : undefined
@@ -49,9 +53,9 @@ export function findLockedOutPods(
     const isRestarted = pod.annotations[restartAnnotation(login)] === last.id
     // A container that is not running reads the Secret when it starts.
     const readAt = Math.max(pod.createdAt, pod.readSecretAt ?? now)
-    if (reloadsFile || isRestarted || readAt >= deliveredAt) return isInvalidated(accounts, last)
+    if (reloadsFile || isRestarted || readAt >= deliveredAt) return isInvalidated(observed, last)
     // A pod from before the first delivery has a password that mintonce knows nothing about.
-    return last.revision > 1 && !last.retiring.some((old) => mayStillUse(accounts, old, readAt))
+    return last.revision > 1 && !last.retiring.some((old) => mayStillUse(observed, old, readAt))
   }
 
   return consumers
@@ -61,10 +65,10 @@ export function findLockedOutPods(
 }
 
 /** Whether this password still works, and is old enough for a pod that read the Secret at that time. */
-function mayStillUse(accounts: Accounts, password: PasswordRef, readAt: number): boolean {
-  const account = accounts.get(fullName(password))
+function mayStillUse(observed: ObservedState, password: PasswordRef, readAt: number): boolean {
+  const account = observed.accounts.get(fullName(password))
   const mintedAt = holds(account, password) ? Date.parse(account.history[0]?.at ?? '') || 0 : 0
-  return !isInvalidated(accounts, password) && mintedAt <= readAt + CLOCK_SKEW_MS
+  return !isInvalidated(observed, password) && mintedAt <= readAt + CLOCK_SKEW_MS
 }
 
 /** The pod was unready before any password changed during its lifetime. */

@@ -54,7 +54,7 @@ function describeLockout(situation: Situation, group: PodGroup, pods: readonly C
     reason: 'PodsLockedOut',
     workload: group.name,
     effect: `has ${pods.length === 1 ? 'a pod' : `${pods.length} pods`} whose password no longer works`,
-    advice: isInvalidated(observed.accounts, last)
+    advice: isInvalidated(observed, last)
       ? adviseOnDelivery(observed.login, rest)
       : adviseOnOldPods(observed, group, pods),
   }

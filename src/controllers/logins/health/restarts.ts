@@ -2,11 +2,11 @@
  * Maintains `status.restarts`. Once the old pods of a workload are gone, nothing else shows whether it was serving
  * before its restart.
  */
-import { findCondition, type WorkloadRestart } from '../../../k8s/crds/login.ts'
+import type { WorkloadRestart } from '../../../k8s/crds/login.ts'
 import { type Consumer, kubectlName } from '../consumers/consumers.ts'
 import type { ObservedState } from '../plan/step.ts'
 import type { Delivery } from '../secret/secret.ts'
-import { findLockedOutPods, wasServing } from './lockouts.ts'
+import { findLockedOutPods, reportsLockout, wasServing } from './lockouts.ts'
 import { groupPods, isServing, type PodGroup, STABLE_MS } from './pods.ts'
 
 /** Keeps the status small enough to be cached. */
@@ -24,7 +24,7 @@ export function addRestarts(
   const groups = groupPods(consumers)
   const lockedOut = new Set(findLockedOutPods(observed, last, consumers))
   // By now, the pods of a long lockout may be crash-looping.
-  const wasLockedOut = findCondition(login, 'Degraded')?.reason === 'PodsLockedOut'
+  const wasLockedOut = reportsLockout(login)
   const restarts = new Map(login.status?.restarts?.map((restart) => [restart.workload, restart]))
   for (const workload of workloads.flatMap((each) => each.templateOf ?? kubectlName(each))) {
     const group = groups.get(workload)

@@ -175,6 +175,7 @@ const TABLE: Record<string, [title: string, Given, reason?: string, ...parts: st
     ['the operator cannot unlock the user', afterRevoke({ applied: { ...PENDING.applied, message: STAYS_LOCKED } }), LOCKED],
     ['the engine rejects the next one', { ...afterRevoke(), rest: state('EngineRefuses', 'no such role') }, LOCKED, 'no such role'],
     ['the Login waits for settleSeconds', { ...afterRevoke(), rest: state('WaitingForEngine', '', { until: NOW + 1000 }) }],
+    ['a restore has made a reported revocation pending again', { ...afterRevoke(PENDING), reported: LOCKED }, LOCKED],
     ['the operator is down', afterRevoke(PENDING)],
   ],
   'a restarted workload has no ready pod': [
