@@ -37,7 +37,12 @@ export const USUAL_FILES: Readonly<Record<string, readonly string[]>> = {
   sandbox: ['**/*'],
   processes: ['**/*'],
   'released-builds': ['last-release/*'],
-  'control-plane': [...LOCAL_FILES['control-plane'], 'import', 'operator-process'],
+  'control-plane': [
+    ...LOCAL_FILES['control-plane'],
+    'availability/outcomes/single-events',
+    'import',
+    'operator-process',
+  ],
   engines: [...LOCAL_FILES.engines, 'kubectl-clients', 'minted'],
   browser: ['bundles', 'sandbox'],
   'plain-node': ['1-install/from-a-clone', '2-use/account-sets', '2-use/existing-django'],

@@ -1,0 +1,32 @@
+/** The events that the guarantees were written for. CI's usual run includes all of them. */
+import { changeNode, enforcePodSecurity, limitPods, startJob } from './cluster-actions.ts'
+import {
+  admitOnlyActiveUser,
+  awaitUnequalUsersWarning,
+  grantTableToActiveUser,
+  replaceCa,
+} from './database-actions.ts'
+import type { TeamEvent } from './event.ts'
+import { mint, PERSON, pause, restoreAcross, revoke, rotate, rotateLeaked, TEAM } from './password-actions.ts'
+
+const DOWNTIME = { warning: 'DowntimeOnRestart', causesOutage: true } as const
+
+// biome-ignore format: a table
+export const CORE_EVENTS: readonly TeamEvent[] = [
+  { id: 'restore-after-revocation', onMariadb: true, actions: [mint(PERSON), restoreAcross(mint(PERSON), revoke(PERSON))] },
+  { id: 'restore-after-leak', onMariadb: true, actions: [restoreAcross(rotateLeaked)] },
+  // Between two uses, a member's user is locked. The replica then shows a lock long before it has the next revocation.
+  { id: 'revocation-with-lagging-replica', onMariadb: true, shape: { listsReplica: true }, actions: [mint(TEAM), revoke(TEAM), pause(12), mint(TEAM), pause(4), revoke(TEAM), pause(12)] },
+
+  { id: 'recreate-with-rejected-pods', onMariadb: true, shape: { kind: 'Deployment', strategy: 'Recreate' }, actions: [enforcePodSecurity, rotate], ...DOWNTIME, cause: /PodSecurity/ },
+  { id: 'leak-with-full-quota', onMariadb: true, shape: { kind: 'Deployment', strategy: 'RollingUpdate', replicas: 2, restart: true }, actions: [limitPods(2), rotateLeaked], causesOutage: true, cause: /quota/ },
+  { id: 'leak-with-running-job', actions: [startJob, rotateLeaked], causesOutage: true },
+  { id: 'one-account-with-full-node', shape: { accounts: 'one' }, actions: [changeNode({ isFull: true }), rotate], causesOutage: true },
+  { id: 'all-unavailable-with-registry-down', shape: { kind: 'Deployment', strategy: 'AllUnavailable' }, actions: [changeNode({ isRegistryDown: true }), rotate], ...DOWNTIME },
+  { id: 'single-stateful-pod-crashes', shape: { kind: 'StatefulSet', strategy: 'RollingUpdate', replicas: 1 }, actions: [changeNode({ crashesAtStartup: true }), rotate], ...DOWNTIME },
+
+  { id: 'table-granted-to-one-user', onMariadb: true, shape: { accounts: 'two' }, actions: [grantTableToActiveUser, awaitUnequalUsersWarning, rotate], causesOutage: 'http' },
+  { id: 'hba-rule-for-one-user', shape: { engine: 'postgresql', accounts: 'two' }, actions: [admitOnlyActiveUser, awaitUnequalUsersWarning, rotate], causesOutage: 'http' },
+  { id: 'flagger-with-dual-password', shape: { engine: 'mariadb', accounts: 'dualPassword', reads: 'copy' }, actions: [rotate], isSingle: 'a revocation would make it the exception leak-with-copied-secret' },
+  { id: 'ca-replaced-before-server', shape: { engine: 'postgresql', verifiesTls: true }, actions: [replaceCa] },
+]

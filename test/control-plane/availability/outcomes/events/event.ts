@@ -1,0 +1,29 @@
+import type { Scene } from '../checker/verdict.ts'
+import type { Shape } from '../shape.ts'
+
+export interface Stage extends Scene {
+  /** Registers the step that removes a cause again. */
+  readonly onFix: (fix: () => unknown) => void
+}
+
+/** One step of an event. */
+export type Action = (stage: Stage) => unknown
+
+export interface TeamEvent {
+  /** Names the event in test titles and in the manual's table of exceptions. */
+  readonly id: string
+  /** What it requires of the application. Two events can be paired if they agree on every field that both set. */
+  readonly shape?: Partial<Shape>
+  readonly actions: readonly Action[]
+  /** It also runs on MariaDB. */
+  readonly onMariadb?: boolean
+  /** Why it cannot be part of a pair. */
+  readonly isSingle?: string
+
+  /** These three describe the event when it happens alone. They prove that it has the intended effect. */
+  readonly causesOutage?: true | Shape['probe']
+  /** A part of the message of `Degraded`. */
+  readonly cause?: RegExp
+  /** The reason of `Rotatable` before the event. */
+  readonly warning?: string
+}

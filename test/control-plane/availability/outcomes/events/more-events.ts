@@ -1,0 +1,98 @@
+/** What else happens to a team in a year. Only CI's full run includes these events. */
+import { IMAGES } from '../simulation/node.ts'
+import {
+  addWorker,
+  changeNode,
+  deleteSettings,
+  deploy,
+  enforcePodSecurity,
+  evictPods,
+  freezeChanges,
+  killContainers,
+  limitPods,
+  pauseDeployment,
+  rollBack,
+  savePassword,
+  scaleTo,
+  startJob,
+} from './cluster-actions.ts'
+import { admitOnlyActiveUser, awaitUnequalUsersWarning, cutOffOperator } from './database-actions.ts'
+import type { TeamEvent } from './event.ts'
+import {
+  awaitExpiry,
+  deleteAccountSecrets,
+  deleteLoginSecret,
+  mint,
+  PERSON,
+  pause,
+  restoreAcross,
+  revoke,
+  revokeActiveAccount,
+  rotate,
+  rotateLeaked,
+} from './password-actions.ts'
+
+const ROLLING = { kind: 'Deployment', strategy: 'RollingUpdate' } as const
+const RECREATE = { kind: 'Deployment', strategy: 'Recreate' } as const
+const DUAL = { engine: 'mariadb', accounts: 'dualPassword' } as const
+const OUTAGE = { causesOutage: true } as const
+/** Longer than any delay after which the Login reports a problem. */
+const SLOW_SECONDS = 40
+
+// biome-ignore format: a table
+const HARMLESS: readonly TeamEvent[] = [
+  { id: 'rotation', onMariadb: true, actions: [rotate] },
+  { id: 'leak', onMariadb: true, actions: [rotateLeaked] },
+  { id: 'one-account-rotation', onMariadb: true, shape: { accounts: 'one' }, actions: [rotate] },
+  { id: 'dual-password-rotation', shape: DUAL, actions: [rotate] },
+  { id: 'reloading-application-rotation', shape: { restart: false, reads: 'file' }, actions: [rotate] },
+  { id: 'slow-start-with-recreate', shape: RECREATE, actions: [changeNode({ startSeconds: SLOW_SECONDS }), rotate] },
+  { id: 'slow-start-after-leak', actions: [changeNode({ startSeconds: SLOW_SECONDS }), rotateLeaked] },
+  { id: 'slow-shutdown-with-recreate', shape: RECREATE, actions: [changeNode({ stopSeconds: SLOW_SECONDS }), rotate] },
+  { id: 'leak-while-scaled-to-zero', actions: [scaleTo(0), rotateLeaked, pause(SLOW_SECONDS)] },
+  { id: 'scale-to-zero-during-outage', shape: RECREATE, actions: [enforcePodSecurity, rotate, pause(10), scaleTo(0)] },
+  { id: 'rotation-while-unready', actions: [changeNode({ failsProbes: true }), pause(6), rotate] },
+  { id: 'rotation-while-crashing', shape: RECREATE, actions: [deploy(IMAGES.crashing), rotate] },
+  { id: 'rotation-with-full-quota', shape: { ...ROLLING, replicas: 2 }, actions: [limitPods(2), rotate] },
+  { id: 'rotation-after-bad-deploy', shape: ROLLING, actions: [deploy(IMAGES.missing), rotate] },
+  { id: 'rotation-with-running-job', actions: [startJob, rotate] },
+  { id: 'rollback-after-rotation', shape: { ...ROLLING, restart: true }, actions: [rotate, rollBack], isSingle: 'it needs a finished rollout' },
+  { id: 'node-drain', actions: [evictPods] },
+  { id: 'containers-restart-after-leak', shape: { ...ROLLING, replicas: 2 }, actions: [limitPods(2), rotateLeaked, pause(10), killContainers] },
+  { id: 'deleted-login-secret', onMariadb: true, actions: [deleteLoginSecret] },
+  { id: 'leak-while-operator-is-cut-off', actions: [cutOffOperator, rotateLeaked] },
+  { id: 'restore-after-rotation', actions: [restoreAcross(rotate)] },
+  { id: 'restore-after-dual-password-leak', shape: DUAL, actions: [restoreAcross(rotateLeaked)] },
+  { id: 'restore-after-expiry', actions: [mint(PERSON), restoreAcross(mint(PERSON, 10), awaitExpiry(PERSON))] },
+  { id: 'restore-of-deleted-secrets', actions: [mint(PERSON), restoreAcross(revoke(PERSON), deleteAccountSecrets)] },
+]
+
+// biome-ignore format: a table
+const HARMFUL: readonly TeamEvent[] = [
+  { id: 'revoked-application', onMariadb: true, shape: { accounts: 'two' }, actions: [revokeActiveAccount], ...OUTAGE },
+  { id: 'leak-after-bad-deploy', shape: ROLLING, actions: [deploy(IMAGES.crashing), rotateLeaked], ...OUTAGE },
+  { id: 'leak-while-paused', shape: ROLLING, actions: [pauseDeployment, rotateLeaked], ...OUTAGE },
+  { id: 'leak-during-change-freeze', shape: ROLLING, actions: [freezeChanges, rotateLeaked], ...OUTAGE, isSingle: 'the freeze rejects the edits of other events' },
+  { id: 'leak-without-restarts', shape: { restart: false, reads: 'variable' }, actions: [rotateLeaked], ...OUTAGE },
+  { id: 'leak-with-stateful-set', shape: { kind: 'StatefulSet', strategy: 'RollingUpdate', probe: 'database' }, actions: [changeNode({ stopSeconds: 4 }), rotateLeaked] },
+  { id: 'leak-with-on-delete', shape: { kind: 'StatefulSet', strategy: 'OnDelete' }, actions: [rotateLeaked], ...OUTAGE },
+  { id: 'dual-password-leak-with-rejected-pods', shape: DUAL, actions: [enforcePodSecurity, rotateLeaked], ...OUTAGE, cause: /PodSecurity/ },
+  { id: 'one-account-with-running-job', shape: { accounts: 'one' }, actions: [startJob, rotate] },
+  { id: 'one-account-with-registry-down', onMariadb: true, shape: { accounts: 'one' }, actions: [changeNode({ isRegistryDown: true }), rotate], ...OUTAGE },
+  { id: 'recreate-with-missing-settings', shape: RECREATE, actions: [deleteSettings, rotate], ...OUTAGE },
+  { id: 'recreate-past-progress-deadline', shape: { ...RECREATE, progressDeadlineSeconds: 25 }, actions: [changeNode({ startSeconds: 3600 }), rotate], ...OUTAGE },
+  { id: 'drain-during-stalled-rotation', shape: ROLLING, actions: [changeNode({ isFull: true }), rotate, evictPods], ...OUTAGE },
+  { id: 'second-workload-cannot-restart', actions: [addWorker, changeNode({ isRegistryDown: true }), rotate], ...OUTAGE },
+]
+
+const IS_EXCEPTION = { ...OUTAGE, isSingle: 'an exception would hide the violations of the other event' }
+
+/** The manual lists these as exceptions. */
+// biome-ignore format: a table
+const UNDETECTABLE: readonly TeamEvent[] = [
+  { id: 'unreadable-hba-rule', shape: { engine: 'postgresql', probe: 'http', admin: 'least-privilege' }, actions: [admitOnlyActiveUser, awaitUnequalUsersWarning, rotate], ...IS_EXCEPTION },
+  { id: 'leak-with-saved-password', shape: { probe: 'http' }, actions: [savePassword, rotateLeaked], ...IS_EXCEPTION },
+  { id: 'leak-with-copied-secret', shape: { probe: 'http', reads: 'copy' }, actions: [rotateLeaked], ...IS_EXCEPTION },
+]
+
+export const MORE_EVENTS = [...HARMLESS, ...HARMFUL, ...UNDETECTABLE]

@@ -1,0 +1,149 @@
+/** What people do with passwords: minting, revoking, rotating, and restoring a backup. */
+import { expect } from 'vitest'
+import type { Anything } from '../../../../support/kube.ts'
+import type { Password } from '../checker/passwords.ts'
+import { accountsOf, LOGIN } from '../shape.ts'
+import type { Action, Stage } from './event.ts'
+
+export const PERSON = 'orders.jane'
+export const TEAM = 'orders.analysts'
+
+/** The command stops following a stalled rotation after this time. The rotation goes on. */
+const TIMEOUT = '--timeout=25s'
+/** The command cannot know about an outage that began just before it exited. */
+const NOTICE_MS = 8000
+
+export const pause =
+  (seconds: number): Action =>
+  ({ checker }) =>
+    checker.waitFor(() => false, seconds)
+
+async function isApplied({ application: { cluster, id } }: Stage, name: string): Promise<boolean> {
+  const read = await cluster.mintonce.get({ namespace: id, name })
+  return read.ok && read.value.status.conditions?.[0]?.reason === 'Applied'
+}
+
+/** Returns false if the change stays pending, as it does while the operator cannot reach the database. */
+async function awaitApplied(stage: Stage, names: readonly string[]): Promise<boolean> {
+  const areApplied = async () =>
+    (await Promise.all(names.map((name) => isApplied(stage, name)))).every(Boolean)
+  if (await areApplied()) return true
+  return !stage.application.isOperatorCutOff() && stage.checker.waitFor(areApplied)
+}
+
+export const mint =
+  (name: string, expirationSeconds?: number): Action =>
+  async (stage) => {
+    const { application, checker } = stage
+    const minted = await application.cluster.mintonce.mint(
+      { namespace: application.id, name },
+      { expirationSeconds },
+    )
+    if (!minted.ok) throw new Error(minted.failure.message)
+    const { username, password } = minted.value.status
+    checker.passwords.add({ username, password, person: name })
+    await awaitApplied(stage, [name])
+  }
+
+async function revokeAccount(stage: Stage, name: string, isCovered: (password: Password) => boolean) {
+  const { application, checker } = stage
+  const markApplied = await checker.passwords.beforeRevocation(isCovered)
+  const revoked = await application.cluster.mintonce.revoke({ namespace: application.id, name })
+  if (!revoked.ok) throw new Error(revoked.failure.message)
+  if (await awaitApplied(stage, [name])) markApplied()
+}
+
+export const revoke =
+  (name: string): Action =>
+  (stage) =>
+    revokeAccount(stage, name, ({ person }) => person === name)
+
+/** As `kubectl revoke` does. It needs users with one password each. */
+export const revokeActiveAccount: Action = (stage) => {
+  const { username } = new URL(stage.application.readUri())
+  const name = username.replace(`${stage.application.id}-`, 'orders.')
+  return revokeAccount(stage, name, (password) => password.username === username)
+}
+
+/** Waits until the mint service has revoked an expired password, and the operator has applied that. */
+export const awaitExpiry =
+  (name: string): Action =>
+  async (stage) => {
+    const { application, checker } = stage
+    const markApplied = await checker.passwords.beforeRevocation(({ person }) => person === name)
+    const hasExpired = await checker.waitFor(async () => {
+      const read = await application.cluster.mintonce.get({ namespace: application.id, name })
+      return read.ok && read.value.status.password.origin !== 'Minted'
+    })
+    expect(hasExpired).toBe(true)
+    if (await awaitApplied(stage, [name])) markApplied()
+  }
+
+/** Runs `mintonce rotate`, whose last line must name a restarted workload that has no ready pod. */
+async function runRotate({ application, checker, printed }: Stage, flag: string): Promise<string> {
+  const downSince = new Map<string, number>()
+  let hasExited = false
+  const running = application.mintonce(`rotate ${LOGIN} ${flag} ${TIMEOUT}`).finally(() => {
+    hasExited = true
+  })
+  const watching = checker.waitFor(() => {
+    for (const { name, isRestarting, pods } of hasExited ? [] : checker.readTruths()) {
+      if (!isRestarting || pods.some(({ isReady }) => isReady)) downSince.delete(name)
+      else downSince.set(name, downSince.get(name) ?? Date.now())
+    }
+    return hasExited
+  }, Number.POSITIVE_INFINITY)
+  const { code, stdout, stderr } = await running
+  const exitedAt = Date.now()
+  const pods = application.kubelet.describePods()
+  await watching
+
+  printed.push(stdout, stderr)
+  const lastLine = stderr.trim().split('\n').at(-1) ?? ''
+  checker.note(`rotate ${flag} has exited with ${code}: ${lastLine}`)
+  for (const [name, since] of downSince) {
+    const isDown = exitedAt - since > NOTICE_MS && !pods.some((pod) => pod.workload === name && pod.isReady)
+    if (isDown && !(lastLine.includes(name) && lastLine.includes('has no ready pod')))
+      checker.violate(2, `the last line of rotate ${flag} does not report that ${name} is down: ${lastLine}`)
+  }
+  return stdout
+}
+
+export const rotate: Action = (stage) => runRotate(stage, '--wait')
+
+export const rotateLeaked: Action = async (stage) => {
+  const accounts = accountsOf(stage.application.shape)
+  const markApplied = await stage.checker.passwords.beforeRevocation(({ person }) => !person)
+  const output = await runRotate(stage, '--leaked')
+  for (const name of accounts) expect(output).toMatch(new RegExp(`${name} (is already )?revoked`))
+  if (await awaitApplied(stage, accounts)) markApplied()
+}
+
+const BACKED_UP = ['credentials.cozystack.io/account', 'delivery.credentials.cozystack.io/login']
+
+/** Backs up the Secrets, takes the actions, and restores the Secrets as the manual does. */
+export const restoreAcross =
+  (...actions: readonly Action[]): Action =>
+  async (stage) => {
+    const { id, cluster, apply } = stage.application
+    const { items } = await cluster.admin.get(`/api/v1/namespaces/${id}/secrets`)
+    const backup = items.filter(({ metadata }: Anything) =>
+      BACKED_UP.some((label) => metadata.labels?.[label]),
+    )
+    for (const action of actions) await action(stage)
+    stage.checker.note('restoring the Secrets')
+    for (const { metadata, type, data } of backup) {
+      const { uid: _uid, resourceVersion: _version, managedFields: _fields, ...kept } = metadata
+      await apply({ apiVersion: 'v1', kind: 'Secret', metadata: kept, type, data }, 'restore')
+    }
+    await pause(10)(stage)
+  }
+
+export const deleteAccountSecrets: Action = ({ application: { id, remove } }) =>
+  remove(`/api/v1/namespaces/${id}/secrets?labelSelector=${BACKED_UP[0]}`)
+
+export const deleteLoginSecret: Action = async ({ application: { id, remove, readUri }, checker }) => {
+  const before = readUri()
+  await remove(`/api/v1/namespaces/${id}/secrets/${LOGIN}`)
+  await checker.waitFor(() => ![before, ''].includes(readUri()), 30)
+}

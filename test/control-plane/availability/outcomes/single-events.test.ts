@@ -1,0 +1,65 @@
+/** One event at a time happens to a running application, and the checker compares the status with the truth. */
+import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { IS_USUAL_RUN } from '../../../sizes.ts'
+import { codesIn, readPage, rowsOf } from '../../../support/pages/page.ts'
+import { type Cluster, type Stops, startCluster, stopAll } from './cluster.ts'
+import { CORE_EVENTS } from './events/core-events.ts'
+import type { TeamEvent } from './events/event.ts'
+import { MORE_EVENTS } from './events/more-events.ts'
+import { describeOutcome, play } from './scenario.ts'
+import { DEFAULT_SHAPE, type Shape } from './shape.ts'
+
+vi.setConfig({ testTimeout: 1_200_000, maxConcurrency: 20 })
+
+const PAGE = await readPage('docs/reference/guarantees-and-edge-cases.md#what-the-status-guarantees')
+/** The rule that each of these events is known to violate. */
+const EXCEPTIONS = new Map(
+  rowsOf(PAGE, /`unreadable-hba-rule`/).map((cells) => [codesIn(cells.at(-1))[0], Number(cells[1])]),
+)
+
+let cluster: Cluster
+const stops: Stops = []
+beforeAll(async () => {
+  cluster = await startCluster(stops)
+})
+afterAll(() => stopAll(stops))
+
+function listShapes({ shape, onMariadb }: TeamEvent): readonly Shape[] {
+  const variants: readonly Partial<Shape>[] = [
+    { probe: 'http' },
+    { probe: 'database' },
+    ...(onMariadb ? [{ engine: 'mariadb' } as const] : []),
+  ]
+  const shapes = variants.map((variant) => ({ ...DEFAULT_SHAPE, ...variant, ...shape }))
+  return [...new Map(shapes.map((each) => [`${each.engine} ${each.probe}`, each])).values()]
+}
+
+/** The usual run takes one shape of each core event. Those that always cause an outage alternate between the probes. */
+const CASES = IS_USUAL_RUN
+  ? CORE_EVENTS.map((event, index) => ({
+      event,
+      shape: listShapes(event)[event.causesOutage === true ? index % 2 : 0] as Shape,
+    }))
+  : [...CORE_EVENTS, ...MORE_EVENTS].flatMap((event) => listShapes(event).map((shape) => ({ event, shape })))
+
+test('the manual lists only exceptions that are tested, and no core event', () => {
+  expect(MORE_EVENTS.map(({ id }) => id)).toEqual(expect.arrayContaining([...EXCEPTIONS.keys()]))
+})
+
+test.concurrent.for(CASES.map((each) => [each.event.id, each.shape.engine, each.shape.probe, each] as const))(
+  '%s (%s, %s probe)',
+  async ([, , , { event, shape }]) => {
+    const outcome = await play(cluster, shape, [event])
+    const { violations, hadOutage, message, warning } = outcome
+    const description = describeOutcome(outcome)
+
+    const exception = EXCEPTIONS.get(event.id)
+    expect(
+      violations.map(({ rule }) => rule),
+      description,
+    ).toEqual(exception ? [exception] : [])
+    expect(hadOutage, description).toBe(event.causesOutage === true || event.causesOutage === shape.probe)
+    if (event.cause) expect(message).toMatch(event.cause)
+    if (event.warning) expect(warning).toBe(event.warning)
+  },
+)
