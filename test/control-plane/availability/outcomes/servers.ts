@@ -7,7 +7,7 @@ import { ADMIN_PASSWORD, type Engine } from '../site.ts'
 
 export type Server = Awaited<ReturnType<typeof startServer>>
 
-const LAG_SECONDS = 10
+export const LAG_SECONDS = 15
 const MAX_CONNECTIONS = 500
 
 const SETUP = {
@@ -18,7 +18,12 @@ const SETUP = {
       `CREATE ROLE least_privilege LOGIN CREATEROLE PASSWORD '${ADMIN_PASSWORD}'`,
       'GRANT pg_signal_backend, pg_monitor TO least_privilege',
     ],
-    lag: [`ALTER SYSTEM SET recovery_min_apply_delay = '${LAG_SECONDS}s'`, 'SELECT pg_reload_conf()'],
+    lag: [
+      `ALTER SYSTEM SET recovery_min_apply_delay = '${LAG_SECONDS}s'`,
+      // Otherwise the replay cancels logins that conflict with it.
+      'ALTER SYSTEM SET max_standby_streaming_delay = -1',
+      'SELECT pg_reload_conf()',
+    ],
   },
   mariadb: {
     start: () => startMariadb({ flags: [`--max-connections=${MAX_CONNECTIONS}`] }),
