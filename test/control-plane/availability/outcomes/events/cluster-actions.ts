@@ -41,7 +41,8 @@ export const pauseDeployment: Action = async (stage) => {
   stage.onFix(() => patchWorkload(stage, { paused: false }))
 }
 
-export const rollBack: Action = async ({ application: { id, cluster } }) => {
+export const rollBack: Action = async ({ application: { id, cluster, isDelivered } }) => {
+  await until(() => expect(isDelivered()).toBe(true))
   const { code, stderr } = await cluster.shell(`kubectl -n ${id} rollout undo deployment/${WORKLOAD}`)
   expect(code, stderr).toBe(0)
 }

@@ -79,8 +79,19 @@ export const awaitExpiry =
     if (await awaitApplied(stage, [name])) markApplied()
   }
 
+/** On a busy machine, the command can time out before the delivery, which the next action may depend on. */
+async function awaitDelivery({ application, checker }: Stage): Promise<void> {
+  if (application.isOperatorCutOff()) return
+  await checker.waitFor(() => {
+    const { reason, observedGeneration } = application.findCondition('Ready')
+    const isCurrent = observedGeneration === application.findLogin().metadata.generation
+    return isCurrent && !['WaitingForEngine', 'Revoked'].includes(reason)
+  })
+}
+
 /** Runs `mintonce rotate`, whose last line must name a restarted workload that has no ready pod. */
-async function runRotate({ application, checker, printed }: Stage, flag: string): Promise<string> {
+async function runRotate(stage: Stage, flag: string): Promise<string> {
+  const { application, checker, printed } = stage
   const downSince = new Map<string, number>()
   let hasExited = false
   const running = application.mintonce(`rotate ${LOGIN} ${flag} ${TIMEOUT}`).finally(() => {
@@ -106,6 +117,7 @@ async function runRotate({ application, checker, printed }: Stage, flag: string)
     if (isDown && !(lastLine.includes(name) && lastLine.includes('has no ready pod')))
       checker.violate(2, `the last line of rotate ${flag} does not report that ${name} is down: ${lastLine}`)
   }
+  if (code !== 0) await awaitDelivery(stage)
   return stdout
 }
 
