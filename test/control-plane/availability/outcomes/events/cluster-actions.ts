@@ -16,6 +16,12 @@ export const changeNode =
     onFix(() => Object.assign(kubelet.node, Object.fromEntries(before)))
   }
 
+/** Leaves no room for a surge pod. */
+export const fillNode: Action = (stage) => {
+  const { kubelet, shape } = stage.application
+  return changeNode({ capacity: Math.max(kubelet.describePods().length, shape.replicas) })(stage)
+}
+
 const patchWorkload = ({ application }: Stage, spec: object) =>
   application.patch(application.workloadPath, { spec })
 

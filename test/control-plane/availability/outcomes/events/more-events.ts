@@ -81,7 +81,8 @@ const HARMFUL: readonly TeamEvent[] = [
   { id: 'one-account-with-registry-down', onMariadb: true, shape: { accounts: 'one' }, actions: [changeNode({ isRegistryDown: true }), rotate], ...OUTAGE },
   { id: 'recreate-with-missing-settings', shape: RECREATE, actions: [deleteSettings, rotate], ...OUTAGE },
   { id: 'recreate-past-progress-deadline', shape: { ...RECREATE, progressDeadlineSeconds: 25 }, actions: [changeNode({ startSeconds: 3600 }), rotate], ...OUTAGE },
-  { id: 'drain-during-stalled-rotation', shape: ROLLING, actions: [changeNode({ isFull: true }), rotate, evictPods], ...OUTAGE },
+  { id: 'leak-with-cordoned-node', actions: [changeNode({ isCordoned: true }), rotateLeaked], ...OUTAGE },
+  { id: 'drain-during-stalled-rotation', shape: ROLLING, actions: [changeNode({ isCordoned: true }), rotate, evictPods], ...OUTAGE },
   { id: 'second-workload-cannot-restart', actions: [addWorker, changeNode({ isRegistryDown: true }), rotate], ...OUTAGE },
 ]
 

@@ -69,12 +69,18 @@ export function startKubelet({ plane, cache }: Cluster, server: DatabaseServer, 
     await send('PATCH', pod, '/status', { metadata: { uid: pod.metadata.uid }, status })
   }
 
+  function explainUnschedulable(): string | undefined {
+    if (node.isCordoned) return 'node(s) were unschedulable'
+    const placed = [...runs.values()].filter(({ isBound, isDeleted }) => isBound && !isDeleted)
+    return placed.length >= node.capacity ? 'Insufficient cpu' : undefined
+  }
+
   async function schedule(pod: Anything, run: Run): Promise<void> {
     const { name, uid } = pod.metadata
-    if (node.isFull)
-      return writeStatus(pod, run, { ...run.container.report(), state: { is: 'unschedulable' } })
-    await send('POST', pod, '/binding', { metadata: { name, uid }, target: { name: 'node' } })
+    const why = explainUnschedulable()
+    if (why) return writeStatus(pod, run, { ...run.container.report(), state: { is: 'unschedulable', why } })
     run.isBound = true
+    await send('POST', pod, '/binding', { metadata: { name, uid }, target: { name: 'node' } })
     await writeStatus(pod, run, run.container.report())
   }
 
@@ -123,7 +129,7 @@ export function startKubelet({ plane, cache }: Cluster, server: DatabaseServer, 
       restartId: metadata.annotations?.[RESTART_ANNOTATION],
       isReady,
       isTerminating: metadata.deletionTimestamp !== undefined,
-      isStuck: isBound ? container?.isStuck() === true : node.isFull,
+      isStuck: isBound ? container?.isStuck() === true : explainUnschedulable() !== undefined,
       isBroken: container?.isBroken() === true,
       isStarting: container?.isStarting(Date.now()) === true && uri !== undefined,
       reloads: container?.reloads === true,

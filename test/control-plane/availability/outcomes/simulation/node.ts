@@ -8,8 +8,9 @@ export const IMAGES = {
 } as const
 
 export interface Node {
-  /** New pods cannot be scheduled. */
-  isFull: boolean
+  /** How many pods fit on the node. */
+  capacity: number
+  isCordoned: boolean
   isRegistryDown: boolean
   /** Containers crash when they start, but running ones are not affected. */
   crashesAtStartup: boolean
@@ -24,7 +25,8 @@ export interface Node {
 }
 
 export const createNode = (): Node => ({
-  isFull: false,
+  capacity: Number.POSITIVE_INFINITY,
+  isCordoned: false,
   isRegistryDown: false,
   crashesAtStartup: false,
   failsProbes: false,

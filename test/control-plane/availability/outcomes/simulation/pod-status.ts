@@ -15,7 +15,7 @@ export type WaitingReason =
   | 'CrashLoopBackOff'
 
 export type ContainerState =
-  | { readonly is: 'unschedulable' }
+  | { readonly is: 'unschedulable'; readonly why: string }
   | { readonly is: 'waiting'; readonly reason: WaitingReason }
   | { readonly is: 'running'; readonly startedAt: number }
   | { readonly is: 'terminated' }
@@ -58,7 +58,7 @@ export function toPodStatus(pod: Anything, report: PodReport, previous: Anything
   }
   const { state, isReady, lastExit } = report
   if (state.is === 'unschedulable') {
-    const whyNot = { reason: 'Unschedulable', message: '0/1 nodes are available: 1 Insufficient cpu.' }
+    const whyNot = { reason: 'Unschedulable', message: `0/1 nodes are available: 1 ${state.why}.` }
     return { phase: 'Pending', conditions: [condition('PodScheduled', false, whyNot)] }
   }
 
