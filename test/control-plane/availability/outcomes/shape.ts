@@ -11,6 +11,7 @@ export interface Shape {
   /** An `http` probe ignores the database. */
   readonly probe: 'http' | 'database'
   readonly accounts: 'two' | 'one' | 'dualPassword'
+  readonly access: 'owner' | 'read'
   readonly kind: 'Deployment' | 'StatefulSet' | 'none'
   readonly replicas: number
   readonly strategy: keyof typeof STRATEGIES
@@ -27,6 +28,7 @@ export const DEFAULT_SHAPE: Shape = {
   engine: 'postgresql',
   probe: 'http',
   accounts: 'two',
+  access: 'owner',
   kind: 'Deployment',
   replicas: 2,
   strategy: 'RollingUpdate',
@@ -116,6 +118,7 @@ export function createResources(
   const [web] = accounts
   accounts.push({ name: 'jane', username: `${id}-jane`, access: 'read' })
   login.spec.credentials.names = accountsOf(shape)
+  web.access = shape.access
   if (shape.accounts === 'one') web.users = 1
   if (shape.accounts === 'dualPassword') web.dualPassword = true
   if (!shape.restart) Object.assign(login.spec, { restart: false, overlapSeconds: 8 })

@@ -15,11 +15,11 @@ export interface Scene {
 const QUIET = { atRest: 4, reported: 16, waiting: 36 }
 const SETTLE_SECONDS = 400
 
-/** Returns what `doctor` finds about the Login. */
+/** Returns the findings. */
 export async function runDoctor({ application, printed }: Scene): Promise<readonly Anything[]> {
   const { stdout, stderr } = await application.mintonce('doctor -o json')
   printed.push(stdout, stderr)
-  return JSON.parse(stdout).findings.filter(({ object }: Anything) => object?.startsWith(`login/${LOGIN} `))
+  return JSON.parse(stdout).findings
 }
 
 /** Waits until nothing more is going to happen, and until a `Degraded` that is no longer true has cleared. */
@@ -50,7 +50,7 @@ export async function checkReport(scene: Scene): Promise<void> {
   if (affected.some(({ outage }) => outage === 'locked out') && /\bwait (for|until)\b/i.test(messages))
     checker.violate(2, 'the Login advises waiting while pods are locked out')
 
-  const findings = await runDoctor(scene)
+  const findings = (await runDoctor(scene)).filter(({ object }) => object?.startsWith(`login/${LOGIN} `))
   const hasError = findings.some(({ level, problem }) => level === 'error' && namesWorkload(problem))
   if (!hasError && checker.findStalled().length > 0)
     checker.violate(2, `doctor has no error that names the workload: ${JSON.stringify(findings)}`)

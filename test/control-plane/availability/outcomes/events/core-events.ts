@@ -26,7 +26,7 @@ export const CORE_EVENTS: readonly TeamEvent[] = [
   { id: 'all-unavailable-with-registry-down', shape: { kind: 'Deployment', strategy: 'AllUnavailable' }, actions: [changeNode({ isRegistryDown: true }), rotate], ...DOWNTIME },
   { id: 'single-stateful-pod-crashes', shape: { kind: 'StatefulSet', strategy: 'RollingUpdate', replicas: 1 }, actions: [changeNode({ crashesAtStartup: true }), rotate], ...DOWNTIME },
 
-  { id: 'table-granted-to-one-user', onMariadb: true, shape: { accounts: 'two' }, actions: [grantTableToActiveUser, awaitUnequalUsersWarning, rotate], causesOutage: 'http' },
+  { id: 'table-granted-to-one-user', onMariadb: true, shape: { accounts: 'two', access: 'read' }, actions: [grantTableToActiveUser, awaitUnequalUsersWarning, rotate], causesOutage: 'http' },
   { id: 'hba-rule-for-one-user', shape: { engine: 'postgresql', accounts: 'two' }, actions: [admitOnlyActiveUser, awaitUnequalUsersWarning, rotate], causesOutage: 'http' },
   { id: 'flagger-with-dual-password', shape: { engine: 'mariadb', accounts: 'dualPassword', reads: 'copy' }, actions: [rotate], isSingle: 'a revocation would make it the exception leak-with-copied-secret' },
   { id: 'ca-replaced-before-server', shape: { engine: 'postgresql', verifiesTls: true }, actions: [replaceCa] },

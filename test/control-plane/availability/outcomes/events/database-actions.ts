@@ -7,17 +7,13 @@ import { pause } from './password-actions.ts'
 
 const activeUser = ({ application }: Stage): string => new URL(application.readUri()).username
 
-/** The application starts to use a table that a DBA has granted only to the user in its error message. */
+/** A read-only application starts to write to a table, and a DBA grants that to the user in its error message. */
 export const grantTableToActiveUser: Action = async (stage) => {
   const { id, server, shape, kubelet } = stage.application
-  const isPostgresql = shape.engine === 'postgresql'
-  // On MariaDB, the access level covers every table of the application's own database.
-  const table = isPostgresql ? 'invoices' : `${id}billing.invoices`
-  const grantTo = (user: string) => `GRANT SELECT ON ${table} TO ${isPostgresql ? `"${user}"` : `'${user}'`}`
-  const database = isPostgresql ? [] : [`CREATE DATABASE ${id}billing`]
-  await server.runIn(id, ...database, `CREATE TABLE ${table} (total int)`, grantTo(activeUser(stage)))
-  // The sessions act as the owner role, which hides the privileges of the user itself.
-  kubelet.node.query = `${isPostgresql ? 'SET ROLE NONE; ' : ''}SELECT * FROM ${table}`
+  const quote = shape.engine === 'postgresql' ? '"' : "'"
+  const grantTo = (user: string) => `GRANT UPDATE ON orders TO ${quote}${user}${quote}`
+  await server.runIn(id, grantTo(activeUser(stage)))
+  kubelet.node.query = 'UPDATE orders SET total = 0'
   stage.onFix(() => server.runIn(id, grantTo(`${id}-web-a`), grantTo(`${id}-web-b`)))
 }
 
@@ -32,7 +28,7 @@ export const awaitUnequalUsersWarning: Action = async (stage) => {
   if (!(await checker.waitFor(() => application.findCondition('Rotatable')?.reason === 'UnequalUsers')))
     return
   const findings = await runDoctor(stage)
-  if (findings.some(({ problem }) => problem.includes('UnequalUsers'))) checker.acceptUnequalUsers()
+  if (findings.some(({ problem }) => problem?.includes('are unequal'))) checker.acceptUnequalUsers()
 }
 
 /** The server keeps its certificate from the old CA. */
