@@ -79,7 +79,7 @@ export function startChecker(application: Application) {
       kubelet.readSecret(LOGIN, key),
     )
     const hasFailures = kubelet.describePods().some(({ failure }) => failure)
-    const secretWorks = !hasFailures || (await passwords.works({ username, password }))
+    const secretWorks = !hasFailures || (username !== '' && (await passwords.works({ username, password })))
     const pods = kubelet.describePods()
     const circumstances = { now: Date.now(), hasRotated: passwords.countDelivered() > 1, secretWorks }
     truths = (['Deployment', 'StatefulSet', 'Job'] as const)

@@ -104,10 +104,12 @@ async function runRotate(stage: Stage, flag: string): Promise<string> {
     }
     return hasExited
   }, Number.POSITIVE_INFINITY)
-  const { code, stdout, stderr } = await running
-  const exitedAt = Date.now()
-  const pods = application.kubelet.describePods()
-  await watching
+  const exiting = running.then((finished) => ({
+    ...finished,
+    exitedAt: Date.now(),
+    pods: application.kubelet.describePods(),
+  }))
+  const [{ code, stdout, stderr, exitedAt, pods }] = await Promise.all([exiting, watching])
 
   printed.push(stdout, stderr)
   const lastLine = stderr.trim().split('\n').at(-1) ?? ''
