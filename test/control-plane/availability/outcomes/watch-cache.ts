@@ -20,8 +20,6 @@ const PATHS = {
 type Kind = keyof typeof PATHS
 type Listener = (object: Anything) => void
 
-export type WatchCache = Awaited<ReturnType<typeof startWatchCache>>
-
 export async function startWatchCache(plane: ControlPlane) {
   const pair = await plane.clientCertificateFor('watch-cache', ['system:masters'])
   const tls = { ca: plane.ca, cert: await readFile(pair.certFile), key: await readFile(pair.keyFile) }

@@ -19,8 +19,6 @@ interface Entry extends Password {
   revocation?: 'requested' | 'applied'
 }
 
-export type Passwords = ReturnType<typeof trackPasswords>
-
 export function trackPasswords({ id, cluster, server, shape }: Application) {
   const ports = [server.endpoint.port, ...(shape.listsReplica ? [server.replicaPort] : [])]
   const entries = new Map<string, Entry>()

@@ -42,8 +42,6 @@ interface Run {
   status?: Anything
 }
 
-export type Kubelet = ReturnType<typeof startKubelet>
-
 export function startKubelet({ plane, cache }: Cluster, server: DatabaseServer, namespace: string) {
   const node = createNode()
   const runs = new Map<string, Run>()
