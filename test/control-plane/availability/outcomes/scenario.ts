@@ -37,9 +37,10 @@ async function playOn(scene: Scene, events: readonly TeamEvent[]): Promise<Outco
   const fixes: (() => unknown)[] = []
   const stage = { ...scene, onFix: (fix: () => unknown) => void fixes.push(fix) }
 
-  const warning = application.findCondition('Rotatable')?.reason
-  // The first round shows how the application was before the events.
-  await checker.waitFor(() => true)
+  const readWarning = () => application.findCondition('Rotatable')?.reason
+  // The first review may not have seen the new workload. This also lets the checker see it before any event.
+  await checker.waitFor(() => [undefined, readWarning()].includes(events[0]?.warning))
+  const warning = readWarning()
 
   for (const { id, actions } of events) {
     checker.note(`event ${id}`)
