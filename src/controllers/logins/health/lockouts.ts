@@ -14,6 +14,9 @@ import { findUnrecorded } from '../secret/record.ts'
 import { type Delivery, type PasswordRef, readDelivery } from '../secret/secret.ts'
 import { findFailure, isServing } from './pods.ts'
 
+/** How far the clock of the mint service may be ahead of the pod's. */
+const MINT_SKEW_MS = 5000
+
 /** Whether the database has stopped accepting this password. */
 export function isInvalidated({ login, accounts }: ObservedState, password: PasswordRef): boolean {
   const account = accounts.get(fullName(password))
@@ -22,8 +25,13 @@ export function isInvalidated({ login, accounts }: ObservedState, password: Pass
   // After any other change, such as the loss of the account Secret, the database may keep the password.
   const wasReplaced =
     account.origin === 'Revoked' || (account.origin === 'Minted' && account.id !== password.id)
-  // Any write to the account makes it pending again, which does not end a lockout.
-  return wasReplaced && (hasReachedPrimary(account) || reportsLockout(login))
+  return wasReplaced && (hasReachedPrimary(account) || precedesLockout(account, login))
+}
+
+/** A restore makes a revocation pending again, which does not end the lockout that it has caused. */
+function precedesLockout({ history }: LoginAccount, login: Login): boolean {
+  const reportedAt = findCondition(login, 'Degraded')?.lastTransitionTime ?? ''
+  return reportsLockout(login) && Date.parse(history[0]?.at ?? '') < Date.parse(reportedAt)
 }
 
 export const reportsLockout = (login: Login): boolean =>
@@ -42,7 +50,8 @@ export function findLockedOutPods(
   const { login, secret, accounts, now } = observed
   // After a restore, the records do not show which password the pods have.
   const isRestored = [...accounts.values()].some(({ hasNewerPassword }) => hasNewerPassword)
-  if (isRestored || findUnrecorded(login, last).some((each) => !isInvalidated(observed, each))) return []
+  const isUnclear = isRestored || findUnrecorded(login, last).some((each) => !isInvalidated(observed, each))
+  if (isUnclear && !reportsLockout(login)) return []
 
   const passwordKeys = findKeysWith('password', { spec: login.spec, accounts: [last] })
   const writtenAt = secret && readDelivery(secret)?.id === last.id ? findWriteTime(secret) : undefined
@@ -55,7 +64,7 @@ export function findLockedOutPods(
     const readAt = Math.max(pod.createdAt, pod.readSecretAt ?? now)
     if (reloadsFile || isRestarted || readAt >= deliveredAt) return isInvalidated(observed, last)
     // A pod from before the first delivery has a password that mintonce knows nothing about.
-    return last.revision > 1 && !last.retiring.some((old) => mayStillUse(observed, old, readAt))
+    return last.revision > 1 && !last.retiring.some((old) => mayStillUse(observed, old, pod, readAt))
   }
 
   return consumers
@@ -65,10 +74,13 @@ export function findLockedOutPods(
 }
 
 /** Whether this password still works, and is old enough for a pod that read the Secret at that time. */
-function mayStillUse(observed: ObservedState, password: PasswordRef, readAt: number): boolean {
-  const account = observed.accounts.get(fullName(password))
+function mayStillUse(observed: ObservedState, password: PasswordRef, pod: Consumer, readAt: number): boolean {
+  const { login, accounts } = observed
+  if (isInvalidated(observed, password)) return false
+  if (pod.annotations[restartAnnotation(login)] === password.id) return true
+  const account = accounts.get(fullName(password))
   const mintedAt = holds(account, password) ? Date.parse(account.history[0]?.at ?? '') || 0 : 0
-  return !isInvalidated(observed, password) && mintedAt <= readAt + CLOCK_SKEW_MS
+  return mintedAt <= readAt + (reportsLockout(login) ? 0 : MINT_SKEW_MS)
 }
 
 /** The pod was unready before any password changed during its lifetime. */

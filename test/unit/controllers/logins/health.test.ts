@@ -93,7 +93,9 @@ function observe({
 }: Given) {
   const secret = secretOf('b2', { revision: 2, at: ago(DELIVERY), ...delivery })
   const managedFields = [{ manager: PASSWORD_MANAGER, time: ago(DELIVERY) }]
-  const conditions: Anything = reported ? [{ type: 'Degraded', status: 'True', reason: reported }] : []
+  const conditions: Anything = reported
+    ? [{ type: 'Degraded', status: 'True', reason: reported, lastTransitionTime: ago(30) }]
+    : []
   const observed = observedFor({
     secret: { ...secret, metadata: { ...secret.metadata, managedFields } },
     status: { observedGeneration: 1, restarts, conditions },
@@ -150,6 +152,8 @@ const TABLE: Record<string, [title: string, Given, reason?: string, ...parts: st
     ['a bare pod is running', of(old({ owner: {} })), LOCKED, 'create it again'],
     ['restarts are disabled', { ...of(WEB, old()), ...NO_RESTART }, LOCKED, RESTORES],
     ['the pod is older than the password that still works', { ...of(WEB, old()), ...overlapping({}, 600) }, LOCKED],
+    ['the pod is only seconds older than that password', { ...of(WEB, old()), ...overlapping({}, HOUR - 10) }, LOCKED],
+    ['a restore follows a reported lockout', { ...of(WEB, old()), accounts: [{ ...RETIRED, hasNewerPassword: true }, ACTIVE], reported: LOCKED }, LOCKED],
     ['a reported lockout has a replacement that is starting', { ...of(WEB, old(), starting()), reported: LOCKED }, LOCKED, 'being replaced'],
     ['the replacement is slow to start', of(WEB, old({ unready: DELIVERY }), starting())],
     ['the replacement is pulling its image', of(WEB, old(), waiting('ContainerCreating'))],
@@ -176,6 +180,7 @@ const TABLE: Record<string, [title: string, Given, reason?: string, ...parts: st
     ['the engine rejects the next one', { ...afterRevoke(), rest: state('EngineRefuses', 'no such role') }, LOCKED, 'no such role'],
     ['the Login waits for settleSeconds', { ...afterRevoke(), rest: state('WaitingForEngine', '', { until: NOW + 1000 }) }],
     ['a restore has made a reported revocation pending again', { ...afterRevoke(PENDING), reported: LOCKED }, LOCKED],
+    ['the operator is down, and another lockout was reported earlier', { ...afterRevoke({ ...PENDING, ...changed('Revoke', 10) }), reported: LOCKED }],
     ['the operator is down', afterRevoke(PENDING)],
   ],
   'a restarted workload has no ready pod': [
