@@ -1,5 +1,5 @@
 /** Derives the Degraded condition from the pods. It reports whether the application works, whatever the cause. */
-import { withOthers } from '../../../core/lists.ts'
+import { shortList } from '../../../core/lists.ts'
 import { findCondition, type Login, type WorkloadRestart } from '../../../k8s/crds/login.ts'
 import type { Consumer } from '../consumers/consumers.ts'
 import type { ObservedState } from '../plan/step.ts'
@@ -69,6 +69,8 @@ function describeOutages(outages: readonly Outage[]): Finding | undefined {
   const worst = outages.find(({ advice }) => advice) ?? outages[0]
   if (!worst) return undefined
   const { reason, workload, effect, advice = 'Its pods are being replaced' } = worst
-  const message = `${withOthers(workload, outages.length - 1)} ${effect}. ${advice}`
+  const others = outages.filter((each) => each !== worst).map((each) => each.workload)
+  const also = others.length > 0 ? ` (also affected: ${shortList(others, 1)})` : ''
+  const message = `${workload} ${effect}${also}. ${advice}`
   return { type: 'Degraded', status: 'True', reason, message }
 }

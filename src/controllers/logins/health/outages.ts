@@ -32,7 +32,7 @@ export interface Situation {
 }
 
 /** The command must fit into the message. Any other pods are named once these are gone. */
-const MAX_PODS_LENGTH = 250
+const MAX_PODS_LENGTH = 200
 
 export function findOutages(situation: Situation): readonly Outage[] {
   const { observed, last, groups, restarts } = situation

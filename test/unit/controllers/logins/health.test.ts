@@ -149,6 +149,7 @@ const TABLE: Record<string, [title: string, Given, reason?: string, ...parts: st
     ['a StatefulSet waits for an unready pod', of(statefulSet(1), old({ owner: OF_STATEFUL_SET, unready: DELIVERY })), LOCKED, RESTORES],
     ['a StatefulSet has lost a pod', of(statefulSet(2), old({ owner: OF_STATEFUL_SET })), LOCKED, AFTER_FIX],
     ['a Job is running', of(old({ owner: ownedBy('Job', 'import') })), LOCKED, 'job/import', 'backoffLimit', RESTORES],
+    ['a Job is affected too', of(quota(1, 1), old(), pod('job', HOUR, { owner: ownedBy('Job', 'import') })), LOCKED, 'deployment/web has', 'also affected: job/import'],
     ['a bare pod is running', of(old({ owner: {} })), LOCKED, 'create it again'],
     ['restarts are disabled', { ...of(WEB, old()), ...NO_RESTART }, LOCKED, RESTORES],
     ['the pod is older than the password that still works', { ...of(WEB, old()), ...overlapping({}, 600) }, LOCKED],
