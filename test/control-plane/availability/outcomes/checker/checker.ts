@@ -93,7 +93,9 @@ export function startChecker(application: Application) {
       password,
       pods.map(({ uid, isReady, isStuck, failure }) => [uid, isReady, isStuck, failure]),
     ])
-    const isChanging = pods.some(({ isStarting, isTerminating }) => isStarting || isTerminating)
+    // A pod that is still starting after its deadline is not going to change.
+    const isChanging =
+      findStalled().length === 0 && pods.some(({ isStarting, isTerminating }) => isStarting || isTerminating)
     if (current !== fingerprint || isChanging) times.lastChange = times.now
     fingerprint = current
     if (describeState() !== lastState) note(describeState())
