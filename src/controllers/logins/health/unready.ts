@@ -1,6 +1,6 @@
 /** An application that has saved its password passes every check, and fails only when that password is revoked. */
 import { withOthers } from '../../../core/lists.ts'
-import { secretName } from '../../../k8s/crds/login.ts'
+import { findCondition, secretName } from '../../../k8s/crds/login.ts'
 import { listedAccounts } from '../accounts.ts'
 import { type Consumer, isBatch } from '../consumers/consumers.ts'
 import { kubectlIn } from '../consumers/remedies.ts'
@@ -20,6 +20,8 @@ export function findUnreadyWorkloads({ observed, last, groups, restarts }: Situa
   const { login, now } = observed
   const from = Date.parse(last.at)
   const to = findEndOfOldPassword(observed, last) + BLAME_MS
+  // Once it is reported, only a ready pod ends the problem.
+  const isReported = findCondition(login, 'Degraded')?.reason === 'UnreadyAfterRotation'
   const alreadyDown = restarts.filter(({ wasServing }) => !wasServing).map(({ workload }) => workload)
 
   function hasFailedAfterRotation({ hasStarted, unreadySince: since }: Consumer): boolean {
@@ -30,7 +32,7 @@ export function findUnreadyWorkloads({ observed, last, groups, restarts }: Situa
   function isFailing({ name, workload, pods: all }: PodGroup): boolean {
     const pods = all.filter((pod) => !isBatch(pod) && !pod.isTerminating)
     const isSlowToStart = pods.some((pod) => pod.hasNeverBeenReady && isStarting(pod, workload, now))
-    if (isSlowToStart || alreadyDown.includes(name)) return false
+    if ((isSlowToStart && !isReported) || alreadyDown.includes(name)) return false
     return pods.every(({ unreadySince }) => unreadySince !== undefined) && pods.some(hasFailedAfterRotation)
   }
 

@@ -193,6 +193,7 @@ const TABLE: Record<string, [title: string, Given, reason?: string, ...parts: st
     ['its old pod is stuck terminating', restarted(WEB, stopping(-1)), DOWN, 'finalizers'],
     ['it is a StatefulSet', { ...of(statefulSet(1), waiting('ErrImagePull', { owner: OF_STATEFUL_SET })), ...restart(true, 'statefulset/web') }, DOWN, 'delete pod/new'],
     ['its pod was ready until the revocation', restarted(WEB, pod('new', 200, { unready: 100 })), 'UnreadyAfterRotation'],
+    ['that was reported, and the next pod is not ready either', { ...restarted(WEB, starting()), reported: 'UnreadyAfterRotation' }, 'UnreadyAfterRotation'],
     ['its pod is slow to start', restarted(WEB, starting())],
     ['its old pod is terminating, and every node is cordoned', restarted(WEB, stopping(30), unschedulable('1 node(s) were unschedulable')), DOWN, 'were unschedulable'],
     ['its old pod is terminating, and fills the node', restarted(WEB, stopping(30), unschedulable('1 Insufficient cpu'))],
