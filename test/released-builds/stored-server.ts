@@ -50,6 +50,8 @@ const MYSQL: Dialect = {
 const DIALECTS = { postgresql: POSTGRESQL, mysql: MYSQL, mariadb: MYSQL }
 
 const WRITE = /(^|;)\s*(ALTER|COMMENT|CREATE|DELETE|DROP|GRANT|INSERT|REPLACE|REVOKE|SET|UPDATE)\b/
+/** MariaDB's way to give one query a time limit. */
+const TIME_LIMIT = /^SET STATEMENT max_statement_time ?= ?\S+ FOR /
 const REFUSED = /authentication failed|not permitted to log in|Access denied/
 
 export type StoredServer = Awaited<ReturnType<typeof observe>>
@@ -111,7 +113,9 @@ export async function observe(server: DatabaseServer) {
 
   /** The statements that may have changed something since then, from the server's own log. */
   const readAllWrites = async (): Promise<readonly string[]> =>
-    (await dialect.readLog(server)).slice(start).filter((statement) => WRITE.test(statement))
+    (await dialect.readLog(server))
+      .slice(start)
+      .filter((statement) => WRITE.test(statement.replace(TIME_LIMIT, '')))
 
   /** Those that have changed each user or its note. */
   async function readWrites(): Promise<(username: string) => readonly string[]> {
