@@ -376,7 +376,7 @@ describe.each(SERVERS)('on $engine', (kind) => {
   )
 
   testOnce('while the operator cannot reach the database', () =>
-    revokeWithoutOperator(databaseWire.cut, databaseWire.mend),
+    revokeWithoutOperator(databaseWire.cut, databaseWire.reconnect),
   )
 
   testOnce('while a fail-closed webhook on Secrets is down', async () => {
@@ -450,7 +450,7 @@ describe.each(SERVERS)('on $engine', (kind) => {
     await lockByHand(server, username)
     await holder.expectOut()
 
-    apiWire.mend()
+    apiWire.reconnect()
     // The operator is back, has tried to log in, and has undone nothing.
     await setBecomesReady('False')
     await holder.expectOut()

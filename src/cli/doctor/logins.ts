@@ -1,6 +1,8 @@
 /** Runs the checks of `check` on the live Logins, and reports the problems in their status. */
 
+import { kubectlIn } from '../../controllers/logins/consumers/remedies.ts'
 import { hasOutage } from '../../controllers/logins/health/health.ts'
+import { listDownWorkloads } from '../../controllers/logins/health/restarts.ts'
 import { REASONS } from '../../controllers/logins/status.ts'
 import { shellWord } from '../../core/text.ts'
 import { findCondition, type Login, type LoginCondition, readyCondition } from '../../k8s/crds/login.ts'
@@ -44,9 +46,10 @@ function examineLogin(
     remark: toRemark(level, 'login', login.metadata, message),
   })
   const fromReady = progress.map((remark) => ({ remark, message: remark.problem }))
-  const fromStatus = addNew(fromReady, [...checkRotatable(login, accountSets), ...checkDegraded(login)])
+  const degraded = checkDegraded(login)
+  const fromStatus = addNew(fromReady, [...checkRotatable(login, accountSets), ...degraded])
   const all = addNew(fromStatus, [...problems.map(say(error)), ...warnings.map(say(warning))])
-  const [outage] = hasOutage(login) ? checkDegraded(login) : []
+  const [outage] = hasOutage(login) ? degraded : []
   if (!outage) return [...checkRestarts(login), ...all.map(({ remark }) => remark)]
 
   // During an outage, there must be one piece of advice. Warnings about the next rotation can wait.
@@ -61,15 +64,13 @@ function examineLogin(
 function checkRestarts(login: Login): readonly Remark[] {
   const { name, namespace } = login.metadata
   if (findCondition(login, 'Degraded')) return []
-  return (login.status?.restarts ?? [])
-    .filter(({ wasServing, hasReadyPod }) => wasServing && !hasReadyPod)
-    .map(({ workload }) =>
-      warning(
-        `login/${name} in ${namespace}`,
-        `${workload} has had no ready pod since its restart. It may still be starting`,
-        `kubectl -n ${namespace} logs ${shellWord(workload)}`,
-      ),
-    )
+  return listDownWorkloads(login.status?.restarts ?? []).map((workload) =>
+    warning(
+      `login/${name} in ${namespace}`,
+      `${workload} has had no ready pod since its restart. It may still be starting`,
+      `${kubectlIn(namespace)} logs ${shellWord(workload)}`,
+    ),
+  )
 }
 
 const addNew = (said: readonly Said[], more: readonly Said[]): readonly Said[] => [

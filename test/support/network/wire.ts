@@ -3,9 +3,9 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 
 export interface Wire {
   readonly port: number
-  /** Ends every connection, and each new one until `mend`. */
+  /** Ends every connection, and each new one until `reconnect`. */
   readonly cut: () => void
-  readonly mend: () => void
+  readonly reconnect: () => void
   readonly stop: () => void
 }
 
@@ -35,7 +35,7 @@ export async function startWire(target: number): Promise<Wire> {
   return {
     port: (server.address() as AddressInfo).port,
     cut,
-    mend: () => {
+    reconnect: () => {
       isCut = false
     },
     stop: () => {

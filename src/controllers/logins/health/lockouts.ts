@@ -4,7 +4,7 @@
  */
 import { STAYS_LOCKED } from '../../../core/unchecked-replicas.ts'
 import { findCondition, fullName, type Login } from '../../../k8s/crds/login.ts'
-import { type Accounts, holds, isStale, type LoginAccount } from '../accounts.ts'
+import { holds, isStale, type LoginAccount } from '../accounts.ts'
 import { type Consumer, isPod, isReadyPod, restartAnnotation } from '../consumers/consumers.ts'
 import { CLOCK_SKEW_MS, findWriteTime } from '../consumers/old-pods.ts'
 import { allKeys, takesAny } from '../consumers/uses.ts'
@@ -56,6 +56,7 @@ export function findLockedOutPods(
   const passwordKeys = findKeysWith('password', { spec: login.spec, accounts: [last] })
   const writtenAt = secret && readDelivery(secret)?.id === last.id ? findWriteTime(secret) : undefined
   const deliveredAt = writtenAt ?? Date.parse(last.at) - CLOCK_SKEW_MS
+  const changeTimes = [...accounts.values()].flatMap(({ history }) => history.map(({ at }) => Date.parse(at)))
 
   function isLockedOut(pod: Consumer): boolean {
     const reloadsFile = login.spec.restart === false && takesAny(pod.uses.files, passwordKeys)
@@ -70,7 +71,7 @@ export function findLockedOutPods(
   return consumers
     .filter((pod) => isPod(pod) && pod.hasStarted && !pod.isTerminating)
     .filter((pod) => takesAny(allKeys(pod.uses), passwordKeys))
-    .filter((pod) => isLockedOut(pod) && !wasAlreadyFailing(pod, accounts))
+    .filter((pod) => isLockedOut(pod) && !wasAlreadyFailing(pod, changeTimes))
 }
 
 /** Whether this password still works, and is old enough for a pod that read the Secret at that time. */
@@ -84,10 +85,9 @@ function mayStillUse(observed: ObservedState, password: PasswordRef, pod: Consum
 }
 
 /** The pod was unready before any password changed during its lifetime. */
-function wasAlreadyFailing(pod: Consumer, accounts: Accounts): boolean {
+function wasAlreadyFailing(pod: Consumer, changeTimes: readonly number[]): boolean {
   if (isReadyPod(pod)) return false
-  const changes = [...accounts.values()].flatMap(({ history }) => history.map(({ at }) => Date.parse(at)))
-  const firstChange = Math.min(...changes.filter((at) => at > pod.createdAt))
+  const firstChange = Math.min(...changeTimes.filter((at) => at > pod.createdAt))
   return pod.hasNeverBeenReady === true || (pod.unreadySince ?? 0) < firstChange
 }
 

@@ -8,6 +8,7 @@ import type { Delivery } from '../secret/secret.ts'
 import type { State } from '../status.ts'
 import { findLockedOutPods, isInvalidated } from './lockouts.ts'
 import { findFailure, isServing, type PodGroup } from './pods.ts'
+import { listDownWorkloads } from './restarts.ts'
 import { findStall, type Stall } from './stalls.ts'
 
 export const OUTAGE_REASONS = ['PodsLockedOut', 'WorkloadDown'] as const
@@ -38,9 +39,7 @@ export function findOutages(situation: Situation): readonly Outage[] {
   const { observed, last, groups, restarts } = situation
   const pods = [...groups.values()].flatMap((group) => group.pods)
   const lockedOut = new Set(findLockedOutPods(observed, last, pods))
-  const down = new Set(
-    restarts.filter((each) => each.wasServing && !each.hasReadyPod).map(({ workload }) => workload),
-  )
+  const down = new Set(listDownWorkloads(restarts))
   return [...groups.values()].flatMap((group) => {
     const oldPods = group.pods.filter((pod) => lockedOut.has(pod))
     if (oldPods.length > 0) return describeLockout(situation, group, oldPods)

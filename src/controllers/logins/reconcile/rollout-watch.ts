@@ -39,12 +39,13 @@ export async function findRolloutConsumers(
   const { consumers, podsVersion } = watched
   const showsOldPod = findOldConsumers(consumers, { login, secret, last, now }).some(isPod)
   const showsEveryOldPod =
-    hasReached(podsVersion, memory.podsAfterDelivery.version) && !consumers.some(isStarting)
+    hasReached(podsVersion, memory.podsAfterDelivery.version) && !consumers.some(mayHaveReadSecret)
   return showsOldPod || showsEveryOldPod ? consumers : undefined
 }
 
-/** It may have read the old password, which only a later status would show. */
-const isStarting = ({ isScheduled, hasStarted }: Consumer): boolean => isScheduled === true && !hasStarted
+/** The kubelet may already have given this pod the old password, which only a later status would show. */
+const mayHaveReadSecret = ({ isScheduled, hasStarted }: Consumer): boolean =>
+  isScheduled === true && !hasStarted
 
 /** This process has restarted the workload, but the workload does not show it. */
 export function lacksRestart(

@@ -96,7 +96,7 @@ export async function deployApplication(cluster: Cluster, shape: Shape, stops: S
     isOperatorCutOff: () => isOperatorCutOff,
     cutOffOperator(isCutOff: boolean): void {
       isOperatorCutOff = isCutOff
-      operatorNetwork[isCutOff ? 'cut' : 'mend']()
+      operatorNetwork[isCutOff ? 'cut' : 'reconnect']()
     },
     workloadPath: pathOf(workload),
     apply,

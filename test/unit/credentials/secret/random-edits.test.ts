@@ -76,7 +76,7 @@ test.each<[string, (place: SyncPlace) => Promise<unknown>]>([
   expect(comebacks).toBeGreaterThan(10)
 })
 
-/** Without its template and its last value, a file cannot be written. The answer says what to mend. */
+/** Without its template and its last value, a file cannot be written. The answer says what to fix. */
 const needsMending = ({ status }: Anything, { metadata }: Anything): boolean =>
   [404, 422].includes(status) && /^\[[^}]*"isTemplated"/.test(metadata.annotations[`${KEY}history`])
 
