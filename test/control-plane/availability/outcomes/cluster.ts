@@ -39,7 +39,8 @@ async function findBuild(version: Version, stops: Stops) {
 async function startKubernetes(version: Version, stops: Stops) {
   const { root, bin } = await findBuild(version, stops)
   const api = await startRealApiServer({
-    apiServerFlags: ['--audit-log-path='],
+    // On a busy machine, flow control would queue the controllers' calls but not the checker's, whose clock would run on.
+    apiServerFlags: ['--audit-log-path=', '--enable-priority-and-fairness=false'],
     controllerManagerFlags: [
       '--controllers=replicaset-controller,statefulset-controller,job-controller',
       '--kube-api-qps=200',

@@ -8,7 +8,7 @@ import { MORE_EVENTS } from './events/more-events.ts'
 import { describeOutcome, play } from './scenario.ts'
 import { DEFAULT_SHAPE, type Shape } from './shape.ts'
 
-vi.setConfig({ testTimeout: 1_800_000, maxConcurrency: 20 })
+vi.setConfig({ testTimeout: 1_800_000, maxConcurrency: 16 })
 
 const SEEDS =
   process.env.MINTONCE_FUZZ_SEED?.split(',').map(Number) ??
