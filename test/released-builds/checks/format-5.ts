@@ -246,14 +246,18 @@ function checkLaterLooks(): void {
   test('the hidden table stays hidden when the AccountSet names its owner, and when it stops doing so', () =>
     onEachSite(async (site) => {
       if (site.engine !== 'postgresql') return
-      const readWarnings = async () => JSON.stringify((await readSet(site, 'orders')).status.users)
-      // The warning about the absent role shows when each look has ended.
+      // A changed `server` reopens the database, and the status has no warnings until the operator has inspected it.
+      // The absence of one warning therefore proves nothing unless the hidden table's warning is back.
+      async function listFindings(): Promise<readonly string[]> {
+        const users = JSON.stringify((await readSet(site, 'orders')).status.users)
+        return ['salaries', 'absent'].filter((name) => users.includes(name))
+      }
       await changeOrders(site, ({ server }) => Object.assign(server, { owners: ['shop_owner', 'absent'] }))
-      await expect.poll(readWarnings, SOON).toContain('absent')
+      await expect.poll(listFindings, SOON).toEqual(['salaries', 'absent'])
       await expectSameRights(site)
 
       await changeOrders(site, ({ server }) => Object.assign(server, { owners: undefined }))
-      await expect.poll(readWarnings, SOON).not.toContain('absent')
+      await expect.poll(listFindings, SOON).toEqual(['salaries'])
       await expectSameRights(site)
       await expectAsStored(site)
     }))
