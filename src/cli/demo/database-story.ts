@@ -1,4 +1,4 @@
-/** The scenario from the README on a real PostgreSQL server. The server's responses decide whether a step passes. */
+/** The scenario of the quick start on a real PostgreSQL server. The server's responses decide whether a step passes. */
 import { type Answer, createClient, type Issued } from '../../client/client.ts'
 import { formatColumns } from '../../core/columns.ts'
 import { codeOf } from '../../core/error-code.ts'
@@ -21,6 +21,7 @@ import {
   type Step,
   unexpected,
 } from './story.ts'
+import { withTranscript } from './transcript.ts'
 
 const TOKENS = { mia: member.token, mallory: 'stranger' } as const
 const WAIT = { waitSeconds: 30 } as const
@@ -67,10 +68,10 @@ function stepsOn(stage: DatabaseStage): readonly Step[] {
       run: () => showUsers(stage),
     },
     {
-      title: 'Mia is in the team and mints a password. Mallory is not.',
+      title: 'Mia is in the team, and mints a password with one HTTP request. Mallory is not in the team.',
       proves: 'Kubernetes RBAC decides, and Mia has her own database user for eight hours',
       run: async () => {
-        const answer = await kubectl(stage, 'mia', 'mint')
+        const answer = await mintWithCurl(stage)
         if (answer.ok) minted = { password: '', ...answer.value.status }
         return checkApplied(answer) ?? checkRejection(await kubectl(stage, 'mallory', 'mint'), 403, 'mallory')
       },
@@ -153,6 +154,12 @@ async function rotateUnderLoad({ server, admin, print }: DatabaseStage): Promise
   print(`${formatConnections(connections)}\nThe old password: ${formatOutcome(withOld)}\n`)
   if (connections.failed.length > 0) return `a connection failed: ${connections.failed[0]}`
   return failedWith(withOld, SQLSTATE.invalidPassword) ? undefined : 'the old password was not rejected'
+}
+
+function mintWithCurl({ baseUrl, fetch, print }: Stage): Promise<Answer<Issued>> {
+  const transcribed = withTranscript(fetch, print, 'mia')
+  const client = createClient({ baseUrl, fetch: transcribed, token: TOKENS.mia, group: AGGREGATED_GROUP })
+  return client.mint(TEAM, WAIT)
 }
 
 /** Sends the request of a kubectl plugin, and prints its output. */

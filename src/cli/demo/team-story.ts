@@ -22,6 +22,7 @@ import {
   type Step,
   type Story,
 } from './story.ts'
+import { withTranscript } from './transcript.ts'
 
 const NAMESPACE = 'db'
 const ANALYSTS = { set: 'orders', name: 'analysts', owner: 'db/orders' } as const
@@ -88,7 +89,8 @@ const accountOf = (person: Person) => ({ namespace: NAMESPACE, name: namesOf(per
 
 function stepsOn(stage: Stage): readonly Step[] {
   const { baseUrl, fetch, print } = stage
-  const as = (token: Person) => createClient({ baseUrl, token, fetch, group: AGGREGATED_GROUP })
+  const as = (token: Person, send = fetch) =>
+    createClient({ baseUrl, token, fetch: send, group: AGGREGATED_GROUP })
   const passwords = { jane: '', li: '' }
 
   function show(person: Person, verb: 'mint' | 'revoke', flags: string, answer: Answer<Issued>): void {
@@ -104,8 +106,10 @@ function stepsOn(stage: Stage): readonly Step[] {
     return minted
   }
 
-  async function mintOwn(person: keyof typeof passwords, reason: string): Promise<Problem> {
-    const minted = await mint(person, reason)
+  const mintWithCurl = (person: Person, reason: string) =>
+    as(person, withTranscript(fetch, print, person)).mint(TEAM, { reason })
+
+  function checkOwnUser(person: keyof typeof passwords, minted: Answer<Issued>): Problem {
     if (minted.ok) passwords[person] = minted.value.status.password
     return check(
       minted,
@@ -153,7 +157,9 @@ function stepsOn(stage: Stage): readonly Step[] {
     {
       title: 'Jane is in the group. She mints a password, and must give a reason.',
       proves: 'she has her own database user for eight hours, and sees its password this once',
-      run: async () => checkRejection(await mint('jane'), 422, 'spec.reason') ?? mintOwn('jane', 'INC-2041'),
+      run: async () =>
+        checkRejection(await mint('jane'), 422, 'spec.reason') ??
+        checkOwnUser('jane', await mint('jane', 'INC-2041')),
     },
     {
       title: 'Mallory is not in the group, and tries the same.',
@@ -166,9 +172,9 @@ function stepsOn(stage: Stage): readonly Step[] {
       run: async () => checkVerifier(await showStored('jane'), passwords.jane),
     },
     {
-      title: 'Li is in the group too, and mints the same name.',
+      title: 'Li is in the group too, and mints the same name with one HTTP request.',
       proves: "Li gets another user, so the database's log tells the two apart",
-      run: () => mintOwn('li', 'Quarterly report'),
+      run: async () => checkOwnUser('li', await mintWithCurl('li', 'Quarterly report')),
     },
     {
       title: 'An auditor asks who has access now.',

@@ -3,13 +3,15 @@ import type { Fetch } from '../../core/deps.ts'
 import { parseJson } from '../../core/json.ts'
 import { shellQuote } from '../../core/text.ts'
 
-/** Wraps a fetch, and prints each call as a curl command with its response. */
-export function withTranscript(fetch: Fetch, print: (text: string) => void): Fetch {
+/** Wraps a fetch, and prints each call as a curl command with its response. `caller` precedes the prompt. */
+export function withTranscript(fetch: Fetch, print: (text: string) => void, caller = ''): Fetch {
   return async (request) => {
     const command = await curlOf(request)
     const response = await fetch(request)
     const body = readable(await response.clone().text())
-    print(`$ ${command}\n\nHTTP/1.1 ${response.status} ${STATUS_CODES[response.status] ?? ''}\n${body}\n`)
+    print(
+      `${caller}$ ${command}\n\nHTTP/1.1 ${response.status} ${STATUS_CODES[response.status] ?? ''}\n${body}\n`,
+    )
     return response
   }
 }

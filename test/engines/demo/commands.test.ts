@@ -48,7 +48,7 @@ async function start(command: readonly [string, ...string[]], ready = /^/) {
 }
 
 describe('demo', () => {
-  test('ignores PG* variables, prints what the README shows, and cleans up', async () => {
+  test('ignores PG* variables, prints what the manual shows, and cleans up', async () => {
     const variables = {
       PGHOST: env.TMPDIR,
       PGDATA: join(env.TMPDIR, 'data'),
@@ -63,9 +63,10 @@ describe('demo', () => {
     const { code, stdout, stderr } = await runCommand(['demo'], { env: { ...env, ...variables } })
     expect({ code, stderr }, stdout).toEqual({ code: 0, stderr: '' })
     const withoutCounts = (text: string) => text.replace(/[1-9]\d* (?=succeeded|as )/g, 'N ')
-    for (const line of withoutCounts(codeOf('#readme-demo-output')).split('\n'))
+    for (const line of withoutCounts(codeOf('#demo-output')).split('\n'))
       expect(withoutCounts(stdout)).toContain(line)
-    expect(stdout.match(/(?<=\s)[A-Za-z0-9]{32,}(?=\s)/g), 'passwords').toHaveLength(1)
+    expect(stdout.match(/(?<=[\s"])[A-Za-z0-9]{32,}(?=[\s"])/g), 'passwords').toHaveLength(1)
+    expect(stdout.match(/(?<=\$ curl [^$]*)\/mint\n\n +HTTP\/1\.1 201 Created/g), 'requests').toHaveLength(1)
     await expectRemoved(stdout)
   })
 

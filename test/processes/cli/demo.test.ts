@@ -97,8 +97,9 @@ test('without PostgreSQL, the demo explains what to install, passes and shows ea
   })
   expect([code, stderr, stdout.trim().split('\n').at(-1)]).toEqual([0, '', 'All steps passed.'])
   expect(stdout).toMatch(/^PostgreSQL was not found.*apt install postgresql/)
-  const passwords = stdout.match(/(?<=password: )\w{32}/g) ?? []
+  const passwords = stdout.match(/(?<=password: |"password": ?")\w{32}/g) ?? []
   expect(passwords.map((password) => stdout.split(password).length - 1)).toEqual([1, 1])
+  expect(stdout.match(/(?<=\$ curl [^$]*)\/mint\S*\n\n +HTTP\/1\.1 201 Created/g)).toHaveLength(1)
 })
 
 describe('mintonce demo --platform', () => {

@@ -84,11 +84,12 @@ test('docs/getting-started/using-cloudnativepg.md shows the Login of its example
   expect(yamlIn('docs/getting-started/using-cloudnativepg.md')).toContainEqual(login)
 })
 
-test("the README shows its example's AccountSet, Login and variable", async () => {
+test("the README and the tutorial show their example's AccountSet, Login and variable", async () => {
   const [accountSet] = await readObjects('examples/getting-started/orders.yaml')
   const [, login, deployment] = await readObjects('examples/getting-started/shop.yaml')
   const [{ env }] = deployment.spec.template.spec.containers
-  expect(yamlIn('README.md')).toEqual([accountSet, login, { env }])
+  expect(yamlIn('README.md')).toEqual([accountSet])
+  expect(yamlIn('docs/getting-started/tutorial.md')).toEqual([login, { env }])
 })
 
 test("docs/people/teams.md shows its example's team and RBAC", async () => {

@@ -1,0 +1,20 @@
+import { expect, onTestFinished, test } from 'vitest'
+import { codeOf } from '../../support/pages/code.ts'
+import { readText } from '../../support/pages/page.ts'
+import { answersTo, serveWorker } from '../../support/processes/cli.ts'
+
+test("the README's curl command mints a password in Miniflare, with the response that it shows", async () => {
+  expect(await readText('README.md')).toContain('run `npm run dev:worker`.')
+  const { origin, stop } = await serveWorker([])
+  onTestFinished(async () => void (await stop('SIGTERM')))
+
+  const sample = JSON.parse(codeOf('#readme-curl-output'))
+  const status = {
+    ...sample.status,
+    password: expect.stringMatching(/^[A-Za-z0-9]{32}$/),
+    issuedAt: expect.stringMatching(/^\d{4}-.*Z$/),
+    id: expect.stringMatching(/^[0-9a-f]{16}$/),
+  }
+  const script = codeOf('#readme-curl').replace('http://127.0.0.1:8080', origin)
+  expect(await answersTo(script)).toEqual([{ ...sample, status }])
+})
