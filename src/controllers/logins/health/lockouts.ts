@@ -28,10 +28,11 @@ export function isInvalidated({ login, accounts }: ObservedState, password: Pass
   return wasReplaced && (hasReachedPrimary(account) || precedesLockout(account, login))
 }
 
-/** A restore makes a revocation pending again, which does not end the lockout that it has caused. */
-function precedesLockout({ history }: LoginAccount, login: Login): boolean {
+/** A restore or the next password makes the account pending again, which does not end the lockout that it has caused. */
+function precedesLockout({ history: [latest, previous] }: LoginAccount, login: Login): boolean {
   const reportedAt = findCondition(login, 'Degraded')?.lastTransitionTime ?? ''
-  return reportsLockout(login) && Date.parse(history[0]?.at ?? '') < Date.parse(reportedAt)
+  const invalidation = previous?.operation === 'Revoke' ? previous : latest
+  return reportsLockout(login) && Date.parse(invalidation?.at ?? '') < Date.parse(reportedAt)
 }
 
 export const reportsLockout = (login: Login): boolean =>

@@ -126,6 +126,11 @@ const afterRevoke = (more: Partial<LoginAccount> = {}) => ({
   accounts: [RETIRED, revoked('b', 'jane', { ...changed('Revoke', 60), ...more })],
   rest: state('Revoked', ''),
 })
+const MINTED_AGAIN = {
+  ...PENDING,
+  id: 'a3',
+  history: [...changed('Mint', 10).history, ...RETIRED.history],
+}
 const NO_RESTART = { spec: { restart: false } }
 const LOCKED = 'PodsLockedOut'
 const DOWN = 'WorkloadDown'
@@ -155,6 +160,7 @@ const TABLE: Record<string, [title: string, Given, reason?: string, ...parts: st
     ['the pod is older than the password that still works', { ...of(WEB, old()), ...overlapping({}, 600) }, LOCKED],
     ['the pod is only seconds older than that password', { ...of(WEB, old()), ...overlapping({}, HOUR - 10) }, LOCKED],
     ['a restore follows a reported lockout', { ...of(WEB, old()), accounts: [{ ...RETIRED, hasNewerPassword: true }, ACTIVE], reported: LOCKED }, LOCKED],
+    ['a reported lockout is followed by a pending password for the same account', { ...of(WEB, old()), ...overlapping(MINTED_AGAIN), reported: LOCKED }, LOCKED],
     ['a reported lockout has a replacement that is starting', { ...of(WEB, old(), starting()), reported: LOCKED }, LOCKED, 'being replaced'],
     ['the replacement is slow to start', of(WEB, old({ unready: DELIVERY }), starting())],
     ['the replacement is pulling its image', of(WEB, old(), waiting('ContainerCreating'))],
@@ -171,6 +177,7 @@ const TABLE: Record<string, [title: string, Given, reason?: string, ...parts: st
   'the old password still works': [
     ['the rollout is stuck', { ...restarted(quota(1, 1), old()), ...overlapping() }],
     ['its revocation has not reached the database', { ...of(WEB, old()), ...overlapping({ origin: 'Revoked', ...PENDING }) }],
+    ['neither its revocation nor the next password has reached the database', { ...of(WEB, old()), ...overlapping(MINTED_AGAIN) }],
     ['its account Secret was lost', { ...of(WEB, old()), ...overlapping({ origin: 'NotIssued', id: '' }) }],
   ],
   'the current password was revoked': [
