@@ -16,6 +16,7 @@ import { ROOT } from '../../../support/root.ts'
 import { buildRelease, LAST_RELEASE } from '../../../support/tools/releases.ts'
 import { buildPlugins } from '../../plugins.ts'
 import { CHANGE_FREEZE } from './change-freeze.ts'
+import { createClock } from './checker/clock.ts'
 import { startServer } from './servers.ts'
 import { startWatchCache } from './watch-cache.ts'
 
@@ -89,11 +90,13 @@ async function startKubernetes(version: Version, stops: Stops) {
     KUBECACHEDIR: join(plane.folder, 'kubectl-cache'),
     KUBERC: 'off',
   }
+  const mintonce = createClient({ baseUrl: KUBE_ORIGIN, fetch: plane.adminFetch, group: GROUP })
   return {
     plane,
     cache,
     admin: adminOf(plane.adminFetch),
-    mintonce: createClient({ baseUrl: KUBE_ORIGIN, fetch: plane.adminFetch, group: GROUP }),
+    mintonce,
+    awaitEndOfRound: createClock(() => mintonce.list('default')),
     readLogs: () => [mintService, ...controllers].map(({ output }) => output()).join(),
     /** Runs a command line as the cluster administrator. */
     shell: (line: string) => command('sh', ['-c', line], { cwd: plane.folder, env }),

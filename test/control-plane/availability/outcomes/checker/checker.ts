@@ -2,11 +2,11 @@
  * Compares the truth with the Login's status in rounds, for as long as a scenario runs. Time limits count rounds, which
  * take longer on a busy machine.
  */
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { Anything } from '../../../../support/kube.ts'
 import { repeat } from '../../../import-application.ts'
 import type { Application } from '../application.ts'
 import { LOGIN } from '../shape.ts'
+import { ROUND_SECONDS } from './clock.ts'
 import { trackPasswords } from './passwords.ts'
 import { describeTruth, findTruth, type Truth } from './truth.ts'
 
@@ -18,7 +18,6 @@ export interface Violation {
   readonly text: string
 }
 
-const ROUND_SECONDS = 2
 const SLACK_SECONDS = 30
 const REPORT_SECONDS = 60 + SLACK_SECONDS
 const CLEAR_SECONDS = 15 + SLACK_SECONDS
@@ -126,7 +125,7 @@ export function startChecker(application: Application) {
     }
     nextRound.resolve()
     nextRound = Promise.withResolvers()
-    await sleep(ROUND_SECONDS * 1000)
+    await cluster.awaitEndOfRound()
     times.now += ROUND_SECONDS
   })
 

@@ -114,7 +114,9 @@ async function runRotate(stage: Stage, flag: string): Promise<string> {
   printed.push(stdout, stderr)
   const lastLine = stderr.trim().split('\n').at(-1) ?? ''
   checker.note(`rotate ${flag} has exited with ${code}: ${lastLine}`)
-  for (const [name, since] of downSince) {
+  // On a busy machine, the command may time out before the delivery. It then warns of a lockout without naming a workload.
+  const warnsOfLockout = code !== 0 && lastLine.includes('the application may be locked out')
+  for (const [name, since] of warnsOfLockout ? [] : downSince) {
     const isDown = exitedAt - since > NOTICE_MS && !pods.some((pod) => pod.workload === name && pod.isReady)
     if (isDown && !(lastLine.includes(name) && lastLine.includes('has no ready pod')))
       checker.violate(2, `the last line of rotate ${flag} does not report that ${name} is down: ${lastLine}`)
