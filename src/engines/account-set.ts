@@ -1,4 +1,5 @@
 /** The AccountSet operator. It reports on each user in the AccountSet status. */
+import type { Failure } from '../core/failure.ts'
 import { adviseOnPooler } from '../core/pooler.ts'
 import { NAMED, oncePerObject, read, type Shaped } from '../core/shape.ts'
 import { STALE_PASSWORD } from '../core/stale-password.ts'
@@ -98,6 +99,8 @@ export const accountSet: Engine = {
     const found = (await objects.list(KIND))
       .map(readAccountSet)
       .find(({ name }) => name === stored.accountSet)
+    const lostRead = objects.failures?.find(({ reason }) => reason !== 'kube_forbidden')
+    if (lostRead) return [judgeUnread(stored, lostRead)]
     const verdict = found
       ? withClientHost(judgeStatus(who, found, stored), found, stored)
       : pending(
@@ -108,6 +111,16 @@ export const accountSet: Engine = {
     if (!obstacle) return [verdict]
     return [{ ...verdict, obstacle: `AccountSet ${stored.namespace}/${stored.accountSet} ${obstacle}` }]
   },
+}
+
+/** The failure is in the connection to Kubernetes, and is no evidence of a problem with the AccountSet. */
+function judgeUnread({ namespace, accountSet }: Stored, { reason }: Failure): EngineVerdict {
+  const cause = `the mint service could not read its status from the Kubernetes API (${reason})`
+  const advice = "Check the Credential's condition Applied later"
+  return {
+    ...pending(`AccountSet ${accountSet}`, `may have applied the change, but ${cause}. ${advice}`),
+    obstacle: `AccountSet ${namespace}/${accountSet} was not checked, because ${cause}. ${advice}`,
+  }
 }
 
 type Status = ReturnType<typeof readAccountSet>

@@ -1,4 +1,5 @@
 /** The interface that each engine file implements, and the messages that they share. */
+import type { Failure } from '../core/failure.ts'
 import type { Json } from '../core/json.ts'
 import { encodeData } from '../core/text.ts'
 import type { EngineKind } from '../k8s/kube.ts'
@@ -199,6 +200,8 @@ export interface Objects {
   readonly list: (kind: EngineKind) => Promise<readonly Json[]>
   readonly configMap: (name: string) => Promise<Json | undefined>
   readonly now?: () => number
+  /** The reads that have failed so far. */
+  readonly failures?: readonly Failure[]
 }
 
 export const applied = (who: string, state = 'has applied the password'): EngineVerdict => ({

@@ -8,6 +8,7 @@ import type { Kube } from '../../k8s/kube.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
 import { changes } from '../../k8s/watch.ts'
 import { ACCOUNT_SELECTOR, readCredential } from './view.ts'
+import { FREQUENT, SPARING } from './wait-pace.ts'
 
 interface Options extends Pick<Deps, 'now'>, Partial<Pick<Deps, 'metrics'>> {
   readonly kube: Pick<Kube, 'getSecret' | 'watchSecrets'>
@@ -22,11 +23,8 @@ export type Wait = (
   caller: { readonly user: string; readonly until: number; readonly signal: AbortSignal },
 ) => Promise<Applied>
 
-/** A watch event interrupts the pause. Without a watch, the pause determines the latency. */
-const FIRST_PAUSE_MS = 50
-const LONGEST_PAUSE_MS = 500
 /** Each wait also reads its Secret periodically. Together, all waits make about one such read per interval. */
-const REREAD_MS = { watched: 1000, unwatched: 200 }
+const REREAD_MS = { watched: 1000, unwatched: 200, least: 25 }
 
 const condition = (status: Applied['status'], reason: Applied['reason'], message: string): Applied => ({
   type: 'Applied',
@@ -47,6 +45,7 @@ export function createWait({ kube, engines, now, metrics, maxWaits, canShareWatc
   const quota = createQuota({ count: maxWaits, bytes: 0 }, now)
   metrics?.trackOpen('waits', quota.count)
   const watchSecret = shareSecretWatches(kube)
+  const pace = canShareWatches ? FREQUENT : SPARING
 
   /** Keeps up with the written Secret: operators report its version, which also changes with its metadata. */
   function track(written: Stored, onChange: () => void, signal: AbortSignal) {
@@ -64,7 +63,7 @@ export function createWait({ kube, engines, now, metrics, maxWaits, canShareWatc
     return {
       watch,
       /** Undefined once the value has been replaced. */
-      async current(maxAgeMs = Math.max(interval(), FIRST_PAUSE_MS / 2)): Promise<Stored | undefined> {
+      async current(maxAgeMs = Math.max(interval(), REREAD_MS.least)): Promise<Stored | undefined> {
         if (now() - readAt >= maxAgeMs) {
           const secret = await kube.getSecret(written.namespace, written.secretName, { signal })
           readAt = now()
@@ -83,20 +82,20 @@ export function createWait({ kube, engines, now, metrics, maxWaits, canShareWatc
     return { applied, isOver: isFinal || !isUnsettled(applied) }
   }
 
-  async function* conditions(written: Stored, signal: AbortSignal): AsyncGenerator<Applied> {
+  async function* conditions(written: Stored, until: number, signal: AbortSignal): AsyncGenerator<Applied> {
     const alarm = createAlarm()
     const secret = track(written, alarm.ring, signal)
     engines.follow(written.namespace, alarm.ring, signal)
-    for (let backoff = FIRST_PAUSE_MS; !signal.aborted; backoff *= 1.3) {
-      const pause = Math.min(backoff * Math.max(quota.count(), 1), LONGEST_PAUSE_MS)
-      let seen = await check(await secret.current(), pause * 0.9)
+    for (let index = 0; !signal.aborted; index += 1) {
+      const round = () => ({ index, waits: quota.count(), leftMs: until - now() })
+      let seen = await check(await secret.current(), pace.maxAgeMs(round()))
       const isApplied = seen.applied.status === 'True'
       // Shared reads can predate this write. A success is checked again unless it came from a watch.
       if (seen.isOver && !(isApplied && secret.watch.isLive))
-        seen = await check(await secret.current(0), isApplied ? pause : 0)
+        seen = await check(await secret.current(0), isApplied ? pace.pauseMs(round()) : 0)
       yield seen.applied
       if (seen.isOver) return
-      await alarm.sleep(pause)
+      await alarm.sleep(pace.pauseMs(round()))
     }
   }
 
@@ -108,7 +107,7 @@ export function createWait({ kube, engines, now, metrics, maxWaits, canShareWatc
     if (!slot) return BUSY
     let last = PENDING
     const follow = async () => {
-      for await (last of conditions(written, signal));
+      for await (last of conditions(written, until, signal));
     }
     await Promise.race([follow(), whenAborted(signal)]).catch(() => undefined)
     slot.release()

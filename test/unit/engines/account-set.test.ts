@@ -187,3 +187,14 @@ test.for<[string, readonly Anything[], RegExp | undefined, string?]>([
   const { obstacle } = await judge({ ...stored, team }, objects)
   expect(obstacle).toEqual(expected && expect.stringMatching(expected))
 })
+
+test('a read that fails is not blamed on the AccountSet', async () => {
+  const { stored } = readCredential(ISSUED) as StoredCredential
+  const failures = [{ reason: 'kube_unreachable', call: 'list', why: 'no answer', sent: true }] as const
+  const verdict = await judge(stored, { list: async () => [], configMap: async () => undefined, failures })
+  expect(verdict).toMatchObject({ status: 'False', reason: 'Pending' })
+  for (const text of [verdict.message, verdict.obstacle]) {
+    expect(text).toContain('could not read its status from the Kubernetes API (kube_unreachable)')
+    expect(text).not.toContain('does not exist')
+  }
+})

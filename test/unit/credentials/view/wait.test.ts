@@ -36,7 +36,7 @@ const clusterWith = (resourceVersion: string, name = 'db.web.account') => ({
 })
 
 /** An API server with one Secret and one Cluster, which lets mintonce watch these resources. */
-function start(watchable: readonly string[]) {
+function start(watchable: readonly string[], canShareWatches = true) {
   const objects: Anything = { secrets: secretAt('7'), clusters: clusterWith('6') }
   const calls: string[] = []
   const streams = new Map<ReadableStreamDefaultController, string>()
@@ -62,7 +62,7 @@ function start(watchable: readonly string[]) {
     })
     return { ...answer(200, {}), chunks }
   }
-  const shared = { now: Date.now, metrics: noMetrics, timeoutMs: 5000, canShareWatches: true }
+  const shared = { now: Date.now, metrics: noMetrics, timeoutMs: 5000, canShareWatches }
   const kube = createKube({ ...shared, send, reportingInstance: '' })
   const engines = createEngines({ ...shared, kube })
   const waitFor = createWait({ ...shared, kube, engines, maxWaits: 100 })
@@ -81,10 +81,10 @@ function start(watchable: readonly string[]) {
       objects[plural] = object
       emit(plural, { type: 'MODIFIED', object })
     },
-    async wait(user = 'jane') {
-      const { signal, release } = timeLimit(30_000)
+    async wait(user = 'jane', waitMs = 30_000) {
+      const { signal, release } = timeLimit(waitMs)
       heard.push(
-        (await waitFor(secretAt('7'), { user, until: Date.now() + 30_000, signal }).finally(release)).reason,
+        (await waitFor(secretAt('7'), { user, until: Date.now() + waitMs, signal }).finally(release)).reason,
       )
     },
     async watch() {
@@ -142,6 +142,29 @@ test.each([
     expect(heard).toEqual([reason, reason])
   },
 )
+
+test('the longest wait on a worker reads the Secret and the operator at most nine times', async () => {
+  const { wait, calls, heard } = start([], false)
+  void wait()
+  await pass(30_000)
+  expect(heard).toEqual(['Pending'])
+  for (const plural of ALL)
+    expect(calls.filter((path) => path.includes(`/${plural}`)).length).toBeLessThanOrEqual(9)
+})
+
+test.each([
+  [100, 30_000, 250],
+  [1000, 30_000, 1750],
+  [13_000, 14_000, 14_000],
+  [29_000, 30_000, 30_000],
+])('a worker sees a change after %i ms of a wait of %i ms by %i ms', async (changedAt, waitMs, seenBy) => {
+  const { wait, heard, change } = start([], false)
+  void wait('jane', waitMs)
+  await pass(changedAt)
+  change('clusters', clusterWith('7'))
+  await pass(seenBy - changedAt)
+  expect(heard).toEqual(['Applied'])
+})
 
 test('a wait falls back to polling when its watches fail', async () => {
   const { wait, heard, change, emit, streams } = start(ALL)
