@@ -1,10 +1,9 @@
 import { createApp } from './app.ts'
 import { readConfig } from './config/config.ts'
-import type { Fetch, Later } from './core/deps.ts'
+import type { Later } from './core/deps.ts'
 import { noMetrics } from './core/deps.ts'
 import type { Get } from './core/get.ts'
 import { getOver } from './core/get.ts'
-import { isBearerToken } from './core/headers.ts'
 import { createLog } from './core/log.ts'
 import { nextTurn } from './core/time-limit.ts'
 import { scanForTick } from './credentials/expiry/expiry.ts'
@@ -12,19 +11,13 @@ import { crashResponse } from './handlers/answer.ts'
 import { withWebUiIfOn } from './handlers/hosted-web-ui.ts'
 import type { Api } from './handlers/web-ui.ts'
 import { sendOver } from './k8s/send.ts'
+import { fetchThroughBindings, type KubeBindings } from './k8s/worker-binding.ts'
 import type { PlatformServices } from './platform/services.ts'
 import { sweepOnce } from './platform/sweep-once.ts'
 import { withAdmissionIfOn } from './platform/sync/routes/hosted-admission.ts'
 import { createServices } from './services.ts'
 
-interface WorkerEnv {
-  /** A service binding to the Kubernetes API. */
-  readonly KUBE: { readonly fetch: Fetch }
-  /**
-   * The bearer token for the Kubernetes API, if the binding does not authenticate. workerd passes null for an unset
-   * variable.
-   */
-  readonly KUBE_TOKEN?: string | null
+interface WorkerEnv extends KubeBindings {
   readonly [variable: string]: unknown
 }
 
@@ -76,10 +69,13 @@ export default {
   },
 }
 
+function logMistake(message: string): void {
+  console.error(JSON.stringify({ level: 'error', event: 'misconfigured', message }))
+}
+
 /** The details go to the log. Callers get a plain 500. */
 function misconfigured(error: unknown): Built {
-  const message = error instanceof Error ? error.message : 'could not start'
-  console.error(JSON.stringify({ level: 'error', event: 'misconfigured', message }))
+  logMistake(error instanceof Error ? error.message : 'could not start')
   return { app: { fetch: crashResponse }, services: undefined }
 }
 
@@ -104,51 +100,13 @@ async function build(env: WorkerEnv): Promise<Built> {
   }
   const services = createServices(config, {
     deps,
-    kube: sendOver(explainingMistakes(kubeOf(env))),
+    kube: sendOver(fetchThroughBindings(env, logMistake)),
     getFor: publicGet,
     instance: 'worker',
     canShareWatches: false,
   })
   const api = await withWebUiIfOn(createApp(services), config, deps.log)
   return { app: await withAdmissionIfOn(api, config, services), services }
-}
-
-function kubeOf({ KUBE, KUBE_TOKEN }: WorkerEnv): Fetch {
-  const token = KUBE_TOKEN?.trim() ?? ''
-  if (token === '') return (request) => KUBE.fetch(request)
-  // Otherwise `Headers` would throw on every request and quote the token.
-  if (!isBearerToken(token))
-    throw new Error('bad configuration:\n  KUBE_TOKEN: contains characters that an HTTP header cannot carry')
-  return (request) => {
-    const headers = new Headers(request.headers)
-    headers.set('Authorization', `Bearer ${token}`)
-    return KUBE.fetch(new Request(request, { headers }))
-  }
-}
-
-const NOT_RUNNING = 'KUBE does not reach a Kubernetes API. With wrangler dev, start "npm run dev:kube" first'
-const NOT_TRUSTED =
-  "the certificate of the Kubernetes API is not trusted. Check that the binding KUBE has the cluster's CA, and a hostname that the certificate has"
-
-/** Logs the first sign of a mistake in the binding. Callers see only that the Kubernetes API is unavailable. */
-function explainingMistakes(kube: Fetch): Fetch {
-  const logged = new Set<string>()
-  function logOnce(message: string): void {
-    if (!logged.has(message))
-      console.error(JSON.stringify({ level: 'error', event: 'misconfigured', message }))
-    logged.add(message)
-  }
-  return async (request) => {
-    const response = await kube(request).catch((error: unknown) => {
-      // workerd's errors have no code, and workerd does not log them.
-      if (error instanceof Error && error.message.includes('invalid peer certificate')) logOnce(NOT_TRUSTED)
-      throw error
-    })
-    // For a service that is not running, wrangler answers 503 in plain text. A Kubernetes API would send JSON.
-    if (response.status === 503 && !response.headers.get('Content-Type')?.includes('json'))
-      logOnce(NOT_RUNNING)
-    return response
-  }
 }
 
 /** A worker's fetch trusts only public CAs. An issuer with a private CA needs Node. */
