@@ -78,8 +78,8 @@ describe('the documented limitations', () => {
     expect((await call(token, `${WEB}/mint`)).status).toBe(201)
   })
 
-  test("GitHub: the page's extra rule closes that gap", async () => {
-    const [, rule = ''] = /`(\{claim: job_workflow_ref,[^`]*)`/.exec(page.text) ?? []
+  test("GitHub: the page's extra rule allows only one workflow file", async () => {
+    const [, rule = ''] = /`(\{claim: workflow_ref,[^`]*)`/.exec(page.text) ?? []
     const [github] = ISSUERS
     const claimValidationRules = [...github.claimValidationRules, parse(rule)]
     const other = await startCiPlace([{ ...github, claimValidationRules }])
@@ -88,7 +88,8 @@ describe('the documented limitations', () => {
       const headers = { Authorization: `Bearer ${await other.sign('github', { ...claims })}` }
       return (await other.backend.call(`${WEB}/mint`, { method: 'POST', headers })).status
     }
-    expect([await codeOf({}), await codeOf({ job_workflow_ref: elsewhere })]).toEqual([201, 401])
+    expect(await codeOf({ job_workflow_ref: undefined })).toBe(201)
+    expect(await codeOf({ workflow_ref: elsewhere })).toBe(401)
   })
 })
 

@@ -46,13 +46,17 @@ async function install(plane: ControlPlane): Promise<void> {
   await plane.apply(
     await readManifests(await goSource('cloudnative-pg', 'github.com/cloudnative-pg/cloudnative-pg', crd)),
   )
-  await plane.apply(
-    objectsIn(await build('deploy/standalone', plane)).filter(({ kind }) => RIGHTS.test(kind)),
-  )
+  await installPermissions(plane)
   await definitionsAreServed(plane)
 }
 
-async function startFunction(plane: ControlPlane): Promise<RunningEntry> {
+export async function installPermissions(plane: ControlPlane): Promise<void> {
+  await plane.apply(
+    objectsIn(await build('deploy/standalone', plane)).filter(({ kind }) => RIGHTS.test(kind)),
+  )
+}
+
+export async function startFunction(plane: ControlPlane): Promise<RunningEntry> {
   const tokenFile = join(plane.folder, 'function.token')
   await writeFile(tokenFile, await plane.tokenOf(FUNCTION.namespace, FUNCTION.name))
   const { certFile, keyFile } = await plane.serverCertificateFor([SERVICE_HOST, 'localhost'])
