@@ -7,7 +7,7 @@ import { type RealApiServer, startRealApiServer } from '../support/backends/real
 import { sendLines } from '../support/backends/send-lines.ts'
 import { build } from '../support/control-plane/shipped.ts'
 import { startControlPlane } from '../support/control-plane/start.ts'
-import { decode } from '../support/kube.ts'
+import { adminOf, decode } from '../support/kube.ts'
 import { type BlockId, codeOf } from '../support/pages/code.ts'
 import { accepts } from '../support/passwords/verify.ts'
 import { runInShell, serveCommand, serveWorker } from '../support/processes/cli.ts'
@@ -19,6 +19,7 @@ import {
   type WorkerProject,
 } from '../support/processes/worker-project.ts'
 import { ROOT } from '../support/root.ts'
+import { expectConfined } from './confined.ts'
 import { execKubeconfig } from './exec-kubeconfig.ts'
 
 const CREDENTIAL = 'postgres-orders.web'
@@ -130,29 +131,12 @@ describe('workerd with what deploy/workerd configures', () => {
     return { ...(await startListening(created, quicker)), folder: join(created.folder, 'deploy/workerd') }
   }
 
-  /** `credentials` are flags of kubectl. The role allows the write, so only the admission policy can deny it. */
-  async function expectConfined(...credentials: readonly string[]): Promise<void> {
-    const { plane } = api
-    const metadata = { namespace: 'default', name: 'unrelated' }
-    await plane.apply([{ apiVersion: 'v1', kind: 'Secret', metadata }])
-    const secret = await plane.kubectl(['-n', 'default', 'get', 'secret', 'unrelated', '-o', 'json'])
-    const edited = JSON.stringify({ ...JSON.parse(secret.stdout), stringData: { token: 'replaced' } })
-    const cluster = [
-      '--kubeconfig=/dev/null',
-      `--server=${plane.url}`,
-      `--certificate-authority=${plane.caFile}`,
-    ]
-    const write = ['replace', '--dry-run=server', '--validate=false', '-f', '-']
-    await expect
-      .poll(async () => (await plane.kubectl([...cluster, ...credentials, ...write], edited)).stderr)
-      .toContain("ValidatingAdmissionPolicy 'mintonce-secrets'")
-  }
-
   beforeAll(async () => api.plane.apply(await build('deploy/base', api.plane)))
 
   test('mints with the token of the ServiceAccount, which cannot overwrite another Secret', async () => {
     await expectMints(backendOf(await startAsDocumented('#worker-workerd')))
-    await expectConfined(`--token=${await api.plane.tokenOf('mintonce', 'mintonce')}`)
+    const { data } = await adminOf(api.admin).get('/api/v1/namespaces/mintonce/secrets/mintonce-workerd')
+    await expectConfined(api.plane, `--token=${decode(data.token)}`)
   })
 
   test('mints with a client certificate, which cannot overwrite another Secret', async () => {
@@ -175,6 +159,7 @@ describe('workerd with what deploy/workerd configures', () => {
     const worker = await startAsDocumented('#worker-workerd-certificate')
     await expectMints(backendOf(worker))
     await expectConfined(
+      api.plane,
       `--client-certificate=${join(worker.folder, 'client.crt')}`,
       `--client-key=${join(worker.folder, 'client.key')}`,
     )

@@ -58,7 +58,8 @@ describe('commands', () => {
 })
 
 test('the proxy worker forwards calls to the cluster', async () => {
-  const [script = ''] = [...page.text.matchAll(/```js\n(.*?)```/gs)].map(([, code]) => code)
+  const guide = await readText('docs/installation/running-on-cloudflare.md')
+  const [script = ''] = [...guide.matchAll(/```js\n(.*?)```/gs)].map(([, code]) => code)
   const api = await startSandboxApiServer()
   const asked: Request[] = []
   const cluster = bindingTo(async (request) => {
@@ -97,7 +98,9 @@ test('the proxy worker forwards calls to the cluster', async () => {
 
 describe('the ways to start it', () => {
   test('use the same compatibility date and flags', async () => {
-    const sources = await Promise.all(['wrangler.toml', 'deploy/workerd/function.capnp'].map(readText))
+    const sources = await Promise.all(
+      ['wrangler.toml', 'deploy/cloudflare/wrangler.toml', 'deploy/workerd/function.capnp'].map(readText),
+    )
     for (const source of sources) {
       const [, date] = /ompatibility_?[dD]ate = "([^"]+)"/.exec(source) ?? []
       const [, flags = ''] = /ompatibility_?[fF]lags = \[([^\]]*)\]/.exec(source) ?? []
