@@ -1,6 +1,6 @@
 /** How often a wait checks whether the engine has applied a change. */
 
-export interface Round {
+interface Round {
   /** Counts from 0. */
   readonly index: number
   /** How many requests are waiting in this process. */
