@@ -28,6 +28,8 @@ export const IMAGES = {
   plainPostgres18: 'docker.io/library/postgres:18',
   /** CloudNativePG's default for a Pooler. Holds Debian's 1.24. */
   pgbouncer: 'ghcr.io/cloudnative-pg/pgbouncer:1.25.1',
+  /** Holds Debian's 7.88. */
+  curl: 'docker.io/curlimages/curl:8.16.0',
   mariadb: 'docker.io/library/mariadb:10.11',
   nginx: 'docker.io/library/nginx:stable',
   /** Holds Debian's 2.6. */
@@ -66,8 +68,13 @@ const OF_DEBIAN = [
   IMAGES.plainPostgres,
   IMAGES.mariadb,
   IMAGES.nginx,
+  IMAGES.curl,
 ] as const
-const OF_MINTONCE = [IMAGES.mintonce, `ghcr.io/mintonce/mintonce:${VERSION}`] as const
+const OF_MINTONCE = [
+  IMAGES.mintonce,
+  `ghcr.io/mintonce/mintonce:${VERSION}`,
+  `kind.local/mintonce:${VERSION}`,
+] as const
 const OF_POSTGRES_18 = [IMAGES.postgres18, IMAGES.plainPostgres18] as const
 
 type Recipe = readonly [names: Archive['names'], build: () => Promise<Archive>]

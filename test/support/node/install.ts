@@ -21,7 +21,7 @@ export function open(path: string, replace = (block: string) => block): Promise<
   const withImage = (block: string) =>
     block
       .replace(IMAGES.mintonce, image)
-      .replace(/newName: .*/, `newName: ${name}`)
+      .replace(/newName: registry.*/, `newName: ${name}`)
       .replace(/newTag: .*/, `newTag: "${tag}"`)
   const cluster = { kubeconfig, binaries: { kubectl: installed('kubectl') ?? 'kubectl' } }
   return follow(path, cluster, (block) => `unset -f curl\n${replace(withImage(block))}`, [

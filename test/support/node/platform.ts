@@ -234,8 +234,8 @@ export async function installMariadbOperator(): Promise<void> {
   await rolledOut('toolbox')
 }
 
-/** Knative Serving, set to scale to zero within seconds. */
-export async function installKnativeServing(): Promise<void> {
+/** Without `hasDefaults`, it scales to zero within seconds, and accepts the image under test although no registry has it. */
+export async function installKnativeServing({ hasDefaults = false } = {}): Promise<void> {
   const { serving, networking, caching } = await downloadManifests()
   const read = async (...paths: readonly string[]) =>
     (await readManifests(...paths.map((path) => join(serving, path)))).replaceAll(
@@ -247,11 +247,13 @@ export async function installKnativeServing(): Promise<void> {
   )
   await apply(await readManifests(networking, caching))
   const [registry] = (process.env.TEST_IMAGE ?? '').split('/')
+  // An earlier test file may have changed a setting.
+  const setting = (value: string) => (hasDefaults ? null : value)
   await patch('-n knative-serving configmap config-deployment', {
-    data: { 'registries-skipping-tag-resolving': `dev.local,${registry}` },
+    data: { 'registries-skipping-tag-resolving': setting(`dev.local,${registry}`) },
   })
   await patch('-n knative-serving configmap config-autoscaler', {
-    data: { 'stable-window': '6s', 'scale-to-zero-grace-period': '6s' },
+    data: { 'stable-window': setting('6s'), 'scale-to-zero-grace-period': setting('6s') },
   })
   await established()
   await apply(

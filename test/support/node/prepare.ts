@@ -19,7 +19,6 @@ const USUAL_IMAGES = [IMAGES.mintonce, IMAGES.released, IMAGES.plainPostgres18, 
 const UNUSED_BY: Readonly<Record<string, readonly string[]>> = {
   'plain-node': KNATIVE_PARTS.map(IMAGES.knative),
   'platform-node': [
-    IMAGES.postgres18,
     IMAGES.pgbouncer,
     IMAGES.traefik,
     IMAGES.haproxy,
