@@ -2,10 +2,15 @@
 
 import { kubectlIn } from '../../controllers/logins/consumers/remedies.ts'
 import { hasOutage } from '../../controllers/logins/health/health.ts'
-import { listDownWorkloads } from '../../controllers/logins/health/restarts.ts'
 import { REASONS } from '../../controllers/logins/status.ts'
 import { shellWord } from '../../core/text.ts'
-import { findCondition, type Login, type LoginCondition, readyCondition } from '../../k8s/crds/login.ts'
+import {
+  findCondition,
+  type Login,
+  type LoginCondition,
+  listDownWorkloads,
+  readyCondition,
+} from '../../k8s/crds/login.ts'
 import { checkLogin } from '../check/login.ts'
 import { readLogin } from '../check/login-manifest.ts'
 import { age } from '../shared/cluster/reader.ts'
@@ -64,7 +69,7 @@ function examineLogin(
 function checkRestarts(login: Login): readonly Remark[] {
   const { name, namespace } = login.metadata
   if (findCondition(login, 'Degraded')) return []
-  return listDownWorkloads(login.status?.restarts ?? []).map((workload) =>
+  return listDownWorkloads(login.status?.restarts).map((workload) =>
     warning(
       `login/${name} in ${namespace}`,
       `${workload} has had no ready pod since its restart. It may still be starting`,

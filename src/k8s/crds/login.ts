@@ -1,5 +1,5 @@
 /** The Login resource, as defined in `deploy/logins/crd.yaml`. */
-import type { LoginCondition, LoginSpec, LoginStatus } from './generated/login.ts'
+import type { LoginCondition, LoginSpec, LoginStatus, WorkloadRestart } from './generated/login.ts'
 import type { CustomResource } from './resource.ts'
 
 export type * from './generated/login.ts'
@@ -29,6 +29,10 @@ export const findCondition = ({ status }: Login, wanted: LoginCondition['type'])
   status?.conditions?.find(({ type }) => type === wanted)
 
 export const readyCondition = (login: Login) => findCondition(login, 'Ready')
+
+/** The workloads that were serving before their restart, and have no ready pod now. */
+export const listDownWorkloads = (restarts: readonly WorkloadRestart[] = []): readonly string[] =>
+  restarts.filter(({ wasServing, hasReadyPod }) => wasServing && !hasReadyPod).map(({ workload }) => workload)
 
 /** The Login's Secret. */
 export const secretOf = (login: Login): Name => ({

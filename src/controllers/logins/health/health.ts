@@ -57,7 +57,8 @@ export function reviewHealth(observed: ObservedState, review: Review): Health {
   const outage = hasOutage(login) || now >= graceEndsAt ? describeOutages(outages) : undefined
   if (outage) {
     // Only a change to the Login or an account ends a revocation, and both trigger a reconciliation.
-    const recheckAt = rest.reason === 'Revoked' ? undefined : now + RECHECK_MS
+    const isRevoked = rest.reason === 'Revoked' && isInvalidated(observed, last)
+    const recheckAt = isRevoked ? undefined : now + RECHECK_MS
     return { degraded: outage, restarts, stalledSince: undefined, recheckAt }
   }
   const isWatched = outages.length > 0 || restarts.some(({ wasServing }) => wasServing)

@@ -3,7 +3,7 @@
  * That is the opposite of `consumers/old-pods.ts`, which must not miss any pod that might have an old one.
  */
 import { STAYS_LOCKED } from '../../../core/unchecked-replicas.ts'
-import { findCondition, fullName, type Login } from '../../../k8s/crds/login.ts'
+import { findCondition, fullName, type Login, listDownWorkloads } from '../../../k8s/crds/login.ts'
 import { holds, isStale, type LoginAccount } from '../accounts.ts'
 import { type Consumer, isPod, isReadyPod, restartAnnotation } from '../consumers/consumers.ts'
 import { CLOCK_SKEW_MS, findWriteTime } from '../consumers/old-pods.ts'
@@ -57,7 +57,7 @@ export function findLockedOutPods(
   const passwordKeys = findKeysWith('password', { spec: login.spec, accounts: [last] })
   const writtenAt = secret && readDelivery(secret)?.id === last.id ? findWriteTime(secret) : undefined
   const deliveredAt = writtenAt ?? Date.parse(last.at) - CLOCK_SKEW_MS
-  const changeTimes = [...accounts.values()].flatMap(({ history }) => history.map(({ at }) => Date.parse(at)))
+  const wasAlreadyFailing = createFailureTest(observed)
 
   function isLockedOut(pod: Consumer): boolean {
     const reloadsFile = login.spec.restart === false && takesAny(pod.uses.files, passwordKeys)
@@ -72,7 +72,7 @@ export function findLockedOutPods(
   return consumers
     .filter((pod) => isPod(pod) && pod.hasStarted && !pod.isTerminating)
     .filter((pod) => takesAny(allKeys(pod.uses), passwordKeys))
-    .filter((pod) => isLockedOut(pod) && !wasAlreadyFailing(pod, changeTimes))
+    .filter((pod) => isLockedOut(pod) && !wasAlreadyFailing(pod))
 }
 
 /** Whether this password still works, and is old enough for a pod that read the Secret at that time. */
@@ -85,11 +85,18 @@ function mayStillUse(observed: ObservedState, password: PasswordRef, pod: Consum
   return mintedAt <= readAt + (reportsLockout(login) ? 0 : MINT_SKEW_MS)
 }
 
-/** The pod was unready before any password changed during its lifetime. */
-function wasAlreadyFailing(pod: Consumer, changeTimes: readonly number[]): boolean {
-  if (isReadyPod(pod)) return false
-  const firstChange = Math.min(...changeTimes.filter((at) => at > pod.createdAt))
-  return pod.hasNeverBeenReady === true || (pod.unreadySince ?? 0) < firstChange
+/** Returns a test for whether a pod was unready before any password changed during its lifetime. */
+function createFailureTest({ login, accounts }: ObservedState): (pod: Consumer) => boolean {
+  const changes = [...accounts.values()].flatMap(({ history }) => history.map(({ at }) => Date.parse(at)))
+  // A restore removes changes from the histories, but the Login's status still shows what was working.
+  const down = listDownWorkloads(login.status?.restarts)
+  return (pod) => {
+    if (isReadyPod(pod)) return false
+    if (pod.hasNeverBeenReady) return true
+    if (down.includes(pod.controller ?? '')) return false
+    const firstChange = Math.min(...changes.filter((at) => at > pod.createdAt))
+    return (pod.unreadySince ?? 0) < firstChange
+  }
 }
 
 /** The pod serves now, or has only stopped because it is locked out. */

@@ -1,5 +1,5 @@
 /** Finds the workloads that mintonce has left unable to log in or without a ready pod, and says how to restore them. */
-import { type Login, secretName, type WorkloadRestart } from '../../../k8s/crds/login.ts'
+import { type Login, listDownWorkloads, secretName, type WorkloadRestart } from '../../../k8s/crds/login.ts'
 import { type Consumer, isBatch, isReadyPod, kubectlName } from '../consumers/consumers.ts'
 import { CRASH_LOOP } from '../consumers/pod-status.ts'
 import { kubectlIn } from '../consumers/remedies.ts'
@@ -8,7 +8,6 @@ import type { Delivery } from '../secret/secret.ts'
 import type { State } from '../status.ts'
 import { findLockedOutPods, isInvalidated } from './lockouts.ts'
 import { findFailure, isServing, type PodGroup } from './pods.ts'
-import { listDownWorkloads } from './restarts.ts'
 import { findStall, type Stall } from './stalls.ts'
 
 export const OUTAGE_REASONS = ['PodsLockedOut', 'WorkloadDown'] as const
@@ -43,7 +42,7 @@ export function findOutages(situation: Situation): readonly Outage[] {
   return [...groups.values()].flatMap((group) => {
     const oldPods = group.pods.filter((pod) => lockedOut.has(pod))
     if (oldPods.length > 0) return describeLockout(situation, group, oldPods)
-    return down.has(group.name) ? describeDowntime(observed, group) : []
+    return down.has(group.name) ? describeDowntime(situation, group) : []
   })
 }
 
@@ -64,7 +63,7 @@ function adviseOnDelivery(login: Login, { reason, message, until }: State): stri
   const isPlannedWait = reason === 'WaitingForEngine' && until !== undefined
   if (isPlannedWait) return undefined
   const { name, namespace } = login.metadata
-  const cause = `Secret ${secretName(login)} has no working password either`
+  const cause = `Secret ${secretName(login)} has no working password`
   return reason === 'Revoked'
     ? `${cause}, because it was revoked. To restore service, run: mintonce rotate ${name} -n ${namespace}`
     : `${cause}, and the Login controller cannot deliver a new one (${reason}): ${message}`
@@ -100,13 +99,15 @@ function takeWhileShort(pods: readonly Consumer[]): readonly Consumer[] {
   })
 }
 
-function describeDowntime(observed: ObservedState, group: PodGroup): Outage {
+function describeDowntime({ observed, last, rest }: Situation, group: PodGroup): Outage {
   const stall = findStall(group, [], observed.now)
   return {
     reason: 'WorkloadDown',
     workload: group.name,
     effect: 'was serving before its restart, and now has no ready pod',
-    advice: stall && adviseOnDowntime(observed, group, stall),
+    advice: isInvalidated(observed, last)
+      ? adviseOnDelivery(observed.login, rest)
+      : stall && adviseOnDowntime(observed, group, stall),
   }
 }
 

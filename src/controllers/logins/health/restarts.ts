@@ -52,10 +52,6 @@ export function updateRestarts(
   })
 }
 
-/** The workloads that were serving before their restart, and have no ready pod now. */
-export const listDownWorkloads = (restarts: readonly WorkloadRestart[]): readonly string[] =>
-  restarts.filter(({ wasServing, hasReadyPod }) => wasServing && !hasReadyPod).map(({ workload }) => workload)
-
 const isWanted = (group: PodGroup | undefined): group is PodGroup =>
   group?.workload !== undefined && !group.workload.isScaledToZero
 

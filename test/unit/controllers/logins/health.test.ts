@@ -161,6 +161,7 @@ const TABLE: Record<string, [title: string, Given, reason?: string, ...parts: st
     ['the pod is only seconds older than that password', { ...of(WEB, old()), ...overlapping({}, HOUR - 10) }, LOCKED],
     ['a restore follows a reported lockout', { ...of(WEB, old()), accounts: [{ ...RETIRED, hasNewerPassword: true }, ACTIVE], reported: LOCKED }, LOCKED],
     ['a reported lockout is followed by a pending password for the same account', { ...of(WEB, old()), ...overlapping(MINTED_AGAIN), reported: LOCKED }, LOCKED],
+    ['a restore has removed the revocation that took it down from the history', { ...of(WEB, old({ unready: 2 * DELIVERY })), restarts: [{ workload: 'deployment/web', wasServing: true, hasReadyPod: false }] }, LOCKED, RESTORES],
     ['a reported lockout has a replacement that is starting', { ...of(WEB, old(), starting()), reported: LOCKED }, LOCKED, 'being replaced'],
     ['the replacement is slow to start', of(WEB, old({ unready: DELIVERY }), starting())],
     ['the replacement is pulling its image', of(WEB, old(), waiting('ContainerCreating'))],
@@ -190,6 +191,7 @@ const TABLE: Record<string, [title: string, Given, reason?: string, ...parts: st
     ['a restore has made a reported revocation pending again', { ...afterRevoke(PENDING), reported: LOCKED }, LOCKED],
     ['the operator is down, and another lockout was reported earlier', { ...afterRevoke({ ...PENDING, ...changed('Revoke', 10) }), reported: LOCKED }],
     ['the operator is down', afterRevoke(PENDING)],
+    ['a restart had already left it without a pod', { ...afterRevoke(), ...restarted(WEB, waiting('ImagePullBackOff')) }, DOWN, 'because it was revoked', 'run: mintonce rotate orders -n shop'],
   ],
   'a restarted workload has no ready pod': [
     ['its pods are rejected', restarted(rejecting('denied by no-latest')), DOWN, 'denied by no-latest', 'and then run: kubectl -n shop rollout restart deployment/web'],
@@ -217,6 +219,12 @@ describe.each(Object.entries(TABLE))('%s', (_title, rows) => {
     for (const part of parts) expect(degraded?.message).toContain(part)
     if (reason === LOCKED) expect(degraded?.message).not.toMatch(/\bwait/i)
   })
+})
+
+test('an outage is checked again while a revocation is pending, but not once only a rotation can end it', () => {
+  const down = restarted(WEB, waiting('ImagePullBackOff'))
+  expect(review({ ...afterRevoke(PENDING), ...down }).recheckAt).toBe(NOW + 10_000)
+  expect(review({ ...afterRevoke(), ...down }).recheckAt).toBeUndefined()
 })
 
 test('the next check is due when the grace period ends', () => {
