@@ -93,8 +93,8 @@ export function startChecker(application: Application) {
       pods.map(({ uid, isReady, isStuck, failure }) => [uid, isReady, isStuck, failure]),
     ])
     // A pod that is still starting after its deadline is not going to change.
-    const isChanging =
-      findStalled().length === 0 && pods.some(({ isStarting, isTerminating }) => isStarting || isTerminating)
+    const isStalled = truths.some(({ mustBeReported }) => mustBeReported)
+    const isChanging = !isStalled && pods.some(({ isStarting, isTerminating }) => isStarting || isTerminating)
     if (current !== fingerprint || isChanging) times.lastChange = times.now
     fingerprint = current
     if (describeState() !== lastState) note(describeState())
