@@ -12,20 +12,20 @@ export const deferredEmitter =
   (services: Parts, later: Later) =>
   (event: KubeEvent): void => {
     const at = services.deps.now()
-    later(() => send(services, event, at))
+    later(() => sendEvent(services, event, at))
   }
 
 /** Sends Events as they occur, for work that lasts long and may be killed. */
 export const immediateEmitter =
   (services: Parts, later: Later) =>
   (event: KubeEvent): void => {
-    const sent = send(services, event, services.deps.now())
+    const sent = sendEvent(services, event, services.deps.now())
     // Avoids an unhandled rejection until `later` takes over.
     sent.catch(() => undefined)
     later(() => sent)
   }
 
-async function send({ kube, deps }: Parts, event: KubeEvent, at: number): Promise<void> {
+export async function sendEvent({ kube, deps }: Parts, event: KubeEvent, at: number): Promise<void> {
   const created = await kube.createEvent(event, at)
   if (!created.ok) deps.log('warn', 'event_lost', { lost: event.reason, reason: created.failure.reason })
 }

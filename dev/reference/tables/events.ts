@@ -86,6 +86,11 @@ export const EVENTS = {
       'The account is no longer declared, but its Secret is not safe to delete.',
       'Delete it when the user is gone from the engine.',
     ],
+    UserRemoved: [
+      'Warning',
+      'A user was removed from an application, and its password may still work.',
+      '[Revoke the password](../platform/syncing-account-secrets.md#removing-an-account).',
+    ],
     AccountSecretOrphaned: [
       'Warning',
       'The release is gone, and someone may know the password.',

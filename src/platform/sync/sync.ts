@@ -1,5 +1,7 @@
 import type { Deps } from '../../core/deps.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
+import { toCredentialName } from '../../credentials/naming.ts'
+import { mayBeKnown } from '../../credentials/secret/origin.ts'
 import type { DefinitionLookup } from '../../definitions/lookup.ts'
 import { resolveDeclared } from '../../definitions/resolve.ts'
 import type { Kube, KubeCallOptions } from '../../k8s/kube.ts'
@@ -12,6 +14,7 @@ import { type AuthoredOptions, carryOut, type Done, isRace, type Plan } from './
 import { mapConcurrently } from './concurrency.ts'
 import { listSecretsOf } from './existing-secrets.ts'
 import { planOf, type Step, warn } from './plan.ts'
+import { removalEvent } from './removed-users.ts'
 import { findRules, type Unserved } from './served.ts'
 import { warningEvents } from './warnings.ts'
 
@@ -65,11 +68,24 @@ export async function sync(
     if ('is' in plan.value) return ok(plan.value)
     const { done, failures } = await carryOut(services, plan.value, options)
     allDone.push(...done)
+    reportRemovals(services, plan.value, done)
     if (failures.length === 0) return ok({ is: 'synced', report: report(services, plan.value, allDone) })
     const failure = failures.find((each) => !isRace(each))
     if (failure !== undefined) return fail(failure)
   }
   return fail({ reason: 'kube_conflict' })
+}
+
+/** Covers the removals that admission has missed. A Secret is marked once, so this cannot wait for the last round. */
+function reportRemovals({ emit }: SyncServices, plan: Plan, done: readonly Done[]): void {
+  const written = new Set(done.map(({ credential }) => credential))
+  const stillValid = plan.steps.flatMap((step) =>
+    step.do === 'mark' && written.has(toCredentialName(step.name)) && mayBeKnown(step.secret)
+      ? step.name
+      : [],
+  )
+  const event = removalEvent(plan, stillValid)
+  if (event !== undefined) emit(event)
 }
 
 function report({ emit }: SyncServices, { release, steps }: Plan, done: readonly Done[]): SyncReport {

@@ -1,4 +1,4 @@
-import { toCredentialName } from '../../../credentials/naming.ts'
+import type { CredentialName } from '../../../credentials/naming.ts'
 import { isSuspended, readApplication } from '../../../credentials/secret/application.ts'
 import { mayBeKnown } from '../../../credentials/secret/origin.ts'
 import { type Declarations, resolveDeclared } from '../../../definitions/resolve.ts'
@@ -10,6 +10,7 @@ import { type NamedAccount, nameAccounts } from '../../accounts/release-accounts
 import { describeCause, findReleaseProblems, type Problem, ratchet } from '../../accounts/release-problems.ts'
 import type { AuthoredOptions } from '../carry-out.ts'
 import { readExistingSecrets } from '../existing-secrets.ts'
+import { removalWarning } from '../removed-users.ts'
 import type { ServedRelease } from '../served.ts'
 import {
   type AdmissionServices,
@@ -128,7 +129,8 @@ async function admitUpdate(services: AdmissionServices, review: AdmissionRequest
   // Seed nothing: the failed source might have reserved some of the names.
   if (declared.causes.length > 0) return allowed({ warnings })
   const removed = without(nameAccounts(declaredBefore, release.metadata.name).accounts, declared)
-  warnings.unshift(...(await removalWarnings(services, served.value, removed, options)))
+  const stillValid = await withKnownPassword(services, served.value, removed, options)
+  warnings.unshift(...stillValid.map(removalWarning))
 
   const { accounts } = nameAccounts(declared, release.metadata.name)
   const addedByReview = without(accounts, declaredBefore)
@@ -156,7 +158,8 @@ async function admitUpdate(services: AdmissionServices, review: AdmissionRequest
   )
   const conflicts = decisions.filter((decision) => decision?.do === 'reject').map(({ why }) => why)
   const adopts = !review.dryRun && decisions.some((decision) => decision?.do === 'adopt')
-  return allowed({ warnings: [...warnings, ...seeded.warnings, ...conflicts], adopts })
+  const removals = review.dryRun || stillValid.length === 0 ? {} : { removed: stillValid }
+  return allowed({ warnings: [...warnings, ...seeded.warnings, ...conflicts], adopts, ...removals })
 }
 
 /** The accounts that `declared` does not name. A malformed entry still names an intended user. */
@@ -165,18 +168,18 @@ function without(accounts: readonly NamedAccount[], declared: Declarations): rea
   return accounts.filter(({ username }) => !usernames.has(username))
 }
 
-/** Many operators only stop managing a removed user, so its password keeps working. */
-async function removalWarnings(
+/** The accounts whose password somebody may know. An unreadable Secret counts. */
+async function withKnownPassword(
   services: AdmissionServices,
   served: ServedRelease,
   removed: readonly NamedAccount[],
   options: KubeCallOptions,
-): Promise<readonly string[]> {
+): Promise<readonly CredentialName[]> {
   // The old object may be forged, so the number of reads needs a bound.
   const existingSecrets = await readExistingSecrets(services, served, removed.slice(0, MAX_ACCOUNTS), options)
   return existingSecrets.flatMap(({ account, existing }) => {
     if (existing !== undefined && (existing.is !== 'ours' || !mayBeKnown(existing.secret))) return []
-    return `the password of a removed user may still work: run "kubectl revoke ${toCredentialName(account.name)}"; if the engine no longer manages the user, add it back, revoke, then remove it`
+    return account.name
   })
 }
 

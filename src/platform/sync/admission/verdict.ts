@@ -1,5 +1,6 @@
 import type { Cause, Failure } from '../../../core/failure.ts'
 import type { JsonPatchOperation } from '../../../core/json.ts'
+import type { CredentialName } from '../../../credentials/naming.ts'
 import type { Application } from '../../../credentials/secret/application.ts'
 import type { HelmRelease } from '../../../k8s/objects.ts'
 
@@ -35,6 +36,8 @@ export type AdmissionVerdict =
       readonly patch: readonly JsonPatchOperation[]
       /** Adopt the release's account Secrets after responding. */
       readonly adopts: boolean
+      /** Removed accounts whose password may still work. Report them after responding. */
+      readonly removed?: readonly CredentialName[]
     }
   | { readonly is: 'rejected'; readonly rejection: AdmissionRejection; readonly warnings: readonly string[] }
 

@@ -2,15 +2,18 @@ import type { Handler } from 'hono'
 import { andMore } from '../../../core/lists.ts'
 import { cutBytes, encodeData } from '../../../core/text.ts'
 import { sleep, timeLimit } from '../../../core/time-limit.ts'
+import type { CredentialName } from '../../../credentials/naming.ts'
 import { json, reject } from '../../../handlers/answer.ts'
 import { readBody } from '../../../handlers/body.ts'
 import { afterResponse, type Env } from '../../../handlers/context.ts'
+import { sendEvent } from '../../../handlers/emit.ts'
 import { timeout } from '../../../handlers/middleware.ts'
 import type { StatusAnswer } from '../../../handlers/status.ts'
 import { toStatus } from '../../../handlers/status.ts'
 import { describeCause } from '../../accounts/release-problems.ts'
 import type { PlatformServices } from '../../services.ts'
 import { mutate } from '../admission/mutate.ts'
+import { confirmRemovals } from '../admission/removals.ts'
 import { adoptSecrets } from '../admission/seeding.ts'
 import { validate } from '../admission/validate.ts'
 import {
@@ -28,8 +31,8 @@ const MAX_REVIEW_BYTES = 8 * 1024 * 1024
  * cause.
  */
 export const DEADLINE_MS = 8000
-/** The time limit for adoption, which runs after the response. */
-const ADOPTION_MS = 20_000
+/** The time limit for work that runs after the response. */
+const AFTERWARDS_MS = 20_000
 /** The API server stores the object after this webhook responds. An earlier read would see the old one. */
 const UNTIL_STORED_MS = 50
 
@@ -58,6 +61,8 @@ const webhook =
     const verdict = await admit(services, review, { signal: c.get('signal') })
     logVerdict(services, review, verdict, services.deps.now() - startedAt)
     if (verdict.is === 'allowed' && verdict.adopts) afterResponse(c)(() => adopt(services, review))
+    const removed = verdict.is === 'allowed' ? verdict.removed : undefined
+    if (removed) afterResponse(c)(() => reportRemovals(services, review, removed))
     return answerReview(uid, verdict, services.group)
   }
 
@@ -86,11 +91,23 @@ function logVerdict(
 
 async function adopt(services: PlatformServices, review: AdmissionRequest): Promise<void> {
   await sleep(UNTIL_STORED_MS)
-  const { signal, end } = timeLimit(ADOPTION_MS)
+  const { signal, end } = timeLimit(AFTERWARDS_MS)
   const adopted = await adoptSecrets(services, review, { signal }).finally(end)
   if (adopted.ok) return
   const { namespace, name: release } = review
   services.deps.log('warn', 'adoption_failed', { namespace, release, failure: adopted.failure })
+}
+
+async function reportRemovals(
+  services: PlatformServices,
+  review: AdmissionRequest,
+  removed: readonly CredentialName[],
+): Promise<void> {
+  const { signal, end } = timeLimit(AFTERWARDS_MS)
+  const event = await confirmRemovals(services, review, removed, { signal }).finally(end)
+  if (!event.ok)
+    services.deps.log('warn', 'event_lost', { lost: 'UserRemoved', reason: event.failure.reason })
+  else if (event.value) await sendEvent(services, event.value, services.deps.now())
 }
 
 /** The API server may truncate warnings that are longer or more numerous. */

@@ -233,3 +233,35 @@ describe("a removed account's Secret is kept", () => {
     await expectKept()
   })
 })
+
+describe('the Event for a removed user', () => {
+  test('is sent once, on the application, and names only passwords that someone may know', async () => {
+    for (const origin of ['NotIssued', 'Migrated', 'Minted', 'Revoked'])
+      await cluster.put(origin.toLowerCase(), { origin })
+    await runSweep()
+    await runSweep()
+    expect(cluster.events).toMatchObject([
+      {
+        type: 'Warning',
+        reason: 'UserRemoved',
+        regarding: { kind: 'Postgres', name: 'orders' },
+        note: expect.stringMatching(`"kubectl revoke ${RELEASE}.migrated".*; likewise: ${RELEASE}.minted$`),
+      },
+    ])
+  })
+
+  test('is not sent if the password was revoked first', async () => {
+    await cluster.put('old', { origin: 'Revoked' })
+    expect((await cluster.sync()).marked).toEqual([OLD])
+    expect(cluster.events).toEqual([])
+  })
+
+  test('waits until the Secret has been marked', async () => {
+    await cluster.put('old')
+    cluster.way.add({ when: ({ method }) => method === 'PUT', fault: { answer: 500 }, times: 1 })
+    await expect(cluster.sync()).rejects.toThrow('kube_')
+    expect(cluster.reasons()).toEqual([])
+    await cluster.sync()
+    expect(cluster.reasons()).toEqual(['UserRemoved'])
+  })
+})

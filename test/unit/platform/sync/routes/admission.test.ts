@@ -258,3 +258,51 @@ test.each(['CREATE', 'UPDATE', 'DELETE'] as const)('a forged %s changes no Secre
   await app.afterwards()
   expect(cluster.writes()).toEqual([])
 })
+
+describe('a review that removes a user with a minted password', () => {
+  const values = users('web')
+  const store = () => cluster.changeRelease(({ spec }) => Object.assign(spec, { values }))
+
+  async function review(change = {}) {
+    const stored = await cluster.orders(users('web', 'old'))
+    await cluster.put('old')
+    await ask(VALIDATE, wireOf(updateOf(stored, { values }, change)))
+  }
+
+  async function events() {
+    await app.afterwards()
+    return (await cluster.admin.get('/apis/events.k8s.io/v1/namespaces/tenant-acme/events')).items
+  }
+
+  test('creates an Event on the application once the release is stored', async () => {
+    await review()
+    await store()
+    expect(await events()).toMatchObject([
+      {
+        reason: 'UserRemoved',
+        regarding: { kind: 'Postgres', name: 'orders' },
+        note: expect.stringContaining('kubectl revoke postgres-orders.old'),
+      },
+    ])
+  })
+
+  test('creates the same Event as the next sync, so that it is stored once', async () => {
+    await review()
+    await store()
+    await cluster.deployed()
+    await cluster.sync()
+    for (const event of cluster.events) await cluster.services.kube.createEvent(event, 0)
+    expect([cluster.reasons(), (await events()).length]).toEqual([['UserRemoved'], 1])
+  })
+
+  test('creates no Event if the release is never stored', async () => {
+    await review()
+    expect(await events()).toEqual([])
+  })
+
+  test('creates no Event in a dry run', async () => {
+    await review({ dryRun: true })
+    await store()
+    expect(await events()).toEqual([])
+  })
+})
