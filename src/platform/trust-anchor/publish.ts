@@ -1,6 +1,8 @@
 import { isSameJson, own, textAt } from '../../core/json.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import { fromBase64 } from '../../core/text.ts'
+import type { Application } from '../../credentials/secret/application.ts'
+import { selectsSecret } from '../../definitions/secret-selectors.ts'
 import { isDataKey, isDnsSubdomain } from '../../k8s/names.ts'
 import type { StoredSecret, TenantProjection } from '../../k8s/objects.ts'
 import { PROJECTION_KIND } from '../../k8s/resource.ts'
@@ -18,16 +20,17 @@ import {
   type Desired,
   hasSelectors,
   healed,
+  isLabelledByPlatform,
   isLeftOver,
   isOwnedBy,
   isPublishedFor,
+  isShownToTenants,
   newTarget,
   TENANT_CA_LABEL,
 } from './target.ts'
 
 interface Wanted extends Pick<Desired, 'release' | 'owner'> {
-  /** The release's application kind. Empty if it has none. */
-  readonly kind: string
+  readonly application: Application | undefined
   readonly source: Source
   /** Must be read before the source, so that a concurrent write of a newer CA makes ours conflict. */
   readonly target: StoredSecret | undefined
@@ -41,7 +44,7 @@ export async function publish(scope: Scope, wanted: Wanted): Promise<Result<Anch
   const { kube, namespace, options } = scope
   const { release, owner, target } = wanted
   const { name, key } = wanted.source
-  const selectors = await selectorsDigest(scope, wanted.kind, 'load')
+  const selectors = await selectorsDigest(scope, wanted.application, 'load')
   if (!selectors.ok) return selectors
   if (!isDnsSubdomain(name)) return ok(verdict('SourceInvalid', 'the source name is not a valid Secret name'))
   if (!isDataKey(key)) return ok(verdict('SourceInvalid', 'the source key is not a valid Secret key'))
@@ -86,7 +89,7 @@ function rejected(source: StoredSecret, key: string, rejection: Rejection): Anch
 
 async function write(
   scope: Scope,
-  { target, kind }: Wanted,
+  { target, application }: Wanted,
   desired: Desired,
   success: AnchorVerdict,
 ): Promise<Result<AnchorVerdict>> {
@@ -109,16 +112,41 @@ async function write(
   // ages would keep overwriting each other.
   const selectors = hasSelectors(target, desired)
     ? ok(desired.selectors)
-    : await selectorsDigest(scope, kind, 'read')
+    : await selectorsDigest(scope, application, 'read')
   if (!selectors.ok) return selectors
   const next = healed(target, { ...desired, selectors: selectors.value })
-  if (isSameJson(next, target)) return ok(success)
+  if (isSameJson(next, target)) {
+    const isNeeded = await needsReadmission(scope, target, application)
+    if (!isNeeded.ok) return judgeFailedWrite(isNeeded)
+    if (!isNeeded.value) return ok(success)
+  }
   if (target.immutable === true && !isSameJson(next.data, target.data)) {
     const why = `Secret ${name} is immutable and out of date: delete it, and it will be recreated`
     return ok(verdict('ProjectionImmutable', why, [secretEvent(target, 'CACertProjectionImmutable', why)]))
   }
   const updated = await kube.updateSecret(next, options)
   return updated.ok ? written(scope, 'updated', name, success) : judgeFailedWrite(updated)
+}
+
+/**
+ * Whether an unchanged target must be written again. Cozystack's webhook decides at admission whether tenants see a
+ * Secret, and decides nothing while the Cozystack API is down. A dry run shows whether it would decide now, so that
+ * nothing is stored during the outage, or on a platform without that webhook.
+ */
+async function needsReadmission(
+  scope: Scope,
+  target: StoredSecret,
+  application: Application | undefined,
+): Promise<Result<boolean>> {
+  if (application === undefined || isLabelledByPlatform(target)) return ok(false)
+  const secrets = await readSelectors(scope, application, 'load')
+  if (!secrets.ok) return secrets
+  const { name, labels = {} } = target.metadata
+  const isSelected = selectsSecret(secrets.value, { name, namespace: scope.namespace, labels, application })
+  // A selector that was removed during the outage has left the target visible.
+  if (!isSelected && !isShownToTenants(target)) return ok(false)
+  const admitted = await scope.kube.updateSecret(target, { ...scope.options, dryRun: true })
+  return admitted.ok ? ok(isLabelledByPlatform(admitted.value)) : admitted
 }
 
 /** Deletes the target of a projection that no longer asks for a CA, if that projection owns it. */
@@ -151,13 +179,30 @@ function written(
   return ok({ ...done, wrote: true })
 }
 
-/** The digest of `spec.secrets` in the kind's definition, or empty without one. `load` uses the cache and `read` bypasses it. */
-async function selectorsDigest(scope: Scope, kind: string, how: 'load' | 'read'): Promise<Result<string>> {
-  if (kind === '') return ok('')
+/** `load` uses the cache of definitions, and `read` bypasses it. */
+type Lookup = 'load' | 'read'
+
+/** `spec.secrets` in the application's definition. Undefined without a definition. */
+async function readSelectors(
+  scope: Scope,
+  application: Application | undefined,
+  how: Lookup,
+): Promise<Result<unknown>> {
+  if (application === undefined) return ok(undefined)
   const definitions = await scope.definitions[how](scope.options)
-  if (!definitions.ok) return isNotServed(definitions) ? ok('') : definitions
-  const secrets = definitions.value.secretsOf(kind)
-  return ok(secrets === undefined ? '' : await digestSelectors(secrets))
+  if (!definitions.ok) return isNotServed(definitions) ? ok(undefined) : definitions
+  return ok(definitions.value.secretsOf(application.kind))
+}
+
+/** Empty without a definition. */
+async function selectorsDigest(
+  scope: Scope,
+  application: Application | undefined,
+  how: Lookup,
+): Promise<Result<string>> {
+  const secrets = await readSelectors(scope, application, how)
+  if (!secrets.ok) return secrets
+  return ok(secrets.value === undefined ? '' : await digestSelectors(secrets.value))
 }
 
 /**

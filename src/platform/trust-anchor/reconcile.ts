@@ -1,6 +1,7 @@
 import type { Failure } from '../../core/failure.ts'
 import { shortList } from '../../core/lists.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
+import { readApplication } from '../../credentials/secret/application.ts'
 import type { KubeCallOptions } from '../../k8s/kube.ts'
 import { isDnsLabel, isDnsSubdomain } from '../../k8s/names.ts'
 import type { HelmRelease, StoredSecret, TenantProjection } from '../../k8s/objects.ts'
@@ -136,7 +137,8 @@ async function project(
   const helmRelease = await getRelease(scope, release)
   if (!helmRelease.ok) return helmRelease
   const owner = { ...PROJECTION_KIND, name, uid }
-  return publish(scope, { release, kind: kindOf(helmRelease.value), owner, source, target: target.value })
+  const application = helmRelease.value && readApplication(helmRelease.value)
+  return publish(scope, { release, application, owner, source, target: target.value })
 }
 
 async function byLabel(scope: Scope, name: string): Promise<Result<Attempt | undefined>> {
@@ -206,7 +208,7 @@ async function publishFallback(
   const owner = { ...RELEASE_KIND, name, uid }
   const done = await publish(scope, {
     release: name,
-    kind: kindOf(helmRelease),
+    application: readApplication(helmRelease),
     owner,
     source: chosen,
     target,

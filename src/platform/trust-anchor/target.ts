@@ -12,6 +12,8 @@ const SOURCE_ANNOTATION = 'internal.cozystack.io/ca-cert-source'
 const SELECTORS_ANNOTATION = 'internal.cozystack.io/ca-cert-selectors'
 /** The platform's admission webhook skips objects with this label. */
 const MANAGED_LABEL = 'internal.cozystack.io/managed-by-cozystack'
+/** The decision of that webhook. */
+const SHOWN_LABEL = 'internal.cozystack.io/tenantresource'
 
 /** The target is the Secret that we publish. This is its only key. */
 export const CA_KEY = 'ca.crt'
@@ -62,6 +64,12 @@ export const isPublishedFor = (secret: StoredSecret, release: string): boolean =
   (secret.metadata.ownerReferences ?? []).some(
     ({ kind, apiVersion }) => kind === PROJECTION_KIND.kind && apiVersion === PROJECTION_KIND.apiVersion,
   )
+
+export const isLabelledByPlatform = ({ metadata }: StoredSecret): boolean =>
+  textAt(metadata.labels, MANAGED_LABEL) !== undefined
+
+export const isShownToTenants = ({ metadata }: StoredSecret): boolean =>
+  textAt(metadata.labels, SHOWN_LABEL) === 'true'
 
 export const hasSelectors = ({ metadata }: StoredSecret, { selectors }: Desired): boolean =>
   textAt(metadata.annotations, SELECTORS_ANNOTATION) === selectors

@@ -147,11 +147,15 @@ export async function createTenant(settings: AnchorSettings = { labels: false, n
     published: (name = TARGET) => tenant.target(name).then((found) => found && mapData(found.data, atob)),
     /** The Ready condition. */
     ready: async (name = SOURCE) => (await admin.get(`${PROJECTIONS}/${name}`)).status?.conditions[0],
-    /** What mintonce wrote, such as `PUT secrets/postgres-orders.tenant-ca`. */
-    writes: () => way.calls().flatMap((call) => (call.method === 'GET' ? [] : writeOf(call))),
+    /** What mintonce wrote, such as `PUT secrets/postgres-orders.tenant-ca`. A dry run writes nothing. */
+    writes: () =>
+      way.calls().flatMap((call) => (call.method === 'GET' || isDryRun(call) ? [] : writeOf(call))),
+    dryRuns: () => way.calls().filter(isDryRun).map(writeOf),
   }
   return tenant
 }
+
+const isDryRun = ({ path }: Anything): boolean => path.includes('dryRun=All')
 
 function writeOf({ method, path, body }: Anything): string {
   const { pathname } = new URL(path, 'https://kube.test')

@@ -128,5 +128,7 @@ test('published CAs are left alone', async () => {
     names: new Map([['Postgres', { source: '{release}-ca', key: 'ca.crt' }]]),
   }
   expect(await sweepAnchors({ ...services, settings })).toMatchObject({ value: { ready: 2, failures: 0 } })
-  expect(way.calls().filter(({ method }) => method !== 'GET')).toEqual([])
+  expect(way.calls().filter(({ method, path }) => method !== 'GET' && !path.includes('dryRun=All'))).toEqual(
+    [],
+  )
 })
