@@ -73,10 +73,11 @@ function lacksAudience(token: string, wanted: readonly string[]): boolean {
   return claims !== undefined && !wanted.some((audience) => [own(claims, 'aud')].flat().includes(audience))
 }
 
+/** Not every caller can get such a token. For example, a Cozystack tenant may not create one. */
 const audienceHint = (token: string, wanted: readonly string[]): string =>
   textAt(unverifiedClaims(token), 'sub')?.startsWith('system:serviceaccount:')
-    ? `${askForAudience(wanted)}: kubectl create token NAME --audience ${wanted[0]}`
-    : askForAudience(wanted)
+    ? `${askForAudience(wanted)}: kubectl create token NAME --audience ${wanted[0]}; if that is forbidden, an administrator must allow you to create tokens for a ServiceAccount that may mint`
+    : `${askForAudience(wanted)}; an administrator must also add its issuer to the mint service`
 
 /** Redacts the token from the API server's error. */
 function withoutToken(error: string, token: string): string {

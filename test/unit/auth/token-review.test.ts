@@ -86,7 +86,9 @@ describe('rejects', () => {
 })
 
 describe('the hint about the audience', () => {
-  const command = 'ask for a token with audience "mintonce": kubectl create token NAME --audience mintonce'
+  const ask = 'ask for a token with audience "mintonce"'
+  const command = `${ask}: kubectl create token NAME --audience mintonce; if that is forbidden, an administrator must allow you to create tokens for a ServiceAccount that may mint`
+  const issuer = `${ask}; an administrator must also add its issuer to the mint service`
   test.each([
     [
       'a ServiceAccount token for the API server',
@@ -94,7 +96,7 @@ describe('the hint about the audience', () => {
       command,
     ],
     ['a ServiceAccount token of a Secret', { sub: pipeline }, command],
-    ["a person's token", { sub: 'jane', aud: 'kubernetes' }, 'ask for a token with audience "mintonce"'],
+    ["a person's token", { sub: 'jane', aud: 'kubernetes' }, issuer],
   ])('is given for %s', async (_, claims, hint) => {
     const token = assemble({ alg: 'RS256' }, claims, 'signature')
     expect(await reviewer(ok(no)).authenticate({ token })).toMatchObject({
@@ -117,7 +119,7 @@ describe('the hint about the audience', () => {
   test('tolerates claims of the wrong type', async () => {
     const token = assemble({ alg: 'RS256' }, { sub: 7, aud: 7 }, 'signature')
     expect(await reviewer(ok(no)).authenticate({ token })).toMatchObject({
-      failure: { hint: 'ask for a token with audience "mintonce"' },
+      failure: { hint: issuer },
     })
   })
 })
