@@ -163,7 +163,10 @@ export async function publish(name: string, folder: string, chart: string, versi
   })
 }
 
-/** Writes the HelmRelease of an application, as the platform does. Returns the warnings. */
+/**
+ * Writes the HelmRelease of an application. Returns the admission warnings, which a Cozystack tenant never sees: for
+ * the tenant's view, use ../control-plane/cozystack-api.ts.
+ */
 export const order = (kind: string, name: string, users: readonly string[]): Promise<string> =>
   writeRelease(kind, name, kind.toLowerCase(), { users: Object.fromEntries(users.map((user) => [user, {}])) })
 

@@ -1,0 +1,45 @@
+# Warns a tenant who sets a password in an application. The mutating webhook discards that password, but its warning
+# goes to the Cozystack API server, which does not pass it on. That server evaluates this policy itself.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: mintonce-password-warning
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: admission
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [apps.cozystack.io]
+        apiVersions: [v1alpha1]
+        # Only kinds whose charts read account Secrets. In other charts, the password does take effect.
+        resources: [postgreses, mariadbs, clickhouses]
+        operations: [CREATE, UPDATE]
+  variables:
+    - name: users
+      expression: object.?spec.?users.orValue({})
+    # Usernames only. A message must never contain a password.
+    - name: withPassword
+      expression: >-
+        variables.users == null ? [] : variables.users.filter(name, variables.users[name] != null
+        && has(variables.users[name].password)
+        && variables.users[name].password != null && variables.users[name].password != '')
+  validations:
+    - expression: size(variables.withPassword) == 0
+      messageExpression: >-
+        'spec.users.' + variables.withPassword[0] + '.password has no effect, and any current password still works: '
+        + 'to replace it, run kubectl mint'
+        + (size(variables.withPassword) > 1 ? '; other users have this field too' : '')
+      message: "a password in spec.users has no effect, and any current password still works: to replace it, run kubectl mint"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: mintonce-password-warning
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: admission
+spec:
+  policyName: mintonce-password-warning
+  validationActions: [Warn]
