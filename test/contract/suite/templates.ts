@@ -38,6 +38,14 @@ export function templates({ tenant, backend }: Contract): void {
       await expect.poll(acme.events).toMatchObject([{ regarding: { kind: 'Postgres', name: 'orders' } }])
     })
 
+    test('can be minted without a release, and is a Credential only once it has a Secret', async () => {
+      const acme = await tenant()
+      await render(acme)
+      expect([(await acme.get(WEB)).status, (await acme.list()).body.items]).toEqual([404, []])
+      expect((await acme.mint(WEB)).status).toBe(201)
+      expect((await acme.list()).body.items).toMatchObject([{ metadata: { name: WEB } }])
+    })
+
     test('takes over the Secret of a definition in place, with its history', async () => {
       const acme = await tenant()
       await acme.release('Postgres', 'orders', { users: { web: {} } })
