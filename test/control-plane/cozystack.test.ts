@@ -6,6 +6,7 @@ import { copyFile, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promi
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { DEFINITION_ANNOTATION } from '../../src/definitions/block.ts'
+import { releaseOf } from '../contract/tenant.ts'
 import { exampleDefinitions } from '../support/backends/manifests.ts'
 import {
   API_SERVICE,
@@ -273,6 +274,73 @@ describe('switching the installation', () => {
   test('to the variant for CredentialTemplates keeps the accounts', async () => {
     await runAs(platform.kubeconfig, '#cozystack-to-templates')
     await expectWorkingAccounts()
+  })
+})
+
+describe('handing the accounts over to Cozystack 1.8', () => {
+  const inTenant = (...what: readonly string[]) => read(platform, ...what, '-n', TENANT)
+  const ownersOf = async (user: string) =>
+    (await inTenant(`secret/postgres-ledger.${user}.account`)).metadata.ownerReferences.map(
+      ({ kind }: Anything) => kind,
+    )
+
+  const template = (user: string) => ({
+    apiVersion: 'cozystack.io/v1alpha1',
+    kind: 'CredentialTemplate',
+    metadata: { name: `postgres-ledger.${user}`, namespace: TENANT },
+    spec: { username: user, format: { name: 'scram-sha-256' } },
+  })
+
+  async function ownedSecret(user: string, ...owners: readonly string[]): Promise<object> {
+    const stored = await Promise.all(owners.map((owner) => inTenant(owner)))
+    const ownerReferences = stored.map(({ apiVersion, kind, metadata: { name, uid } }) => ({
+      apiVersion,
+      kind,
+      name,
+      uid,
+    }))
+    const labels = { 'credentials.cozystack.io/account': 'true' }
+    const metadata = { name: `postgres-ledger.${user}.account`, namespace: TENANT, labels, ownerReferences }
+    return { apiVersion: 'v1', kind: 'Secret', metadata }
+  }
+
+  beforeAll(async () => {
+    const options = { metadata: { namespace: TENANT } }
+    await platform.apply([
+      releaseOf('Postgres', 'ledger', {}, options),
+      releaseOf('Kafka', 'events', {}, options),
+      ...['adopted', 'minted', 'skipped'].map(template),
+    ])
+    const release = 'helmrelease/postgres-ledger'
+    await platform.apply([
+      await ownedSecret('adopted', release, 'credentialtemplate/postgres-ledger.adopted'),
+      await ownedSecret('minted', 'credentialtemplate/postgres-ledger.minted'),
+      await ownedSecret('removed', release),
+    ])
+  })
+
+  test('a template becomes the only owner of its Secret, and no Secret is left without an owner', async () => {
+    await runAs(platform.kubeconfig, '#cozystack-release-owners')
+    expect(await Promise.all(['adopted', 'minted', 'removed'].map(ownersOf))).toEqual([
+      ['CredentialTemplate'],
+      ['CredentialTemplate'],
+      ['HelmRelease'],
+    ])
+  })
+
+  test('the accounts that a seed would lock out are listed', async () => {
+    expect(await runAs(platform.kubeconfig, '#cozystack-without-secret')).toBe(
+      `${TENANT}/postgres-ledger.skipped\n`,
+    )
+  })
+
+  test('only the releases of forked kinds are marked for seeding', async () => {
+    await runAs(platform.kubeconfig, '#cozystack-seed')
+    const { items } = await inTenant('helmreleases')
+    const marked = items.filter(
+      ({ metadata }: Anything) => metadata.annotations?.['credentials.cozystack.io/seed'] === 'true',
+    )
+    expect(marked).toMatchObject([{ metadata: { name: 'postgres-ledger' } }])
   })
 })
 

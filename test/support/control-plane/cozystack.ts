@@ -80,11 +80,10 @@ export const platformValues = () => ({
 
 const CA = { matchLabels: { 'internal.cozystack.io/tenant-ca': 'true' } }
 
-/** The definitions as the platform releases them. They declare no accounts, and show tenants the legacy Secrets. */
+/** The definitions as the platform releases them. They declare no accounts, and show tenants only the legacy Secrets. */
 export const stockDefinitions = (): readonly object[] =>
   definitions('test/support/node/stock-charts/mariadb', (name) => [
     { resourceNames: [`${name}-{{ .name }}-${name === 'redis' ? 'auth' : 'credentials'}`] },
-    CA,
   ])
 
 /** The definitions of a fork with the charts in `examples`. An annotation declares the accounts, so these still do not. */
