@@ -265,6 +265,7 @@ describe('a review that removes a user with a minted password', () => {
 
   async function review(change = {}) {
     const stored = await cluster.orders(users('web', 'old'))
+    await cluster.put('web')
     await cluster.put('old')
     await ask(VALIDATE, wireOf(updateOf(stored, { values }, change)))
   }
