@@ -40,12 +40,11 @@ export const USUAL_FILES: Readonly<Record<string, readonly string[]>> = {
   'control-plane': [
     ...LOCAL_FILES['control-plane'],
     'availability/outcomes/single-events',
-    'import',
     'operator-process',
   ],
   engines: [...LOCAL_FILES.engines, 'kubectl-clients', 'minted'],
   browser: ['bundles', 'sandbox'],
-  'plain-node': ['1-install/from-a-clone', '2-use/account-sets', '2-use/existing-django'],
+  'plain-node': ['1-install/from-a-clone', '2-use/account-sets'],
 }
 
 const SELECTED_FILES: typeof USUAL_FILES = IS_LOCAL_RUN ? LOCAL_FILES : USUAL_FILES

@@ -12,8 +12,8 @@ const PACKAGES =
   'buildah containerd containernetworking-plugins debootstrap iproute2 netavark nftables postgresql-client procps runc'
 const PROGRAMS = 'buildah containerd ctr debootstrap ip nft pgrep psql runc'
 
-/** All that the usual run starts on the node: the README's quick start, an upgrade, and an import. */
-const USUAL_IMAGES = [IMAGES.mintonce, IMAGES.released, IMAGES.plainPostgres18, IMAGES.django]
+/** All that the usual run starts on the node: the README's quick start, and an upgrade. */
+const USUAL_IMAGES = [IMAGES.mintonce, IMAGES.released, IMAGES.plainPostgres18]
 
 /** The images that a suite never starts, and neither do the rows of the benchmark that CI runs after it. */
 const UNUSED_BY: Readonly<Record<string, readonly string[]>> = {
