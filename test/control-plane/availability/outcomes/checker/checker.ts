@@ -108,6 +108,7 @@ export function startChecker(application: Application) {
 
     if (!truths.some(({ mayBeReported }) => mayBeReported)) lastHealthyAt = Date.now()
     else if (Date.now() - lastHealthyAt > BRIEF_STALL_MS) times.lastUnhealthy = times.now
+    if (truths.some(({ isOverdue }) => isOverdue)) times.lastUnhealthy = times.now
     if (wasDegraded && times.now - times.lastUnhealthy > CLEAR_SECONDS)
       violate(4, 'the Login is Degraded, although the application is healthy or is being replaced in time')
     wasDegraded = isDegraded()

@@ -17,6 +17,8 @@ export interface Truth {
   readonly mustBeReported: boolean
   /** It is not healthy, so `Degraded` would be no false alarm. */
   readonly mayBeReported: boolean
+  /** A pod has missed the progress deadline, which counts from its creation. That may be reported at once. */
+  readonly isOverdue: boolean
   /** All its pods are ready and can log in. */
   readonly isAtRest: boolean
 }
@@ -29,6 +31,8 @@ export interface Circumstances {
 }
 
 const DEFAULT_DEADLINE_SECONDS = 600
+const deadlineMsOf = ({ spec }: Anything): number =>
+  (spec.progressDeadlineSeconds ?? DEFAULT_DEADLINE_SECONDS) * 1000
 
 /** A Job has no replacement that could take over, so any pod that is locked out is an outage. */
 function findOutage(kind: string, pods: readonly PodFacts[], wouldServe: boolean): Truth['outage'] {
@@ -38,8 +42,8 @@ function findOutage(kind: string, pods: readonly PodFacts[], wouldServe: boolean
 }
 
 /** Whether some pod gives a reason to wait, and whether some pod will not become ready by itself. */
-function judgeProgress({ spec }: Anything, pods: readonly PodFacts[], { now, secretWorks }: Circumstances) {
-  const deadlineMs = (spec.progressDeadlineSeconds ?? DEFAULT_DEADLINE_SECONDS) * 1000
+function judgeProgress(workload: Anything, pods: readonly PodFacts[], { now, secretWorks }: Circumstances) {
+  const deadlineMs = deadlineMsOf(workload)
   const replacements = pods.filter(
     ({ isTerminating, isReady, failure }) => !isTerminating && !isReady && !failure,
   )
@@ -76,6 +80,7 @@ export function findTruth(
 
   const { isProgressing, hasStuckPod } = judgeProgress(workload, pods, circumstances)
   const hasTrouble = outage !== undefined || live.some(({ failure }) => failure)
+  const isLate = ({ createdAt }: PodFacts) => circumstances.now > createdAt + deadlineMsOf(workload)
   return {
     name: metadata.name,
     pods,
@@ -86,6 +91,7 @@ export function findTruth(
     outage,
     mustBeReported: outage !== undefined && !isProgressing,
     mayBeReported: hasTrouble ? !isProgressing || hasStuckPod : isDownAfterRotation,
+    isOverdue: outage === 'down' && live.some(isLate),
     isAtRest: !hasTrouble && pods.length === replicas && ready.length === replicas,
   }
 }

@@ -29,6 +29,7 @@ export interface PodFacts {
   /** It needs only more time to become ready. */
   readonly isStarting: boolean
   readonly reloads: boolean
+  readonly createdAt: number
   readonly startedAt: number | undefined
   /** Why its last login failed. */
   readonly failure: Failure | undefined
@@ -131,6 +132,7 @@ export function startKubelet({ plane, cache }: Cluster, server: DatabaseServer, 
       isBroken: container?.isBroken() === true,
       isStarting: container?.isStarting(Date.now()) === true && uri !== undefined,
       reloads: container?.reloads === true,
+      createdAt: Date.parse(metadata.creationTimestamp),
       startedAt: state?.is === 'running' ? state.startedAt : undefined,
       failure: uri ? pools.failureOf(uri) : undefined,
     }
