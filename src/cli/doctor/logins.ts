@@ -1,5 +1,6 @@
 /** Runs the checks of `check` on the live Logins, and reports the problems in their status. */
 
+import { LOCKED_OUT } from '../../controllers/logins/consumers/old-pods.ts'
 import { kubectlIn } from '../../controllers/logins/consumers/remedies.ts'
 import { hasOutage } from '../../controllers/logins/health/health.ts'
 import { REASONS } from '../../controllers/logins/status.ts'
@@ -69,10 +70,14 @@ function examineLogin(
 function checkRestarts(login: Login): readonly Remark[] {
   const { name, namespace } = login.metadata
   if (findCondition(login, 'Degraded')) return []
+  const hasUnequalUsers = findCurrent(login, 'Rotatable')?.reason === 'UnequalUsers'
+  const [level, cause] = hasUnequalUsers
+    ? [error, 'The likely cause is that its two database users are unequal: see the warning about them']
+    : [warning, 'It may still be starting']
   return listDownWorkloads(login.status?.restarts).map((workload) =>
-    warning(
+    level(
       `login/${name} in ${namespace}`,
-      `${workload} has had no ready pod since its restart. It may still be starting`,
+      `${workload} has had no ready pod since its restart. ${cause}`,
       `${kubectlIn(namespace)} logs ${shellWord(workload)}`,
     ),
   )
@@ -139,7 +144,10 @@ function checkProgress(login: Login, installation: Installation | undefined): re
   }
   const { reason, message, lastTransitionTime } = ready
   const state = REASONS[reason as keyof typeof REASONS]
-  const isPatient = state === 'waiting' && age(lastTransitionTime) < findPatience(login, reason)
+  const isPatient =
+    state === 'waiting' &&
+    age(lastTransitionTime) < findPatience(login, reason) &&
+    !message.includes(LOCKED_OUT)
   if (state === 'ready' || isPatient) return []
   const request = JSON.stringify({ spec: { rotation: { request: `after-revoke-${generation}` } } })
   const remedy =

@@ -112,7 +112,7 @@ export function describeOldPods(
 }
 
 /** Takes the place of any advice to wait. */
-const LOCKED_OUT =
+export const LOCKED_OUT =
   'That password no longer works, so they cannot log in until they are replaced. If that stalls, the Degraded condition gives the cause and the fix'
 
 const withCaution = (text: string, { oldPasswordWorks }: RotationState): string =>

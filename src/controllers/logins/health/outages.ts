@@ -81,7 +81,7 @@ function adviseOnOldPods({ login, now }: ObservedState, group: PodGroup, pods: r
   const sentences = [stall.cause]
   if (pods.some(isBatch)) sentences.push('Deleting a pod of a Job counts toward its backoffLimit')
   else if (!hasSurvivor && doomed.some(isReadyPod))
-    sentences.push('The following command stops its last ready pod before a replacement is ready')
+    sentences.push('The fix stops its last ready pod before a replacement is ready')
   sentences.push(
     stall.yieldsToDeletion
       ? `To restore service, run: ${command}`

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { LOCKED_OUT } from '../../../../src/controllers/logins/consumers/old-pods.ts'
 import { writeRecord } from '../../../../src/credentials/secret/record.ts'
 import { valueId } from '../../../../src/credentials/secret/value-location.ts'
 import { FIXED_USERNAME, ON_DELETE, ownedBy, POOLER, READS_A_COPY } from '../check/applications.ts'
@@ -354,6 +355,28 @@ describe('rotation obstacles', () =>
           restarts: [{ workload: 'deployment/web', wasServing: true, hasReadyPod: false }],
         }),
       /^warning logins .* deployment\/web has had no ready pod since its restart.* => kubectl -n shop logs deployment\/web/,
+    ],
+    [
+      'a restarted workload without a ready pod, whose users are unequal',
+      (c) => {
+        const { status } = login(c)
+        status.restarts = [{ workload: 'deployment/web', wasServing: true, hasReadyPod: false }]
+        const unequal = {
+          type: 'Rotatable',
+          status: 'Unknown',
+          reason: 'UnequalUsers',
+          message: 'Only web-a has',
+        }
+        status.conditions.push({ ...unequal, observedGeneration: 1 })
+      },
+      /^error logins .* deployment\/web has had no ready pod since its restart.* users are unequal/,
+      /^warning logins .* Only web-a has/,
+    ],
+    [
+      'pods that are locked out while they are being replaced',
+      (c) =>
+        setReady(c, 'WaitingForPods', { lastTransitionTime: ago(5000), message: `web-1. ${LOCKED_OUT}` }),
+      /^warning logins .* they cannot log in until they are replaced/,
     ],
     ['a long overlap', (c) => setReady(c, 'Overlapping')],
     [
