@@ -6,6 +6,7 @@ import { open } from '../support/node/install.ts'
 import { installKnativeServing } from '../support/node/platform.ts'
 import type { Followed } from '../support/pages/follow.ts'
 
+const PAGE = 'docs/installation/running-on-knative.md'
 const MINT_SERVICE = '-n mintonce pods -l serving.knative.dev/service=mintonce'
 
 let page: Followed
@@ -22,7 +23,7 @@ function logIn({ username, password }: Anything): Promise<string> {
 
 beforeAll(async () => {
   await installKnativeServing({ hasDefaults: true })
-  page = await open('docs/installation/running-on-knative.md')
+  page = await open(PAGE)
 })
 afterAll(async () => {
   if (page?.left().includes('#serverless-cleanup')) await page.run('#serverless-cleanup')
@@ -50,6 +51,13 @@ test('the next request starts a pod and replaces the password', async () => {
   expect(second).toMatchObject({ applied: true, username: first.username })
   expect(await logIn(second)).toBe(first.username)
   expect(await logIn(first)).toContain('password authentication failed')
+})
+
+test('the same request to /revoke revokes it', async () => {
+  const current = await mint()
+  const revoking = await open(PAGE, (block) => block.replace('analysts/mint', 'analysts/revoke'))
+  await retryAndReport(() => revoking.run('#serverless-mint')).finally(revoking.remove)
+  expect(await logIn(current)).toContain('password authentication failed')
 })
 
 test('the cleanup removes the example and mintonce', async () => {
