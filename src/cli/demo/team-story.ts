@@ -2,7 +2,7 @@
  * The scenario from the README, in which team members get their own passwords. Its output matches that of the kubectl
  * plugins.
  */
-import { type Answer, createClient, type Issued } from '../../client/client.ts'
+import { type Answer, createClient, type Issued, type Minted } from '../../client/client.ts'
 import { formatColumns } from '../../core/columns.ts'
 import { namePerson } from '../../credentials/team/names.ts'
 import { AGGREGATED_GROUP } from '../../kubectl/flags.ts'
@@ -109,7 +109,7 @@ function stepsOn(stage: Stage): readonly Step[] {
   const mintWithCurl = (person: Person, reason: string) =>
     as(person, withTranscript(fetch, print, person)).mint(TEAM, { reason })
 
-  function checkOwnUser(person: keyof typeof passwords, minted: Answer<Issued>): Problem {
+  function checkOwnUser(person: keyof typeof passwords, minted: Answer<Minted>): Problem {
     if (minted.ok) passwords[person] = minted.value.status.password
     return check(
       minted,
