@@ -56,7 +56,7 @@ export function findLockedOutPods(
 
   const passwordKeys = findKeysWith('password', { spec: login.spec, accounts: [last] })
   const writtenAt = secret && readDelivery(secret)?.id === last.id ? findWriteTime(secret) : undefined
-  const deliveredAt = writtenAt ?? Date.parse(last.at) - CLOCK_SKEW_MS
+  const deliveredAt = writtenAt ?? Date.parse(last.at) - (reportsLockout(login) ? 0 : CLOCK_SKEW_MS)
   const wasAlreadyFailing = createFailureTest(observed)
 
   function isLockedOut(pod: Consumer): boolean {

@@ -227,6 +227,17 @@ test('an outage is checked again while a revocation is pending, but not once onl
   expect(review({ ...afterRevoke(), ...down }).recheckAt).toBeUndefined()
 })
 
+test('a reported lockout of a recent pod outlasts the deletion of the Secret', () => {
+  const consumers = [WEB, pod('old', DELIVERY + 5)]
+  const { observed, last } = observe({ consumers, reported: LOCKED })
+  const rest = state('WaitingForEngine', '')
+  const health = reviewHealth(
+    { ...observed, secret: undefined },
+    { last, rest, consumers, stalledSince: undefined },
+  )
+  expect(health.degraded?.reason).toBe(LOCKED)
+})
+
 test('the next check is due when the grace period ends', () => {
   const health = review({ ...of(quota(1, 1), old()), stalledForMs: 27_000 })
   expect(health).toMatchObject({ stalledSince: NOW - 27_000, recheckAt: NOW + 3000 })
