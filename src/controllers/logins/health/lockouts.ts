@@ -54,7 +54,9 @@ export function findLockedOutPods(
   const isUnclear = isRestored || findUnrecorded(login, last).some((each) => !isInvalidated(observed, each))
   if (isUnclear && !reportsLockout(login)) return []
 
-  const passwordKeys = findKeysWith('password', { spec: login.spec, accounts: [last] })
+  // Without the Secret, the last delivery comes from the status, which has no address.
+  const address = last.address ?? accounts.get(fullName(last))?.address
+  const passwordKeys = findKeysWith('password', { spec: login.spec, accounts: [{ ...last, address }] })
   const writtenAt = secret && readDelivery(secret)?.id === last.id ? findWriteTime(secret) : undefined
   const deliveredAt = writtenAt ?? Date.parse(last.at) - (reportsLockout(login) ? 0 : CLOCK_SKEW_MS)
   const wasAlreadyFailing = createFailureTest(observed)

@@ -162,6 +162,7 @@ const TABLE: Record<string, [title: string, Given, reason?: string, ...parts: st
     ['a restore follows a reported lockout', { ...of(WEB, old()), accounts: [{ ...RETIRED, hasNewerPassword: true }, ACTIVE], reported: LOCKED }, LOCKED],
     ['a reported lockout is followed by a pending password for the same account', { ...of(WEB, old()), ...overlapping(MINTED_AGAIN), reported: LOCKED }, LOCKED],
     ['a restore has removed the revocation that took it down from the history', { ...of(WEB, old({ unready: 2 * DELIVERY })), restarts: [{ workload: 'deployment/web', wasServing: true, hasReadyPod: false }] }, LOCKED, RESTORES],
+    ['the pod takes the URI, and only the account has the address', { ...of(WEB, old({ spec: specOf('app:1', 'uri') })), accounts: [RETIRED, { ...ACTIVE, address: 'postgresql://orders:5432/app' }] }, LOCKED],
     ['a reported lockout has a replacement that is starting', { ...of(WEB, old(), starting()), reported: LOCKED }, LOCKED, 'being replaced'],
     ['the replacement is slow to start', of(WEB, old({ unready: DELIVERY }), starting())],
     ['the replacement is pulling its image', of(WEB, old(), waiting('ContainerCreating'))],
