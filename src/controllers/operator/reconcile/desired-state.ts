@@ -61,6 +61,13 @@ export function findOverlapping(items: readonly Served[], lastStatus: StatusByCr
   return [...byLogin.values()].filter((users) => users.length > 1 && hasMinted(users)).flat()
 }
 
+/** Those of `findOverlapping` whose Login is switching to another user, which a dual password never does. */
+export function findSwitching(items: readonly Served[], lastStatus: StatusByCredential): readonly Served[] {
+  const byLogin = Map.groupBy(findOverlapping(items, lastStatus), ({ secret }) => loginOf(secret))
+  const areDifferent = (users: readonly Served[]) => new Set(users.map(({ username }) => username)).size > 1
+  return [...byLogin.values()].filter(areDifferent).flat()
+}
+
 /** One for each user in the database. Only with `dualPassword` do several items have the same one. */
 export function toDesiredUsers(
   cluster: Cluster,

@@ -9,7 +9,7 @@ import { CallError } from '../../../k8s/client/call-error.ts'
 import { hasTwoUsers, listCredentials, type UserStatus } from '../../../k8s/crds/account-set.ts'
 import { addressIn, changesAddress, type Declared, isMoving, publishAddress } from '../kubernetes/address.ts'
 import type { Cluster } from '../kubernetes/cluster.ts'
-import { findOverlapping, type Served, type StatusByCredential } from './desired-state.ts'
+import { findSwitching, type Served, type StatusByCredential } from './desired-state.ts'
 import type { Listed } from './match.ts'
 import type { Answer, KeptAddress } from './status.ts'
 
@@ -86,7 +86,7 @@ export async function moveAccounts(
   if ('problem' in answer || waiting.size === 0) return { statuses: before, waiting: [...waiting] }
 
   const statuses = new Map(before)
-  const rotating = findOverlapping(served, before)
+  const rotating = findSwitching(served, before)
   for (const account of waiting) {
     const { credential, secret } = account
     const status = before.get(credential)

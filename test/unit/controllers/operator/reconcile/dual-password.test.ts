@@ -104,3 +104,15 @@ test('two entries of the list never share a user', async () => {
     'Failed',
   ])
 })
+
+test('confirms the second password while a new database is missing', async () => {
+  const world = await readyWorld([BLOG])
+  world.mint('blog-a')
+  await world.reconcile()
+  world.server.databaseState = 'missing'
+  world.edit({ server: { ...world.set().spec.server, database: 'ap' } })
+  world.mint('blog-b')
+  await world.reconcile()
+  expect(world.ready()).toMatchObject({ reason: 'AddressPending' })
+  expect(world.user('blog-b').state).toBe('Applied')
+})
