@@ -64,6 +64,10 @@ export interface Template {
   readonly isReleaseJob?: boolean
 }
 
+/** Helm creates the object from its template during an operation, so the template counts, and not the live object. */
+export const isCreatedAnew = ({ isHook, isReleaseJob }: Pick<Template, 'isHook' | 'isReleaseJob'>): boolean =>
+  Boolean(isHook || isReleaseJob)
+
 export interface Workload extends Template {
   readonly containers: readonly Container[]
   /** Those that have not finished. */

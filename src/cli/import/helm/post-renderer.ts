@@ -1,6 +1,7 @@
 /** A Helm post-renderer that applies patches with kustomize. Helm 4 loads its folder as a plugin, and Helm 3 runs its script. */
 
 import { WORKLOAD_KINDS } from '../../../k8s/pods/kinds.ts'
+import { isCreatedAnew } from '../cluster/workloads.ts'
 import {
   listPatches,
   MISSING_CONTAINER_ADVICE,
@@ -24,12 +25,7 @@ export const toTargetedPatches = (
   patches: readonly Patch[],
 ): readonly TargetedPatch[] =>
   patches.map((patch) =>
-    withTarget(
-      patch,
-      patch.workload.isHook || patch.workload.isReleaseJob
-        ? toHookPattern(patch.workload, release)
-        : undefined,
-    ),
+    withTarget(patch, isCreatedAnew(patch.workload) ? toHookPattern(patch.workload, release) : undefined),
   )
 
 /** Helm 3 does not pass hooks to a post-renderer. */

@@ -4,7 +4,7 @@ import { isObject, type Json } from '../../../core/json.ts'
 import { read } from '../../../core/shape.ts'
 import { WORKLOAD_KINDS } from '../../../k8s/pods/kinds.ts'
 import { type Data, dataOf, type Lookup } from '../../../k8s/pods/variables.ts'
-import { type Manifest, type Template, toTemplate } from '../cluster/workloads.ts'
+import { isCreatedAnew, type Manifest, type Template, toTemplate } from '../cluster/workloads.ts'
 
 export interface Rendered {
   readonly templates: readonly Template[]
@@ -62,9 +62,7 @@ export function parseRendered(
     annotations.push(...Object.entries(metadata.annotations))
     const template = { ...toTemplate(kind, object as Manifest), ...origin, namespace: ownNamespace }
     // Helm creates these anew, so a patch of a Job or a pod takes effect too.
-    templates.push(
-      origin.isHook || origin.isReleaseJob ? { ...template, patchObstacle: undefined } : template,
-    )
+    templates.push(isCreatedAnew(origin) ? { ...template, patchObstacle: undefined } : template)
   }
   return {
     templates,

@@ -1,14 +1,13 @@
 /** Checks that a setting no longer names an old Secret in its source either. Helm, Flux and Argo CD undo a live edit. */
 import { at } from '../../../core/json.ts'
-import { listReferences } from '../cluster/inputs.ts'
 import { describeManager, FIELD_MANAGERS, findManager, type Manager } from '../cluster/managers.ts'
-import { toWorkload, type Workload } from '../cluster/workloads.ts'
 import { listNamedSecrets } from '../evidence/settings.ts'
-import { findRelease, type Release, readRelease } from '../helm/releases.ts'
+import { findRelease, type Release } from '../helm/releases.ts'
 import { distinct, distinctBy } from '../wording.ts'
 import type { Finding } from './check.ts'
 import { workloadsOf } from './consumers.ts'
 import { listOldUses, type OldSecret, subjectOf, type Use } from './old-secret-uses.ts'
+import { readRenderedWorkloads } from './rendered-workloads.ts'
 import type { State, UserState } from './state.ts'
 
 export async function findLiveEdits(
@@ -46,21 +45,15 @@ const listUsesOfLogins = ({ subjects, inventory }: State, { applications }: User
   })
 
 async function listRenderedUses(
-  { reader, inventory, topology }: State,
+  state: State,
   ref: Release,
   secrets: readonly OldSecret[],
 ): Promise<readonly Use[]> {
-  const release = await readRelease(reader, ref)
-  if (!release) return []
-  const { templates, overlay } = release.manifest
-  await inventory.data.load(templates.flatMap(listReferences))
-  return templates.flatMap((template) => {
-    const lookup = overlay(template.namespace, inventory.data.lookupIn(template.namespace))
-    const workload: Workload = toWorkload(template, lookup)
-    return topology.isServer(workload)
-      ? []
-      : listOldUses({ workload, containers: workload.containers }, lookup, secrets)
-  })
+  return (await readRenderedWorkloads(state, ref))
+    .filter(({ workload }) => !state.topology.isServer(workload))
+    .flatMap(({ workload, lookup }) =>
+      listOldUses({ workload, containers: workload.containers }, lookup, secrets),
+    )
 }
 
 /** An edit takes the keys that it changes away from the tool's field manager. */

@@ -5,9 +5,9 @@ import { LAST_APPLIED } from '../../../k8s/objects.ts'
 import { findKind, templatePathOf } from '../../../k8s/pods/kinds.ts'
 import { listSecretReferences, type SecretReference } from '../../../k8s/pods/secret-references.ts'
 import { isSecret, readPodSpec } from '../../../k8s/pods/spec.ts'
-import { describeInput, listReferences } from '../cluster/inputs.ts'
+import { describeInput } from '../cluster/inputs.ts'
 import { describeManager, FIELD_MANAGERS } from '../cluster/managers.ts'
-import { readsSecret, titleOf, toWorkload, type Workload } from '../cluster/workloads.ts'
+import { isCreatedAnew, readsSecret, titleOf, type Workload } from '../cluster/workloads.ts'
 import { findSavedPasswordUsers } from '../deployment/saved-passwords.ts'
 import { describeCopy } from '../evidence/copies.ts'
 import { toSubject } from '../evidence/search.ts'
@@ -17,6 +17,7 @@ import { distinct, listOf } from '../wording.ts'
 import type { Check, Finding } from './check.ts'
 import { workloadsOf } from './consumers.ts'
 import { findOldCopies, isAffected } from './old-password-copies.ts'
+import { readRenderedWorkloads } from './rendered-workloads.ts'
 import type { ApplicationState, State, UserState } from './state.ts'
 
 export async function checkSourceOfTruth(
@@ -74,9 +75,7 @@ async function checkManagers(
   application: ApplicationState,
   reported: ReadonlySet<string>,
 ): Promise<readonly Check[]> {
-  const workloads = workloadsOf(state, application).filter(
-    ({ isHook, isReleaseJob }) => !isHook && !isReleaseJob,
-  )
+  const workloads = workloadsOf(state, application).filter((workload) => !isCreatedAnew(workload))
   const moved = workloads.filter(({ containers }) => readsSecret(containers, application.secretName))
   const findings: Finding[] = []
   const warnings: string[] = []
@@ -134,25 +133,16 @@ const listUses = ({ containers }: Workload, secret: string): readonly string[] =
       .map((input) => `${name}: ${describeInput(input)}`),
   )
 
-/** The hooks are workloads of the inventory already. */
 async function checkRelease(
-  { reader, inventory, topology }: State,
+  state: State,
   user: UserState,
   { secretName }: ApplicationState,
   ref: Release,
   moved: readonly Workload[],
 ): Promise<readonly Finding[]> {
-  const release = await readRelease(reader, ref)
-  if (!release) return []
-  const { templates, overlay } = release.manifest
-  await inventory.data.load(templates.flatMap(listReferences))
-
-  return templates.flatMap((template) => {
-    const title = titleOf(template)
-    const rendered = toWorkload(
-      template,
-      overlay(template.namespace, inventory.data.lookupIn(template.namespace)),
-    )
+  const { topology } = state
+  return (await readRenderedWorkloads(state, ref)).flatMap(({ workload: rendered }) => {
+    const title = titleOf(rendered)
     const live = moved.find((each) => titleOf(each) === title)
     const inRelease = listUses(rendered, secretName)
     if (live && listUses(live, secretName).some((use) => !inRelease.includes(use)))
