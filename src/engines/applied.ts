@@ -78,8 +78,10 @@ export function createEngines(options: SharedReadOptions & Pick<Deps, 'metrics'>
     },
     async check(accounts, maxAgeMs = 0) {
       const isWide = new Set(accounts.map(({ stored }) => stored.namespace)).size > FEW_NAMESPACES
-      const isOneAccountSet =
-        new Set(accounts.map(({ stored }) => `${stored.namespace}/${stored.accountSet}`)).size === 1
+      const first = accounts[0]?.stored
+      const isOneAccountSet = accounts.every(
+        ({ stored }) => stored.namespace === first?.namespace && stored.accountSet === first.accountSet,
+      )
       const reads = new Map<string, Promise<Result<unknown>>>()
       function once<T>(key: string, read: () => Promise<Result<T>>) {
         if (!reads.has(key)) reads.set(key, read())
