@@ -45,7 +45,7 @@ interface TrackedLogin extends Memory {
 const POLL_MS = { shortest: 100, blocked: 1000, longest: 30_000 }
 const RETRY_MS = { first: 200, longest: 60_000 }
 
-/** After the mint service has had no room for the watch, the controller is unready until the next attempt has succeeded. */
+/** How long the controller is unready after the mint service has had no room for its watch. It covers the next attempt. */
 const OVERLOAD_MS = 60_000
 
 /** The limit for one namespace, because a summary of each Login is kept in memory. */
