@@ -364,8 +364,8 @@ export interface Connection extends AccessCalls {
   /** PostgreSQL: updates the table behind `poolerAuth`. Without that field, it removes the AccountSet's rows. */
   readonly syncPoolerAuth?: (request: PoolerRequest) => Promise<void>
   readonly findSessions: (usernames: readonly string[]) => Promise<readonly Session[]>
-  /** All connections to the server, of any user. */
-  readonly findPeers: () => Promise<readonly Peer[]>
+  /** All connections to the server, of any user. With `needsOnlyKnown`, it may leave out those whose user is hidden. */
+  readonly findPeers: (options?: { readonly needsOnlyKnown?: boolean }) => Promise<readonly Peer[]>
   /** Does not wait for the sessions to exit. */
   readonly terminateSessions: (ids: readonly number[]) => Promise<void>
   /** Tries to take the named lock, which is released when the connection closes. */

@@ -11,10 +11,10 @@ import { MAX_NAME_BYTES, readCatalog } from './level-roles.ts'
 import { poolerAwareCalls } from './pooler/calls.ts'
 import { printSql } from './printed-sql.ts'
 import {
+  createOtherUserReader,
   createUserReader,
   findAccounts,
   findOpenMarkers,
-  findOtherUsers,
   findRoles,
   lockSql,
 } from './read-users.ts'
@@ -65,7 +65,7 @@ async function connect(endpoint: Endpoint, host: HostAndPort): Promise<Connectio
       trustWarnings ??= await warnOfTrust(query)
       return trustWarnings
     },
-    findOtherUsers: (owner, databases, isNeighbor) => findOtherUsers(query, owner, databases, isNeighbor),
+    findOtherUsers: createOtherUserReader(query),
     hasDatabase: async (name) => (await readCatalog(query, name)).database !== null,
     findRoles: (names) => findRoles(query, names),
     survey: createSurvey(query, adminUser, connectTo),

@@ -55,20 +55,33 @@ interface SettingRow {
   readonly isOfDatabase?: true
 }
 
+/** With IN, the server might scan all roles. With ANY, it might compare each role with each name. */
+const ROLES_BY_NAME = `
+  SELECT found.* FROM (SELECT DISTINCT unnest($1::text[])) given (name),
+    LATERAL (SELECT oid, rolname, rolcanlogin, rolreplication, rolbypassrls, rolcreatedb, rolcreaterole, rolvaliduntil
+      FROM pg_roles WHERE rolname = given.name LIMIT 1) found`
+
 /**
- * A member of a role can become that role, and so gets its attributes. The server would scan its catalogs of memberships and
- * settings again for each user, so the query first picks the rows that it needs. With ANY, it would compare each role with each name.
+ * A member of a role can become that role, and so gets its attributes. The query first picks the rows that it needs, through
+ * indexes, so that its cost does not depend on the number of other roles. The index of settings starts with the database.
  */
 const usersWith = (verifier: string): string => `
-  WITH administrators AS MATERIALIZED (SELECT oid, rolsuper FROM pg_roles WHERE rolsuper OR rolcreaterole),
-    wanted AS MATERIALIZED (SELECT oid FROM pg_roles WHERE rolname IN (SELECT unnest($1::text[]))),
-    memberships AS MATERIALIZED (SELECT DISTINCT member, roleid FROM pg_auth_members WHERE member = ANY(ARRAY(TABLE wanted))),
+  WITH RECURSIVE wanted AS MATERIALIZED (${ROLES_BY_NAME}),
+    memberships AS MATERIALIZED (
+      SELECT DISTINCT member, roleid FROM pg_auth_members WHERE member = ANY(ARRAY(SELECT oid FROM wanted))),
+    reachable (id) AS (
+      SELECT oid FROM wanted UNION SELECT unnest(ARRAY(SELECT roleid FROM pg_auth_members WHERE member = id)) FROM reachable),
+    administrators AS MATERIALIZED (
+      SELECT oid, rolsuper FROM pg_roles WHERE oid = ANY(ARRAY(TABLE reachable)) AND (rolsuper OR rolcreaterole)),
+    setting_rows AS MATERIALIZED (
+      SELECT * FROM pg_db_role_setting WHERE setdatabase = 0 AND setrole = ANY(ARRAY(TABLE reachable))
+      UNION ALL SELECT * FROM pg_db_role_setting WHERE setdatabase > 0),
     stored AS MATERIALIZED (
       SELECT setrole, json_build_object('role', pg_get_userbyid(setrole), 'setting', setting, 'database', datname) AS setting
-      FROM pg_db_role_setting LEFT JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting
-      WHERE setrole = ANY(ARRAY(TABLE wanted UNION SELECT roleid FROM memberships))
+      FROM setting_rows LEFT JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting
+      WHERE setrole IN (TABLE reachable)
       UNION ALL SELECT datdba, json_build_object('role', pg_get_userbyid(datdba), 'setting', setting, 'database', datname, 'isOfDatabase', TRUE)
-      FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting WHERE setrole = 0)
+      FROM setting_rows JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting WHERE setrole = 0)
   SELECT rolname AS name, rolname = session_user AS "isAdminUser", rolcanlogin AS "canLogIn",
     power."isSuperuser", power."managesUsers", rolreplication AS replicates,
     rolbypassrls AS "bypassesRowSecurity", rolcreatedb AS "createsDatabases", rolcreaterole AS "createsRoles",
@@ -80,10 +93,9 @@ const usersWith = (verifier: string): string => `
     ARRAY(SELECT pg_get_userbyid(roleid)::text FROM memberships WHERE member = r.oid ORDER BY 1) AS "memberOf",
     (SELECT json_agg(setting) FROM stored
       WHERE setrole = ANY(ARRAY(SELECT r.oid UNION ALL SELECT roleid FROM memberships WHERE member = r.oid))) AS settings
-  FROM pg_roles r, LATERAL (
+  FROM wanted r, LATERAL (
     SELECT bool_or(a.rolsuper) IS TRUE AS "isSuperuser", count(*) > 0 AS "managesUsers"
-    FROM administrators a WHERE pg_has_role(r.oid, a.oid, 'MEMBER')) power
-  WHERE r.oid IN (TABLE wanted)`
+    FROM administrators a WHERE pg_has_role(r.oid, a.oid, 'MEMBER')) power`
 
 const USERS = usersWith('NULL')
 const USERS_WITH_VERIFIERS = usersWith("(SELECT coalesce(rolpassword, '') FROM pg_authid WHERE oid = r.oid)")
@@ -197,11 +209,14 @@ function adviseOnLocking(adminUser: AdminUser, row: UserRow): string | undefined
     : undefined
 }
 
+/** No index covers the comments. The most selective condition therefore comes first, and only its rows are joined. */
 const openMarkers = (scope: Scope): string => `
+  WITH own AS MATERIALIZED (
+    SELECT objoid, description AS note FROM pg_shdescription
+    WHERE classoid = 'pg_authid'::regclass AND strpos(description, $1) > 0)
   SELECT rolname::text AS username, note, rolcanlogin AS "canLogIn"
-  FROM (SELECT objoid, description AS note FROM pg_shdescription WHERE classoid = 'pg_authid'::regclass) comments
-  JOIN pg_roles r ON r.oid = objoid
-  WHERE strpos(note, $1) > 0 AND ${openMarkersIn(scope, 'note LIKE ANY($2::text[])', 'rolcanlogin')}`
+  FROM own, LATERAL (SELECT rolname, rolcanlogin FROM pg_roles WHERE oid = objoid LIMIT 1) r
+  WHERE ${openMarkersIn(scope, 'note LIKE ANY($2::text[])', 'rolcanlogin')}`
 
 export const findOpenMarkers = (
   query: Query,
@@ -240,16 +255,16 @@ const OTHER_USERS = `
     AND (cardinality($2::text[]) = 0 OR EXISTS (SELECT FROM pg_database d
       WHERE datname = ANY($2::text[]) AND has_database_privilege(r.oid, d.oid, 'CONNECT')))`
 
-/** By default every role may connect, so each AccountSet would otherwise read the users of all the others. */
-export async function findOtherUsers(
-  query: Query,
-  owner: string,
-  databases: readonly string[],
-  isNeighbor: (owner: string) => boolean,
-) {
-  const owners = await query<{ owner: string | null }>(OWNERS)
-  const neighbors = owners.flatMap((row) => (row.owner !== null && isNeighbor(row.owner) ? row.owner : []))
-  return query<OtherUserRow>(OTHER_USERS, [ownerInMarker(owner), databases, neighbors])
+/**
+ * For one connection. By default every role may connect, so each AccountSet would otherwise read the users of all the
+ * others. The owners serve only to leave those out, so the list may be out of date.
+ */
+export function createOtherUserReader(query: Query): Connection['findOtherUsers'] {
+  let owners: readonly string[] | undefined
+  return async (owner, databases, isNeighbor) => {
+    owners ??= (await query<{ owner: string | null }>(OWNERS)).flatMap((row) => row.owner ?? [])
+    return query<OtherUserRow>(OTHER_USERS, [ownerInMarker(owner), databases, owners.filter(isNeighbor)])
+  }
 }
 
 export const lockSql = (username: string): string =>

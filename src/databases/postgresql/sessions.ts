@@ -37,9 +37,9 @@ interface Holder {
 export function sessionCalls(query: Query) {
   return {
     findSessions: (usernames) => query<Session>(SESSIONS, [usernames]),
-    async findPeers() {
+    async findPeers({ needsOnlyKnown } = {}) {
       // In the other order, a connection that finishes authenticating between the two queries would be in neither.
-      const starting = await query<Peer>(STARTING)
+      const starting = needsOnlyKnown ? [] : await query<Peer>(STARTING)
       return [...starting, ...(await query<Peer>(KNOWN))]
     },
     async terminateSessions(ids) {

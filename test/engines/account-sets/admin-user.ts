@@ -120,9 +120,11 @@ function testPostgresqlAdminUser({ account, asAdmin, createUser, open, problemOf
 
   test('a user that can create roles is not adopted, but one that is adopted already is still managed', async () => {
     const [master, member, own] = [account({ adopt: true }), account({ adopt: true }), account()]
+    const indirectMember = account({ adopt: true })
     await asAdmin(`${createUser(master.sql, 'earlier')} CREATEROLE; ${createUser(member.sql, 'earlier')} IN ROLE ${master.sql};
-      GRANT ${master.sql}, ${member.sql} TO mintonce WITH ADMIN OPTION`)
-    for (const user of [master, member]) {
+      ${createUser(indirectMember.sql, 'earlier')} NOINHERIT IN ROLE ${member.sql};
+      GRANT ${master.sql}, ${member.sql}, ${indirectMember.sql} TO mintonce WITH ADMIN OPTION`)
+    for (const user of [master, member, indirectMember]) {
       user.revoke()
       expect((await user.settle()).message).toContain('never adopts')
       expect(await user.admits('earlier')).toBe(true)

@@ -55,7 +55,7 @@ async function findUsersWithSessions({
   checkAdminUser,
 }: Sweep): Promise<ReadonlySet<string>> {
   if (!(await checkAdminUser()).canTerminateSessions) return new Set()
-  const findPeers = (connection: Connection) => connection.findPeers()
+  const findPeers = (connection: Connection) => connection.findPeers({ needsOnlyKnown: true })
   const orNone = (error: unknown) => {
     if (error instanceof Outage || error instanceof Rejection) return []
     throw error
