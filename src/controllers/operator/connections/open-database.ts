@@ -5,6 +5,7 @@ import {
   type Converged,
   type Database,
   type DesiredPassword,
+  type DesiredUser,
   type Endpoint,
   type HostAndPort,
   indexByUser,
@@ -56,14 +57,18 @@ export function openDatabase(
     })
 
   /**
-   * An open connection stays with the old server when the hostname moves, as in a blue/green switch. After a revocation,
-   * and from time to time, a second sweep runs on a new connection. If that leads to the same server, it writes nothing.
+   * An open connection stays with the old server when the hostname moves, as in a blue/green switch. It is therefore
+   * replaced after a revocation, and from time to time. Urgent work does not wait for that: a second sweep repeats it on
+   * the new connection, and writes nothing if that leads to the same server.
    */
   async function sweepAndConfirm(call: Call, desired: DesiredState): Promise<SweptWithAccess> {
     const kept = primary.current()
+    const isUrgent = call.stopWaiting?.aborted || hasUnconfirmed(listRevokes(desired.users))
+    if (primary.isOld() && !isUrgent) await renewFirst(call, desired)
+
     let swept = await sweep(call, desired)
     const usedKeptConnection = primary.current() === kept
-    if (usedKeptConnection && (hasUnconfirmedRevoke(swept) || primary.isOld())) {
+    if (usedKeptConnection && (hasUnconfirmed(appliedRevokes(swept)) || primary.isOld())) {
       await primary.renew()
       swept = await sweep(call, { ...desired, users: swept.users })
     }
@@ -71,10 +76,18 @@ export function openDatabase(
     return swept
   }
 
-  const hasUnconfirmedRevoke = (swept: Swept): boolean =>
-    appliedRevokes(swept).some(({ username, ids }) =>
-      ids.some((id) => !confirmed.get(username)?.includes(id)),
-    )
+  /** If the server accepts no new connection, the old one still repairs drift. */
+  async function renewFirst(call: Call, desired: DesiredState): Promise<void> {
+    try {
+      await primary.renew()
+    } catch (error) {
+      if (primary.current()) await sweep(call, desired)
+      throw error
+    }
+  }
+
+  const hasUnconfirmed = (revokes: readonly Revokes[]): boolean =>
+    revokes.some(({ username, ids }) => ids.some((id) => !confirmed.get(username)?.includes(id)))
 
   const converge: Database['converge'] = async (owner, users, teams = [], options = {}) => {
     const call = { ...options, owner }
@@ -154,14 +167,24 @@ const toConverged = ({
   ...(poolerAuth && { poolerAuth }),
 })
 
+interface Revokes {
+  readonly username: string
+  readonly ids: readonly string[]
+}
+
 /** Identifies the last revocation of each user, even if a password has been minted since. */
-function appliedRevokes({ users, results }: Swept) {
+const listRevokes = (users: readonly DesiredUser[]): readonly Revokes[] =>
+  users.map((user) => ({
+    username: user.username,
+    ids: passwordsOf(user).flatMap((password) => lastRevokeOf(password) ?? []),
+  }))
+
+function appliedRevokes({ users, results }: Swept): readonly Revokes[] {
   const resultOf = indexByUser(results)
-  return users.map((user) => {
+  return users.flatMap((user) => {
     const result = resultOf(user)
     const isAppliedOnPrimary = result?.state === 'Applied' || result?.uncheckedReplicas !== undefined
-    const passwords = isAppliedOnPrimary ? passwordsOf(user) : []
-    return { username: user.username, ids: passwords.flatMap((password) => lastRevokeOf(password) ?? []) }
+    return isAppliedOnPrimary ? listRevokes([user]) : { username: user.username, ids: [] }
   })
 }
 

@@ -209,6 +209,40 @@ describe('confirmation over a new connection', () => {
     await reconcile(user('jane', MINTED))
     expect([green.writes, blue.connections.closed]).toEqual([['setPassword jane'], 1])
   })
+
+  /** The first connection has become too old, and `next` takes the place of any later one. */
+  async function withOldConnection(next: (server: ReturnType<typeof serverInMemory>) => Promise<Connection>) {
+    const server = serverInMemory(['jane'])
+    const requireWritable = vi.fn(async () => undefined)
+    server.overrides = { requireWritable }
+    const hosts = { primary: async () => server.connect() }
+    const opened = open(hosts)
+    await opened.reconcile(user('jane', LIVE))
+    await vi.advanceTimersByTimeAsync(MAX_AGE_MS + 1)
+    hosts.primary = () => next(server)
+    return { server, sweeps: requireWritable.mockClear(), ...opened }
+  }
+
+  test('is not needed for a routine check, which runs only once, on the new connection', async () => {
+    const { server, sweeps, reconcile } = await withOldConnection(async ({ connect }) => connect())
+    await reconcile(user('jane', LIVE))
+    expect([sweeps.mock.calls.length, server.connections]).toEqual([1, { opened: 2, closed: 1 }])
+  })
+
+  test('is not needed to repair drift, although the failure to connect is reported', async () => {
+    const refuse = () => Promise.reject(new Outage('Unreachable', 'too many clients'))
+    const { server, reconcile } = await withOldConnection(refuse)
+    server.users.delete('jane')
+    const { problem } = await reconcile(user('jane', LIVE))
+    expect([problem?.message, server.users.get('jane')?.isLocked]).toEqual(['too many clients', false])
+  })
+
+  test('does not delay the lock when the old connection is due to be replaced', async () => {
+    const { server, start } = await withOldConnection(never)
+    start(user('jane', REVOKED))
+    await vi.advanceTimersByTimeAsync(0)
+    expect(server.users.get('jane')?.isLocked).toBe(true)
+  })
 })
 
 describe('replicas', () => {
