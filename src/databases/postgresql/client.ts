@@ -6,6 +6,7 @@ import { CONNECT_MS, IDLE_SECONDS, LOCK_WAIT_SECONDS, QUERY_MS } from '../connec
 import type { Endpoint, HostAndPort } from '../database.ts'
 import { withTimeout } from '../errors.ts'
 import { POSTGRESQL_ERRORS } from './errors.ts'
+import { findSecureContext } from './secure-context.ts'
 
 export const identifier = (name: string): string => `"${name.replaceAll('"', '""')}"`
 export const literal = (text: string): string => `E'${text.replaceAll('\\', '\\\\').replaceAll("'", "''")}'`
@@ -39,6 +40,7 @@ export function tlsOf({ tls: { mode, ...pem } }: Endpoint, { host }: HostAndPort
   if (mode === 'disable') return false
   return {
     ...pem,
+    secureContext: findSecureContext(pem),
     ...(isIP(host) === 0 && { servername: host }),
     rejectUnauthorized: mode !== 'require',
     ...(mode === 'verify-ca' && { checkServerIdentity: () => undefined }),

@@ -115,7 +115,9 @@ export function summarizeSecret(secret: StoredSecret): AccountSecret {
     username: cut(readUsername(secret)),
     hasAccountLabel: hasAccountLabel(secret),
     annotations: Object.fromEntries(
-      MANAGED.map((key) => [key, summarizeAnnotation(key, textAt(annotations, key))]),
+      MANAGED.map((key) => [key, summarizeAnnotation(key, textAt(annotations, key))]).filter(
+        ([, text]) => text,
+      ),
     ),
     ...readPassword(secret, credential ?? name),
     isDeleted: deletionTimestamp !== undefined,
