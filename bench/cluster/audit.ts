@@ -43,6 +43,8 @@ const createTally = () => ({
   rejections: 0,
   /** By component, verb and resource. */
   requests: new Map<string, number>(),
+  /** The operator reads the admin Secret in each resync of an AccountSet. */
+  driftChecks: 0,
   /** The Login controller reads the Secret of a Login in each reconciliation. */
   logins: { reconciliations: 0, secrets: new Set<string>(), lastCallAt: 0 },
 })
@@ -57,6 +59,7 @@ function count(tally: Tally, event: AuditEvent): void {
   tally.requests.set(key, (tally.requests.get(key) ?? 0) + 1)
   if (responseStatus?.code === 429) tally.rejections += 1
   if (name === 'mint' && isFullList(event)) tally.fullLists += 1
+  if (name === 'operator' && requestURI.endsWith('/secrets/admin')) tally.driftChecks += 1
   if (name !== 'logins' || verb === 'watch') return
   tally.logins.lastCallAt = Date.parse(event.stageTimestamp)
   if (verb !== 'get' || resource !== 'secrets') return

@@ -43,8 +43,8 @@ const ROLES = `
   FROM pg_authid r WHERE rolname LIKE 'exemplar%'`
 
 /** With the Secrets `admin` and `ca`. */
-export async function createNamespace({ admin, server }: Cluster, namespace: string): Promise<void> {
-  const { engine, username, password, host, port, database, tls } = server.endpoint
+export async function createNamespace({ admin, serverOf }: Cluster, namespace: string): Promise<void> {
+  const { engine, username, password, host, port, database, tls } = serverOf(namespace).endpoint
   await admin.create('/api/v1/namespaces', { metadata: { name: namespace } })
   const secrets = {
     admin: { uri: `${engine}://${username}:${password}@${host}:${port}/${database}` },
@@ -94,7 +94,7 @@ export type Exemplar = Awaited<ReturnType<typeof createExemplar>>
 
 /** Runs the components until the exemplar has settled, and then stops them and removes it from Kubernetes. */
 export async function createExemplar(cluster: Cluster, from: Build) {
-  const { admin, server } = cluster
+  const { admin, serverOf } = cluster
   const { namespace, set, login: name } = EXEMPLAR
   const [setPath, loginPath] = [`${accountSetsPath(namespace)}/${set}`, `${loginsPath(namespace)}/${name}`]
   await createNamespace(cluster, namespace)
@@ -114,7 +114,7 @@ export async function createExemplar(cluster: Cluster, from: Build) {
 
   const login: Login = await admin.get(loginPath)
   const { items } = await admin.get(secretsPath(namespace))
-  const roles = (await server.asAdmin(ROLES)) as unknown as readonly Role[]
+  const roles = (await serverOf(namespace).asAdmin(ROLES)) as unknown as readonly Role[]
   for (const path of [loginPath, setPath, secretsPath(namespace)]) await admin.remove(path)
 
   const secrets: readonly Secret[] = items

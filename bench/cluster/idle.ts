@@ -12,6 +12,8 @@ export interface Slice {
   readonly cpuMs: CpuTimes
 }
 
+export type Idling = Awaited<ReturnType<typeof watchIdle>>
+
 export async function watchIdle(cluster: Cluster, windowMs: number) {
   const readTally = await cluster.startTally()
   const count = Math.ceil(windowMs / SLICE_MS)
@@ -27,7 +29,8 @@ export async function watchIdle(cluster: Cluster, windowMs: number) {
   }
   const tally = await readTally()
   say(`${cluster.label}: requests while idle: ${describeRequests(tally)}`)
-  return { slices, fullLists: tally.fullLists }
+  const driftIntervalMs = (windowMs * cluster.sets.length) / tally.driftChecks
+  return { slices, fullLists: tally.fullLists, driftIntervalMs }
 }
 
 /** The last slices that together last about this long, or all. */

@@ -49,7 +49,7 @@ function timeRead(cluster: Cluster): Promise<number> {
 
 /** A rejected login costs the server as much as a good one, so this asks the catalog until a verifier has been written. */
 async function mintAndLogIn(cluster: Cluster, { person, team }: ReturnType<typeof pick>) {
-  const { server } = cluster
+  const server = cluster.serverOf(team.namespace)
   const [before] = await server.asAdmin('SELECT txid_current() AS id')
   const startedAt = performance.now()
   const { username, password = '' } = unwrap(await cluster.clientOf(person).mint(team)).status

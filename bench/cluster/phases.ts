@@ -4,7 +4,7 @@ import { cells, type Finding, type Line, median } from '../figures.ts'
 import { type Bench, say } from '../measure.ts'
 import { workFolder } from '../servers.ts'
 import { type Build, COMPONENTS, NAMES } from './components.ts'
-import { lastSlices, type Slice, toMillicores, watchIdle } from './idle.ts'
+import { type Idling, lastSlices, type Slice, toMillicores, watchIdle } from './idle.ts'
 import { compareLatency, LATENCIES } from './latencies.ts'
 import { describeSize, LOGINS_PER_SET } from './layout.ts'
 import { seed } from './seed.ts'
@@ -54,6 +54,7 @@ export async function measureCluster(bench: Bench, plan: ClusterPlan): Promise<r
     expectNone('responses with 429 to the components', tallies[0].rejections + tallies[1].rejections),
     expectNone('components that ran out of memory', exhausted.length, exhausted),
     ...compareIdle(idle.slices, smallIdle.slices, small.label),
+    ...compareDriftChecks(idle, smallIdle, small.label),
     ...compareMemory(large, small),
   )
 
@@ -124,6 +125,14 @@ function compareIdle(large: readonly Slice[], small: readonly Slice[], against: 
   }))
   const what = 'idle CPU use of the operator'
   return [{ what, ...common, goal: 10, ours: ofOperator(large), baseline: ofOperator(small) }, ...averages]
+}
+
+/** An operator that falls behind would otherwise look cheap. A quick run is too short for a check. */
+function compareDriftChecks(large: Idling, small: Idling, against: string): readonly Line[] {
+  const [ours, baseline] = [large.driftIntervalMs / 1000, small.driftIntervalMs / 1000]
+  if (!Number.isFinite(ours + baseline)) return []
+  const what = 'time between two drift checks of an AccountSet'
+  return [{ what, against, unit: 's', ours: [ours], baseline: [baseline] }]
 }
 
 const ofBoth = (slices: readonly Slice[]): number => toMillicores(slices, 'mint', 'logins')

@@ -31,6 +31,12 @@ const inSet =
   (text) =>
     text.replaceAll(EXEMPLAR.namespace, namespace).replaceAll(EXEMPLAR.set, set)
 
+/** Each namespace has its own server. With the exemplar's port, the operator would move every account. */
+function toServerOf({ serverOf }: Cluster, { namespace }: SetName): Rewrite {
+  const exemplarPort = new RegExp(`\\b${serverOf(EXEMPLAR.namespace).endpoint.port}\\b`, 'g')
+  return (text) => text.replace(exemplarPort, String(serverOf(namespace).endpoint.port))
+}
+
 const asLogin =
   (name: SetName, login: string): Rewrite =>
   (text) =>
@@ -97,10 +103,12 @@ async function seedLogin({ admin, plane }: Cluster, exemplar: Exemplar, namespac
 }
 
 async function seedSet(cluster: Cluster, exemplar: Exemplar, name: SetName): Promise<void> {
-  const logins = loginsOf(name).map((login) => asLogin(name, login))
-  const members = MEMBERS.map((person) => asMember(name, person))
+  const toServer = toServerOf(cluster, name)
+  const onServer = (rewrite: Rewrite) => (text: string) => toServer(rewrite(text))
+  const logins = loginsOf(name).map((login) => onServer(asLogin(name, login)))
+  const members = MEMBERS.map((person) => onServer(asMember(name, person)))
   const secrets = [
-    copySecret(exemplar.teamSecret, inSet(name)),
+    copySecret(exemplar.teamSecret, onServer(inSet(name))),
     ...logins.flatMap((rewrite) => exemplar.accountSecrets.map((secret) => copySecret(secret, rewrite))),
     ...members.map((rewrite) => copySecret(exemplar.memberSecret, rewrite)),
   ]
@@ -111,16 +119,16 @@ async function seedSet(cluster: Cluster, exemplar: Exemplar, name: SetName): Pro
   await createSet(cluster, name, loginsOf(name))
 }
 
-async function seedRoles({ server }: Cluster, exemplar: Exemplar, name: SetName): Promise<void> {
+async function seedRoles({ serverOf }: Cluster, exemplar: Exemplar, name: SetName): Promise<void> {
   const roles = [
     ...loginsOf(name).flatMap((login) => copy(exemplar.accountRoles, asLogin(name, login))),
     ...MEMBERS.map((person) => copy(exemplar.memberRole, asMember(name, person))),
   ]
-  await server.asAdmin(roles.map(toSql).join(';'))
+  await serverOf(name.namespace).asAdmin(roles.map(toSql).join(';'))
 }
 
 export async function seed(cluster: Cluster, from: Build): Promise<void> {
-  const { label, sets, server } = cluster
+  const { label, sets, serverOf } = cluster
   const exemplar = await createExemplar(cluster, from)
   say(`${label}: seeding`)
   const before = cluster.readCpuMs()
@@ -132,7 +140,7 @@ export async function seed(cluster: Cluster, from: Build): Promise<void> {
   })
   for (const name of sets) await seedRoles(cluster, exemplar, name)
   // The test server has no autovacuum, which would otherwise update the statistics of the catalogs.
-  await server.asAdmin('VACUUM ANALYZE')
+  for (const namespace of namespacesOf(sets)) await serverOf(namespace).asAdmin('VACUUM ANALYZE')
   await cluster.enforcePolicies()
   say(`${label}: seeded; ${describeCpu(subtract(cluster.readCpuMs(), before))}`)
 }

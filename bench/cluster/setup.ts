@@ -1,4 +1,4 @@
-/** A control plane with deploy/complete and a PostgreSQL server, in which components can be started and replaced. */
+/** A control plane with deploy/complete and a PostgreSQL server for each namespace, in which components can be started and replaced. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -19,6 +19,8 @@ import { findChild, parentOf, readFamilyCpuMs, readProcess } from './processes.t
 /** The benchmark runs the processes itself, and points the APIService at a local port. */
 const REPLACED_KINDS = ['Deployment', 'Service', 'APIService']
 
+type DatabaseServer = Awaited<ReturnType<typeof startPostgresql>>
+
 export type Cluster = Awaited<ReturnType<typeof startCluster>>
 
 /** Starts an empty cluster with room for this many AccountSets. */
@@ -30,10 +32,15 @@ export async function startCluster({ atEnd }: Pick<Bench, 'atEnd'>, label: strin
     controllerManagerFlags: ['--enable-garbage-collector=false'],
   }).finally(() => rm(folder, { recursive: true }))
   atEnd(plane.stop)
-  // Each AccountSet keeps a connection, and the connections of a replaced operator may linger.
-  const settings = { max_connections: 2 * setCount + 100, shared_buffers: '128MB' }
-  const server = await startPostgresql('debian', { settings })
-  atEnd(server.stop)
+  const sets = listSets(setCount)
+  const servers = new Map<string, DatabaseServer>()
+  for (const [namespace, own] of Map.groupBy(sets, (set) => set.namespace)) {
+    // Each AccountSet keeps a connection, and the connections of a replaced operator may linger.
+    const settings = { max_connections: 2 * own.length + 100, shared_buffers: '32MB' }
+    const server = await startPostgresql('debian', { settings })
+    atEnd(server.stop)
+    servers.set(namespace, server)
+  }
 
   const manifests = objectsIn(await build('deploy/complete', plane))
   const bindings = manifests.filter(({ kind }) => kind === 'ValidatingAdmissionPolicyBinding')
@@ -53,18 +60,18 @@ export async function startCluster({ atEnd }: Pick<Bench, 'atEnd'>, label: strin
   }
   atEnd(() => stop())
 
-  const [session] = await server.asAdmin('SELECT pg_backend_pid() AS pid')
   const pids = {
     apiServer: findChild(`--cert-dir=${plane.folder}`),
     etcd: findChild(`--data-dir=${plane.folder}`),
-    postmaster: parentOf(Number(session?.pid)),
+    postmasters: await Promise.all([...servers.values()].map(findPostmaster)),
   }
 
   return {
     label,
-    sets: listSets(setCount),
+    sets,
     plane,
-    server,
+    /** The exemplar uses the first server. */
+    serverOf: (namespace: string) => (servers.get(namespace) ?? [...servers.values()][0]) as DatabaseServer,
     admin: adminOf(plane.adminFetch),
     components: components as ReadonlyMap<ComponentName, Component>,
     stop,
@@ -84,7 +91,7 @@ export async function startCluster({ atEnd }: Pick<Bench, 'atEnd'>, label: strin
       operator: components.get('operator')?.usage().cpuMs ?? 0,
       'kube-apiserver': readProcess(pids.apiServer)?.cpuMs ?? 0,
       etcd: readProcess(pids.etcd)?.cpuMs ?? 0,
-      PostgreSQL: readFamilyCpuMs(pids.postmaster),
+      PostgreSQL: pids.postmasters.reduce((sum, pid) => sum + readFamilyCpuMs(pid), 0),
     }),
 
     /** A client of the mint service that acts as this user, with every permission. */
@@ -97,6 +104,11 @@ export async function startCluster({ atEnd }: Pick<Bench, 'atEnd'>, label: strin
       return createClient({ baseUrl: KUBE_ORIGIN, fetch, group: GROUP })
     },
   }
+}
+
+async function findPostmaster(server: DatabaseServer): Promise<number> {
+  const [session] = await server.asAdmin('SELECT pg_backend_pid() AS pid')
+  return parentOf(Number(session?.pid))
 }
 
 export type CpuTimes = ReturnType<Cluster['readCpuMs']>
