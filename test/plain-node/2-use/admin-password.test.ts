@@ -1,16 +1,13 @@
 /** docs/databases/rotating-the-admin-password.md on the server of examples/quick-start: a person through a tunnel, and the CronJob with its shipped permissions. */
 import { readFile } from 'node:fs/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { newPassword } from '../../support/databases/server.ts'
 import { apply, get, kubectl, retry } from '../../support/node/cluster.ts'
 import { open } from '../../support/node/install.ts'
-import { codeOf } from '../../support/pages/code.ts'
 import type { Followed } from '../../support/pages/follow.ts'
 import { command } from '../../support/processes/command.ts'
 import { hostOf, query, uriOf } from '../session.ts'
 import { withOperator, withoutOperator } from '../states.ts'
 
-const FIRST_PASSWORD = newPassword()
 const SERVICE_ACCOUNT = 'system:serviceaccount:db:mintonce-rotate-admin-orders'
 
 let page: Followed
@@ -59,12 +56,9 @@ beforeAll(async () => {
   await apply(await readFile('examples/quick-start/database.yaml', 'utf8'))
   await kubectl('-n db rollout status --timeout=5m statefulset/orders')
   host = await hostOf('-n db pods -l app=orders')
-  const createUser = codeOf('#login-postgresql').replace('CHANGE-ME', FIRST_PASSWORD)
-  await kubectl('-n db exec orders-0 -- psql -U postgres -c', 'CREATE DATABASE app', '-c', createUser)
-  page = await open(
-    'docs/databases/rotating-the-admin-password.md',
-    (block) => `ADMIN_PASSWORD=${FIRST_PASSWORD}\n${block}`,
-  )
+  await kubectl('-n db exec orders-0 -- psql -U postgres -c', 'CREATE DATABASE app')
+  page = await open('docs/databases/rotating-the-admin-password.md')
+  await page.run('#switch-create')
 })
 afterAll(async () => {
   await page?.remove()
@@ -84,7 +78,6 @@ test('rejects an admin Secret that a Login delivers', async () => {
 })
 
 test('a person rotates the password through a tunnel', async () => {
-  await page.run('#admin-password-secret')
   await applyAccountSet('orders-db-admin', 'orders')
   await retry(() => kubectl('-n db wait --for=condition=Ready --timeout=2m accountset/orders'))
   await expectRotation(() => page.run('#admin-password-rotate'))

@@ -1,6 +1,6 @@
 /** "Chosen namespaces only" of docs/installation/installing.md. account-sets.test.ts calls it, because that file has the example's database. */
 import { expect, onTestFinished } from 'vitest'
-import { get, kubectl, patch, retry, rolledOut } from '../../support/node/cluster.ts'
+import { get, kubectl, patch, retry } from '../../support/node/cluster.ts'
 import type { Followed } from '../../support/pages/follow.ts'
 import { succeed } from '../../support/processes/command.ts'
 
@@ -42,8 +42,7 @@ async function expectRotation(): Promise<void> {
 export async function expectConfinedAndWorking(page: Followed): Promise<void> {
   // Later files keep mintonce itself, and use it in other namespaces.
   onTestFinished(async () => void (await kubectl('apply -k deploy/standalone')))
-  await page.run('#chosen-bindings', '#chosen-overlay')
-  await rolledOut('mintonce')
+  await page.run('#chosen-bindings', '#chosen-overlay', '#chosen-rollout')
   await expectConfined()
   await expectNewTeamLogsIn()
   await expectRotation()

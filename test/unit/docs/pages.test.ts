@@ -48,6 +48,13 @@ test.each(PAGES.filter((page) => /^docs\/[\w-]+\/[a-z-]+\.md$/.test(page)))(
   },
 )
 
+test('the required steps of the production checklist link to at most five other pages', async () => {
+  const { text } = await readPage('docs/installation/production-checklist.md#required-steps')
+  const pages = new Set([...text.matchAll(/\]\(([^)#]+)/g)].map(([, path]) => path))
+  expect(pages.size).toBeGreaterThan(0)
+  expect(pages.size, [...pages].join()).toBeLessThanOrEqual(5)
+})
+
 test('the npm scripts that pages name exist', async () => {
   const { scripts } = JSON.parse(await readText('package.json'))
   for (const page of PAGES)
