@@ -2,7 +2,6 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { parseAllDocuments } from 'yaml'
 import { EXIT } from '../../src/kubectl/exit-codes.ts'
 import {
   type AccountSetPlace,
@@ -23,6 +22,7 @@ import { startWire, type Wire } from '../support/network/wire.ts'
 import { codeOf } from '../support/pages/code.ts'
 import { type Followed, follow } from '../support/pages/follow.ts'
 import { readText } from '../support/pages/page.ts'
+import { adminLogin } from '../support/samples/admin-login.ts'
 import { command } from '../support/processes/command.ts'
 import { freePorts } from '../support/processes/ports.ts'
 import { type Running, startProgram } from '../support/processes/program.ts'
@@ -490,13 +490,9 @@ describe.each(SERVERS)('on $engine', (kind) => {
   })
 
   testOnce('a Login that delivers the admin Secret', async () => {
-    // The released example's account and Login, for this server's admin user.
-    const [, account, login]: Anything[] = parseAllDocuments(
-      await readText('examples/quick-start/database.yaml'),
-    ).map((document) => document.toJS())
+    const [account, login] = adminLogin('orders-admin', 'mintonce')
     for (const { metadata } of [account, login]) metadata.namespace = db
     account.metadata.annotations[`${GROUP}/deliver-to`] = `${db}/orders-admin`
-    account.stringData.username = 'mintonce'
     await place.plane.apply([account, login])
     await kubectl(`-n ${db} wait --for=condition=Ready --timeout=90s login/orders-admin`)
     const readPassword = async () =>

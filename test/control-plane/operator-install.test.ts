@@ -131,15 +131,13 @@ test.each(['operator-secrets', 'operator-authors', 'people', 'risky-edits', 'pro
 )
 
 test.each([
-  'postgresql/orders',
-  'cloudnative-pg',
-  'mysql',
-  'mariadb',
-  'empty-postgresql/orders',
-  'empty-mariadb/users',
-  'cloudnative-pg-18',
+  'getting-started/orders',
+  'wordpress/users',
+  'account-sets/mysql',
+  'account-sets/mariadb',
+  'account-sets/cloudnative-pg-18',
 ])('the API server accepts the AccountSet in the example %s', async (name) => {
-  const objects = await readObjects(`examples/account-sets/${name}.yaml`)
+  const objects = await readObjects(`examples/${name}.yaml`)
   const example = objects.find(({ kind }) => kind === 'AccountSet')
   const renamed = { ...example, metadata: { name: 'example' } }
   expect(await asAdmin('POST', `${SETS}${DRY}&fieldValidation=Strict`, renamed)).toMatchObject({

@@ -181,7 +181,7 @@ test.each([
 })
 
 const clientTlsOf = async (example: string): Promise<ClientTls> =>
-  (await readObjects(`examples/account-sets/${example}.yaml`))[0].spec.server.clientTLS
+  (await readObjects(`examples/${example}.yaml`))[0].spec.server.clientTLS
 
 test('on MySQL, the first login after minting works with the example, and without TLS', async () => {
   const server = await startMysql()
@@ -196,7 +196,7 @@ test('on MySQL, the first login after minting works with the example, and withou
   const mysql2 = application(process.execPath, script(MYSQL2))
   const inShell = page(tool, `--protocol=TCP --password=${LOGIN.password} -Nse '${QUERY}'`)
   for (const run of [plugin(tool, '-Nse', QUERY), inShell, mysql2])
-    expect.soft(await first(run, await clientTlsOf('mysql'))).toMatch(ANSWER)
+    expect.soft(await first(run, await clientTlsOf('account-sets/mysql'))).toMatch(ANSWER)
 
   const plain = { mode: 'disable' } as const
   for (const run of [plugin(tool, '-Nse', QUERY), inShell])
@@ -206,8 +206,8 @@ test('on MySQL, the first login after minting works with the example, and withou
 })
 
 test.each([
-  ['mariadb', []],
-  ['empty-mariadb/users', ['--skip-ssl']],
+  ['account-sets/mariadb', []],
+  ['wordpress/users', ['--skip-ssl']],
 ])("MariaDB's client 11.8 logs in with the example %s", async (example, flags) => {
   const server = await startMariadb({ flags })
   onTestFinished(server.stop)

@@ -1,10 +1,11 @@
-/** docs/databases/rotating-the-admin-password.md on the server of examples/quick-start: a person through a tunnel, and the CronJob with its shipped permissions. */
+/** docs/databases/rotating-the-admin-password.md on the server of examples/getting-started: a person through a tunnel, and the CronJob with its shipped permissions. */
 import { readFile } from 'node:fs/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { apply, get, kubectl, retry } from '../../support/node/cluster.ts'
 import { open } from '../../support/node/install.ts'
 import type { Followed } from '../../support/pages/follow.ts'
 import { command } from '../../support/processes/command.ts'
+import { adminLogin } from '../../support/samples/admin-login.ts'
 import { hostOf, query, uriOf } from '../session.ts'
 import { withOperator, withoutOperator } from '../states.ts'
 
@@ -53,7 +54,8 @@ async function expectRotation(rotate: () => Promise<string>): Promise<void> {
 beforeAll(async () => {
   await withOperator()
   await kubectl('delete --ignore-not-found namespace db')
-  await apply(await readFile('examples/quick-start/database.yaml', 'utf8'))
+  await apply(await readFile('examples/getting-started/database.yaml', 'utf8'))
+  await apply(adminLogin())
   await kubectl('-n db rollout status --timeout=5m statefulset/orders')
   host = await hostOf('-n db pods -l app=orders')
   await kubectl('-n db exec orders-0 -- psql -U postgres -c', 'CREATE DATABASE app')

@@ -1,4 +1,4 @@
-/** How docs/operations/backup-and-restore.md recovers the admin password of examples/quick-start, and detaches its Login. */
+/** How docs/operations/backup-and-restore.md recovers the admin password of the quick start of 0.6.0, and detaches its Login. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { get, kubectl, patch, retry } from '../../support/node/cluster.ts'
 import { open } from '../../support/node/install.ts'
@@ -36,7 +36,8 @@ async function overwrite(): Promise<string> {
   return delivered
 }
 
-export function testOverwrittenAdminSecret(): void {
+/** `example` is the folder of the released manifests, which must be running. */
+export function testOverwrittenAdminSecret(example: string): void {
   let page: Followed
   beforeAll(async () => {
     page = await open('docs/operations/backup-and-restore.md')
@@ -73,7 +74,7 @@ export function testOverwrittenAdminSecret(): void {
     await succeed('bash', ['-c', findings[0]?.remedy ?? ''])
     expect(await readFindings()).toEqual([])
 
-    await kubectl('apply -f examples/quick-start')
+    await kubectl('apply -f', example)
     await retry(async () => expect((await get(LOGIN)).status.conditions[0].reason).toBe('SecretUnusable'))
     await page.run('#detach-admin-login')
     await kubectl('apply -f examples/getting-started')

@@ -5,9 +5,11 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, describe, expect, inject, test, vi } from 'vitest'
 import { parse } from 'yaml'
+import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
 import { objectsIn } from '../../support/control-plane/shipped.ts'
 import type { Anything } from '../../support/kube.ts'
 import { codeOf } from '../../support/pages/code.ts'
+import { checkObjects } from '../../support/processes/check.ts'
 import { succeed } from '../../support/processes/command.ts'
 import { LAST_RELEASE, RELEASES, type Release, type Version } from '../../support/tools/releases.ts'
 import { folderOf, programsOf } from '../builds.ts'
@@ -49,9 +51,6 @@ const CHANGED_SINCE_0FE9416 = [
 const FIXED_USER =
   /\/securityContext\/(runAsUser|runAsGroup|fsGroup)=65532$|\/volumes\/tls\/secret\/defaultMode=288$/
 
-/** With the released timing, a token that Google had cached could expire before the next run. */
-const CLOUD_SQL_TIMING = /^\/examples\/admin-token\/cloud-sql\.yaml\/.*\/(schedule|activeDeadlineSeconds)=/
-
 /** Two of these timeouts exceeded the time that kube-apiserver allows for a write, so the webhooks could not fail open. */
 const WEBHOOK_TIMEOUTS = /WebhookConfiguration:mintonce\/webhooks\/[^/]+\/timeoutSeconds=30$/
 
@@ -84,7 +83,6 @@ async function expectNothingLost(
     WEBHOOK_TIMEOUTS,
     ...(BEFORE_FIXED_INDEXES.includes(release) ? [FIXED_USER] : []),
     ...(release === '0fe9416' ? CHANGED_SINCE_0FE9416 : []),
-    ...(release === 'c45c12a7' ? [CLOUD_SQL_TIMING] : []),
   ]
   expect(released).not.toEqual([])
   expect(released.filter((line) => !today.has(line) && !excused.some((each) => each.test(line)))).toEqual([])
@@ -192,33 +190,45 @@ function checkManifests(release: Release): void {
     ))
 }
 
-/** d0388ec changed some examples of these releases. Since then, a new way goes into a new file. */
-const BEFORE_FIXED_EXAMPLES: readonly Version[] = ['0fe9416', 'd68a1e7', 'bccfe7f']
+/** The first releases have neither Logins nor AccountSets. */
+const BEFORE_RESOURCES: readonly Version[] = ['0fe9416', 'd68a1e7']
 
-/** A patch release of the proxy needs no step from its users. */
-const PROXY_PATCH = /(?<=oauth2-proxy:v\d+\.\d+)\.\d+/
+/** "Retired examples" in docs/installation/upgrading-from-earlier-versions.md. */
+const RETIRED_EXAMPLES = [
+  'quick-start/*',
+  'account-sets/empty-postgresql/*',
+  'account-sets/empty-mariadb/*',
+  'account-sets/postgresql/*',
+  'account-sets/cloudnative-pg',
+]
 
 /** Helm templates are not YAML. */
-const readExamples = (version: Version, pattern: string) =>
-  globSync(`examples/${pattern}`, { cwd: folderOf(version), exclude: ['**/templates/**'] })
-    .sort()
-    .map((name) => ({
-      name,
-      objects: objectsIn(readFileSync(join(folderOf(version), name), 'utf8').replace(PROXY_PATCH, '')),
-    }))
-
-function checkExamples(release: Release): void {
-  test('keep their paths, objects, fields and indexes', () =>
-    expectNothingLost(release, async (version) => readExamples(version, '{*,!(*-chart)/**}/*.yaml')))
-
-  // A server runs its set-up only at its first start, so even an addition can fail on an existing one.
-  test.each(['account-sets/postgresql/*', 'account-sets/cloudnative-pg.yaml'])(
-    '%s applies exactly the same objects',
-    (pattern) => {
-      expect(readExamples(release, pattern)).not.toEqual([])
-      expect(readExamples('today', pattern)).toEqual(readExamples(release, pattern))
-    },
+const readExamples = (version: Version, pattern: string): readonly Anything[] =>
+  globSync(`examples/${pattern}.yaml`, { cwd: folderOf(version), exclude: ['**/templates/**'] }).sort().flatMap(
+    (name) => objectsIn(readFileSync(join(folderOf(version), name), 'utf8')),
   )
+
+/** The files of the examples may change or go, but the manifests that users have copied must keep working. */
+function checkExamples(release: Release): void {
+  test("today's CRDs accept every AccountSet and Login", () => {
+    const resources = readExamples(release, '**/*').filter(({ kind }) => ['AccountSet', 'Login'].includes(kind))
+    expect(resources).not.toEqual([])
+    expect(resources.flatMap((resource) => findRejections(resource.kind, resource))).toEqual([])
+  })
+
+  const retired = RETIRED_EXAMPLES.filter((pattern) => readExamples(release, pattern).length > 0)
+  test.each(retired)('%s passes the check without a warning', async (pattern) => {
+    expect(await checkObjects(readExamples(release, pattern))).toMatchObject({ code: 0, stderr: '' })
+  })
+
+  if (release === '9a559da7')
+    test.each([
+      ['getting-started', 'quick-start'],
+      ['wordpress', 'account-sets/empty-mariadb'],
+    ])('%s can replace %s, and omits only the admin Login and its account', (current, former) => {
+      const kept = readExamples(release, `${former}/*`).filter(({ metadata }) => !metadata.name.includes('-admin'))
+      expect(readExamples('today', `${current}/*`)).toEqual(kept)
+    })
 }
 
 /** The folder with a version's install files and chart, which it writes on the first call. */
@@ -390,6 +400,6 @@ export function checkKnativeOverlays(): void {
 
 export function checkDocuments(release: Release): void {
   describe('the manifests', () => checkManifests(release))
-  if (!BEFORE_FIXED_EXAMPLES.includes(release)) describe('the examples', () => checkExamples(release))
+  if (!BEFORE_RESOURCES.includes(release)) describe('the examples', () => checkExamples(release))
   if (release !== '0fe9416') describe('the release files', () => checkReleaseFiles(release))
 }

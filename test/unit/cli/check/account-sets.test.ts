@@ -1,8 +1,9 @@
 /** What `check` and `doctor` say about AccountSets, and that the examples agree with the manual. */
 import { describe, expect, test } from 'vitest'
-import { parseAllDocuments } from 'yaml'
+import { parse, parseAllDocuments } from 'yaml'
 import { ACCOUNT_SET_LABEL } from '../../../../src/core/labels.ts'
 import type { Anything } from '../../../support/kube.ts'
+import { codeOf } from '../../../support/pages/code.ts'
 import { readObjects, readText } from '../../../support/pages/page.ts'
 import { checkObjects } from '../../../support/processes/check.ts'
 import { answerTo, type Case, check, complaints, follows, login, mint, PREFIX, set } from '../doctor/cases.ts'
@@ -12,20 +13,20 @@ const FOLDER = 'examples/account-sets'
 const readExamples = async (...names: readonly string[]) =>
   (await Promise.all(names.map((name) => readObjects(`${FOLDER}/${name}.yaml`)))).flat()
 
-const EXAMPLE = await readExamples(
-  'empty-postgresql/database',
-  'empty-postgresql/orders',
-  'empty-postgresql/shop',
-)
+const ACCOUNT_SET = codeOf('#sets-example')
+
+/** The quick start, with the AccountSet of docs/databases/accountsets.md. */
+const EXAMPLE: readonly Anything[] = [
+  ...(await readExamples('../getting-started/database')),
+  parse(ACCOUNT_SET),
+  ...(await readExamples('../getting-started/shop')),
+]
 
 describe('the examples', () => {
   test.each([
-    [['empty-postgresql/database', 'empty-postgresql/orders', 'empty-postgresql/shop'], 4],
-    [['../quick-start/database', '../quick-start/orders', '../quick-start/shop'], 4],
     [['../getting-started/database', '../getting-started/orders', '../getting-started/shop'], 2],
     [['../wordpress/database', '../wordpress/users', '../wordpress/wordpress'], 2],
-    [['empty-postgresql/shop'], 1],
-    [['empty-mariadb/database', 'empty-mariadb/users', 'empty-mariadb/wordpress'], 4],
+    [['../getting-started/shop'], 1],
     [['cloudnative-pg-18'], 2],
     [['mysql'], 2],
     [['mariadb'], 2],
@@ -35,23 +36,10 @@ describe('the examples', () => {
     expect(stdout.split('\n')).toEqual(Array(count).fill(expect.stringContaining(': ok: ')))
   })
 
-  test.each([
-    ['../getting-started', '../quick-start', ['database', 'orders', 'shop']],
-    ['../wordpress', 'empty-mariadb', ['database', 'users', 'wordpress']],
-  ])(
-    '%s can replace %s, and omits only the admin Login and its account',
-    async (current, released, files) => {
-      const read = (folder: string) => readExamples(...files.map((file) => `${folder}/${file}`))
-      const kept = (await read(released)).filter(({ metadata }) => !metadata.name.includes('-admin'))
-      expect(await read(current)).toEqual(kept)
-    },
-  )
-
-  test('the page shows the AccountSet, and with its Login it takes at most 25 lines for an application', async () => {
-    const accountSet = await readText(`${FOLDER}/empty-postgresql/orders.yaml`)
-    const [, login = ''] = (await readText(`${FOLDER}/empty-postgresql/shop.yaml`)).split('---\n')
-    expect(await readText('docs/databases/accountsets.md')).toContain(accountSet)
-    const [withoutPerson = ''] = accountSet.split('    - name: jane')
+  test("the page's AccountSet passes the check, and with its Login takes at most 25 lines for an application", async () => {
+    expect(await checkObjects(EXAMPLE)).toMatchObject({ code: 0, stderr: '' })
+    const [, login = ''] = (await readText('examples/getting-started/shop.yaml')).split('---\n')
+    const [withoutPerson = ''] = ACCOUNT_SET.split('    - name: jane')
     expect(`${withoutPerson}${login}`.trim().split('\n').length).toBeLessThanOrEqual(25)
   })
 })

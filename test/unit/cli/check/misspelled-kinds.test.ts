@@ -5,8 +5,8 @@ import { readObjects } from '../../../support/pages/page.ts'
 import { checkObjects } from '../../../support/processes/check.ts'
 
 const OURS = 'delivery.credentials.cozystack.io/v1alpha1'
-const [accountSet] = await readObjects('examples/account-sets/empty-postgresql/orders.yaml')
-const login = (await readObjects('examples/quick-start/shop.yaml')).find(
+const [accountSet] = await readObjects('examples/getting-started/orders.yaml')
+const login = (await readObjects('examples/getting-started/shop.yaml')).find(
   ({ kind }: Anything) => kind === 'Login',
 )
 const bare = (apiVersion: string, kind?: string) => ({ apiVersion, kind, metadata: { name: 'other' } })

@@ -1,7 +1,9 @@
 /** `check` reads manifests before Flux, Helm, SOPS or kustomize has worked on them. */
 import { describe, expect, test } from 'vitest'
+import { parse } from 'yaml'
 import { isObject } from '../../../../src/core/json.ts'
 import type { Anything } from '../../../support/kube.ts'
+import { codeOf } from '../../../support/pages/code.ts'
 import { readObjects } from '../../../support/pages/page.ts'
 import { check, checkObjects } from '../../../support/processes/check.ts'
 import { set } from '../doctor/cases.ts'
@@ -22,7 +24,7 @@ const PREFIX = 'credentials.cozystack.io/'
 
 const readAll = async (...files: readonly string[]) =>
   (await Promise.all(files.map((file) => readObjects(`examples/${file}.yaml`)))).flat()
-const WITH_SET = await readAll('account-sets/empty-postgresql/orders', 'account-sets/empty-postgresql/shop')
+const WITH_SET = [parse(codeOf('#sets-example')), ...(await readAll('getting-started/shop'))]
 const WITH_SECRETS = await readAll('logins/database', 'logins/shop')
 
 /** Copies of two examples. Each has the optional fields that other objects are compared with. */

@@ -3,11 +3,11 @@ import { parse } from 'yaml'
 import { nextStatus, type Problem } from '../../../../../src/controllers/operator/reconcile/status.ts'
 import type { AccountSet } from '../../../../../src/k8s/crds/account-set.ts'
 import { codeOf } from '../../../../support/pages/code.ts'
-import { keysOf, readObjects, readPage } from '../../../../support/pages/page.ts'
+import { keysOf, readPage } from '../../../../support/pages/page.ts'
 
-test("the manual's sample status is what the operator writes for those users", async () => {
+test("the manual's sample status is what the operator writes for those users", () => {
   const { status } = parse(codeOf('#sets-status-yaml'))
-  const [example] = await readObjects('examples/account-sets/empty-postgresql/orders.yaml')
+  const example = parse(codeOf('#sets-example'))
   const set = { ...example, metadata: { ...example.metadata, generation: 1 } }
   const now = Date.parse(status.conditions[0].lastTransitionTime)
   expect(nextStatus(set, status, undefined, now)).toEqual(status)
@@ -25,7 +25,7 @@ test('the manual explains every reason of the condition Ready', async () => {
     NotPrepared: true,
     CallFailed: true,
   }
-  const [example] = await readObjects('examples/account-sets/empty-postgresql/orders.yaml')
+  const example = parse(codeOf('#sets-example'))
   const ofUsers = (['Applied', 'Pending', 'Failed'] as const).map((state) => {
     const user = { credential: 'orders.jane', username: 'jane', state }
     return nextStatus(example, { users: [user] }, undefined, 0).conditions?.[0]?.reason

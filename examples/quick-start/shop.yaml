@@ -1,1 +1,0 @@
-../account-sets/empty-postgresql/shop.yaml
