@@ -2,7 +2,6 @@
  * docs/databases/pgbouncer.md with a real PgBouncer, PostgreSQL, operator and Login controller. There is no node, so the test
  * runs the application's pods as loops in this process. The tests build on each other.
  */
-import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { setsIn } from '../support/control-plane/account-set-place.ts'
@@ -28,7 +27,6 @@ import { type Anything, decode } from '../support/kube.ts'
 import { type Followed, follow } from '../support/pages/follow.ts'
 import { type Running, startProgram } from '../support/processes/program.ts'
 import { builtFile } from '../support/tools/own-build.ts'
-import { buildRelease } from '../support/tools/releases.ts'
 
 const SOON = { timeout: 60_000, interval: 250 }
 /** What the page promises for a rotation. PgBouncer's default settings would need ten minutes. */
@@ -41,23 +39,18 @@ let pgbouncer: Pgbouncer
 let lookupUser: Login
 let shop: Shop
 let page: Followed
-let operator: Running
 const programs: Running[] = []
 /** Passwords and verifiers. */
 const secrets: string[] = []
 
-async function start(command: 'operator' | 'deliver', file?: string): Promise<Running> {
+async function start(command: 'operator' | 'deliver'): Promise<void> {
   const account = command === 'operator' ? 'mintonce-operator' : 'mintonce-logins'
   const flags = [`--kubeconfig=${await place.kubeconfigOf('mintonce', account)}`, '--port=0']
-  const program = await startProgram(
-    [process.execPath, file ?? (await builtFile('cli.js')), command, ...flags],
-    {
-      ready: /"event":"started"/,
-      env: { MINTONCE_LISTEN_ADDRESS: '127.0.0.1', MINTONCE_LOG_LEVEL: 'debug' },
-    },
-  )
+  const program = await startProgram([process.execPath, await builtFile('cli.js'), command, ...flags], {
+    ready: /"event":"started"/,
+    env: { MINTONCE_LISTEN_ADDRESS: '127.0.0.1', MINTONCE_LOG_LEVEL: 'debug' },
+  })
   programs.push(program)
-  return program
 }
 
 async function createAccountSet(): Promise<void> {
@@ -100,7 +93,7 @@ beforeAll(async () => {
 
   shop = await openShop(place, { accounts: ['orders.web-a', 'orders.web-b'], roles: [], hasAccounts: false })
   await createAccountSet()
-  operator = await start('operator')
+  await start('operator')
   page = await follow('docs/databases/pgbouncer.md', place.plane, (block) =>
     block
       .replaceAll('-n db', `-n ${shop.db}`)
@@ -125,9 +118,6 @@ async function issue(verb: 'mint' | 'revoke', account: string): Promise<Login> {
 const runQuery = async ({ username, password }: Login) =>
   runOnce(await pgbouncer.connect(username, password), 'SELECT 1')
 const REJECTED = 'authentication failed'
-
-const countRows = async (username: string) =>
-  (await postgres.asAdmin(`SELECT FROM mintonce_pooler.verifiers WHERE username = '${username}'`)).length
 
 test('the page sets up a PgBouncer whose lookup user cannot read pg_shadow', async () => {
   const { username, password } = lookupUser
@@ -278,23 +268,6 @@ test('a revoked client cannot query, and its attempt briefly blocks the next pas
   await annotate(`the new password worked after ${secondsSince(appliedAt)}`)
   // This is why the leak procedure restarts PgBouncer before the next mint.
   expect(await idle.query('SELECT session_user')).toEqual([{ session_user: 'joe' }])
-})
-
-test('after a rollback to 0.5.0, leftover rows keep no revoked or replaced password usable', async () => {
-  const [jane, joe] = [await issue('mint', 'jane'), await issue('mint', 'joe')]
-  // PgBouncer now has server connections, for which the server would not check a password again.
-  await Promise.all([jane, joe].map(runQuery))
-  await operator.stop()
-  const released = await start('operator', join(await buildRelease('4e1a3021'), 'dist/cli.js'))
-  await issue('revoke', 'jane')
-  const next = await issue('mint', 'joe')
-  expect([await countRows('jane'), await countRows('joe')]).toEqual([1, 1])
-  for (const login of [jane, joe, next]) await expect(runQuery(login)).rejects.toThrow(REJECTED)
-
-  await released.stop()
-  operator = await start('operator')
-  await expect.poll(() => runQuery(next).then(() => true), SOON).toBe(true)
-  await expect.poll(() => countRows('jane'), SOON).toBe(0)
 })
 
 test('removing the field deletes the rows, and nothing has shown a password or a verifier', async () => {

@@ -20,7 +20,10 @@ afterAll(withoutOperator)
 
 test('the quick start of 0.6.0 installs, rotates and connects', async () => {
   const fences = fencesIn(await readFile(join(RELEASED, 'README.md'), 'utf8'))
-  const script = fences.flatMap(({ mark, block }) => (mark === 'pods' ? block : [])).join('\n').replace('examples/quick-start', EXAMPLE)
+  const script = fences
+    .flatMap(({ mark, block }) => (mark === 'pods' ? block : []))
+    .join('\n')
+    .replace('examples/quick-start', EXAMPLE)
   const output = await succeed('bash', ['-euo', 'pipefail', '-c', script], { cwd: inject('clone') })
   expect(output).toMatch(/\nweb-a\|app_owner\n.*\nweb-b\|app_owner\nadmin_analysts_\w+\n$/s)
 })

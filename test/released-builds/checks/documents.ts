@@ -204,14 +204,16 @@ const RETIRED_EXAMPLES = [
 
 /** Helm templates are not YAML. */
 const readExamples = (version: Version, pattern: string): readonly Anything[] =>
-  globSync(`examples/${pattern}.yaml`, { cwd: folderOf(version), exclude: ['**/templates/**'] }).sort().flatMap(
-    (name) => objectsIn(readFileSync(join(folderOf(version), name), 'utf8')),
-  )
+  globSync(`examples/${pattern}.yaml`, { cwd: folderOf(version), exclude: ['**/templates/**'] })
+    .sort()
+    .flatMap((name) => objectsIn(readFileSync(join(folderOf(version), name), 'utf8')))
 
 /** The files of the examples may change or go, but the manifests that users have copied must keep working. */
 function checkExamples(release: Release): void {
   test("today's CRDs accept every AccountSet and Login", () => {
-    const resources = readExamples(release, '**/*').filter(({ kind }) => ['AccountSet', 'Login'].includes(kind))
+    const resources = readExamples(release, '**/*').filter(({ kind }) =>
+      ['AccountSet', 'Login'].includes(kind),
+    )
     expect(resources).not.toEqual([])
     expect(resources.flatMap((resource) => findRejections(resource.kind, resource))).toEqual([])
   })
@@ -226,7 +228,9 @@ function checkExamples(release: Release): void {
       ['getting-started', 'quick-start'],
       ['wordpress', 'account-sets/empty-mariadb'],
     ])('%s can replace %s, and omits only the admin Login and its account', (current, former) => {
-      const kept = readExamples(release, `${former}/*`).filter(({ metadata }) => !metadata.name.includes('-admin'))
+      const kept = readExamples(release, `${former}/*`).filter(
+        ({ metadata }) => !metadata.name.includes('-admin'),
+      )
       expect(readExamples('today', `${current}/*`)).toEqual(kept)
     })
 }

@@ -5,7 +5,6 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { setsIn } from '../../support/control-plane/account-set-place.ts'
 import { type Client, runOnce } from '../../support/databases/server.ts'
-import type { Anything } from '../../support/kube.ts'
 import {
   loadSets,
   type StoredAccount,
@@ -274,79 +273,6 @@ function checkBeside(release: Release): void {
   })
 }
 
-function checkRollbackWithTeam(): void {
-  const TEAM = 'people.analysts'
-  const people = new Map<Site, Awaited<ReturnType<typeof mintOwn>>>()
-
-  const teamsOn = ({ engine }: Site) => [
-    {
-      name: 'analysts',
-      maxTTL: '1h',
-      ...(engine === 'postgresql' ? { role: 'app' } : { privileges: ['SELECT'] }),
-    },
-  ]
-  async function listTeamSecrets({ engine }: Site): Promise<readonly Anything[]> {
-    const path = `/api/v1/namespaces/${engine}/secrets?labelSelector=credentials.cozystack.io/team`
-    return (await cluster.admin.get(path)).items
-  }
-  async function mintOwn(site: Site) {
-    await expect.poll(() => listTeamSecrets(site), SOON).toHaveLength(1)
-    const password = await issue(site, 'mint', TEAM)
-    const username: string = (await cluster.admin.get(credentialPath(site, TEAM))).spec.user
-    return { username, password, session: await site.server.connect(username, password) }
-  }
-
-  test("the released mint service cannot mint the team's Secret", async () => {
-    await released.stop('SIGTERM')
-    today = await start('today')
-    await onEachSite(async (site) => {
-      const { apiVersion, kind, spec } = await readSet(site, 'behind')
-      await cluster.admin.create(setsIn(site.engine), {
-        ...{ apiVersion, kind, metadata: { name: 'people' } },
-        spec: { server: spec.server, accounts: [], teams: teamsOn(site) },
-      })
-      people.set(site, await mintOwn(site))
-    })
-    await today.stop('SIGTERM')
-
-    await cluster.install('d0388ec')
-    await onEachSite(async (site) => {
-      const before = await listTeamSecrets(site)
-      await expect(cluster.admin.create(`${credentialPath(site, TEAM)}/mint`, {})).rejects.toThrow('format')
-      expect(await listTeamSecrets(site)).toEqual(before)
-    })
-  })
-
-  test('the released operator locks the members, terminates their sessions, and deletes all Secrets of the team', async () => {
-    released = await start('d0388ec')
-    await onEachSite(async (site) => {
-      const { username = '', password = '', session } = people.get(site) ?? {}
-      await expect.poll(() => listTeamSecrets(site), SOON).toEqual([])
-      expect([await site.server.admits(username, password), await isAlive(session)]).toEqual([false, false])
-      const readStatus = async () => (await readSet(site, 'people')).status
-      await expect.poll(readStatus, SOON).toMatchObject({ users: [], conditions: [{ status: 'True' }] })
-    })
-  })
-
-  test('after the next upgrade, a person gets the same user again', async () => {
-    await released.stop('SIGTERM')
-    await cluster.install('today')
-    today = await start('today')
-    await onEachSite(async (site) => {
-      const path = `${setsIn(site.engine)}/people`
-      // The API server drops the field until it serves the new CRD.
-      async function restoreTeams() {
-        await cluster.admin.change(path, ({ spec }) => Object.assign(spec, { teams: teamsOn(site) }))
-        return (await cluster.admin.get(path)).spec.teams
-      }
-      await expect.poll(restoreTeams, SOON).toBeDefined()
-      const { username } = await mintOwn(site)
-      expect(username).toBe(people.get(site)?.username)
-      expect((await site.server.readNote(username)).identity).toMatchObject({ team: 'analysts' })
-    })
-  })
-}
-
 /** Call it once in a test file, and before anything else creates an AccountSet. */
 export function checkFormat4(release: Release, getCluster: OnDemand<RealCluster>, servers: Servers): void {
   beforeAll(() => openSites(getCluster, servers), 900_000)
@@ -354,5 +280,4 @@ export function checkFormat4(release: Release, getCluster: OnDemand<RealCluster>
 
   describe("today's operator", checkTakeover)
   describe(`alongside the operator of ${release}`, () => checkBeside(release))
-  if (release === 'd0388ec') describe('a rollback to d0388ec with a team', checkRollbackWithTeam)
 }

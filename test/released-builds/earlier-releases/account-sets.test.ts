@@ -1,4 +1,4 @@
-/** Formats 4 to 6 beside the operators that wrote them, and a rollback to the operator of format 4. */
+/** Formats 4 to 6 beside the operators that wrote them. */
 import { describe } from 'vitest'
 import { startMariadb, startMysql } from '../../support/databases/mysql.ts'
 import { startPostgresql } from '../../support/databases/postgresql.ts'

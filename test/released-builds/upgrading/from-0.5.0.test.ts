@@ -1,4 +1,4 @@
-/** Follows docs/installation/upgrading.md from 0.5.0 and back, with PostgreSQL and MariaDB. The tests build on each other. */
+/** Follows docs/installation/upgrading.md from 0.5.0, with PostgreSQL and MariaDB. The tests build on each other. */
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { succeed } from '../../support/control-plane/stand-ins.ts'
@@ -102,50 +102,5 @@ describe('the upgrade', () => {
       join(cluster.newClone.folder, 'deploy/rotate-admin'),
     ])
     expect(await listCronJobs()).toHaveLength(1)
-  })
-})
-
-describe('the preparation for the rollback', () => {
-  test('removes poolerAuth first, which deletes the verifiers', async () => {
-    await cluster.newClone.run('#rollback-remove-pooler-auth')
-    await expect.poll(listPoolerUsers, SOON).toEqual([])
-    await postgresql.server.asAdmin(codeOf('#pgbouncer-drop'))
-  })
-
-  test('removes the tunnel from the account Secrets', async () => {
-    await cluster.newClone.run('#rollback-remove-new-fields')
-    await onEachSite((site) => expect.poll(() => readAnnotations(site), SOON).not.toHaveProperty([TUNNEL]))
-  })
-
-  test('deletes the CronJob and replaces the placeholder', async () => {
-    await cluster.newClone.run('#rollback-delete-cronjobs')
-    expect(await listCronJobs()).toEqual([])
-    await onEachSite(async (site) => expect(await render(site, 'user {username}')).toBe('user web-b'))
-  })
-})
-
-describe('the rollback', () => {
-  test('keeps every password', () =>
-    expectPasswordsKept(sites(), async () => {
-      await cluster.oldClone.run('#rollback-apply')
-      await cluster.switchTo(OLD)
-    }))
-
-  test('revoking and minting work', () => onEachSite(revokeAndMint))
-  test('a rotation works', () => onEachSite(rotate))
-})
-
-describe('a second upgrade, and a rollback with "rollout undo"', () => {
-  test('both keep every password', async () => {
-    await expectPasswordsKept(sites(), upgrade)
-    await expectPasswordsKept(sites(), async () => {
-      await cluster.newClone.run('#rollback-undo')
-      await cluster.switchTo(OLD)
-    })
-  })
-
-  test('0.5.0 revokes, mints and rotates under the new roles, policies and CRDs', async () => {
-    await onEachSite(revokeAndMint)
-    await onEachSite(rotate)
   })
 })

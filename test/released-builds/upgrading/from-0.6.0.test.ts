@@ -1,4 +1,4 @@
-/** Follows docs/installation/upgrading.md from 0.6.0 and back, with PostgreSQL and MariaDB. The tests build on each other. */
+/** Follows docs/installation/upgrading-from-earlier-versions.md from 0.6.0 and back, with PostgreSQL and MariaDB. The tests build on each other. */
 import {
   afterAll,
   afterEach,

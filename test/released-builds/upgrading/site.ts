@@ -30,7 +30,7 @@ async function readReady({ cluster }: Site, path: string) {
   return status?.observedGeneration === metadata.generation ? status.conditions[0] : undefined
 }
 
-export const readLoginReady = (site: Site) => readReady(site, loginPathOf(site))
+const readLoginReady = (site: Site) => readReady(site, loginPathOf(site))
 
 /** Creates the AccountSet, the Login and a table, and mints a password for a team member. */
 export async function deploy(site: Site): Promise<void> {
@@ -73,7 +73,7 @@ export async function mint({ cluster, name }: Site, entry: string): Promise<Logi
   return JSON.parse(await cluster.run(`kubectl mint -n db ${name}.${entry} --wait -o json`)).status
 }
 
-export async function readLoginSecret({ cluster, name }: Site): Promise<Login> {
+async function readLoginSecret({ cluster, name }: Site): Promise<Login> {
   const { data } = await cluster.admin.get(`/api/v1/namespaces/shop/secrets/${name}`)
   return { username: decode(data.username), password: decode(data.password) }
 }
@@ -122,13 +122,13 @@ export async function revokeAndMint(site: Site): Promise<void> {
   expect(await canRead(site, 'my_app', 'orders'), site.name).toBe(true)
 }
 
-export async function requestRotation(site: Site): Promise<void> {
+async function requestRotation(site: Site): Promise<void> {
   await site.cluster.admin.change(loginPathOf(site), ({ spec }) => {
     spec.rotation = { request: crypto.randomUUID() }
   })
 }
 
-export async function expectRotated(site: Site, old: Login): Promise<void> {
+async function expectRotated(site: Site, old: Login): Promise<void> {
   await query(site, await delivered(site), 'my_app', 'DELETE FROM orders')
   await expect.poll(() => admits(site, old), SOON).toBe(false)
 }

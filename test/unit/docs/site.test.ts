@@ -20,7 +20,11 @@ test.each([
   ['docs/operations/leaked-passwords.md', '../reference', '/docs/reference/index.md'],
   ['docs/operations/leaked-passwords.md', '#limits', '#limits'],
   ['docs/operations/leaked-passwords.md', 'https://semver.org/', 'https://semver.org/'],
-  ['docs/people/teams.md', '../../examples/getting-started', `${REPOSITORY}/tree/main/examples/getting-started`],
+  [
+    'docs/people/teams.md',
+    '../../examples/getting-started',
+    `${REPOSITORY}/tree/main/examples/getting-started`,
+  ],
   ['README.md', 'docs/people/web-ui.png', './docs/people/web-ui.png'],
 ])('in %s, the link %s leads to %s', (page, link, expected) => {
   expect(linkOnSite(page, link)).toBe(expected)

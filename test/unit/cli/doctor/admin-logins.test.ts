@@ -46,9 +46,8 @@ test.each([
   ])
 })
 
-test.each(['getting-started/*', 'wordpress/*'])(
-  'finds nothing to detach in %s',
-  async (pattern) => expect(await adviceFor(await clusterWith(pattern))).toEqual([]),
+test.each(['getting-started/*', 'wordpress/*'])('finds nothing to detach in %s', async (pattern) =>
+  expect(await adviceFor(await clusterWith(pattern))).toEqual([]),
 )
 
 test('finds nothing to detach if a database operator applies the password', async () => {
