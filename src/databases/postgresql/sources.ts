@@ -8,7 +8,7 @@ import { runInTransaction } from './level-roles.ts'
 import { type Actor, adviseSet, mayActAs, runAs } from './set-role.ts'
 import { isSettled } from './source-progress.ts'
 
-/** The rollback to 0.4.0 adds a default privilege on types, which grants nothing: see docs/installation/upgrading-from-earlier-versions.md. */
+/** Leaves out default privileges on types. They grant nothing, and a former procedure for rolling back to 0.4.0 added one. */
 const DEFAULTS = `
   SELECT pg_get_userbyid(defaclrole) AS source, pg_get_userbyid(grantee) AS role, bool_or(defaclobjtype = 'r') AS "hasTables"
   FROM pg_default_acl, aclexplode(defaclacl) WHERE defaclnamespace = 0 AND defaclobjtype IN ('n', 'r', 'S') GROUP BY 1, 2`
