@@ -1,4 +1,5 @@
-# Replaces cert-manager in deploy/apiserver: the pods issue and renew their own certificates. See docs/operations/certificates.md.
+# Replaces cert-manager in deploy/apiserver: the pods issue and renew their own certificates.
+# See docs/operations/security-and-permissions.md#certificates.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

@@ -371,7 +371,8 @@ test("the page's resource name finds our Credential next to Cozystack's resource
 })
 
 test('every command on the page was run', () => {
-  expect(page.left()).toEqual([])
+  // standalone.test.ts runs this one.
+  expect(page.left()).toEqual(['#install-on-cozystack'])
 })
 
 test('docs/platform/installing-with-an-apiservice.md declares accounts without a patch of the CRD', async () => {

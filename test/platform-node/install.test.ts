@@ -113,7 +113,7 @@ describe('with both pods down', () => {
     )
     expect(await sweep()).toContain('"failures":0')
     expect(await psql('web', password)).toBe('web')
-    expect(page.left()).toEqual([])
+    expect(page.left('apiservice')).toEqual([])
   })
 })
 

@@ -63,5 +63,5 @@ test('the same request to /revoke revokes it', async () => {
 test('the cleanup removes the example and mintonce', async () => {
   await page.run('#serverless-cleanup')
   expect(await kubectl('get namespaces db shop mintonce --ignore-not-found -o name')).toBe('')
-  expect(page.left()).toEqual([])
+  expect(page.left('serverless')).toEqual([])
 })

@@ -1,4 +1,4 @@
-/** "On a platform" in docs/installation/variants.md. */
+/** "Using an install file or the Helm chart" in docs/platform/installing-with-an-apiservice.md. */
 import { readFile } from 'node:fs/promises'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { fixture } from '../support/fixtures.ts'
@@ -68,7 +68,7 @@ test('pods that never start block nothing by default, and failing closed is opti
 
   await kubectl('-n mintonce delete deployment mintonce-apiserver --cascade=foreground')
   await expect(order('Postgres', 'orders', ['web'])).rejects.toThrow('failed calling webhook')
-  await page.run('#release-getting-out')
+  await page.run('#apiservice-outage')
   await retry(() => order('Postgres', 'orders', ['web']))
   await kubectl(
     `-n ${TENANT} delete secret --ignore-not-found postgres-orders.seeded.account postgres-orders.open.account`,

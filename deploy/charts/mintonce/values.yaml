@@ -1,4 +1,4 @@
-# standalone, cozystack, knative, platform, platform-cert-manager or platform-knative. See docs/installation/variants.md.
+# standalone, cozystack, knative, platform, platform-cert-manager or platform-knative. See docs/installation/installing.md#variants.
 variant: standalone
 
 # A full image reference with a tag or a digest. In a clone, defaults to ghcr.io/mintonce/mintonce with the chart's

@@ -90,7 +90,7 @@ export const ROTATABLE_REASONS: Readonly<Record<'NoObstacle' | Obstacle['reason'
       "Exempt the controller's updates from the webhook. Or use two accounts, and restart the workload manually.",
     ],
     ManualRestart: [
-      'A restart would not replace the pods. The workload is paused, has the update strategy `OnDelete` or a partition, or [belongs to another controller](../platform/resource-differences.md#applications-that-run-on-knative). It may also be an [Argo Rollout that cannot be restarted](../applications/argo-rollouts.md#troubleshooting).',
+      'A restart would not replace the pods. The workload is paused, has the update strategy `OnDelete` or a partition, or [belongs to another controller](../applications/rotation-problems.md#applications-that-run-on-knative). It may also be an [Argo Rollout that cannot be restarted](../applications/argo-rollouts.md#troubleshooting).',
       'With one account. Another controller causes only a warning, because it may replace the pods itself.',
       "Use two accounts. During a rotation, follow the Login's message.",
     ],
