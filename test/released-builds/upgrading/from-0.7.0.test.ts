@@ -4,6 +4,7 @@ import { startMariadb } from '../../support/databases/mysql.ts'
 import { startPostgresql } from '../../support/databases/postgresql.ts'
 import type { Login } from '../../support/databases/server.ts'
 import { buildReleases } from '../builds.ts'
+import { imageOf } from '../deployments.ts'
 import { credentialsIn } from '../operator.ts'
 import { observe, SOON } from '../stored-server.ts'
 import { type Cluster, startCluster } from './cluster.ts'
@@ -38,6 +39,12 @@ async function rollBack(): Promise<void> {
   await cluster.switchTo(OLD)
 }
 
+async function undoRollout(): Promise<void> {
+  expect(await cluster.newClone.run('#rollback-list-revisions')).toContain(imageOf(OLD))
+  await cluster.newClone.run('#rollback-undo')
+  await cluster.switchTo(OLD)
+}
+
 test('0.7.0 serves an application and a team member', async () => {
   await cluster.installRelease()
   await Promise.all(sites.map(deploy))
@@ -47,6 +54,8 @@ describe.each([
   ['the upgrade', upgrade],
   ['a rollback', rollBack],
   ['a second upgrade', upgrade],
+  ['a rollback with "rollout undo"', undoRollout],
+  ['a third upgrade', upgrade],
 ] as const)('%s', (_, followGuide) => {
   test('keeps every password', () => expectPasswordsKept(sites, followGuide))
   test('revoking and minting work', () => Promise.all(sites.map(revokeAndMint)))
@@ -78,4 +87,9 @@ test('a rollback applies a stale password, unless it is revoked first', async ()
   await rollBack()
   for (const site of sites) await untilReason(site, 'Applied')
   expect([await admits(careful, logins[0]), await admits(careless, logins[1])]).toEqual([false, true])
+})
+
+test('each block was run in one of the clones', () => {
+  const { newClone, oldClone } = cluster
+  expect(newClone.left().filter((id) => oldClone.left().includes(id))).toEqual([])
 })
