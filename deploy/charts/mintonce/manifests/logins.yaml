@@ -675,7 +675,7 @@ spec:
         - node
         - dist/cli.js
         - deliver
-        image: ghcr.io/mintonce/mintonce:0.7.0
+        image: ghcr.io/mintonce/mintonce:0.8.0
         livenessProbe:
           failureThreshold: 3
           httpGet:
