@@ -1,7 +1,8 @@
 import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
-import { IS_USUAL_RUN, usualFilesOf } from './test/sizes.ts'
-import { sized, timeFor } from './test/support/soak.ts'
+import { parseCLI } from 'vitest/node'
+import { IS_SAMPLE, IS_USUAL_RUN, usualFilesOf } from './test/sizes.ts'
+import { IS_SOAK, sized, timeFor } from './test/support/soak.ts'
 import { cacheFolder } from './test/support/tools/cache.ts'
 import { Sequencer } from './test/support/vitest/sequencer.ts'
 
@@ -21,9 +22,13 @@ const suite = (name: string, options: object = {}): Suite => ({
 /** Files share a worker and its modules, so a test must undo what it changes globally. */
 const SHARED = { isolate: false, setupFiles: ['test/support/vitest/restore-globals.ts'] }
 
+/** `npm test` asks for the sample, but files that are selected by their path always run in full. */
+const RUNS_SAMPLE =
+  IS_SAMPLE && !IS_SOAK && parseCLI(['vitest', ...process.argv.slice(2)]).filter.length === 0
+
 /** In memory, no wait takes long, so a poll fails after five seconds, and any other wait after ten. */
 const IN_MEMORY = {
-  runner: './test/support/vitest/idle-limit.ts',
+  runner: RUNS_SAMPLE ? './test/support/vitest/sample.ts' : './test/support/vitest/idle-limit.ts',
   expect: { poll: { timeout: timeFor(5000) } },
   // The runner cannot tell whether a hook waits or computes.
   hookTimeout: timeFor(30_000),
@@ -73,6 +78,7 @@ export default defineConfig({
       NODE_COMPILE_CACHE: join(cacheFolder(), 'node-compile-cache'),
       // A call of kubectl takes a third less CPU time when it collects garbage less often.
       GOGC: '400',
+      ...(IS_SAMPLE && !RUNS_SAMPLE && { TEST_SIZE: 'full' }),
     },
     projects: SUITES.map((whole) => ({
       extends: true,

@@ -6,7 +6,7 @@
 /** `npm run test:databases` and `npm run test:api-server` run a part of the usual run. */
 const IS_LOCAL_RUN = process.env.TEST_SIZE === 'local'
 
-/** Without `TEST_SIZE`, which `.ci/run` and those two scripts set, a suite's command runs the whole suite. */
+/** Without `TEST_SIZE`, which `.ci/run`, `npm test` and those two scripts set, a suite's command runs the whole suite. */
 export const IS_USUAL_RUN = process.env.TEST_SIZE === 'usual' || IS_LOCAL_RUN
 
 /** The files of those two scripts. They must pass without root, and those of `control-plane` must not start a database. */
@@ -51,3 +51,43 @@ const SELECTED_FILES: typeof USUAL_FILES = IS_LOCAL_RUN ? LOCAL_FILES : USUAL_FI
 
 export const usualFilesOf = (suite: string): string[] =>
   (SELECTED_FILES[suite] ?? []).map((name) => `test/${suite}/${name}.test.ts`)
+
+/**
+ * These files start first, in this order, so that none of them keeps its suite running after the other files have ended.
+ * In a fresh clone, vitest has no earlier durations and sorts by file size instead. `ci-times.log` has the durations.
+ */
+export const LONGEST_FILES: readonly string[] = [
+  'engines/account-sets/servers',
+  'engines/account-sets/model',
+  'engines/account-sets/escalation',
+  'engines/import/clients',
+  'released-builds/last-release/account-sets',
+  'control-plane/contract-bundle',
+  'control-plane/availability/outcomes/single-events',
+  'processes/client-package',
+].map((name) => `test/${name}.test.ts`)
+
+/** `npm test` runs a sample of the slowest tests, unless it is given a path, `TEST_SIZE` or `SOAK=1`. CI runs all of them. */
+export const IS_SAMPLE = process.env.TEST_SIZE === 'sample'
+
+/** The sample of a table or a loop is its first case and every fifth case after it. */
+export const SAMPLE_EVERY = 5
+
+/** For a slow loop within a test. */
+export const LOOP_STEP = IS_SAMPLE ? SAMPLE_EVERY : 1
+
+export const sampled = <T>(cases: readonly T[]): T[] => cases.filter((_, index) => index % LOOP_STEP === 0)
+
+/**
+ * The files whose tables are sampled, because each row builds an in-memory cluster or runs a whole command.
+ * No test in them may depend on a row. That excludes the contract, which searches the output of earlier tests for leaks.
+ */
+export const SAMPLED_FILES: readonly string[] = [
+  'unit/cli/{check,doctor,import,rotate}/**/*',
+  'unit/controllers/logins/{consumer-lists,interrupted,responses}',
+  'unit/controllers/operator/{operator,silent-connections,reconcile/**/*}',
+  'unit/credentials/{secret/random-edits,view/*}',
+  'unit/databases/admin-secret/password',
+  'unit/platform/**/*',
+  'unit/stored-data/*',
+].map((name) => `test/${name}.test.ts`)

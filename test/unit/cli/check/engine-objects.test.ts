@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { runDefinitionCheck } from '../../../../src/cli/check/check.ts'
+import { sampled } from '../../../sizes.ts'
 import { codeOf } from '../../../support/pages/code.ts'
 import { check } from '../../../support/processes/check.ts'
 import { malformed } from '../../malformed.ts'
@@ -291,7 +292,7 @@ test.each(ERRORS)('rejects: %s', async (words, ...files) => {
 test.each([...WARNINGS, ...ERRORS])('survives malformed manifests: %s', async (_, ...files) => {
   const lines: string[] = []
   const print = (line: string) => lines.push(line)
-  for (const documents of malformed(files.map((file) => parse(file))))
+  for (const documents of sampled(malformed(files.map((file) => parse(file)))))
     await runDefinitionCheck({
       files: ['-'],
       release: undefined,

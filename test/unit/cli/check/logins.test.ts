@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
+import { sampled } from '../../../sizes.ts'
 import { codeOf } from '../../../support/pages/code.ts'
 import { check } from '../../../support/processes/check.ts'
 import { login, RIGHT, UNWORKABLE, WRONG } from '../../../support/samples/login-cases.ts'
@@ -310,11 +311,8 @@ test('no malformed input makes it throw or print a raw value', async () => {
     rotation: { schedule: '@daily', timeZone: 'UTC', request: 1 },
     restart: false,
   })
-  for (const objects of malformed([
-    full,
-    account('db.a', 'shop/orders'),
-    workload(env('URL'), reloader('a')),
-  ])) {
+  const valid = [full, account('db.a', 'shop/orders'), workload(env('URL'), reloader('a'))]
+  for (const objects of sampled(malformed(valid))) {
     const { stdout, stderr } = await checkAll(...objects)
     expect(stdout + stderr).not.toMatch(/undefined|\[object/)
   }

@@ -6,6 +6,7 @@ import type { RotateServices } from '../../../../src/cli/rotate/services.ts'
 import { UNKNOWN_SESSIONS } from '../../../../src/core/unchecked-replicas.ts'
 import { CallError } from '../../../../src/k8s/client/call-error.ts'
 import type { Secret } from '../../../../src/k8s/objects.ts'
+import { LOOP_STEP } from '../../../sizes.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { SimulatedController } from '../../controllers/logins/simulation/controller.ts'
 import { checkReady } from '../../controllers/logins/simulation/promises.ts'
@@ -250,7 +251,7 @@ describe('--leaked', () => {
     'with the accounts %j, revokes every earlier password after each call of a rotation, while the Login controller makes %i calls for each call of the command',
     async (accounts, stride) => {
       let isRotating = true
-      for (let calls = 1; isRotating; calls += 1) {
+      for (let calls = 1; isRotating; calls += LOOP_STEP) {
         const { world, helper, hooks, run } = await start({ accounts })
         world.requestRotation()
         for (let made = 1; made < calls && isRotating; made += 1) {

@@ -5,6 +5,7 @@ import { startOperator } from '../../../../src/controllers/operator/operator.ts'
 import { IDLE_CONNECTION_MS, WATCH_SECONDS } from '../../../../src/controllers/runtime/watch.ts'
 import { sleep, timeLimit, whenAborted } from '../../../../src/core/time-limit.ts'
 import { TIMEOUT_MS } from '../../../../src/k8s/client/client.ts'
+import { sampled } from '../../../sizes.ts'
 import { JANE, readyWorld, type World } from '../../../support/in-memory/operator-world.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { removeTeam, withJaneAndJoe } from './reconcile/teams/place.ts'
@@ -128,7 +129,7 @@ const BEGINNINGS = Array.from({ length: 20 }, (_, index) => 2 + 3 * index)
 
 test.each(Object.entries(CHANGES))('%s reaches the database in under 45 seconds', async (_, arrange) => {
   const delays: number[] = []
-  for (const beginning of BEGINNINGS) {
+  for (const beginning of sampled(BEGINNINGS)) {
     const { world, make, isApplied } = await arrange()
     const pool = createPool()
     const stop = startOver(pool, world)

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { LOOP_STEP } from '../../../sizes.ts'
 import { pick, type Random, seeded } from '../../../support/fuzz/http.ts'
 import { callOver } from '../../../support/in-memory/app-over.ts'
 import { RELEASE, SECRETS, type SyncPlace, syncPlace, users } from '../../../support/in-memory/sync-place.ts'
@@ -68,12 +69,12 @@ test.each<[string, (place: SyncPlace) => Promise<unknown>]>([
   ["a definition's account", (place) => place.orders(users('web')).then(place.sync)],
 ])('%s is never Revoked or NotIssued while it holds a value that was handed out', async (_, create) => {
   let comebacks = 0
-  for (let seed = SEED; seed < SEED + 20; seed += 1) {
+  for (let seed = SEED; seed < SEED + 20; seed += LOOP_STEP) {
     const place = await syncPlace()
     await create(place)
     comebacks += await play(place, seed)
   }
-  expect(comebacks).toBeGreaterThan(10)
+  expect(comebacks).toBeGreaterThan(10 / LOOP_STEP)
 })
 
 /** Without its template and its last value, a file cannot be written. The answer says what to fix. */

@@ -3,6 +3,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
 import { openDatabase } from '../../../../src/controllers/operator/connections/open-database.ts'
 import type { Endpoint } from '../../../../src/databases/database.ts'
+import { LOOP_STEP } from '../../../sizes.ts'
 import { pick, seeded } from '../../../support/fuzz/http.ts'
 import { callOver } from '../../../support/in-memory/app-over.ts'
 import { createWorld, secretWith, type World } from '../../../support/in-memory/operator-world.ts'
@@ -146,7 +147,7 @@ test.each<Engine>(['postgresql', 'mysql'])(
     const leaks: string[] = []
     const everything: string[] = []
 
-    for (let run = 0; run < RUNS; run += 1) {
+    for (let run = 0; run < RUNS; run += LOOP_STEP) {
       const { parts, password } = makePassword(random)
       const { values, server } = makeSecret(random, engine, password, port)
       const world = createWorld([{ name: 'jane' }])

@@ -1,4 +1,5 @@
 import { beforeAll, describe, expect, test } from 'vitest'
+import { LOOP_STEP } from '../../../sizes.ts'
 import {
   Cluster,
   EVENTS,
@@ -80,7 +81,7 @@ describe.each([
   })
 
   test('when the response to any call is lost', async () => {
-    for (let nth = 1; nth <= calls.filter((call) => /^[A-Z]/.test(call)).length; nth += 1) {
+    for (let nth = 1; nth <= calls.filter((call) => /^[A-Z]/.test(call)).length; nth += LOOP_STEP) {
       const cluster = await prepare()
       cluster.before(/^[A-Z]/, (count) => count === nth && LOSE_RESPONSE, nth)
       await cluster[part]({ concurrency: 1 })

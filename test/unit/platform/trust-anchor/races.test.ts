@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest'
 import { reconcile } from '../../../../src/platform/trust-anchor/reconcile.ts'
+import { LOOP_STEP, sampled } from '../../../sizes.ts'
 import { statusBody } from '../../../support/in-memory/faults.ts'
 import {
   ALL_METHODS,
@@ -76,7 +77,7 @@ test.each<[string, Step, Step | undefined, string]>([
     change ? inTurn(change, replica()) : replica(),
   ]
   const settled = { reason: change === spoil ? 'SourceRejected' : 'Projected', wrote: false }
-  for (const order of ordersOfTwo(CALLS)) {
+  for (const order of sampled(ordersOfTwo(CALLS))) {
     if (seen.some((called) => repeats(order, called))) continue
     acme = await createTenant(ALL_METHODS)
     await acme.secret({ name: 'other', data: { 'ca.crt': CA.second } })
@@ -86,7 +87,7 @@ test.each<[string, Step, Step | undefined, string]>([
     expect(await acme.reconcile(), order.join('')).toMatchObject(settled)
   }
   // Otherwise they never overlapped.
-  expect(seen.length).toBeGreaterThan(CALLS)
+  expect(seen.length).toBeGreaterThan(CALLS / LOOP_STEP)
 })
 
 test('a CA that is declared again just before its withdrawal is not deleted', async () => {

@@ -6,6 +6,7 @@ import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { readRecord } from '../../../../../src/cli/import/verify/folder.ts'
 import { runCheck } from '../../../../../src/cli/run/check.ts'
 import { createDocumentReader } from '../../../../../src/cli/shared/manifests/documents.ts'
+import { IS_SAMPLE } from '../../../../sizes.ts'
 
 const MIB = 2 ** 20
 const folder = await mkdtemp(join(tmpdir(), 'mintonce-limits-'))
@@ -55,7 +56,8 @@ test('rejects an oversized file in an import folder', async () => {
 
 test('limits the tokens of each document separately', { timeout: 120_000 }, async () => {
   const read = createDocumentReader()
-  const item = `- [${'\n'.repeat(800_000)} ]\n`
+  // Each line of a scalar counts as a token, and is much faster to parse than one.
+  const item = `- "${'\n'.repeat(800_000)} "\n`
   await expect(read(await write('one.yaml', item + item))).rejects.toThrow('1.5 million')
   expect(await read(await write('two.yaml', `${item}---\n${item}`))).toHaveLength(2)
 })
@@ -76,7 +78,7 @@ test('counts each line of a scalar as a token', async () => {
 })
 
 // Comparing every pair of keys would not finish.
-test('finds a duplicate among 150,000 keys', async () => {
+test.skipIf(IS_SAMPLE)('finds a duplicate among 150,000 keys', async () => {
   const keys = Array.from({ length: 150_000 }, (_, index) => `k${index}:\n`).join('')
   await expect(createDocumentReader()(await write('keys.yaml', `${keys}k0:\n`))).rejects.toThrow(
     'line 150001, column 1: this key appears twice',

@@ -1,4 +1,5 @@
 /** One run of the simulation: two helpers, and the random choices of one seed. */
+import { LOOP_STEP } from '../../../../sizes.ts'
 import { type Random, seeded } from '../../../../support/fuzz/http.ts'
 import { type Fate, SimulatedController } from './controller.ts'
 import { type Edit, oneOf } from './edits.ts'
@@ -93,7 +94,7 @@ export async function forSeeds(
   setup?: Setup,
 ): Promise<void> {
   const first = Number(process.env.MINTONCE_FUZZ_SEED ?? 1)
-  for (let seed = first; seed < first + count; seed += 1) {
+  for (let seed = first; seed < first + count; seed += LOOP_STEP) {
     const run = new Run(seed, setup)
     try {
       await story(run)
