@@ -2,10 +2,11 @@
 import { globSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { SUITES } from '../../../vitest.config.ts'
-import { USUAL_FILES, usualFilesOf } from '../../sizes.ts'
+import { LONGEST_FILES, SAMPLED_FILES, USUAL_FILES, usualFilesOf } from '../../sizes.ts'
 import { includesCommand, runByCi } from '../../support/pages/ci-steps.ts'
 import { readText } from '../../support/pages/page.ts'
 import { ROOT } from '../../support/root.ts'
+import { longestFirst } from '../../support/vitest/sequencer.ts'
 
 const { scripts } = JSON.parse(await readText('package.json'))
 
@@ -28,6 +29,18 @@ test('the full run has every test file', () => {
     files.filter((file) => !inFullRun.includes(file)),
     'CI never runs these files. Name them NAME.test.ts, and put them into a suite of vitest.config.ts',
   ).toEqual([])
+})
+
+test.each([...LONGEST_FILES, ...SAMPLED_FILES])('%s exists', (pattern) => {
+  expect(find([pattern]), 'test/sizes.ts names a file that does not exist').not.toEqual([])
+})
+
+test('the longest files start first, and the others keep their order', () => {
+  const files = ['b', 'model', 'a', 'servers'].map((name) => ({
+    name,
+    moduleId: `/clone/test/engines/account-sets/${name}.test.ts`,
+  }))
+  expect(longestFirst(files).map(({ name }) => name)).toEqual(['servers', 'model', 'b', 'a'])
 })
 
 describe('the usual run', () => {
