@@ -128,7 +128,8 @@ export function openDatabase(
   let queue: Promise<unknown> = Promise.resolve()
   function enqueue<T>(work: () => Promise<T>): Promise<T> {
     const answer = queue.then(work)
-    queue = answer
+    // Without its value, which would stay in memory until the next call.
+    queue = answer.then(() => undefined)
     return answer
   }
   return {
