@@ -131,7 +131,7 @@ export async function startComponent(host: Host, name: ComponentName, { folder, 
   }
 
   let current = await launch()
-  const totals = { earlierCpuMs: 0, peakMiB: 0, deaths: 0 }
+  const totals = { earlierCpuMs: 0, peakMiB: 0, unreclaimableMiB: 0, deaths: 0 }
   const stopping = new AbortController()
 
   /** False if the process has ended. */
@@ -140,6 +140,7 @@ export async function startComponent(host: Host, name: ComponentName, { folder, 
     if (!usage) return false
     current.cpuMs = usage.cpuMs
     totals.peakMiB = Math.max(totals.peakMiB, usage.peakMiB)
+    totals.unreclaimableMiB = Math.max(totals.unreclaimableMiB, usage.unreclaimableMiB)
     return true
   }
 
@@ -171,8 +172,8 @@ export async function startComponent(host: Host, name: ComponentName, { folder, 
     /** Since the first start. */
     usage() {
       sample()
-      const { earlierCpuMs, peakMiB, deaths } = totals
-      return { cpuMs: earlierCpuMs + current.cpuMs, peakMiB, limitMiB, deaths }
+      const { earlierCpuMs, ...rest } = totals
+      return { cpuMs: earlierCpuMs + current.cpuMs, limitMiB, ...rest }
     },
     async stop(signal?: NodeJS.Signals): Promise<void> {
       stopping.abort()

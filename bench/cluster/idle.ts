@@ -30,7 +30,7 @@ export async function watchIdle(cluster: Cluster, windowMs: number) {
   const tally = await readTally()
   say(`${cluster.label}: requests while idle: ${describeRequests(tally)}`)
   const driftIntervalMs = (windowMs * cluster.sets.length) / tally.driftChecks
-  return { slices, fullLists: tally.fullLists, driftIntervalMs }
+  return { slices, fullLists: tally.fullLists, driftIntervalMs, resyncedLogins: tally.logins.secrets.size }
 }
 
 /** The last slices that together last about this long, or all. */

@@ -48,12 +48,13 @@ export async function measureCluster(bench: Bench, plan: ClusterPlan): Promise<r
   bench.doing('idling')
   const [idle, smallIdle] = await Promise.all([watchIdle(large, plan.idleMs), watchIdle(small, plan.idleMs)])
   const tallies = await Promise.all([large.readTally(), small.readTally()])
-  const exhausted = [large, small].flatMap(listExhausted)
+  const exhausted = [large, small].flatMap((each) => [...each.firstStart.exhausted, ...listExhausted(each)])
   report(
     expectNone(`full lists of account Secrets in ${plan.idleMs / 1000} idle seconds`, idle.fullLists),
     expectNone('responses with 429 to the components', tallies[0].rejections + tallies[1].rejections),
     expectNone('components that ran out of memory', exhausted.length, exhausted),
     ...compareIdle(idle.slices, smallIdle.slices, small.label),
+    { what: 'Logins that were reconciled meanwhile', result: String(idle.resyncedLogins) },
     ...compareDriftChecks(idle, smallIdle, small.label),
     ...compareMemory(large, small),
   )
@@ -72,8 +73,12 @@ async function prepare(bench: Bench, { settleMs }: ClusterPlan, sets: number, fr
   await seed(started, from)
   const readTally = await started.startTally()
   const operator = await settleOperator(started, from, settleMs)
+  const firstStart = { peakMiB: peakOf(started, 'operator'), exhausted: listExhausted(started) }
+  // On two cores, the Logins would otherwise not settle before their first resync.
+  await started.stop(['operator'])
   const logins = await settleLogins(started, from, settleMs)
-  return { ...started, readTally, settling: { operator, logins } }
+  await settleOperator(started, from, settleMs)
+  return { ...started, readTally, firstStart, settling: { operator, logins } }
 }
 
 const expectNone = (what: string, count: number, details: readonly string[] = []): Finding => ({
@@ -96,22 +101,25 @@ const compareSettling = (large: Prepared, small: Prepared): readonly Line[] =>
 
 const listExhausted = ({ label, components }: Cluster): readonly string[] =>
   [...components].flatMap(([name, component]) => {
-    const { deaths, peakMiB, limitMiB } = component.usage()
-    if (deaths === 0 && peakMiB <= limitMiB) return []
-    return `${COMPONENTS[name].title} with ${label}: ${peakMiB.toFixed(0)} of ${limitMiB} MiB, ${deaths} restarts`
+    const { deaths, unreclaimableMiB, limitMiB } = component.usage()
+    if (deaths === 0 && unreclaimableMiB <= limitMiB) return []
+    return `${COMPONENTS[name].title} with ${label}: ${unreclaimableMiB.toFixed(0)} of ${limitMiB} MiB, ${deaths} restarts`
   })
 
 const peakOf = ({ components }: Cluster, name: (typeof NAMES)[number]): number =>
   Number(components.get(name)?.usage().peakMiB)
 
-const compareMemory = (large: Cluster, small: Cluster): readonly Line[] =>
-  NAMES.map((name) => ({
+function compareMemory(large: Prepared, small: Prepared): readonly Line[] {
+  const peakIn = (cluster: Prepared, name: (typeof NAMES)[number]) =>
+    Math.max(peakOf(cluster, name), name === 'operator' ? cluster.firstStart.peakMiB : 0)
+  return NAMES.map((name) => ({
     what: `peak memory of ${COMPONENTS[name].title}`,
     against: small.label,
     unit: 'MiB',
-    ours: [peakOf(large, name)],
-    baseline: [peakOf(small, name)],
+    ours: [peakIn(large, name)],
+    baseline: [peakIn(small, name)],
   }))
+}
 
 /** The averages cover one period of the Login controller, and so exactly one of its resyncs. */
 function compareIdle(large: readonly Slice[], small: readonly Slice[], against: string): readonly Line[] {
@@ -139,13 +147,14 @@ const ofBoth = (slices: readonly Slice[]): number => toMillicores(slices, 'mint'
 
 /**
  * The release does not run for a whole period, so the cost of a resync is estimated from its start, in which it has
- * reconciled every Login `rounds` times. If it has not settled, only the time that it has used counts, as a lower bound.
+ * reconciled every Login `rounds` times. If it has not settled, its pace is extrapolated, up to being busy all the time.
  */
 function estimatePeriod(settling: Settling, idle: readonly Slice[], rounds: number): number {
   const measured = [settling, ...idle]
   const share = measured.reduce((sum, { ms }) => sum + ms, 0) / RESYNC_MS
   const background = settling.problem ? 0 : ofBoth(idle)
-  return background + (Math.max(ofBoth(measured) - background, 0) * share) / Math.max(rounds, 1)
+  const resyncs = Math.max(rounds, settling.problem ? share : 1)
+  return background + (Math.max(ofBoth(measured) - background, 0) * share) / resyncs
 }
 
 async function compareRelease(

@@ -26,8 +26,11 @@ function readStat(pid: number | string) {
 /** Undefined if the process has ended. */
 export function readProcess(pid: number) {
   const { cpuMs } = readStat(pid)
-  const [, peak] = /VmHWM:\s+(\d+)/.exec(read(pid, 'status')) ?? []
-  return peak === undefined ? undefined : { cpuMs, peakMiB: Number(peak) / 1024 }
+  const status = read(pid, 'status')
+  const mibOf = (field: string) => Number(new RegExp(`${field}:\\s+(\\d+)`).exec(status)?.[1]) / 1024
+  if (Number.isNaN(mibOf('VmHWM'))) return undefined
+  // At a memory limit, the kernel drops the pages of files, such as Node's executable, before it kills the process.
+  return { cpuMs, peakMiB: mibOf('VmHWM'), unreclaimableMiB: mibOf('VmHWM') - mibOf('RssFile') }
 }
 
 export const parentOf = (pid: number): number => Number(readStat(pid).parent)

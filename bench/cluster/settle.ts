@@ -60,8 +60,10 @@ async function settle(
 
 export function settleOperator(cluster: Cluster, from: Build, limitMs: number): Promise<Settling> {
   const start = () => cluster.start('operator', from)
-  return settle(cluster, 'the operator has', limitMs, start, async () => {
+  return settle(cluster, 'the operator has', limitMs, start, async ({ driftChecks }) => {
     if (!(await cluster.components.get('operator')?.isWatching())) return 'the operator is not watching'
+    if (driftChecks < cluster.sets.length)
+      return `${cluster.sets.length - driftChecks} AccountSets are not checked`
     for (const namespace of namespacesOf(cluster.sets)) {
       const sets: readonly AccountSet[] = (await cluster.admin.get(accountSetsPath(namespace))).items
       const waiting = sets.filter((set) => !isSetSettled(set, MEMBERS_PER_SET))
