@@ -10,6 +10,11 @@ const SLOW_MS = 2000
 const MAX_RUNNING = { all: 64, ofNamespace: 32 }
 /** For each namespace, within `SLOW_MS`. This limits its calls and its share of the CPU. */
 const MAX_STARTS = 40
+/**
+ * A resync can use up all slots and starts, and a revocation must not wait for it. Urgent work therefore has extra ones.
+ * A namespace uses at most one extra slot at a time.
+ */
+const EXTRA = { slots: 2, starts: 10 }
 
 interface Namespace {
   readonly urgent: Set<string>
@@ -19,12 +24,19 @@ interface Namespace {
   recentStarts: number
 }
 
+interface Pool {
+  /** `allRunning` includes the work that has released its slot. */
+  readonly hasRoom: (namespace: Namespace, allRunning: number) => boolean
+  readonly take: (namespace: Namespace) => void
+  readonly release: (namespace: Namespace) => void
+}
+
 /** `work` must not reject. It returns the delay until it wants to run again, if it does. */
 export function createQueue(work: (key: string) => Promise<number | undefined>, signal: AbortSignal) {
   /** The one that has waited longest for a start comes first. */
   const namespaces = new Map<string, Namespace>()
   const running = new Map<string, Promise<void>>()
-  const keysWithSlot = new Set<string>()
+  const [slots, extraSlots] = [createSlots(), createExtraSlots()]
   const timers = new Map<string, NodeJS.Timeout>()
   const slowTimers = new Set<NodeJS.Timeout>()
   signal.addEventListener('abort', () => [...timers.values(), ...slowTimers].forEach(clearTimeout))
@@ -37,52 +49,36 @@ export function createQueue(work: (key: string) => Promise<number | undefined>, 
     startNext()
   }
 
-  function hasRoom(namespace: Namespace): boolean {
-    if (namespace.recentStarts >= MAX_STARTS) return false
-    // The reserved slots are for namespaces in which nothing runs.
-    if (namespace.running === 0) return true
-    return (
-      keysWithSlot.size < SLOTS.all - SLOTS.reserved &&
-      namespace.usedSlots < SLOTS.ofNamespace &&
-      namespace.running < MAX_RUNNING.ofNamespace &&
-      running.size < MAX_RUNNING.all
-    )
-  }
-
-  function findNext(kind: 'urgent' | 'waiting') {
+  function findNext(kind: 'urgent' | 'waiting', pool: Pool) {
     for (const namespace of namespaces.values()) {
-      if (!hasRoom(namespace)) continue
-      for (const key of namespace[kind]) if (!running.has(key)) return { key, namespace }
+      if (!pool.hasRoom(namespace, running.size)) continue
+      for (const key of namespace[kind]) if (!running.has(key)) return { key, namespace, pool }
     }
     return undefined
   }
 
   function startNext(): void {
-    while (!signal.aborted && keysWithSlot.size < SLOTS.all) {
-      const next = findNext('urgent') ?? findNext('waiting')
+    while (!signal.aborted) {
+      const next = findNext('urgent', slots) ?? findNext('urgent', extraSlots) ?? findNext('waiting', slots)
       if (!next) return
-      running.set(next.key, run(next.key, next.namespace))
+      running.set(next.key, run(next.key, next.namespace, next.pool))
     }
   }
 
-  async function run(key: string, namespace: Namespace): Promise<void> {
+  async function run(key: string, namespace: Namespace, pool: Pool): Promise<void> {
     const name = namespaceOf(key)
     namespaces.delete(name)
     namespaces.set(name, namespace)
     for (const keys of [namespace.urgent, namespace.waiting]) keys.delete(key)
     clearTimeout(timers.get(key))
     timers.delete(key)
-    keysWithSlot.add(key)
-    namespace.usedSlots += 1
+    pool.take(namespace)
     namespace.running += 1
     namespace.recentStarts += 1
 
     let hasSlot = true
     function releaseSlot(): void {
-      if (hasSlot) {
-        keysWithSlot.delete(key)
-        namespace.usedSlots -= 1
-      }
+      if (hasSlot) pool.release(namespace)
       hasSlot = false
       if (isIdle(namespace)) namespaces.delete(name)
       startNext()
@@ -102,6 +98,40 @@ export function createQueue(work: (key: string) => Promise<number | undefined>, 
   }
 
   return { add, finishRunning: () => Promise.all(running.values()) }
+}
+
+const mayRunMore = (namespace: Namespace, allRunning: number): boolean =>
+  namespace.running === 0 || (namespace.running < MAX_RUNNING.ofNamespace && allRunning < MAX_RUNNING.all)
+
+function createSlots(): Pool {
+  let used = 0
+  function change(namespace: Namespace, by: number): void {
+    used += by
+    namespace.usedSlots += by
+  }
+  return {
+    hasRoom(namespace, allRunning) {
+      if (namespace.recentStarts >= MAX_STARTS || !mayRunMore(namespace, allRunning)) return false
+      // The reserved slots are for namespaces in which nothing runs.
+      if (namespace.running === 0) return used < SLOTS.all
+      return used < SLOTS.all - SLOTS.reserved && namespace.usedSlots < SLOTS.ofNamespace
+    },
+    take: (namespace) => change(namespace, 1),
+    release: (namespace) => change(namespace, -1),
+  }
+}
+
+function createExtraSlots(): Pool {
+  const holders = new Set<Namespace>()
+  return {
+    hasRoom: (namespace, allRunning) =>
+      holders.size < EXTRA.slots &&
+      !holders.has(namespace) &&
+      namespace.recentStarts < MAX_STARTS + EXTRA.starts &&
+      mayRunMore(namespace, allRunning),
+    take: (namespace) => void holders.add(namespace),
+    release: (namespace) => void holders.delete(namespace),
+  }
 }
 
 const namespaceOf = (key: string): string => key.split('/', 1)[0] ?? ''

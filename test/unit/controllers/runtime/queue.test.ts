@@ -20,10 +20,11 @@ test('work that hangs gives up its slot, and urgent work goes first', async () =
   const { add, started } = queueOf(() => new Promise(() => undefined))
   for (let number = 0; number < 20; number += 1) add(`hangs-${number}/a`)
   add('ordinary')
-  add('urgent', true)
   expect(started).toHaveLength(8)
+  for (const key of ['first', 'second', 'third']) add(key, true)
+  expect(started.slice(8)).toEqual(['first', 'second'])
   await vi.advanceTimersByTimeAsync(4000)
-  expect([started[8], started.at(-1)]).toEqual(['urgent', 'ordinary'])
+  expect([started[10], started.at(-1)]).toEqual(['third', 'ordinary'])
 })
 
 test('a key that is added while it runs, runs once more afterwards', async () => {
@@ -58,6 +59,22 @@ test('two busy namespaces leave slots for others', () => {
   addMany(add, 'b', 100)
   for (const key of ['c/0', 'd/0']) add(key)
   expect(started.slice(4)).toEqual(['b/0', 'b/1', 'c/0', 'd/0'])
+})
+
+test('urgent work starts at once during a resync, but one namespace cannot take both extra slots', () => {
+  const { add, started } = queueOf(hangs)
+  for (const namespace of ['a', 'b']) addMany(add, namespace, 100)
+  for (const key of ['a/urgent', 'a/also-urgent', 'b/urgent']) add(key, true)
+  expect(started.slice(6)).toEqual(['a/urgent', 'b/urgent'])
+})
+
+test('urgent work has a few starts left after a resync has used up the rate of its namespace', async () => {
+  const { add, started } = queueOf(async () => undefined)
+  addMany(add, 'a', 200)
+  await vi.advanceTimersByTimeAsync(100)
+  for (let number = 0; number < 20; number += 1) add(`a/urgent-${number}`, true)
+  await vi.advanceTimersByTimeAsync(100)
+  expect(started.filter((key) => key.includes('urgent'))).toHaveLength(10)
 })
 
 test('slow work accumulates only to a limit, and a new namespace still gets a slot', async () => {
