@@ -48,7 +48,8 @@ function timeRead(cluster: Cluster): Promise<number> {
 }
 
 /** A rejected login costs the server as much as a good one, so this asks the catalog until a verifier has been written. */
-async function mintAndLogIn(cluster: Cluster, { person, team }: ReturnType<typeof pick>) {
+async function timeFirstLogin(cluster: Cluster): Promise<number> {
+  const { person, team } = pick(cluster)
   const server = cluster.serverOf(team.namespace)
   const [before] = await server.asAdmin('SELECT txid_current() AS id')
   const startedAt = performance.now()
@@ -56,11 +57,7 @@ async function mintAndLogIn(cluster: Cluster, { person, team }: ReturnType<typeo
   const changed = `SELECT FROM pg_authid WHERE rolname = '${username}' AND xmin::text::bigint > ${before?.id}`
   await poll(async () => (await server.asAdmin(changed)).length > 0)
   const session = await server.connect(username, password)
-  return { session, ms: performance.now() - startedAt }
-}
-
-async function timeFirstLogin(cluster: Cluster): Promise<number> {
-  const { session, ms } = await mintAndLogIn(cluster, pick(cluster))
+  const ms = performance.now() - startedAt
   session.close()
   return ms
 }
@@ -68,7 +65,10 @@ async function timeFirstLogin(cluster: Cluster): Promise<number> {
 async function timeRevocation(cluster: Cluster): Promise<number> {
   const member = pick(cluster)
   const client = cluster.clientOf(member.person)
-  const { session } = await mintAndLogIn(cluster, member)
+  const mint = () => client.mint(member.team, { waitSeconds: 10 }).then(unwrap)
+  // Without the wait, the revocation might queue behind the reconciliation that applies this password.
+  const { username, password = '' } = (await mint()).status
+  const session = await cluster.serverOf(member.namespace).connect(username, password)
   const isTerminated = session.query(`SELECT pg_sleep(${LIMIT_MS / 1000})`).then(
     () => false,
     () => true,
@@ -80,7 +80,7 @@ async function timeRevocation(cluster: Cluster): Promise<number> {
       throw new Error(`not within ${LIMIT_MS / 1000} s`)
   }).finally(session.close)
   // The member gets a password again, so that both clusters stay alike.
-  unwrap(await client.mint(member.team, { waitSeconds: 10 }))
+  await mint()
   return ms
 }
 
