@@ -1,6 +1,6 @@
 /** The phases of the `cluster` row, and the lines that each adds to the table. */
 import { buildRelease, LAST_RELEASE } from '../../test/support/tools/releases.ts'
-import { cells, type Finding, type Line, median } from '../figures.ts'
+import { cells, type Finding, type Line } from '../figures.ts'
 import { type Bench, say } from '../measure.ts'
 import { workFolder } from '../servers.ts'
 import { type Build, COMPONENTS, NAMES } from './components.ts'
@@ -176,7 +176,7 @@ async function compareRelease(
     `peaks of ${peakOf(large, 'mint').toFixed(0)} and ${peakOf(large, 'logins').toFixed(0)} MiB`,
     ...listExhausted(large),
   ]
-  const typical = (all: readonly Slice[]) => median(all.map((slice) => ofBoth([slice])))
+  const least = (all: readonly Slice[]) => Math.min(...all.map((slice) => ofBoth([slice])))
   const common = {
     against: settling.problem ? `${RELEASE}, not settled` : RELEASE,
     unit: 'millicores',
@@ -191,6 +191,6 @@ async function compareRelease(
       ours: [ofBoth(lastSlices(ours, RESYNC_MS))],
       baseline: [hasResync ? estimatePeriod(settling, slices, rounds) : ofBoth(slices)],
     },
-    { what: 'part: between resyncs', ...common, ours: [typical(ours)], baseline: [typical(slices)] },
+    { what: 'part: in the quietest minute', ...common, ours: [least(ours)], baseline: [least(slices)] },
   ]
 }
