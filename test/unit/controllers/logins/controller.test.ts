@@ -161,8 +161,11 @@ test('a changed Credential is reconciled ahead of a resync', async () => {
   await vi.advanceTimersByTimeAsync(5100)
   order.length = 0
   watch()?.send('MODIFIED', credential, '2')
+  // The resync has used up the namespace's starts for the next two seconds.
+  await vi.advanceTimersByTimeAsync(100)
+  expect(new Set(order)).toEqual(new Set(['app-199']))
   await vi.advanceTimersByTimeAsync(10_000)
-  expect([order[0], order.length]).toEqual(['app-199', 160])
+  expect(new Set(order).size).toBe(160)
 })
 
 test('the Credentials of team members are not requested', async () => {
