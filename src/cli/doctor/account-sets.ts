@@ -10,7 +10,7 @@ import { readAccountSet } from '../check/account-set-manifest.ts'
 import { age } from '../shared/cluster/reader.ts'
 import { quote } from '../shared/manifests/sentences.ts'
 import { error, fine, orOk, PATIENCE_MS, type Remark, warning } from './finding.ts'
-import { type Installation, KUBECTL, servedNamespaces, upgrade } from './installation.ts'
+import { type Installation, KUBECTL, servedNamespaces, servesNamespace, upgrade } from './installation.ts'
 import type { Live } from './live.ts'
 import { toRemarks } from './remarks.ts'
 import { fitWarning } from './unequal-users.ts'
@@ -102,7 +102,10 @@ function listOtherUsers({ metadata, status }: AccountSet): readonly Remark[] {
   return [fine(`${nameOf(metadata)}, other users that can log in: ${count}${list}`), ...byOwner]
 }
 
-function explainNoOperator(namespace: string, { operator, release }: Installation): Remark | undefined {
+function explainNoOperator(
+  namespace: string,
+  { operator, copies, release }: Installation,
+): Remark | undefined {
   const object = 'deployment/mintonce-operator'
   if (!operator) {
     const remedy = release
@@ -114,8 +117,8 @@ function explainNoOperator(namespace: string, { operator, release }: Installatio
       remedy,
     )
   }
+  if ([operator, ...copies.operator].some((each) => servesNamespace(each, namespace))) return undefined
   const served = servedNamespaces(operator)
-  if (served.length === 0 || served.includes(namespace)) return undefined
   const remedy = release
     ? upgrade(release, `operator.namespaces={${[...served, namespace]}}`)
     : `add --namespace=${namespace} to its args, and bind its role there ("Chosen namespaces only" in docs/installation/installing.md)`

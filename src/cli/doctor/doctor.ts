@@ -148,7 +148,7 @@ async function examineMintService(
   installation: Installation,
   namespace?: string,
 ) {
-  const { name, release, deployment, loginController, operator } = installation
+  const { name, release, deployment, loginController, operator, copies } = installation
   await run('installation', () => [fine(release ? `${name}, Helm release ${release.name}` : name)])
   if (release) await run('installation', () => checkHelm(reader, release.name))
   await run('rights', () => checkPermissions(reader, installation))
@@ -163,8 +163,10 @@ async function examineMintService(
     await run('ca-bundle', () => checkCaBundles(reader, installation))
     await run('api', () => checkApi(reader, installation, deployment, namespace))
   }
-  if (loginController) await run('helper', () => checkDeployment(reader, loginController))
-  if (operator) await run('operator', () => checkDeployment(reader, operator))
+  for (const each of [loginController, ...copies.loginController])
+    if (each) await run('helper', () => checkDeployment(reader, each))
+  for (const each of [operator, ...copies.operator])
+    if (each) await run('operator', () => checkDeployment(reader, each))
 }
 
 async function examineAccounts(

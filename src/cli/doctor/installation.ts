@@ -3,7 +3,7 @@
 import type { V1APIService, V1Deployment, V1ObjectMeta, V1PodTemplateSpec } from '@kubernetes/client-node'
 import { shellWord } from '../../core/text.ts'
 import { AGGREGATED_GROUP } from '../../kubectl/flags.ts'
-import type { ClusterReader, KnativeService } from '../shared/cluster/reader.ts'
+import { type ClusterReader, isForbidden, type KnativeService } from '../shared/cluster/reader.ts'
 
 /** The shipped admission policies name this namespace. */
 export const NAMESPACE = 'mintonce'
@@ -33,6 +33,8 @@ export interface Installation extends Workload {
   readonly apiService: V1APIService | undefined
   readonly loginController: V1Deployment | undefined
   readonly operator: V1Deployment | undefined
+  /** The further Deployments of a controller that is split by namespace. */
+  readonly copies: Readonly<Record<'loginController' | 'operator', readonly V1Deployment[]>>
   readonly group: string
 }
 
@@ -71,13 +73,35 @@ export async function findInstallation(reader: ClusterReader): Promise<Installat
   const apiService = deployment && (await reader.get(API_SERVICES, `v1alpha1.${group}`))
   const loginController = await reader.get('apps/v1/deployments', 'mintonce-logins', NAMESPACE)
   const operator = await reader.get('apps/v1/deployments', 'mintonce-operator', NAMESPACE)
-  return { ...workload, deployment, knative, apiService, loginController, operator, group }
+  const copies = {
+    loginController: await findCopies(reader, loginController, 'logins'),
+    operator: await findCopies(reader, operator, 'operator'),
+  }
+  return { ...workload, deployment, knative, apiService, loginController, operator, copies, group }
+}
+
+async function findCopies(reader: ClusterReader, shipped: V1Deployment | undefined, component: string) {
+  if (!shipped || servedNamespaces(shipped).length === 0) return []
+  const labelSelector = `app.kubernetes.io/name=mintonce,app.kubernetes.io/component=${component}`
+  try {
+    const all = await reader.list('apps/v1/deployments', NAMESPACE, { labelSelector })
+    return all.filter(({ metadata }) => metadata?.name !== shipped.metadata?.name)
+  } catch (error) {
+    // The other checks of the installation need only the permission to get a Deployment.
+    if (isForbidden(error)) return []
+    throw error
+  }
 }
 
 /** The namespaces in the arguments of the Login controller or the operator. Empty if it serves all. */
 export function servedNamespaces({ spec }: V1Deployment): readonly string[] {
   const args = spec?.template.spec?.containers.flatMap(({ args }) => args ?? []).join(' ') ?? ''
   return [...args.matchAll(/(?<!\S)(?:--namespace|-n)[= ](\S+)/g)].map(([, name = '']) => name)
+}
+
+export function servesNamespace(controller: V1Deployment, namespace: string): boolean {
+  const served = servedNamespaces(controller)
+  return served.length === 0 || served.includes(namespace)
 }
 
 /** A service mesh may put its own container first. */

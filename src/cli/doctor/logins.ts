@@ -16,7 +16,7 @@ import { checkLogin } from '../check/login.ts'
 import { readLogin } from '../check/login-manifest.ts'
 import { age } from '../shared/cluster/reader.ts'
 import { error, orOk, PATIENCE_MS, type Remark, warning } from './finding.ts'
-import { type Installation, KUBECTL, servedNamespaces, upgrade } from './installation.ts'
+import { type Installation, KUBECTL, servedNamespaces, servesNamespace, upgrade } from './installation.ts'
 import type { Live } from './live.ts'
 import { toRemark } from './remarks.ts'
 import { SERVING } from './serving.ts'
@@ -166,7 +166,10 @@ function findPatience({ spec }: Login, reason: string): number {
   return PATIENCE_MS + 1000 * (settleSeconds + standbyLagSeconds)
 }
 
-function explainMissingController(namespace: string, { loginController, release, knative }: Installation) {
+function explainMissingController(
+  namespace: string,
+  { loginController, copies, release, knative }: Installation,
+) {
   const object = 'deployment/mintonce-logins'
   if (!loginController) {
     const remedy = release
@@ -174,8 +177,9 @@ function explainMissingController(namespace: string, { loginController, release,
       : `kubectl apply -k ${knative ? 'knative' : 'deploy'}/logins # with your image`
     return { object, problem: 'is missing, so no Login controller in this cluster serves the Logins', remedy }
   }
+  if ([loginController, ...copies.loginController].some((each) => servesNamespace(each, namespace)))
+    return undefined
   const served = servedNamespaces(loginController)
-  if (served.length === 0 || served.includes(namespace)) return undefined
   const remedy = release
     ? upgrade(release, `logins.namespaces={${[...served, namespace]}}`)
     : `add --namespace=${namespace} to its args, and bind its roles there ("Chosen namespaces only" in docs/installation/installing.md)`

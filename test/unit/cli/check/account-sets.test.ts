@@ -270,6 +270,15 @@ describe('check', () => {
 describe('doctor', () => {
   const accountSet = (cluster: Cluster) => cluster.find('AccountSet', 'orders')
   const operator = (cluster: Cluster) => cluster.find('Deployment', 'mintonce-operator')
+  /** Restricts the operator to another namespace, and returns a copy of it that serves the AccountSet. */
+  function splitOperator(cluster: Cluster) {
+    const copy = structuredClone(operator(cluster))
+    copy.metadata.name = 'mintonce-db-operator'
+    copy.spec.template.spec.containers[0].args.push('--namespace=db')
+    operator(cluster).spec.template.spec.containers[0].args.push('--namespace=other')
+    cluster.add(copy)
+    return cluster.find('Deployment', 'mintonce-db-operator')
+  }
   const setReady = (cluster: Cluster, reason: string, since: number) =>
     set(accountSet(cluster).status.conditions[0], {
       status: 'False',
@@ -335,6 +344,12 @@ describe('doctor', () => {
       'the operator serves another namespace',
       (cluster) => operator(cluster).spec.template.spec.containers[0].args.push('--namespace=other'),
       /^error account-sets .* does not serve the AccountSets in namespace db => add --namespace=db/,
+    ],
+    ['a copy of the operator serves the namespace', splitOperator],
+    [
+      'that copy does not run',
+      (cluster) => set(splitOperator(cluster).spec, { replicas: 0 }),
+      /^error operator deployment\/mintonce-db-operator: is scaled to 0 .*--replicas=1/,
     ],
     [
       'the operator has never run',

@@ -127,6 +127,17 @@ describe('accounts and Logins', () =>
       /^error logins .* does not serve the Logins in namespace shop/,
     ],
     [
+      'a Login controller that is split by namespace',
+      (c) => {
+        const shipped = c.find('Deployment', 'mintonce-logins')
+        const copy = structuredClone(shipped)
+        copy.metadata.name = 'mintonce-shop-logins'
+        copy.spec.template.spec.containers[0].args.push('--namespace=shop')
+        shipped.spec.template.spec.containers[0].args.push('--namespace=other')
+        c.add(copy)
+      },
+    ],
+    [
       'a Login controller that does not run',
       (c) => [set(c.find('Deployment', 'mintonce-logins').spec, { replicas: 0 }), delete login(c).status],
       /^error helper .* --replicas=1$/,
