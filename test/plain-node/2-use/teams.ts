@@ -166,9 +166,9 @@ export function testTeamsPage(asSuperuser: (sql: string) => Promise<string>): vo
 
   test('ten parallel commands succeed, and none of their passwords works afterwards', async () => {
     const script = `psql -XAtc 'select 6 * 7' && echo "$PGPASSWORD"`
-    const results = await Promise.all(
-      Array.from({ length: 10 }, () => kubectlAs('maria', `mint ${TEAM} --reason INC-2042 -- sh -c`, script)),
-    )
+    // The commands compete with the database for the CPU, so it can take longer than the default wait.
+    const line = `mint ${TEAM} --reason INC-2042 --wait=3m -- sh -c`
+    const results = await Promise.all(Array.from({ length: 10 }, () => kubectlAs('maria', line, script)))
     for (const { code, stdout, stderr } of results)
       expect([code, stdout], stderr).toEqual([0, expect.stringMatching(/^42\n\w+\n$/)])
 

@@ -7,6 +7,12 @@ import { isRunning } from '../tools/cache.ts'
 
 const PREFIX = 'mintonce-node.'
 
+/**
+ * Four times the default, for cgroups v1 and v2. With the default, all pods together count as one of the machine's busy
+ * processes. A pod without a CPU request, such as a database, then gets almost nothing while the mint service is busy.
+ */
+const CPU_WEIGHT = { 'cpu.shares': 4096, 'cpu.weight': 400 }
+
 /** One for each controller with cgroups v1, a single one with v2. */
 const hierarchies = async (): Promise<readonly string[]> =>
   (await readFile('/proc/mounts', 'utf8')).match(/\S+(?= cgroup2? rw)/g) ?? []
@@ -19,6 +25,10 @@ export async function createCgroup(): Promise<string> {
     await mkdir(join(root, name), { recursive: true })
     for (const file of ['cpuset.cpus', 'cpuset.mems'].filter((each) => existsSync(join(root, each)))) {
       await writeFile(join(root, name, file), await readFile(join(root, file)))
+    }
+    for (const [file, weight] of Object.entries(CPU_WEIGHT)) {
+      const path = join(root, name, file)
+      if (existsSync(path)) await writeFile(path, String(weight))
     }
   }
   return name
