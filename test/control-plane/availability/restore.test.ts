@@ -36,9 +36,7 @@ async function deploy(engine: Engine, dualPassword: boolean, context: TestContex
 
   /** Runs a block of the manual for this namespace only. */
   function runIn(cwd: string, block: string) {
-    const script = block
-      .replaceAll(' -A ', ` -n ${id} `)
-      .replace('-n db get secret orders-admin', `-n ${id} get secret admin`)
+    const script = block.replaceAll(' -A ', ` -n ${id} `)
     const PATH = `${site.plugins.bin}:${dirname(plane.binaries.kubectl)}:${process.env.PATH}`
     const env = { PATH, KUBECONFIG: plane.kubeconfig, KUBECACHEDIR: join(plane.folder, 'kubectl-cache') }
     return succeed('bash', ['-eo', 'pipefail', '-c', script], { cwd, env })

@@ -154,9 +154,11 @@ test('7. a rotation revokes the password that the superuser had set', async () =
   expect(await query(uri)).toContain('password authentication failed')
 })
 
-test('8. the application keeps working through a backup and a restore', async () => {
+test('8. a restore brings back the Secrets of steps 3 and 4, and the application keeps working', async () => {
   await page.run('#operations-back-up')
   expect(await readFile(join(page.folder, 'backup/accounts.yaml'), 'utf8')).toContain('orders.web-a.account')
+  await kubectl('-n db delete secrets orders-db-admin orders-ca')
+  await kubectl(`wait --for=condition=Ready=False --timeout=3m ${ACCOUNT_SET}`)
   await page.run('#operations-restore', '#operations-restore-resources')
   await kubectl(`wait --for=condition=Ready --timeout=3m ${ACCOUNT_SET}`)
   await expectApplicationAs('web-a')
