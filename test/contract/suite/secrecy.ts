@@ -49,12 +49,11 @@ export function secrecy({ backend }: Contract): void {
       expect(leaks(elsewhere.join('\n'), values)).toEqual([])
     })
 
-    test('the search finds a password at every base64 alignment', () => {
+    test('the search finds a password at every offset, in the clear and in base64', () => {
       const password = 'Zq3xN8vT1mKc7LrW5dYp0HsB2gJf9EaU'
-      for (const shift of ['', 'a', 'ab', 'abc']) {
-        expect(leaks(Buffer.from(`${shift}${password}tail`).toString('base64'), [password])).toEqual([
-          password,
-        ])
+      for (let offset = 0; offset < 48; offset++) {
+        const text = `${'a'.repeat(offset)}${password}tail`
+        for (const form of [text, btoa(text)]) expect(leaks(form, [password]), form).toEqual([password])
       }
     })
   })

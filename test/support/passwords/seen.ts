@@ -26,7 +26,28 @@ const disguises = (password: string): readonly string[] =>
   })
 
 /** The passwords that appear in the text, in plaintext or in base64. */
-export const leaks = (haystack: string, passwords: Iterable<string>): readonly string[] =>
-  [...passwords].filter((password) =>
-    [password, ...disguises(password)].some((form) => haystack.includes(form)),
+export function leaks(haystack: string, passwords: Iterable<string>): readonly string[] {
+  const formsOf = (password: string) => [password, ...disguises(password)]
+  const all = [...passwords]
+  const mayInclude = createPrefilter(haystack, all.flatMap(formsOf))
+  return all.filter((password) =>
+    formsOf(password).some((form) => mayInclude(form) && haystack.includes(form)),
   )
+}
+
+const BLOCK = 16
+
+/**
+ * Reads the haystack once, because searching all of etcd for each of a thousand passwords takes minutes. Wherever a needle
+ * of two blocks' length occurs, it covers a whole block of the haystack.
+ */
+function createPrefilter(haystack: string, needles: readonly string[]): (needle: string) => boolean {
+  const blocksOf = (needle: string) => Array.from({ length: BLOCK }, (_, at) => needle.slice(at, at + BLOCK))
+  const wanted = new Set(needles.flatMap(blocksOf))
+  const found = new Set<string>()
+  for (let at = 0; at < haystack.length; at += BLOCK) {
+    const block = haystack.slice(at, at + BLOCK)
+    if (wanted.has(block)) found.add(block)
+  }
+  return (needle) => needle.length < 2 * BLOCK || blocksOf(needle).some((block) => found.has(block))
+}
