@@ -102,7 +102,7 @@ export function connectionFailed(host: HostAndPort, error: unknown, serverMessag
     const hasOtherName = /does not match certificate|does not contain a DNS name/.test(serverMessage)
     const advice = hasOtherName
       ? message`Use a name that the certificate has. To check only its CA, set ${fieldAt('server.tls.mode')} to verify-ca.`
-      : message`Check ${fieldAt('server.tls.caSecret')}, and any client certificate. To encrypt without verifying the server, set ${fieldAt('server.tls.mode')} to require.`
+      : message`Check ${fieldAt('server.tls.caSecret')} against the certificate that the server has now, and check any client certificate. To encrypt without verifying the server, set ${fieldAt('server.tls.mode')} to require.`
     // Node adds advice about its own flags.
     const why = serverMessage.replace(/; if the root CA is installed locally.*/, '')
     return new Outage('CertificateRefused', message`TLS with the server ${server} failed: ${why}. ${advice}`)
