@@ -1,7 +1,7 @@
 /** The required steps of docs/installation/production-checklist.md, in order, on what the README's quick start leaves. */
 import { cp, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { createAuthority } from '../../support/certificates.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import type { Anything } from '../../support/kube.ts'
@@ -117,6 +117,13 @@ test('4. the operator and the application use TLS, and the server rejects plaint
   expect(await query(`${uri}?sslmode=disable`)).toContain('pg_hba.conf rejects connection')
 })
 
+test('4. repeating the first block keeps the CA', async () => {
+  const readKey = () => readFile(join(page.folder, 'tls/ca.key'), 'utf8')
+  const key = await readKey()
+  await expect(page.run('#tls-certificate')).rejects.toThrow('already exists')
+  expect((await readKey()) === key).toBe(true)
+})
+
 test('4. the application and the operator reject a certificate from another CA', async () => {
   const { certFile } = await createAuthority(page.folder, 'other')
   const other = await readFile(certFile, 'utf8')
@@ -140,10 +147,12 @@ test('5. the AccountSet has no warnings, and an edit of its address is denied', 
   await expect(patch(ACCOUNT_SET, { spec: { server: { host: 'ordres' } } })).rejects.toThrow('protected')
 })
 
-test('6. the list of bindings includes namespaced and cluster-wide ones', async () => {
-  expect(await page.run('#checklist-bindings')).toMatch(
-    /^rolebinding\S+mintonce:operator .*^clusterrolebinding\S+cluster-admin /ms,
-  )
+test('6. the list of bindings includes namespaced and cluster-wide ones, and omits other roles', async () => {
+  await kubectl('-n db create rolebinding minters --clusterrole=mintonce:mint --user=jane --group=oncall')
+  onTestFinished(async () => void (await kubectl('-n db delete rolebinding minters')))
+  const list = await page.run('#checklist-bindings')
+  expect(list).toMatch(/^mintonce:mint +minters +jane,oncall\n.*^cluster-admin /ms)
+  expect(list).not.toContain('mintonce:engines')
 })
 
 test('7. a rotation revokes the password that the superuser had set', async () => {
