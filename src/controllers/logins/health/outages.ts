@@ -82,10 +82,11 @@ function adviseOnOldPods({ login, now }: ObservedState, group: PodGroup, pods: r
   if (pods.some(isBatch)) sentences.push('Deleting a pod of a Job counts toward its backoffLimit')
   else if (!hasSurvivor && doomed.some(isReadyPod))
     sentences.push('The fix stops its last ready pod before a replacement is ready')
+  // Once the cause is fixed, the rollout may replace some of the pods by itself.
   sentences.push(
     stall.yieldsToDeletion
       ? `To restore service, run: ${command}`
-      : `${adviseOnCause(kubectl, group, stall, now)}, and then run: ${command}`,
+      : `${adviseOnCause(kubectl, group, stall, now)}, and then run: ${command} --ignore-not-found`,
   )
   return sentences.join('. ')
 }

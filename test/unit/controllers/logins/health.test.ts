@@ -135,7 +135,7 @@ const NO_RESTART = { spec: { restart: false } }
 const LOCKED = 'PodsLockedOut'
 const DOWN = 'WorkloadDown'
 const RESTORES = 'To restore service, run: kubectl -n shop delete pod/old'
-const AFTER_FIX = 'and then run: kubectl -n shop delete pod/old'
+const AFTER_FIX = 'and then run: kubectl -n shop delete pod/old --ignore-not-found'
 
 // biome-ignore format: one row on each line
 const TABLE: Record<string, [title: string, Given, reason?: string, ...parts: string[]][]> = {
@@ -260,7 +260,7 @@ test('a workload is no longer checked once its new pod has stayed ready', () => 
 test('the command fits into the status, however many pods are locked out', () => {
   const pods = Array.from({ length: 200 }, (_, index) => pod(`${'web-'.repeat(14)}${index}`, HOUR))
   const message = review(of(rejecting('denied '.repeat(500)), ...pods)).degraded?.message ?? ''
-  expect(message).toMatch(/200 pods.*…\).* delete( pod\/\S+)+$/)
+  expect(message).toMatch(/200 pods.*…\).* delete( pod\/\S+)+ --ignore-not-found$/)
   expect(tidy(message)).toBe(message)
 })
 
