@@ -1,10 +1,8 @@
 /** docs/platform/converting-applications.md with real engines, from the stock charts to those in `examples`. */
 import { hash } from 'node:crypto'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { stockDefinitions } from '../support/control-plane/cozystack.ts'
 import type { Anything } from '../support/kube.ts'
 import {
-  apply,
   get,
   kubectl,
   mint,
@@ -16,7 +14,13 @@ import {
   TENANT,
 } from '../support/node/cluster.ts'
 import { installInStages, open, prepareApiService, uninstall } from '../support/node/install.ts'
-import { installMariadbOperator, order, orderStock, upgradePlatform } from '../support/node/platform.ts'
+import {
+  installMariadbOperator,
+  order,
+  orderStock,
+  resetDefinitions,
+  upgradePlatform,
+} from '../support/node/platform.ts'
 import { fencesOf } from '../support/pages/code.ts'
 import type { Followed } from '../support/pages/follow.ts'
 import { clickhouse, mariadb } from './clients.ts'
@@ -97,12 +101,6 @@ const adminCanMint = () =>
   kubectl(
     `auth can-i create credentials.credentials.cozystack.io --subresource=mint -n ${TENANT} --as somebody --as-group ${TENANT}-admin`,
   ).then(Boolean, () => false)
-
-/** Leaves no accounts declared, neither in a field nor in an annotation. */
-async function resetDefinitions(): Promise<void> {
-  await kubectl('delete applicationdefinitions --all')
-  await apply(stockDefinitions())
-}
 
 beforeAll(async () => {
   await resetDefinitions()

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Anything } from '../support/kube.ts'
 import { get, inToolbox, kubectl, retryAndReport } from '../support/node/cluster.ts'
 import { open } from '../support/node/install.ts'
-import { installKnativeServing } from '../support/node/platform.ts'
+import { installKnativeServing, resetDefinitions } from '../support/node/platform.ts'
 import type { Followed } from '../support/pages/follow.ts'
 
 const PAGE = 'docs/installation/running-on-knative.md'
@@ -22,6 +22,8 @@ function logIn({ username, password }: Anything): Promise<string> {
 }
 
 beforeAll(async () => {
+  // Earlier files leave definitions that declare accounts, and those need a platform variant.
+  await resetDefinitions()
   await installKnativeServing({ hasDefaults: true })
   page = await open(PAGE)
 })

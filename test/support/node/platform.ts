@@ -192,6 +192,12 @@ function writeRelease(kind: string, name: string, repository: string, values: ob
   return apply([{ apiVersion: 'helm.toolkit.fluxcd.io/v2', kind: 'HelmRelease', metadata, spec }])
 }
 
+/** Leaves no accounts declared, neither in a field nor in an annotation. */
+export async function resetDefinitions(): Promise<void> {
+  await kubectl('delete applicationdefinitions --all')
+  await apply(stockDefinitions())
+}
+
 /**
  * Upgrades the platform to a fork that has the charts in `examples`. That replaces the CRD of the definitions, and the
  * definitions themselves. The platform's controller then gives each release its new chart, and resets `valuesFrom`.
