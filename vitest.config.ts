@@ -34,7 +34,7 @@ const IN_MEMORY = {
   hookTimeout: timeFor(30_000),
 }
 
-/** On a new machine, the first file downloads or compiles the programs that it starts. */
+/** A hook may build mintonce. On a new machine, it also downloads or compiles the programs that it starts. */
 const REAL = { hookTimeout: 900_000 }
 
 /** All files use the same cluster, one after the other. */
@@ -46,8 +46,8 @@ const KUBECTL_LOGIN = 'test/control-plane/kubectl-login.test.ts'
 export const SUITES: readonly Suite[] = [
   suite('unit', { ...SHARED, ...IN_MEMORY }),
   suite('sandbox', IN_MEMORY),
-  suite('processes'),
-  suite('released-builds', { globalSetup: 'test/support/tools/releases.ts' }),
+  suite('processes', REAL),
+  suite('released-builds', { ...REAL, globalSetup: 'test/support/tools/releases.ts' }),
   suite('control-plane', { ...REAL, exclude: sized({ usual: [KUBECTL_LOGIN], soak: [] }) }),
   suite('newest-control-plane', {
     ...REAL,
