@@ -185,7 +185,10 @@ test('a team member from before the switch and a new account can use a new table
 
 test('the admin password can be rotated, and doctor has no warning', async () => {
   await page.run('#admin-password-rotate')
-  // The test node's API server has an unusual port, which the NetworkPolicy does not list.
-  expect(await page.run('#checklist-doctor')).not.toMatch(/^(error|warning) +(?! |network )/m)
+  const report = await page.run('#checklist-doctor').catch(String)
+  expect(report).toMatch(/^ok +logins /m)
+  // The test node's API server has an unusual port, which the NetworkPolicy does not list. Earlier files may have left
+  // accounts in the namespace `default`, which mintonce does not serve after step 2.
+  expect(report).not.toMatch(/^(error|warning) +(?! |network |namespaces +namespace\/default$)/m)
   expect(page.left()).toEqual([])
 })
