@@ -50,7 +50,12 @@ export async function inTemporaryFolder<T>(work: (folder: string) => Promise<T>)
 export async function installCloudNativePg(): Promise<void> {
   await requireDisposableCluster()
   const operator = await readManifests((await downloadManifests()).cloudNativePg)
-  await apply(operator.replace('imagePullPolicy: Always', 'imagePullPolicy: IfNotPresent'))
+  await apply(
+    operator
+      .replace('imagePullPolicy: Always', 'imagePullPolicy: IfNotPresent')
+      // On a busy machine, the only replica fails to renew its lease, exits, and applies no password until it restarts.
+      .replace('- --leader-elect\n', '- --leader-elect=false\n'),
+  )
 }
 
 /** Flux's helm-controller, CloudNativePG, and the application "orders" with a user "web". */
