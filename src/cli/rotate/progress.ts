@@ -2,7 +2,7 @@
 import { kubectlIn } from '../../controllers/logins/consumers/remedies.ts'
 import { hasOutage } from '../../controllers/logins/health/health.ts'
 import { reportsLockout } from '../../controllers/logins/health/lockouts.ts'
-import { withOthers } from '../../core/lists.ts'
+import { shortList } from '../../core/lists.ts'
 import { findCondition, type Login, readyCondition, rotationRequest } from '../../k8s/crds/login.ts'
 
 type Stage =
@@ -35,20 +35,22 @@ export const judgeProgress = (requested: Login, current: Login): Progress => ({
   outage: describeOutage(current),
 })
 
+const MAX_NAMED_WORKLOADS = 5
+
 /** A rotation can finish before the new pods are ready, and sooner than the Login controller reports an outage. */
 function describeOutage(login: Login): string | undefined {
   const degraded = findCondition(login, 'Degraded')
-  const [first, ...others] = login.status?.restarts?.filter(({ hasReadyPod }) => !hasReadyPod) ?? []
+  const down = login.status?.restarts?.filter(({ hasReadyPod }) => !hasReadyPod) ?? []
+  const workloads = down.map(({ workload }) => workload)
+  const problem = `${shortList(workloads, MAX_NAMED_WORKLOADS)} ${down.length > 1 ? 'have' : 'has'} no ready pod`
   if (degraded && hasOutage(login))
-    return first && reportsLockout(login)
-      ? `${first.workload} has no ready pod. ${degraded.message}`
-      : degraded.message
-  if (!first) return undefined
-  const check = `${kubectlIn(login.metadata.namespace)} get ${first.workload}`
-  const state = first.wasServing
-    ? 'has no ready pod yet, so the application is down until a new one is ready'
-    : 'has no ready pod, and had none before the restart'
-  return `${withOthers(first.workload, others.length)} ${state}: see "${check}"`
+    return down.length > 0 && reportsLockout(login) ? `${problem}. ${degraded.message}` : degraded.message
+  if (down.length === 0) return undefined
+
+  const check = `${kubectlIn(login.metadata.namespace)} get ${workloads.slice(0, MAX_NAMED_WORKLOADS).join(' ')}`
+  return down.some(({ wasServing }) => wasServing)
+    ? `${problem} yet, so the application is down until a new one is ready: see "${check}"`
+    : `${problem}, and had none before the restart: see "${check}"`
 }
 
 function findRoutineStep(login: Login): RoutineStep | undefined {

@@ -118,7 +118,7 @@ async function runRotate(stage: Stage, flag: string): Promise<string> {
   const warnsOfLockout = code !== 0 && lastLine.includes('the application may be locked out')
   for (const [name, since] of warnsOfLockout ? [] : downSince) {
     const isDown = exitedAt - since > NOTICE_MS && !pods.some((pod) => pod.workload === name && pod.isReady)
-    if (isDown && !(lastLine.includes(name) && lastLine.includes('has no ready pod')))
+    if (isDown && !(lastLine.includes(name) && /(has|have) no ready pod/.test(lastLine)))
       checker.violate(2, `the last line of rotate ${flag} does not report that ${name} is down: ${lastLine}`)
   }
   if (code !== 0) await awaitDelivery(stage)
