@@ -173,6 +173,12 @@ test('8. a restore brings back the Secrets of steps 3 and 4, and the application
   await expectApplicationAs('web-a')
 })
 
+test('kubectl diff shows that the original manifests would revert steps 3 and 4', async () => {
+  const { stdout } = await command('kubectl', ['diff', '-f', 'examples/getting-started'])
+  expect(stdout).toMatch(/^- +adminSecret: orders-db-admin$/m)
+  expect(stdout).toMatch(/^\+ +openssl req -x509 /m)
+})
+
 test('a team member from before the switch and a new account can use a new table', async () => {
   await kubectl('-n shop exec deployment/orders -- sh -c', 'psql "$DATABASE_URL" -c "create table t (a int)"')
   const entry = { op: 'add', path: '/spec/accounts/-', value: { name: 'jane', access: 'write' } }
