@@ -2,92 +2,11 @@
 
 import type { AccessCalls } from './access.ts'
 import type { Comparison, Difference } from './comparison.ts'
-import type {
-  Converged,
-  Endpoint,
-  HostAndPort,
-  Identity,
-  PeopleFilter,
-  Revocation,
-  Scope,
-} from './database.ts'
+import type { Converged, Endpoint, HostAndPort, PeopleFilter, Scope } from './database.ts'
+import type { MarkerRow, OwnershipMarker } from './ownership-marker.ts'
 import type { Privilege } from './privilege.ts'
 
 export type { Privilege }
-
-/**
- * What the operator stores in the database for each user. It holds no secret. The property names are a stored format.
- */
-export interface OwnershipMarker {
-  /** The AccountSet that has created or adopted the user. */
-  readonly owner: string
-  /** Only for a team member. Version 0.3.0 ignores it, and leaves it out when it writes the marker. */
-  readonly identity?: Identity | undefined
-  /** The AccountSet that owned the user before. */
-  readonly formerOwner?: string | undefined
-  /** The password that the user has. Absent while the user is locked. */
-  readonly passwordId?: string | undefined
-  /** That password's expiry time. With it, the operator can revoke a password whose Secret is lost. */
-  readonly expiresAt?: string | undefined
-  /** For a team member: when the operator set that password, in milliseconds. */
-  readonly passwordSetAt?: number | undefined
-  /** PostgreSQL: the admin user could read that password's verifier, so the operator undoes a change of it. */
-  readonly enforcesVerifier?: true | undefined
-  /** The last revocation whose sessions have all been terminated, except on the replicas in `unchecked`. */
-  readonly revokeId?: string | undefined
-  /**
-   * The last revocation of each account, newest first. A password from before it is never applied. Unlike `revokeId`,
-   * this only moves forward. Version 0.7.0 ignores it and `checkpoint`, and leaves both out when it writes the marker.
-   */
-  readonly revocations?: readonly RecordedRevocation[] | undefined
-  /** Only if the AccountSet listed replicas at the last revocation. */
-  readonly checkpoint?: Checkpoint | undefined
-  /** Version 0.6.0 ignores it, and leaves it out when it writes the marker. */
-  readonly unchecked?: UncheckedReplicas | undefined
-  /**
-   * A revocation that has begun. It must finish before an unlock, even if the Secret no longer remembers it. If it
-   * equals `revokeId`, only stored code is left.
-   */
-  readonly unfinishedRevokeId?: string | undefined
-  /** With `dualPassword`, in place of `passwordId`: the Credential that each password belongs to. */
-  readonly passwords?: readonly { readonly credential: string; readonly id: string }[] | undefined
-  /** With `dualPassword`: each account's last revocation whose sessions have all been terminated. */
-  readonly revokeIds?: readonly string[] | undefined
-  /** The role that the operator has made the user act as. */
-  readonly role?: string | undefined
-  /** The privileges that the operator has granted. It revokes no others. */
-  readonly rights?: readonly Privilege[] | undefined
-  /** The ids of the settings that the operator has copied to the user, or that the user had when it was adopted. */
-  readonly settings?: readonly string[] | undefined
-  /** The operator has created the user, and gives it the settings of its role. Users of 0.4.0 and older lack this. */
-  readonly copiesSettings?: true | undefined
-  /** The role whose settings the operator has copied last. */
-  readonly settingsOf?: string | undefined
-  /** The ids of the settings that `role` and its databases had when the operator set the last password. */
-  readonly sharedSettings?: readonly string[] | undefined
-}
-
-/** The property names are a stored format. */
-export type RecordedRevocation = Pick<Revocation, 'credential' | 'id' | 'at'>
-
-/** Shows whether a replica has received the last lock of a user. The property names are a stored format. */
-export interface Checkpoint {
-  /** Random. The id of the revocation would not do, because a revocation can be applied more than once. */
-  readonly id: string
-  /** What `readPosition` returned after the lock, for a replica that does not receive markers. */
-  readonly position?: string | undefined
-}
-
-/** What is left of a revocation that has skipped a replica. The property names are a stored format. */
-export interface UncheckedReplicas {
-  /** Their names, for the status. */
-  readonly replicas: readonly string[]
-  /**
-   * The `serverId` of each server whose sessions have been terminated. Names cannot tell which servers are left, because a
-   * replica can return at another address, or as the primary.
-   */
-  readonly checkedServers: readonly string[]
-}
 
 /** PostgreSQL: one setting from ALTER ROLE … SET, other than `role`. Its value may be a secret. */
 export interface Setting {
@@ -95,13 +14,6 @@ export interface Setting {
   readonly value: string
   /** Absent if it holds in all databases. */
   readonly database?: string | undefined
-}
-
-/** An ownership marker as the server stores it. `note` is the name of the column in mintonce.users. */
-export interface MarkerRow {
-  readonly username: string
-  readonly note: string
-  readonly canLogIn: boolean | number
 }
 
 /** An account on the server. MySQL and MariaDB have one for each host of a username. */

@@ -1,9 +1,8 @@
 /** The table mintonce.users, which holds the ownership markers. The operator creates it if the admin user may. */
 
-import type { MarkerRow } from '../connection.ts'
 import type { PeopleFilter, Scope } from '../database.ts'
 import { Blocked, Denied, Missing, Rejection, rejectionOf } from '../errors.ts'
-import { filterInMarker, openMarkersIn, ownerInMarker } from '../ownership-marker.ts'
+import { filterInMarker, type MarkerRow, openMarkersIn, ownerInMarker } from '../ownership-marker.ts'
 import { bytes } from './names.ts'
 import { isReadOnly, type Server } from './server.ts'
 

@@ -1,12 +1,6 @@
 /** Reads users, their ownership markers and their privileges from the server's own tables. */
-import {
-  type FoundRole,
-  type FoundUser,
-  type OwnershipMarker,
-  type Privilege,
-  UNRETAINABLE,
-} from '../connection.ts'
-import { readMarker } from '../ownership-marker.ts'
+import { type FoundRole, type FoundUser, type Privilege, UNRETAINABLE } from '../connection.ts'
+import { type OwnershipMarker, readMarker } from '../ownership-marker.ts'
 import { identifier } from './client.ts'
 import { onReplicaWithoutTable } from './marker-table.ts'
 import { accountOf, COLUMNS, patternOf } from './names.ts'

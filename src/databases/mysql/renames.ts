@@ -1,7 +1,6 @@
 /** RENAME USER leaves the ownership marker under the old name. The verifier moves with the user, and so identifies it. */
 import { valueId } from '../../credentials/secret/value-location.ts'
-import type { MarkerRow, OwnershipMarker } from '../connection.ts'
-import { readMarker, writeMarker } from '../ownership-marker.ts'
+import { type MarkerRow, type OwnershipMarker, readMarker, writeMarker } from '../ownership-marker.ts'
 import { WRITE_MARKER } from './alter-user.ts'
 import { bytes } from './names.ts'
 import { findVerifiers } from './read-users.ts'

@@ -1,18 +1,11 @@
 /** Reads users and roles from PostgreSQL's catalog. */
 
-import type {
-  AccountRow,
-  Connection,
-  FoundRole,
-  FoundUser,
-  MarkerRow,
-  OtherUserRow,
-  Setting,
-} from '../connection.ts'
+import type { AccountRow, Connection, FoundRole, FoundUser, OtherUserRow, Setting } from '../connection.ts'
 import type { PeopleFilter, Scope } from '../database.ts'
 import { Denied } from '../errors.ts'
 import {
   filterInMarker,
+  type MarkerRow,
   openMarkersIn,
   ownerInMarker,
   readDatabaseMarker,

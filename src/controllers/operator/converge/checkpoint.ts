@@ -4,8 +4,9 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { valueId } from '../../../credentials/secret/value-location.ts'
-import type { Checkpoint, Connection, FoundUser, OwnershipMarker } from '../../../databases/connection.ts'
+import type { Connection, FoundUser } from '../../../databases/connection.ts'
 import { Rejection } from '../../../databases/errors.ts'
+import type { Checkpoint, OwnershipMarker } from '../../../databases/ownership-marker.ts'
 
 /** Call it after locking the user. */
 export async function createCheckpoint(primary: Connection): Promise<Checkpoint> {

@@ -1,13 +1,9 @@
 /** The plan for a user with `dualPassword`: it holds the password of each of its accounts, and has room for two. */
 import { valueId } from '../../../credentials/secret/value-location.ts'
-import {
-  type Change,
-  type FoundUser,
-  type OwnershipMarker,
-  UNRETAINABLE,
-} from '../../../databases/connection.ts'
+import { type Change, type FoundUser, UNRETAINABLE } from '../../../databases/connection.ts'
 import type { AccountResult, DualAccount } from '../../../databases/database.ts'
 import { SERVERS } from '../../../databases/index.ts'
+import type { OwnershipMarker } from '../../../databases/ownership-marker.ts'
 import type { Finish, Plan, PlanInput, Step } from './plan-types.ts'
 
 const MAX_PASSWORDS = 2

@@ -3,10 +3,10 @@
  * the user may have been renamed. An account that appears after the revocation probably belongs to somebody else.
  */
 
-import type { FoundUser, OwnershipMarker } from '../../../databases/connection.ts'
+import type { FoundUser } from '../../../databases/connection.ts'
 import { isRevoked, passwordsOf } from '../../../databases/database.ts'
 import { SERVERS } from '../../../databases/index.ts'
-import { withoutPassword } from '../../../databases/ownership-marker.ts'
+import { type OwnershipMarker, withoutPassword } from '../../../databases/ownership-marker.ts'
 import { findNewRevoke } from './dual-password.ts'
 import type { Plan, PlanInput } from './plan-types.ts'
 

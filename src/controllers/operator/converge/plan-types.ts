@@ -1,7 +1,8 @@
 /** The input and the result of planning one user. */
 
-import type { Change, FoundUser, OwnershipMarker } from '../../../databases/connection.ts'
+import type { Change, FoundUser } from '../../../databases/connection.ts'
 import type { AccountResult, DesiredUser } from '../../../databases/database.ts'
+import type { OwnershipMarker } from '../../../databases/ownership-marker.ts'
 import type { Target } from './privileges.ts'
 
 /**

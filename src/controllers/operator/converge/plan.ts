@@ -5,10 +5,10 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { parseTimestamp } from '../../../core/text.ts'
-import type { FoundUser, OwnershipMarker } from '../../../databases/connection.ts'
+import type { FoundUser } from '../../../databases/connection.ts'
 import { type DesiredPassword, isRevoked, passwordsOf } from '../../../databases/database.ts'
 import { findUsernameProblem, SERVERS } from '../../../databases/index.ts'
-import { withoutPassword } from '../../../databases/ownership-marker.ts'
+import { type OwnershipMarker, withoutPassword } from '../../../databases/ownership-marker.ts'
 import { withoutUsedCheckpoint } from './checkpoint.ts'
 import { planDualPasswords, planDualRevoke } from './dual-password.ts'
 import { planAroundOtherHosts } from './other-hosts.ts'

@@ -1,7 +1,7 @@
 /** The privileges that a user should have, and the steps that apply them. */
 
 import { andMore } from '../../../core/lists.ts'
-import type { Change, FoundUser, OwnershipMarker, Privilege } from '../../../databases/connection.ts'
+import type { Change, FoundUser, Privilege } from '../../../databases/connection.ts'
 import type { DesiredUser, Endpoint, LevelPrivileges } from '../../../databases/database.ts'
 import {
   expandPrivilege,
@@ -9,6 +9,7 @@ import {
   findUsernameProblem,
   SERVERS,
 } from '../../../databases/index.ts'
+import type { OwnershipMarker } from '../../../databases/ownership-marker.ts'
 
 export type Target = Pick<Endpoint, 'engine' | 'database' | 'createDatabase' | 'owners' | 'warning'>
 type Spec = LevelPrivileges & Pick<DesiredUser, 'adopt' | 'missingDatabases' | 'partner'>

@@ -3,8 +3,8 @@
  * which passwords have been revoked.
  */
 import { toTimestamp } from '../../../core/text.ts'
-import type { OwnershipMarker, RecordedRevocation } from '../../../databases/connection.ts'
 import { type Moment, passwordsOf, type Revocation } from '../../../databases/database.ts'
+import type { OwnershipMarker, RecordedRevocation } from '../../../databases/ownership-marker.ts'
 import type { PlanInput, Step } from './plan-types.ts'
 
 /** A user has one or two accounts at a time. The rest is room for entries that were renamed. */

@@ -4,8 +4,8 @@
  */
 
 import { withOthers } from '../../../core/lists.ts'
-import type { OwnershipMarker } from '../../../databases/connection.ts'
 import { Rejection, rejectionOf } from '../../../databases/errors.ts'
+import type { OwnershipMarker } from '../../../databases/ownership-marker.ts'
 import { createCheckpoint } from './checkpoint.ts'
 import type { Sweep } from './context.ts'
 import { changeDespiteSessions } from './lock.ts'

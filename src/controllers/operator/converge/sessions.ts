@@ -1,14 +1,9 @@
 /** Counts and terminates sessions, on the primary and on the replicas. */
 import { sleep } from '../../../core/time-limit.ts'
 import { STAYS_LOCKED, UNKNOWN_SESSIONS } from '../../../core/unchecked-replicas.ts'
-import type {
-  Connection,
-  OwnershipMarker,
-  Peer,
-  Session,
-  UncheckedReplicas,
-} from '../../../databases/connection.ts'
+import type { Connection, Peer, Session } from '../../../databases/connection.ts'
 import { Outage, Rejection, rejectionOf } from '../../../databases/errors.ts'
+import type { OwnershipMarker, UncheckedReplicas } from '../../../databases/ownership-marker.ts'
 import { readReplicaState } from './checkpoint.ts'
 
 /** The connections of one sweep. */

@@ -3,9 +3,10 @@
  * gets a copy. Any session can change both, so the operator only warns of a later difference.
  */
 import { shortDigest } from '../../../credentials/secret/value-location.ts'
-import type { Change, FoundUser, OwnershipMarker, Setting } from '../../../databases/connection.ts'
+import type { Change, FoundUser, Setting } from '../../../databases/connection.ts'
 import type { LevelPrivileges } from '../../../databases/database.ts'
 import { SERVERS } from '../../../databases/index.ts'
+import type { OwnershipMarker } from '../../../databases/ownership-marker.ts'
 import type { Target } from './privileges.ts'
 
 export const idOf = ({ name, value, database }: Setting): string =>

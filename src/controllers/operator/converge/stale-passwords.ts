@@ -5,8 +5,9 @@
 import { STALE_PASSWORD } from '../../../core/stale-password.ts'
 import { hasPassed } from '../../../credentials/secret/expiry-time.ts'
 import { shortDigest, valueId } from '../../../credentials/secret/value-location.ts'
-import type { FoundUser, OwnershipMarker, RecordedRevocation } from '../../../databases/connection.ts'
+import type { FoundUser } from '../../../databases/connection.ts'
 import type { DesiredPassword, DualAccount } from '../../../databases/database.ts'
+import type { OwnershipMarker, RecordedRevocation } from '../../../databases/ownership-marker.ts'
 import type { Plan, PlanInput } from './plan-types.ts'
 import { findLaterRevocation } from './revocations.ts'
 

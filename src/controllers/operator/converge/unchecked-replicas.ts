@@ -4,9 +4,10 @@
  * when it has caught up.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { Change, FoundUser, OwnershipMarker, UncheckedReplicas } from '../../../databases/connection.ts'
+import type { Change, FoundUser } from '../../../databases/connection.ts'
 import type { DesiredUser } from '../../../databases/database.ts'
 import { Outage, Rejection, rejectionOf } from '../../../databases/errors.ts'
+import type { OwnershipMarker, UncheckedReplicas } from '../../../databases/ownership-marker.ts'
 import { type Revoked, readReplicaState } from './checkpoint.ts'
 import { reread, type Sweep } from './context.ts'
 import { changeDespiteSessions } from './lock.ts'

@@ -4,9 +4,13 @@ import { plan } from '../../../../../src/controllers/operator/converge/plan.ts'
 import type { Step } from '../../../../../src/controllers/operator/converge/plan-types.ts'
 import { toTimestamp } from '../../../../../src/core/text.ts'
 import { valueId } from '../../../../../src/credentials/secret/value-location.ts'
-import type { Change, OwnershipMarker } from '../../../../../src/databases/connection.ts'
+import type { Change } from '../../../../../src/databases/connection.ts'
 import type { DesiredPassword, DualAccount } from '../../../../../src/databases/database.ts'
-import { readMarker, writeMarker } from '../../../../../src/databases/ownership-marker.ts'
+import {
+  type OwnershipMarker,
+  readMarker,
+  writeMarker,
+} from '../../../../../src/databases/ownership-marker.ts'
 import { seeded } from '../../../../support/fuzz/http.ts'
 import { sized } from '../../../../support/soak.ts'
 

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { plan } from '../../../../../src/controllers/operator/converge/plan.ts'
 import type { PlanInput } from '../../../../../src/controllers/operator/converge/plan-types.ts'
-import type { FoundUser, OwnershipMarker } from '../../../../../src/databases/connection.ts'
+import type { FoundUser } from '../../../../../src/databases/connection.ts'
+import type { OwnershipMarker } from '../../../../../src/databases/ownership-marker.ts'
 
 const owner = 'db/orders'
 const SCRAM = `SCRAM-SHA-256$4096:${'A'.repeat(22)}==$${'A'.repeat(43)}=:${'A'.repeat(43)}=`
