@@ -196,6 +196,20 @@ test('after a loss, the passwords of the backup work again', async () => {
   expect(await works(...saved.application)).toBe(true)
 })
 
+test.each(['apply', 'apply --server-side'])(
+  'kubectl %s removes a restored team that is no longer in the manifest',
+  async (apply) => {
+    await kubectl('-n db delete accountset orders')
+    await page.run('#operations-restore-resources')
+    expect((await get('-n db accountset orders')).spec.teams).toMatchObject([{ name: 'analysts' }])
+
+    const accountSet = JSON.parse(manifests).items.find(({ kind }: { kind: string }) => kind === 'AccountSet')
+    delete accountSet.spec.teams
+    await kubectl(`${apply} -f -`, JSON.stringify(accountSet))
+    expect((await get('-n db accountset orders')).spec).not.toHaveProperty('teams')
+  },
+)
+
 test('a restore fills the Secrets that GitOps has created, and later applies keep them', async () => {
   await loseEverything()
   await kubectl('apply --server-side -f -', manifests)
