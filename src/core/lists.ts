@@ -13,6 +13,16 @@ export function shortList(items: readonly string[], limit = 5, separator = ', ')
   return items.length > limit ? `${shown} ${andMore(items.length - limit)}` : shown
 }
 
+/** How many of the first items fit into `maxLength` characters, with a space after each. At least one. */
+export function countFitting(items: readonly string[], maxLength: number): number {
+  let length = 0
+  const fitting = items.filter((item) => {
+    length += item.length + 1
+    return length <= maxLength
+  })
+  return Math.max(fitting.length, 1)
+}
+
 /** "a (and 2 more in status.users)", or only "a" if there are no others. */
 export function withOthers(first: string, others: number, listedIn?: string): string {
   if (others <= 0) return first

@@ -154,11 +154,13 @@ function advise(
       workload.restartBlocker === 'paused' ? '. Resuming it also rolls out any other pending change' : ''
     const alternative =
       workload.restartBlocker === 'oneReplica' ? `. Or accept the downtime, and run: ${deletePod}` : ''
-    return act(`They stay because ${cause}${sideEffect}. ${remedy}${alternative}`)
+    return act(`${name} stays because ${cause}${sideEffect}. ${remedy}${alternative}`)
   }
   if (isArgoRollout(workload)) return adviseOnArgoRestart(pod, workload, deletePod, rotation)
   if (workload.waitsForReadyPods && pod.unreadySince !== undefined)
-    return act(`They stay because ${pod.controller} replaces no pod while one is unready. Run: ${deletePod}`)
+    return act(
+      `${name} stays because ${pod.controller} replaces no pod while one is unready. Run: ${deletePod}`,
+    )
 
   const state = workload.hasFailedRollout
     ? `The rollout of ${pod.controller} has exceeded its progress deadline: find out why its new pods are not ready`
@@ -176,7 +178,7 @@ function adviseWithoutWorkload(pod: Consumer, deletePod: string, rotation: Rotat
   }
   const deleteInTurn = adviseDeletion(deletePod, rotation)
   if (isRolloutPod(pod))
-    return `They stay because ${describeUnlistedRollout(pod.controller)}. Update that role, or replace the pods manually. ${deleteInTurn}`
+    return `${kubectlName(pod)} stays because ${describeUnlistedRollout(pod.controller)}. Update that role, or replace the pods manually. ${deleteInTurn}`
   const mayWait = rotation.hasLockout ? '' : 'Wait if it is replacing its pods. '
   return `The Login controller does not restart ${pod.controller}. ${mayWait}${deleteInTurn}`
 }
@@ -191,7 +193,7 @@ function adviseOnArgoRestart(
   const name = kubectlName(rollout)
   if (!rollout.argo?.isRestarting)
     return act(
-      `They stay although Argo Rollouts has finished restarting ${name}. ${adviseDeletion(deletePod, rotation)}`,
+      `${kubectlName(pod)} stays although Argo Rollouts has finished restarting ${name}. ${adviseDeletion(deletePod, rotation)}`,
     )
   if (pod.unreadySince !== undefined)
     return act(

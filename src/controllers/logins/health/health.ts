@@ -1,5 +1,5 @@
 /** Derives the Degraded condition from the pods. It reports whether the application works, whatever the cause. */
-import { shortList } from '../../../core/lists.ts'
+import { countFitting, shortList } from '../../../core/lists.ts'
 import { findCondition, type Login, type WorkloadRestart } from '../../../k8s/crds/login.ts'
 import type { Consumer } from '../consumers/consumers.ts'
 import type { ObservedState } from '../plan/step.ts'
@@ -15,6 +15,8 @@ import { findUnreadyWorkloads } from './unready.ts'
 const GRACE_MS = 30_000
 /** Changes to pods do not trigger a reconciliation, so a workload that is at risk is checked this often. */
 const RECHECK_MS = 10_000
+/** The list of other affected workloads must leave room for the command at the end of the message. */
+const MAX_OTHERS_LENGTH = 100
 
 export interface Health {
   readonly degraded: Finding | undefined
@@ -69,9 +71,10 @@ export function reviewHealth(observed: ObservedState, review: Review): Health {
 function describeOutages(outages: readonly Outage[]): Finding | undefined {
   const worst = outages.find(({ advice }) => advice) ?? outages[0]
   if (!worst) return undefined
-  const { reason, workload, effect, advice = 'Its pods are being replaced' } = worst
+  const { reason, workload, effect, advice, progress } = worst
   const others = outages.filter((each) => each !== worst).map((each) => each.workload)
-  const also = others.length > 0 ? ` (also affected: ${shortList(others, 1)})` : ''
-  const message = `${workload} ${effect}${also}. ${advice}`
+  const list = shortList(others, countFitting(others, MAX_OTHERS_LENGTH))
+  const also = others.length > 0 ? ` (also affected: ${list})` : ''
+  const message = `${workload} ${effect}${also}. ${advice ?? progress}`
   return { type: 'Degraded', status: 'True', reason, message }
 }

@@ -1,4 +1,5 @@
 /** Finds the workloads that mintonce has left unable to log in or without a ready pod, and says how to restore them. */
+import { countFitting } from '../../../core/lists.ts'
 import { type Login, listDownWorkloads, secretName, type WorkloadRestart } from '../../../k8s/crds/login.ts'
 import { type Consumer, isBatch, isReadyPod, kubectlName } from '../consumers/consumers.ts'
 import { CRASH_LOOP } from '../consumers/pod-status.ts'
@@ -7,7 +8,7 @@ import type { ObservedState } from '../plan/step.ts'
 import type { Delivery } from '../secret/secret.ts'
 import type { State } from '../status.ts'
 import { findLockedOutPods, isInvalidated } from './lockouts.ts'
-import { findFailure, isServing, type PodGroup } from './pods.ts'
+import { findFailure, isServing, isStarting, type PodGroup } from './pods.ts'
 import { findStall, type Stall } from './stalls.ts'
 
 export const OUTAGE_REASONS = ['PodsLockedOut', 'WorkloadDown'] as const
@@ -20,6 +21,8 @@ export interface Outage {
   readonly effect: string
   /** The cause and the remedy. Undefined while the outage is ending on its own, as in a healthy rotation. */
   readonly advice: string | undefined
+  /** What the workload is doing, for an outage that has no advice. */
+  readonly progress: string
 }
 
 export interface Situation {
@@ -55,6 +58,7 @@ function describeLockout(situation: Situation, group: PodGroup, pods: readonly C
     advice: isInvalidated(observed, last)
       ? adviseOnDelivery(observed.login, rest)
       : adviseOnOldPods(observed, group, pods),
+    progress: describeProgress(observed, group),
   }
 }
 
@@ -75,7 +79,7 @@ function adviseOnOldPods({ login, now }: ObservedState, group: PodGroup, pods: r
   const kubectl = kubectlIn(login.metadata.namespace)
   if (pods.some(({ controller }) => !controller)) return `${stall.cause}: delete the pod and create it again`
 
-  const doomed = takeWhileShort(pods)
+  const doomed = pods.slice(0, countFitting(pods.map(kubectlName), MAX_PODS_LENGTH))
   const command = `${kubectl} delete ${doomed.map(kubectlName).join(' ')}`
   const hasSurvivor = group.pods.some((pod) => !doomed.includes(pod) && isServing(pod, now))
   const sentences = [stall.cause]
@@ -91,15 +95,6 @@ function adviseOnOldPods({ login, now }: ObservedState, group: PodGroup, pods: r
   return sentences.join('. ')
 }
 
-/** At least one pod. */
-function takeWhileShort(pods: readonly Consumer[]): readonly Consumer[] {
-  let length = 0
-  return pods.filter((pod, index) => {
-    length += kubectlName(pod).length + 1
-    return index === 0 || length <= MAX_PODS_LENGTH
-  })
-}
-
 function describeDowntime({ observed, last, rest }: Situation, group: PodGroup): Outage {
   const stall = findStall(group, [], observed.now)
   return {
@@ -109,7 +104,16 @@ function describeDowntime({ observed, last, rest }: Situation, group: PodGroup):
     advice: isInvalidated(observed, last)
       ? adviseOnDelivery(observed.login, rest)
       : stall && adviseOnDowntime(observed, group, stall),
+    progress: describeProgress(observed, group),
   }
+}
+
+/** A pod that will never become ready looks like a slow one until its deadline. */
+function describeProgress({ login, now }: ObservedState, { workload, pods }: PodGroup): string {
+  const starting = pods.find((pod) => isStarting(pod, workload, now))
+  if (!starting) return 'Its pods are being replaced'
+  const name = kubectlName(starting)
+  return `${name} is not ready yet: see "${kubectlIn(login.metadata.namespace)} describe ${name}"`
 }
 
 /** After the fix, Kubernetes may back off for many minutes. The command makes it try again at once. */

@@ -163,7 +163,7 @@ const TABLE: Record<string, [title: string, Given, reason?: string, ...parts: st
     ['a reported lockout is followed by a pending password for the same account', { ...of(WEB, old()), ...overlapping(MINTED_AGAIN), reported: LOCKED }, LOCKED],
     ['a restore has removed the revocation that took it down from the history', { ...of(WEB, old({ unready: 2 * DELIVERY })), restarts: [{ workload: 'deployment/web', wasServing: true, hasReadyPod: false }] }, LOCKED, RESTORES],
     ['the pod takes the URI, and only the account has the address', { ...of(WEB, old({ spec: specOf('app:1', 'uri') })), accounts: [RETIRED, { ...ACTIVE, address: 'postgresql://orders:5432/app' }] }, LOCKED],
-    ['a reported lockout has a replacement that is starting', { ...of(WEB, old(), starting()), reported: LOCKED }, LOCKED, 'being replaced'],
+    ['a reported lockout has a replacement that is starting', { ...of(WEB, old(), starting()), reported: LOCKED }, LOCKED, 'pod/new is not ready yet'],
     ['the replacement is slow to start', of(WEB, old({ unready: DELIVERY }), starting())],
     ['the replacement is pulling its image', of(WEB, old(), waiting('ContainerCreating'))],
     ['the replacement is waiting for minReadySeconds', of(deployment({ minReadySeconds: 300 }), old(), pod('new', 200))],
@@ -204,6 +204,8 @@ const TABLE: Record<string, [title: string, Given, reason?: string, ...parts: st
     ['it is a StatefulSet', { ...of(statefulSet(1), waiting('ErrImagePull', { owner: OF_STATEFUL_SET })), ...restart(true, 'statefulset/web') }, DOWN, 'delete pod/new'],
     ['its pod was ready until the revocation', restarted(WEB, pod('new', 200, { unready: 100 })), 'UnreadyAfterRotation'],
     ['that was reported, and the next pod is not ready either', { ...restarted(WEB, starting()), reported: 'UnreadyAfterRotation' }, 'UnreadyAfterRotation'],
+    ['the outage was reported, and the next pod is running but not ready', { ...restarted(WEB, starting()), reported: DOWN }, DOWN, 'pod/new is not ready yet: see "kubectl -n shop describe pod/new"'],
+    ['the outage was reported, and its old pod is terminating', { ...restarted(WEB, stopping(30)), reported: DOWN }, DOWN, 'being replaced'],
     ['its pod is slow to start', restarted(WEB, starting())],
     ['its old pod is terminating, and every node is cordoned', restarted(WEB, stopping(30), unschedulable('1 node(s) were unschedulable')), DOWN, 'were unschedulable'],
     ['its old pod is terminating, and fills the node', restarted(WEB, stopping(30), unschedulable('1 Insufficient cpu'))],
@@ -257,9 +259,17 @@ test('a workload is no longer checked once its new pod has stayed ready', () => 
   expect(review(restarted(WEB, pod('new', 40)))).toMatchObject({ restarts: [], recheckAt: undefined })
 })
 
-test('the command fits into the status, however many pods are locked out', () => {
+const jobPod = (name: string) => pod(name, HOUR, { owner: ownedBy('Job', name) })
+
+test('the message names the other affected workloads', () => {
+  const { degraded } = review(of(quota(1, 1), old(), ...['billing', 'cart', 'ledger'].map(jobPod)))
+  expect(degraded?.message).toContain('(also affected: job/billing, job/cart, job/ledger)')
+})
+
+test('the command fits into the status, however many pods and workloads are locked out', () => {
   const pods = Array.from({ length: 200 }, (_, index) => pod(`${'web-'.repeat(14)}${index}`, HOUR))
-  const message = review(of(rejecting('denied '.repeat(500)), ...pods)).degraded?.message ?? ''
+  const jobs = Array.from({ length: 200 }, (_, index) => jobPod(`import-${index}`))
+  const message = review(of(rejecting('denied '.repeat(500)), ...pods, ...jobs)).degraded?.message ?? ''
   expect(message).toMatch(/200 pods.*…\).* delete( pod\/\S+)+ --ignore-not-found$/)
   expect(tidy(message)).toBe(message)
 })
