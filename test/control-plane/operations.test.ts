@@ -196,6 +196,13 @@ test('after a loss, the passwords of the backup work again', async () => {
   expect(await works(...saved.application)).toBe(true)
 })
 
+test('a restored Login has no rotation request, so mintonce rotate does not warn about a manifest', async () => {
+  expect(await readFile(join(page.folder, 'backup/resources/logins.yaml'), 'utf8')).toMatch(/^ +request: /m)
+  const flags = ['-n', 'shop', '--kubeconfig', plane.kubeconfig]
+  const result = await command(join(plugins.bin, 'mintonce'), ['rotate', 'orders', ...flags])
+  expect(result).toMatchObject({ code: 0, stderr: '' })
+})
+
 test.each(['apply', 'apply --server-side'])(
   'kubectl %s removes a restored team that is no longer in the manifest',
   async (apply) => {
