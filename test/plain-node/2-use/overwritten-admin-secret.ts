@@ -1,5 +1,6 @@
 /** How docs/operations/backup-and-restore.md recovers the admin password of the quick start of 0.6.0, and detaches its Login. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { listDownWorkloads } from '../../../src/k8s/crds/login.ts'
 import { get, kubectl, patch, retry } from '../../support/node/cluster.ts'
 import { open } from '../../support/node/install.ts'
 import { codeOf } from '../../support/pages/code.ts'
@@ -65,6 +66,8 @@ export function testOverwrittenAdminSecret(example: string): void {
     const readFindings = async () =>
       (await startDoctor().complaints('db')).filter(({ object }) => object.includes('orders-admin'))
     const [password, pod] = [await readPassword(), await readPodUid()]
+    // The Login controller polls the pods, so its status can still show the server's last restart.
+    await retry(async () => expect(listDownWorkloads((await get(LOGIN)).status.restarts)).toEqual([]))
     const findings = await readFindings()
     const commands = codeOf('#detach-admin-login').trim().replaceAll('\n', ' && ')
     expect(findings).toMatchObject([
