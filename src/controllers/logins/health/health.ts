@@ -23,6 +23,8 @@ export interface Health {
   readonly restarts: readonly WorkloadRestart[]
   /** Set while a workload is stalled and the grace period has not ended: when this process first saw that. */
   readonly stalledSince: number | undefined
+  /** Some pods are locked out, whether or not that is reported yet. */
+  readonly hasLockout: boolean
   /** When to check again. Undefined if nothing is at risk. */
   readonly recheckAt: number | undefined
 }
@@ -35,6 +37,7 @@ export const hasOutage = (login: Login): boolean =>
 export const isAtRisk = (observed: ObservedState, last: Delivery): boolean =>
   findCondition(observed.login, 'Degraded') !== undefined ||
   observed.login.status?.restarts !== undefined ||
+  observed.hasSeenLockout === true ||
   recordedPasswords(last).some((password) => isInvalidated(observed, password))
 
 interface Review {
@@ -52,6 +55,7 @@ export function reviewHealth(observed: ObservedState, review: Review): Health {
   const restarts = updateRestarts(observed, last, groups)
   const situation = { observed, last, rest, groups, restarts }
   const outages = findOutages(situation)
+  const hasLockout = outages.some(({ reason }) => reason === 'PodsLockedOut')
 
   const stalledSince = outages.some(({ advice }) => advice) ? (review.stalledSince ?? now) : undefined
   const graceEndsAt = (stalledSince ?? Number.POSITIVE_INFINITY) + GRACE_MS
@@ -61,11 +65,11 @@ export function reviewHealth(observed: ObservedState, review: Review): Health {
     // Only a change to the Login or an account ends a revocation, and both trigger a reconciliation.
     const isRevoked = rest.reason === 'Revoked' && isInvalidated(observed, last)
     const recheckAt = isRevoked ? undefined : now + RECHECK_MS
-    return { degraded: outage, restarts, stalledSince: undefined, recheckAt }
+    return { degraded: outage, restarts, stalledSince: undefined, hasLockout, recheckAt }
   }
   const isWatched = outages.length > 0 || restarts.some(({ wasServing }) => wasServing)
   const recheckAt = isWatched ? Math.min(graceEndsAt, now + RECHECK_MS) : undefined
-  return { degraded: findUnreadyWorkloads(situation), restarts, stalledSince, recheckAt }
+  return { degraded: findUnreadyWorkloads(situation), restarts, stalledSince, hasLockout, recheckAt }
 }
 
 function describeOutages(outages: readonly Outage[]): Finding | undefined {

@@ -38,6 +38,10 @@ function precedesLockout({ history: [latest, previous] }: LoginAccount, login: L
 export const reportsLockout = (login: Login): boolean =>
   findCondition(login, 'Degraded')?.reason === 'PodsLockedOut'
 
+/** Unclear evidence does not start a lockout, but it does not end one either, even during the grace period. */
+const hasKnownLockout = ({ login, hasSeenLockout = false }: ObservedState): boolean =>
+  hasSeenLockout || reportsLockout(login)
+
 /** A revocation stays pending for a replica, although the primary has already locked the user. */
 const hasReachedPrimary = ({ applied, hasUncheckedReplicas }: LoginAccount): boolean =>
   applied.status !== 'False' || hasUncheckedReplicas === true || applied.message.includes(STAYS_LOCKED)
@@ -52,13 +56,13 @@ export function findLockedOutPods(
   // After a restore, the records do not show which password the pods have.
   const isRestored = [...accounts.values()].some(({ hasNewerPassword }) => hasNewerPassword)
   const isUnclear = isRestored || findUnrecorded(login, last).some((each) => !isInvalidated(observed, each))
-  if (isUnclear && !reportsLockout(login)) return []
+  if (isUnclear && !hasKnownLockout(observed)) return []
 
   // Without the Secret, the last delivery comes from the status, which has no address.
   const address = last.address ?? accounts.get(fullName(last))?.address
   const passwordKeys = findKeysWith('password', { spec: login.spec, accounts: [{ ...last, address }] })
   const writtenAt = secret && readDelivery(secret)?.id === last.id ? findWriteTime(secret) : undefined
-  const deliveredAt = writtenAt ?? Date.parse(last.at) - (reportsLockout(login) ? 0 : CLOCK_SKEW_MS)
+  const deliveredAt = writtenAt ?? Date.parse(last.at) - (hasKnownLockout(observed) ? 0 : CLOCK_SKEW_MS)
   const wasAlreadyFailing = createFailureTest(observed)
 
   function isLockedOut(pod: Consumer): boolean {
@@ -84,7 +88,7 @@ function mayStillUse(observed: ObservedState, password: PasswordRef, pod: Consum
   if (pod.annotations[restartAnnotation(login)] === password.id) return true
   const account = accounts.get(fullName(password))
   const mintedAt = holds(account, password) ? Date.parse(account.history[0]?.at ?? '') || 0 : 0
-  return mintedAt <= readAt + (reportsLockout(login) ? 0 : MINT_SKEW_MS)
+  return mintedAt <= readAt + (hasKnownLockout(observed) ? 0 : MINT_SKEW_MS)
 }
 
 /** Returns a test for whether a pod was unready before any password changed during its lifetime. */

@@ -51,6 +51,7 @@ export function findOutages(situation: Situation): readonly Outage[] {
 
 function describeLockout(situation: Situation, group: PodGroup, pods: readonly Consumer[]): Outage {
   const { observed, last, rest } = situation
+  const replacements = group.pods.filter((pod) => !pods.includes(pod))
   return {
     reason: 'PodsLockedOut',
     workload: group.name,
@@ -58,7 +59,7 @@ function describeLockout(situation: Situation, group: PodGroup, pods: readonly C
     advice: isInvalidated(observed, last)
       ? adviseOnDelivery(observed.login, rest)
       : adviseOnOldPods(observed, group, pods),
-    progress: describeProgress(observed, group),
+    progress: describeProgress(observed, { ...group, pods: replacements }),
   }
 }
 

@@ -71,9 +71,11 @@ function replaceOldPods(observed: ObservedState, intact: IntactDelivery): LoginS
   const due = rollouts.filter((rollout) => times.has(kubectlName(rollout)))
   if (due.length > 0) return { ...restart(due), times }
 
+  const lockedOut = findLockedOutPods(observed, last, pods)
   const rotation = {
-    oldPasswordWorks: findUnrevoked(observed, intact).length > 0,
-    hasLockout: findLockedOutPods(observed, last, pods).length > 0,
+    // The pods may be older than the password that is still unrevoked.
+    oldPasswordWorks: findUnrevoked(observed, intact).length > 0 && lockedOut.length < pods.length,
+    hasLockout: lockedOut.length > 0,
     updatedRollouts: rolloutsOf(templates),
   }
   const { message, waitingFor } = describeOldPods(login.metadata.namespace, pods, consumers, rotation)

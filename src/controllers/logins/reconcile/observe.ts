@@ -60,6 +60,7 @@ export async function observe(
     now,
     quietMs,
     sessionChecks: recordSessionChecks(memory, secret, accounts),
+    hasSeenLockout: memory.hasSeenLockout,
     mayMintAt: findNextMint(memory, now),
   }
 }

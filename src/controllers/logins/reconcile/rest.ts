@@ -39,6 +39,7 @@ export async function reportRest(context: Context, rest: State): Promise<State> 
   const last = lastDelivery(observed.login, observed.secret)
   const reviews = last ? await review(context, last, rest) : {}
   memory.stalledSince = reviews.health?.stalledSince
+  if (reviews.health) memory.hasSeenLockout = reviews.health.hasLockout
   const current = withLockout(rest, reviews.health)
   const status = await report(services, observed, current, reviews)
 

@@ -40,6 +40,8 @@ export interface Memory {
   accountsAtRest?: Accounts | undefined
   /** `Health.stalledSince` of the last review. */
   stalledSince?: number | undefined
+  /** `Health.hasLockout` of the last review that succeeded. */
+  hasSeenLockout?: boolean
   /** The number of consecutive failed reconciliations. */
   failures?: number
 }

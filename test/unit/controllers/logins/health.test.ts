@@ -5,6 +5,7 @@ import type { Consumer } from '../../../../src/controllers/logins/consumers/cons
 import { PASSWORD_MANAGER } from '../../../../src/controllers/logins/consumers/old-pods.ts'
 import { reviewHealth } from '../../../../src/controllers/logins/health/health.ts'
 import { addRestarts, MAX_RESTARTS } from '../../../../src/controllers/logins/health/restarts.ts'
+import { plan } from '../../../../src/controllers/logins/plan/plan.ts'
 import { type Delivery, readDelivery } from '../../../../src/controllers/logins/secret/secret.ts'
 import { type State, state } from '../../../../src/controllers/logins/status.ts'
 import { tidy, toTimestamp } from '../../../../src/core/text.ts'
@@ -80,6 +81,7 @@ interface Given {
   readonly restarts?: readonly WorkloadRestart[]
   /** The reason of the current Degraded condition. */
   readonly reported?: string
+  readonly hasSeenLockout?: boolean
   readonly stalledForMs?: number
 }
 
@@ -90,6 +92,7 @@ function observe({
   spec = {},
   restarts,
   reported,
+  hasSeenLockout,
 }: Given) {
   const secret = secretOf('b2', { revision: 2, at: ago(DELIVERY), ...delivery })
   const managedFields = [{ manager: PASSWORD_MANAGER, time: ago(DELIVERY) }]
@@ -102,6 +105,7 @@ function observe({
     accounts,
     consumers,
     spec,
+    hasSeenLockout,
   })
   return { observed, last: readDelivery(secret) as Delivery }
 }
@@ -160,10 +164,13 @@ const TABLE: Record<string, [title: string, Given, reason?: string, ...parts: st
     ['the pod is older than the password that still works', { ...of(WEB, old()), ...overlapping({}, 600) }, LOCKED],
     ['the pod is only seconds older than that password', { ...of(WEB, old()), ...overlapping({}, HOUR - 10) }, LOCKED],
     ['a restore follows a reported lockout', { ...of(WEB, old()), accounts: [{ ...RETIRED, hasNewerPassword: true }, ACTIVE], reported: LOCKED }, LOCKED],
+    ['a restore falls within the grace period', { ...of(WEB, old()), accounts: [{ ...RETIRED, hasNewerPassword: true }, ACTIVE], hasSeenLockout: true }, LOCKED],
+    ['within the grace period, a repair retires a password that is only a moment newer than the pod', { ...of(WEB, old()), ...overlapping({}, HOUR - 3), hasSeenLockout: true }, LOCKED, RESTORES],
     ['a reported lockout is followed by a pending password for the same account', { ...of(WEB, old()), ...overlapping(MINTED_AGAIN), reported: LOCKED }, LOCKED],
     ['a restore has removed the revocation that took it down from the history', { ...of(WEB, old({ unready: 2 * DELIVERY })), restarts: [{ workload: 'deployment/web', wasServing: true, hasReadyPod: false }] }, LOCKED, RESTORES],
     ['the pod takes the URI, and only the account has the address', { ...of(WEB, old({ spec: specOf('app:1', 'uri') })), accounts: [RETIRED, { ...ACTIVE, address: 'postgresql://orders:5432/app' }] }, LOCKED],
     ['a reported lockout has a replacement that is starting', { ...of(WEB, old(), starting()), reported: LOCKED }, LOCKED, 'pod/new is not ready yet'],
+    ['that replacement follows a recent pod that the lockout has made unready', { ...of(WEB, pod('old', 400, { unready: DELIVERY }), starting()), reported: LOCKED }, LOCKED, 'pod/new is not ready yet'],
     ['the replacement is slow to start', of(WEB, old({ unready: DELIVERY }), starting())],
     ['the replacement is pulling its image', of(WEB, old(), waiting('ContainerCreating'))],
     ['the replacement is waiting for minReadySeconds', of(deployment({ minReadySeconds: 300 }), old(), pod('new', 200))],
@@ -178,6 +185,8 @@ const TABLE: Record<string, [title: string, Given, reason?: string, ...parts: st
   ],
   'the old password still works': [
     ['the rollout is stuck', { ...restarted(quota(1, 1), old()), ...overlapping() }],
+    ['the clocks suggest that it is a moment newer than the pod', { ...of(WEB, old()), ...overlapping({}, HOUR - 3) }],
+    ['an earlier review has seen other pods locked out', { ...of(WEB, old()), ...overlapping(), hasSeenLockout: true }],
     ['its revocation has not reached the database', { ...of(WEB, old()), ...overlapping({ origin: 'Revoked', ...PENDING }) }],
     ['neither its revocation nor the next password has reached the database', { ...of(WEB, old()), ...overlapping(MINTED_AGAIN) }],
     ['its account Secret was lost', { ...of(WEB, old()), ...overlapping({ origin: 'NotIssued', id: '' }) }],
@@ -244,6 +253,25 @@ test('a reported lockout of a recent pod outlasts the deletion of the Secret', (
 test('the next check is due when the grace period ends', () => {
   const health = review({ ...of(quota(1, 1), old()), stalledForMs: 27_000 })
   expect(health).toMatchObject({ stalledSince: NOW - 27_000, recheckAt: NOW + 3000 })
+})
+
+test('a lockout is remembered before it is reported, and forgotten once its pods are gone', () => {
+  const early = review({ ...of(quota(1, 1), old()), stalledForMs: 0 })
+  expect(early).toMatchObject({ degraded: undefined, hasLockout: true })
+  expect(review({ ...of(WEB, pod('new', 10)), hasSeenLockout: true }).hasLockout).toBe(false)
+})
+
+test('Ready does not advise keeping old pods that are older than the password that still works', () => {
+  const onDelete = consumer('StatefulSet', specOf(), { spec: { updateStrategy: { type: 'OnDelete' } } })
+  const restartedSet = { ...onDelete, annotations: { 'login.credentials.cozystack.io/orders': 'b2' } }
+  function planWithMintAge(age: number) {
+    const { accounts, delivery } = overlapping({}, age)
+    const given = of(restartedSet, old({ owner: OF_STATEFUL_SET }))
+    const { observed } = observe({ ...given, accounts, delivery: { ...delivery, isRolling: true } })
+    return (plan(observed) as Anything).state.message
+  }
+  expect(planWithMintAge(2 * HOUR)).toContain('do not delete the old ones')
+  expect(planWithMintAge(600)).toContain('OnDelete. Delete its pods one at a time')
 })
 
 test('progress resets the grace period', () => {
