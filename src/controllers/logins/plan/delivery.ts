@@ -192,7 +192,9 @@ function awaitNewPassword(
  */
 function awaitUndeliveredPassword(observed: ObservedState, next: NextDelivery): LoginStep | undefined {
   const { account, last } = next
-  const wasDelivered = recordedPasswords(last).some((password) => holds(account, password))
+  // The Secret's record differs from `last` after a restore.
+  const delivered = [last, readDelivery(observed.secret)].flatMap(recordedPasswords)
+  const wasDelivered = delivered.some((password) => holds(account, password))
   if (account.origin !== 'Minted' || wasDelivered || isStale(account)) return undefined
   const isBeingCreated =
     isBeforeFirstSecret(observed.login, observed.secret) &&

@@ -35,9 +35,13 @@ import {
 const ROLLING = { kind: 'Deployment', strategy: 'RollingUpdate' } as const
 const RECREATE = { kind: 'Deployment', strategy: 'Recreate' } as const
 const DUAL = { engine: 'mariadb', accounts: 'dualPassword' } as const
+const ON_DELETE = { kind: 'StatefulSet', strategy: 'OnDelete' } as const
 const OUTAGE = { causesOutage: true } as const
+const IS_PAIR = { isSingle: 'it already combines a restore with a stalled rollout' } as const
 /** Longer than any delay after which the Login reports a problem. */
 const SLOW_SECONDS = 40
+/** A pod that starts just before a restore counts as one that may have read the restored Secret. */
+const OUTLAST_POD_START = pause(3)
 
 // biome-ignore format: a table
 const HARMLESS: readonly TeamEvent[] = [
@@ -63,6 +67,7 @@ const HARMLESS: readonly TeamEvent[] = [
   { id: 'leak-while-operator-is-cut-off', actions: [cutOffOperator, rotateLeaked] },
   { id: 'restore-after-rotation', actions: [restoreAcross(rotate)] },
   { id: 'restore-after-dual-password-leak', shape: DUAL, actions: [restoreAcross(rotateLeaked)] },
+  { id: 'restore-after-first-rotation-with-full-quota', onMariadb: true, shape: { ...ROLLING, replicas: 2 }, actions: [restoreAcross(rotate, limitPods(2), OUTLAST_POD_START)], ...IS_PAIR },
   { id: 'restore-after-expiry', actions: [mint(PERSON), restoreAcross(mint(PERSON, 10), awaitExpiry(PERSON))] },
   { id: 'restore-of-deleted-secrets', actions: [mint(PERSON), restoreAcross(revoke(PERSON), deleteAccountSecrets)] },
 ]
@@ -75,7 +80,7 @@ const HARMFUL: readonly TeamEvent[] = [
   { id: 'leak-during-change-freeze', shape: ROLLING, actions: [freezeChanges, rotateLeaked], ...OUTAGE, isSingle: 'the freeze rejects the edits of other events' },
   { id: 'leak-without-restarts', shape: { restart: false, reads: 'variable' }, actions: [rotateLeaked], ...OUTAGE },
   { id: 'stateful-set-unready-after-revocation', shape: { kind: 'StatefulSet', strategy: 'RollingUpdate', probe: 'database', accounts: 'two' }, actions: [revokeActiveAccount, pause(6), rotate], ...OUTAGE },
-  { id: 'leak-with-on-delete', shape: { kind: 'StatefulSet', strategy: 'OnDelete' }, actions: [rotateLeaked], ...OUTAGE },
+  { id: 'leak-with-on-delete', shape: ON_DELETE, actions: [rotateLeaked], ...OUTAGE },
   { id: 'dual-password-leak-with-rejected-pods', shape: DUAL, actions: [enforcePodSecurity, rotateLeaked], ...OUTAGE, cause: /PodSecurity/ },
   { id: 'one-account-with-running-job', shape: { accounts: 'one' }, actions: [startJob, rotate], ...OUTAGE },
   { id: 'one-account-with-registry-down', onMariadb: true, shape: { accounts: 'one' }, actions: [changeNode({ isRegistryDown: true }), rotate], ...OUTAGE },
@@ -84,6 +89,8 @@ const HARMFUL: readonly TeamEvent[] = [
   { id: 'leak-with-cordoned-node', actions: [changeNode({ isCordoned: true }), rotateLeaked], ...OUTAGE },
   { id: 'drain-during-stalled-rotation', shape: ROLLING, actions: [changeNode({ isCordoned: true }), rotate, evictPods], ...OUTAGE },
   { id: 'second-workload-cannot-restart', actions: [addWorker, changeNode({ isRegistryDown: true }), rotate], ...OUTAGE },
+  { id: 'restore-during-lockout', onMariadb: true, shape: ON_DELETE, actions: [restoreAcross(rotateLeaked)], ...OUTAGE, ...IS_PAIR },
+  { id: 'restore-that-locks-the-active-user', onMariadb: true, shape: { ...ROLLING, replicas: 2 }, actions: [rotate, restoreAcross(rotate, limitPods(2), OUTLAST_POD_START)], ...OUTAGE, ...IS_PAIR, cause: /quota/ },
 ]
 
 const IS_EXCEPTION = { ...OUTAGE, isSingle: 'an exception would hide the violations of the other event' }

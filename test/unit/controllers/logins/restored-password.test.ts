@@ -1,0 +1,70 @@
+/** Which account a repair mints after a restore has put a1 back into the Secret. The status knows that b1 replaced it. */
+import { expect, test } from 'vitest'
+import type { Consumer } from '../../../../src/controllers/logins/consumers/consumers.ts'
+import { toTimestamp } from '../../../../src/core/text.ts'
+import {
+  claimed,
+  consumer,
+  FAILED,
+  type Given,
+  HOUR_MS,
+  minted,
+  NOW,
+  planFor,
+  ref,
+  revoked,
+  SECRET,
+  SILENT,
+  statusOf,
+  summarize,
+  unused,
+} from './planner.ts'
+
+const RESTORED_AT = NOW - 60_000
+const wrote = (key: string, time: number) => ({
+  time: toTimestamp(time),
+  fieldsV1: { 'f:data': { [`f:${key}`]: {} } },
+})
+const secretWith = (createdAt: number, managedFields: readonly object[], secret = SECRET) => ({
+  secret: {
+    ...secret,
+    metadata: { ...secret.metadata, creationTimestamp: toTimestamp(createdAt), managedFields },
+  },
+})
+const applied = (secret = SECRET) =>
+  secretWith(NOW - 2 * HOUR_MS, [wrote('password', RESTORED_AT), wrote('other', NOW)], secret)
+const withPod = (more: Partial<Consumer> = {}) => ({
+  consumers: [
+    consumer('deployment', 'b1'),
+    consumer('pod', 'b1', { readSecretAt: RESTORED_AT - 60_000, ...more }),
+  ],
+})
+const LAST_ROTATION = { lastRotationTime: toTimestamp(NOW - HOUR_MS / 2) }
+const RESTORED: Given = {
+  ...applied(),
+  ...withPod(),
+  status: statusOf('b1', 2, LAST_ROTATION),
+  accounts: [minted('a1'), minted('b1')],
+}
+const CLAIMS_A = 'record that me claims a'
+const CLAIMS_B = 'record that me claims b'
+
+// biome-ignore format: one row on each line
+test.for<[string, Given, string]>([
+  ['the pods have b1, which still works', {}, CLAIMS_A],
+  ['only the database still has b1', { accounts: [minted('a1'), unused('b', { origin: 'Migrated' })] }, CLAIMS_A],
+  ['the restore has locked b', { accounts: [minted('a1'), revoked('b', 'helper')] }, CLAIMS_A],
+  ['the Secret was recreated with its earlier managed fields', secretWith(RESTORED_AT, [wrote('password', NOW - HOUR_MS)]), CLAIMS_A],
+  ['a pod has never started', withPod({ hasStarted: false, readSecretAt: undefined }), CLAIMS_A],
+  ['a is claimed, and its engine never reports', { ...applied(claimed('a')), accounts: [minted('a1', SILENT), minted('b1', SILENT)] }, 'mint a'],
+  ['a container has started since the restore', withPod({ readSecretAt: RESTORED_AT + 5000 }), CLAIMS_B],
+  ['a container started at about that time', withPod({ readSecretAt: RESTORED_AT - 1000 }), CLAIMS_B],
+  ['a container is about to restart', withPod({ readSecretAt: undefined }), CLAIMS_B],
+  ['a pod mounts the Secret', withPod({ uses: { variables: [], files: ['username', 'password'], fixedFiles: [] } }), CLAIMS_B],
+  ['restarts are disabled', { spec: { restart: false }, consumers: [] }, CLAIMS_B],
+  ['the rotation had not retired a1 yet', { status: statusOf('b1', 2, { ...LAST_ROTATION, retiring: [ref('a1')] }) }, CLAIMS_B],
+  ['the time of the restore is unknown', { secret: SECRET }, CLAIMS_B],
+  ['the engine rejects a', { accounts: [minted('a1', FAILED), minted('b1')] }, CLAIMS_B],
+])('%s', ([, given, expected]) => {
+  expect(summarize(planFor({ ...RESTORED, ...given }))).toBe(expected)
+})
