@@ -49,7 +49,7 @@ function describeOutage(login: Login): string | undefined {
 
   const check = `${kubectlIn(login.metadata.namespace)} get ${workloads.slice(0, MAX_NAMED_WORKLOADS).join(' ')}`
   return down.some(({ wasServing }) => wasServing)
-    ? `${problem} yet, so the application is down until a new one is ready: see "${check}"`
+    ? `${problem} yet, and cannot serve until a new one is ready: see "${check}"`
     : `${problem}, and had none before the restart: see "${check}"`
 }
 

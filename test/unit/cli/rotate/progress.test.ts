@@ -20,7 +20,7 @@ function outageOf(restarts: readonly object[], conditions: readonly object[] = [
 describe('the warning about restarted workloads', () => {
   test('names every workload without a ready pod, in the command too', () => {
     expect(outageOf([down('mailer'), { ...down('admin'), hasReadyPod: true }, down('web', false)])).toBe(
-      'deployment/mailer, deployment/web have no ready pod yet, so the application is down until a new one is ready: see "kubectl -n shop get deployment/mailer deployment/web"',
+      'deployment/mailer, deployment/web have no ready pod yet, and cannot serve until a new one is ready: see "kubectl -n shop get deployment/mailer deployment/web"',
     )
   })
 
