@@ -162,13 +162,18 @@ function advise(
       `${name} stays because ${pod.controller} replaces no pod while one is unready. Run: ${deletePod}`,
     )
 
-  const state = workload.hasFailedRollout
-    ? `The rollout of ${pod.controller} has exceeded its progress deadline: find out why its new pods are not ready`
-    : `Wait for the rollout of ${pod.controller}`
   return {
     needsPerson: workload.hasFailedRollout === true,
-    text: withCaution(state, rotation),
+    text: withCaution(describeRollout(workload), rotation),
   }
+}
+
+function describeRollout(workload: Consumer): string {
+  const rollout = `rollout of ${kubectlName(workload)}`
+  if (workload.replicaFailure) return `The ${rollout} cannot create a new pod (${workload.replicaFailure})`
+  return workload.hasFailedRollout
+    ? `The ${rollout} has exceeded its progress deadline: find out why its new pods are not ready`
+    : `Wait for the ${rollout}`
 }
 
 function adviseWithoutWorkload(pod: Consumer, deletePod: string, rotation: RotationState): string {

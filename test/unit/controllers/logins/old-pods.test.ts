@@ -19,6 +19,7 @@ const CAUTIOUS_DELETE = `${CAUTION}. Otherwise, delete its pods one at a time. R
 // biome-ignore format: one row on each line
 test.for<[string, Consumer, Consumer | undefined, string]>([
   ['a rollout', pod(OF_DEPLOYMENT), deployment({}), CAUTION],
+  ['a full quota', pod(OF_DEPLOYMENT), deployment({ replicaFailure: 'exceeded quota' }), `deployment/web cannot create a new pod (exceeded quota). If its new pods fail, ${CAUTION}`],
   ['a pod that is stopping', pod({ deletionTimestamp: '2030-01-01T00:00:00Z' }), undefined, 'check its node and its finalizers'],
   ['a bare pod', pod({}), undefined, DELETE],
   ['a Job', pod(ownedBy('Job', 'migrate')), undefined, 'kubectl -n shop delete job/migrate'],
