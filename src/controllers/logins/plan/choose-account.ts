@@ -11,7 +11,7 @@ import {
 } from '../accounts.ts'
 import { findClaim } from '../secret/record.ts'
 import { type Delivery, readDelivery } from '../secret/secret.ts'
-import { findUnusedRestoredPassword } from './restored-password.ts'
+import { hasUnusedRestoredPassword } from './restored-password.ts'
 import type { ObservedState } from './step.ts'
 
 type Preference = (account: LoginAccount) => boolean
@@ -38,7 +38,6 @@ const isHandedOver = ({ secret }: ObservedState, account: LoginAccount): boolean
 export function chooseIdle(observed: ObservedState, last: Delivery | undefined): LoginAccount {
   // This differs from `last` if the Secret comes from a backup.
   const inSecret = readDelivery(observed.secret)
-  const unused = findUnusedRestoredPassword(observed, last)
   const begun = findBegun(observed)
   const isInUse = (account: LoginAccount) => (last ? holds(account, last) : isHandedOver(observed, account))
 
@@ -47,7 +46,7 @@ export function chooseIdle(observed: ObservedState, last: Delivery | undefined):
     (account) => isStale(account) && !account.hasNewerPassword,
     (account) => !account.hasNewerPassword,
     // The pods' later password may still work. If it does not, keeping the restored one would hide their lockout.
-    (account) => unused !== undefined && holds(account, unused) && !isRejectedByEngine(account),
+    (account) => hasUnusedRestoredPassword(observed, last, account) && !isRejectedByEngine(account),
     (account) => !(inSecret && holds(account, inSecret)),
     (account) => !isInUse(account),
     (account) => !last?.retiring.some((old) => holds(account, old)),

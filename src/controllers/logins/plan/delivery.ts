@@ -29,6 +29,7 @@ import {
 import type { UserCredentials } from '../secret/user-credentials.ts'
 import { chooseIdle, chooseSameAccount } from './choose-account.ts'
 import { primeFile } from './prime.ts'
+import { hasUnusedRestoredPassword } from './restored-password.ts'
 import { awaitReadyRollouts } from './rollouts.ts'
 import { isRotation, type LoginStep, type MintCause, type ObservedState, rest } from './step.ts'
 import { awaitAccounts, awaitEngine, awaitUsers } from './waits.ts'
@@ -192,9 +193,9 @@ function awaitNewPassword(
  */
 function awaitUndeliveredPassword(observed: ObservedState, next: NextDelivery): LoginStep | undefined {
   const { account, last } = next
-  // The Secret's record differs from `last` after a restore.
-  const delivered = [last, readDelivery(observed.secret)].flatMap(recordedPasswords)
-  const wasDelivered = delivered.some((password) => holds(account, password))
+  const wasDelivered =
+    recordedPasswords(last).some((password) => holds(account, password)) ||
+    hasUnusedRestoredPassword(observed, last, account)
   if (account.origin !== 'Minted' || wasDelivered || isStale(account)) return undefined
   const isBeingCreated =
     isBeforeFirstSecret(observed.login, observed.secret) &&

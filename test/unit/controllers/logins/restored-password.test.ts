@@ -1,10 +1,11 @@
-/** Which account a repair mints after a restore has put a1 back into the Secret. The status knows that b1 replaced it. */
+/** Which account a repair mints after a restore has brought back a1. The status knows that b1 replaced it. */
 import { expect, test } from 'vitest'
 import type { Consumer } from '../../../../src/controllers/logins/consumers/consumers.ts'
 import { toTimestamp } from '../../../../src/core/text.ts'
 import {
   claimed,
   consumer,
+  entry,
   FAILED,
   type Given,
   HOUR_MS,
@@ -15,6 +16,7 @@ import {
   revoked,
   SECRET,
   SILENT,
+  secretOf,
   statusOf,
   summarize,
   unused,
@@ -46,6 +48,9 @@ const RESTORED: Given = {
   status: statusOf('b1', 2, LAST_ROTATION),
   accounts: [minted('a1'), minted('b1')],
 }
+const UNFINISHED = statusOf('b1', 2, { ...LAST_ROTATION, retiring: [ref('a1')] })
+const DELIVERED = secretOf('b1', { revision: 2, at: LAST_ROTATION.lastRotationTime })
+const MINTED_NOW = { history: [{ ...entry('Mint', 'helper'), at: toTimestamp(NOW) }] }
 const CLAIMS_A = 'record that me claims a'
 const CLAIMS_B = 'record that me claims b'
 
@@ -57,12 +62,15 @@ test.for<[string, Given, string]>([
   ['the Secret was recreated with its earlier managed fields', secretWith(RESTORED_AT, [wrote('password', NOW - HOUR_MS)]), CLAIMS_A],
   ['a pod has never started', withPod({ hasStarted: false, readSecretAt: undefined }), CLAIMS_A],
   ['a is claimed, and its engine never reports', { ...applied(claimed('a')), accounts: [minted('a1', SILENT), minted('b1', SILENT)] }, 'mint a'],
+  ['a was restored first, so a1 is being retired again', { status: UNFINISHED, finishedId: 'b1' }, CLAIMS_A],
+  ['only the accounts were restored so far, which has locked b', { secret: DELIVERED, accounts: [minted('a1'), revoked('b', 'helper')] }, CLAIMS_A],
+  ['a has a password from after the last delivery', { secret: DELIVERED, accounts: [minted('a2', MINTED_NOW), unused('b')] }, CLAIMS_B],
   ['a container has started since the restore', withPod({ readSecretAt: RESTORED_AT + 5000 }), CLAIMS_B],
   ['a container started at about that time', withPod({ readSecretAt: RESTORED_AT - 1000 }), CLAIMS_B],
   ['a container is about to restart', withPod({ readSecretAt: undefined }), CLAIMS_B],
   ['a pod mounts the Secret', withPod({ uses: { variables: [], files: ['username', 'password'], fixedFiles: [] } }), CLAIMS_B],
   ['restarts are disabled', { spec: { restart: false }, consumers: [] }, CLAIMS_B],
-  ['the rotation had not retired a1 yet', { status: statusOf('b1', 2, { ...LAST_ROTATION, retiring: [ref('a1')] }) }, CLAIMS_B],
+  ['the rotation had not retired a1 yet', { status: UNFINISHED, finishedId: 'a1' }, CLAIMS_B],
   ['the time of the restore is unknown', { secret: SECRET }, CLAIMS_B],
   ['the engine rejects a', { accounts: [minted('a1', FAILED), minted('b1')] }, CLAIMS_B],
 ])('%s', ([, given, expected]) => {

@@ -25,6 +25,7 @@ import {
   mint,
   PERSON,
   pause,
+  restoreAccountsFirstAcross,
   restoreAcross,
   revoke,
   revokeActiveAccount,
@@ -68,6 +69,7 @@ const HARMLESS: readonly TeamEvent[] = [
   { id: 'restore-after-rotation', actions: [restoreAcross(rotate)] },
   { id: 'restore-after-dual-password-leak', shape: DUAL, actions: [restoreAcross(rotateLeaked)] },
   { id: 'restore-after-first-rotation-with-full-quota', onMariadb: true, shape: { ...ROLLING, replicas: 2 }, actions: [restoreAcross(rotate, limitPods(2), OUTLAST_POD_START)], ...IS_PAIR },
+  { id: 'slow-restore-after-first-rotation-with-full-quota', onMariadb: true, shape: { ...ROLLING, replicas: 2 }, actions: [restoreAccountsFirstAcross(rotate, limitPods(2), OUTLAST_POD_START)], ...IS_PAIR },
   { id: 'restore-after-expiry', actions: [mint(PERSON), restoreAcross(mint(PERSON, 10), awaitExpiry(PERSON))] },
   { id: 'restore-of-deleted-secrets', actions: [mint(PERSON), restoreAcross(revoke(PERSON), deleteAccountSecrets)] },
 ]
@@ -91,6 +93,8 @@ const HARMFUL: readonly TeamEvent[] = [
   { id: 'second-workload-cannot-restart', actions: [addWorker, changeNode({ isRegistryDown: true }), rotate], ...OUTAGE },
   { id: 'restore-during-lockout', onMariadb: true, shape: ON_DELETE, actions: [restoreAcross(rotateLeaked)], ...OUTAGE, ...IS_PAIR },
   { id: 'restore-that-locks-the-active-user', onMariadb: true, shape: { ...ROLLING, replicas: 2 }, actions: [rotate, restoreAcross(rotate, limitPods(2), OUTLAST_POD_START)], ...OUTAGE, ...IS_PAIR, cause: /quota/ },
+  { id: 'slow-restore-that-locks-the-active-user', onMariadb: true, shape: { ...ROLLING, replicas: 2 }, actions: [rotate, restoreAccountsFirstAcross(rotate, limitPods(2), OUTLAST_POD_START)], ...OUTAGE, ...IS_PAIR, cause: /quota/ },
+  { id: 'slow-restore-across-two-rotations', shape: { ...ROLLING, replicas: 2 }, actions: [rotate, restoreAccountsFirstAcross(rotate, rotate, limitPods(2), OUTLAST_POD_START)], ...OUTAGE, ...IS_PAIR, cause: /quota/ },
 ]
 
 const IS_EXCEPTION = { ...OUTAGE, isSingle: 'an exception would hide the violations of the other event' }

@@ -1,5 +1,5 @@
 /** What people do with passwords: minting, revoking, rotating, and restoring a backup. */
-import { expect } from 'vitest'
+import { expect, vi } from 'vitest'
 import type { Anything } from '../../../../support/kube.ts'
 import type { Password } from '../checker/passwords.ts'
 import { accountsOf, LOGIN } from '../shape.ts'
@@ -137,21 +137,42 @@ export const rotateLeaked: Action = async (stage) => {
 
 const BACKED_UP = ['credentials.cozystack.io/account', 'delivery.credentials.cozystack.io/login']
 
-/** Backs up the Secrets, takes the actions, and restores the Secrets as the manual does. */
+/** Backs up the Secrets, takes the actions, and returns the backup. */
+async function backUpBefore(stage: Stage, actions: readonly Action[]): Promise<readonly Anything[]> {
+  const { id, cluster } = stage.application
+  const { items } = await cluster.admin.get(`/api/v1/namespaces/${id}/secrets`)
+  for (const action of actions) await action(stage)
+  return items.filter(({ metadata }: Anything) => BACKED_UP.some((label) => metadata.labels?.[label]))
+}
+
+/** As the manual does. */
+async function restore({ application, checker }: Stage, secrets: readonly Anything[]): Promise<void> {
+  checker.note(`restoring the Secrets ${secrets.map(({ metadata }) => metadata.name).join(', ')}`)
+  for (const { metadata, type, data } of secrets) {
+    const { uid: _uid, resourceVersion: _version, managedFields: _fields, ...kept } = metadata
+    await application.apply({ apiVersion: 'v1', kind: 'Secret', metadata: kept, type, data }, 'restore')
+  }
+}
+
 export const restoreAcross =
   (...actions: readonly Action[]): Action =>
   async (stage) => {
-    const { id, cluster, apply } = stage.application
-    const { items } = await cluster.admin.get(`/api/v1/namespaces/${id}/secrets`)
-    const backup = items.filter(({ metadata }: Anything) =>
-      BACKED_UP.some((label) => metadata.labels?.[label]),
+    await restore(stage, await backUpBefore(stage, actions))
+    await pause(10)(stage)
+  }
+
+/** The Login controller reacts to the restored accounts before its own Secret is restored. */
+export const restoreAccountsFirstAcross =
+  (...actions: readonly Action[]): Action =>
+  async (stage) => {
+    const backup = await backUpBefore(stage, actions)
+    const isLoginSecret = ({ metadata }: Anything) => metadata.name === LOGIN
+    await restore(
+      stage,
+      backup.filter((secret) => !isLoginSecret(secret)),
     )
-    for (const action of actions) await action(stage)
-    stage.checker.note('restoring the Secrets')
-    for (const { metadata, type, data } of backup) {
-      const { uid: _uid, resourceVersion: _version, managedFields: _fields, ...kept } = metadata
-      await apply({ apiVersion: 'v1', kind: 'Secret', metadata: kept, type, data }, 'restore')
-    }
+    await vi.waitUntil(() => !stage.application.isDelivered(), { timeout: 120_000, interval: 20 })
+    await restore(stage, backup.filter(isLoginSecret))
     await pause(10)(stage)
   }
 
