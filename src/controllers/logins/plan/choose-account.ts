@@ -11,7 +11,7 @@ import {
 } from '../accounts.ts'
 import { findClaim } from '../secret/record.ts'
 import { type Delivery, readDelivery } from '../secret/secret.ts'
-import { hasUnusedRestoredPassword } from './restored-password.ts'
+import { isRestoredAndUnread } from './restored-password.ts'
 import type { ObservedState } from './step.ts'
 
 type Preference = (account: LoginAccount) => boolean
@@ -46,7 +46,8 @@ export function chooseIdle(observed: ObservedState, last: Delivery | undefined):
     (account) => isStale(account) && !account.hasNewerPassword,
     (account) => !account.hasNewerPassword,
     // The pods' later password may still work. If it does not, keeping the restored one would hide their lockout.
-    (account) => hasUnusedRestoredPassword(observed, last, account) && !isRejectedByEngine(account),
+    (account) =>
+      last !== undefined && isRestoredAndUnread(observed, last, account) && !isRejectedByEngine(account),
     (account) => !(inSecret && holds(account, inSecret)),
     (account) => !isInUse(account),
     (account) => !last?.retiring.some((old) => holds(account, old)),

@@ -29,7 +29,7 @@ import {
 import type { UserCredentials } from '../secret/user-credentials.ts'
 import { chooseIdle, chooseSameAccount } from './choose-account.ts'
 import { primeFile } from './prime.ts'
-import { hasUnusedRestoredPassword } from './restored-password.ts'
+import { hasOlderSecret, hasUnusedRestoredPassword } from './restored-password.ts'
 import { awaitReadyRollouts } from './rollouts.ts'
 import { isRotation, type LoginStep, type MintCause, type ObservedState, rest } from './step.ts'
 import { awaitAccounts, awaitEngine, awaitUsers } from './waits.ts'
@@ -195,7 +195,7 @@ function awaitUndeliveredPassword(observed: ObservedState, next: NextDelivery): 
   const { account, last } = next
   const wasDelivered =
     recordedPasswords(last).some((password) => holds(account, password)) ||
-    hasUnusedRestoredPassword(observed, last, account)
+    (last !== undefined && hasUnusedRestoredPassword(observed, last, account))
   if (account.origin !== 'Minted' || wasDelivered || isStale(account)) return undefined
   const isBeingCreated =
     isBeforeFirstSecret(observed.login, observed.secret) &&
@@ -247,7 +247,9 @@ function mint(observed: ObservedState, next: NextDelivery): LoginStep {
 function writePassword(observed: ObservedState, next: NextDelivery, password: NewPassword): LoginStep {
   // Before the first Secret, only the pods can show whether a restart is needed.
   const isFirstSecret = !observed.secret && !next.last
-  if (isFirstSecret && !observed.consumers) return { do: 'find-consumers' }
+  // After a restore, only they can show whether the restored password is in use.
+  const isRestored = next.last !== undefined && hasOlderSecret(observed, next.last)
+  if ((isFirstSecret || isRestored) && !observed.consumers) return { do: 'find-consumers' }
   return {
     do: 'deliver',
     account: next.account,
@@ -279,12 +281,15 @@ function secretWith(observed: ObservedState, next: NextDelivery, password: NewPa
 
 /** The accounts whose passwords must be revoked after this delivery. */
 function findReplacedAccounts(
-  { login, accounts }: ObservedState,
+  observed: ObservedState,
   { account, last }: NextDelivery,
 ): readonly LoginAccount[] {
+  const { login, accounts } = observed
   const delivered = [...recordedPasswords(last), ...findUnrecorded(login, last)]
   return [...accounts.values()].filter((other) => {
     if (fullName(other) === fullName(account) || !hasLivePassword(other)) return false
+    // In the record, it would hide a lockout, because pods might have it. It is retired later, as a stray password.
+    if (last && other.isListed && hasUnusedRestoredPassword(observed, last, other)) return false
     // An account that has left the spec may have another user by now, so only a delivered password counts.
     return other.isListed || delivered.some((password) => holds(other, password))
   })

@@ -1,32 +1,58 @@
-/** Recognizes a password that a rotation has retired and a restore has brought back, and on which no pod depends. */
+/**
+ * Recognizes a password that a rotation has retired and a restore has brought back, and on which no pod depends.
+ * A restore writes one Secret at a time, and may leave some out.
+ */
 import type { Secret } from '../../../k8s/objects.ts'
 import { findManagers } from '../../../k8s/secret-writers.ts'
 import { holds, type LoginAccount } from '../accounts.ts'
 import { type Consumer, isPod } from '../consumers/consumers.ts'
 import { findUnrecorded } from '../secret/record.ts'
-import { type Delivery, readDelivery } from '../secret/secret.ts'
+import { type Delivery, type PasswordRef, readDelivery } from '../secret/secret.ts'
 import type { ObservedState } from './step.ts'
 
 /** Kubernetes rounds both times down to seconds, and they come from different clocks. */
 const MARGIN_MS = 2000
 
-/** A restore writes one Secret at a time, so the Login's Secret may or may not have this password yet. */
-export function hasUnusedRestoredPassword(
-  observed: ObservedState,
-  last: Delivery | undefined,
-  account: LoginAccount,
-): boolean {
-  const { login, secret, finishedId } = observed
-  const inSecret = readDelivery(secret)
-  if (!last || !inSecret || account.origin !== 'Minted') return false
-  // If the account is restored first, the controller begins to retire its password for a second time.
-  const retiring = finishedId === last.id ? [] : last.retiring
-  const mayBeInUse = [last, ...retiring, ...findUnrecorded(login, last)]
-  if (mayBeInUse.some((password) => holds(account, password))) return false
+export const hasOlderSecret = ({ secret }: ObservedState, last: Delivery): boolean =>
+  (readDelivery(secret)?.revision ?? last.revision) < last.revision
 
-  if (account.id === inSecret.id) return !mayHaveReadRestoredSecret(observed)
-  // The last delivery would have retired any password that was live at that time.
-  return (account.history[0]?.at ?? last.at) < last.at
+/** If its account is restored, the controller begins to retire a password for a second time. That does not count. */
+export const listStillRetiring = ({ finishedId }: ObservedState, last: Delivery): readonly PasswordRef[] =>
+  finishedId === last.id ? [] : last.retiring
+
+export const hasUnusedRestoredPassword = (
+  observed: ObservedState,
+  last: Delivery,
+  account: LoginAccount,
+): boolean => isRestoredAndUnread(observed, last, account) || isRestoredInAccountOnly(observed, last, account)
+
+/** The password is back in the Login's Secret too, but no pod has read it. */
+export const isRestoredAndUnread = (
+  observed: ObservedState,
+  last: Delivery,
+  account: LoginAccount,
+): boolean =>
+  isUnaccountedFor(observed, last, account) &&
+  account.id === readDelivery(observed.secret)?.id &&
+  !mayHaveReadRestoredSecret(observed)
+
+/** The password is older than the last delivery, and only its account Secret has it. */
+function isRestoredInAccountOnly(observed: ObservedState, last: Delivery, account: LoginAccount): boolean {
+  const inSecret = readDelivery(observed.secret)
+  const isOlder = (account.history[0]?.at ?? last.at) < last.at
+  return (
+    isUnaccountedFor(observed, last, account) &&
+    isOlder &&
+    inSecret !== undefined &&
+    account.id !== inSecret.id
+  )
+}
+
+function isUnaccountedFor(observed: ObservedState, last: Delivery, account: LoginAccount): boolean {
+  const mayBeInUse = [last, ...listStillRetiring(observed, last), ...findUnrecorded(observed.login, last)]
+  // Pods may be using a newer password that its user still has.
+  if (account.origin !== 'Minted' || account.hasNewerPassword) return false
+  return !mayBeInUse.some((password) => holds(account, password))
 }
 
 function mayHaveReadRestoredSecret({ login, secret, consumers }: ObservedState): boolean {

@@ -7,7 +7,8 @@ import { fullName, type Login } from '../../../k8s/crds/login.ts'
 import { hasLivePassword, holds, isStale, type LoginAccount } from '../accounts.ts'
 import { hasNewRequest } from '../schedule.ts'
 import { findUnrecorded } from '../secret/record.ts'
-import { type Delivery, readClaim, readDelivery } from '../secret/secret.ts'
+import { type Delivery, readClaim } from '../secret/secret.ts'
+import { hasOlderSecret, listStillRetiring } from './restored-password.ts'
 import { type LoginStep, type ObservedState, rest } from './step.ts'
 
 export function respectRevoke(observed: ObservedState, last: Delivery): LoginStep | undefined {
@@ -33,17 +34,15 @@ export function requestBeforeRevoke({ status }: Login, last: Delivery): string {
  * revoked it, and minted another account that the backup does not know about. If the status shows that the controller
  * was delivering that other password, it does not matter who minted the revoked one.
  */
-function isControllersOwnRevoke(
-  { login, secret, accounts }: ObservedState,
-  last: Delivery,
-  active: LoginAccount,
-): boolean {
+function isControllersOwnRevoke(observed: ObservedState, last: Delivery, active: LoginAccount): boolean {
+  const { login, secret, accounts } = observed
   const [revoke, mint] = active.history
   const hasRevokedOwnMint = revoke?.by === mint?.by
   return [...accounts.values()].some((other) => {
     const isMintedBySameUser = other.origin === 'Minted' && other.history[0]?.by === revoke?.by
-    const isBeingDelivered = other.name === readClaim(secret)?.name
-    const isRetiring = last.retiring.some((old) => holds(other, old))
+    // A claim on a restored Secret belongs to its repair.
+    const isBeingDelivered = other.name === readClaim(secret)?.name && !hasOlderSecret(observed, last)
+    const isRetiring = listStillRetiring(observed, last).some((old) => holds(other, old))
     const isUnrecorded = findUnrecorded(login, last).some((password) => holds(other, password))
     return (hasRevokedOwnMint || isUnrecorded) && isMintedBySameUser && !isBeingDelivered && !isRetiring
   })
@@ -53,10 +52,11 @@ function isControllersOwnRevoke(
  * A restore can also bring back an administrator's revocation of an earlier password. Clocks differ, so its time counts
  * only together with other evidence of a restore.
  */
-function isEarlierRevoke({ secret, accounts }: ObservedState, last: Delivery, active: LoginAccount): boolean {
-  const hasOlderSecret = (readDelivery(secret)?.revision ?? last.revision) < last.revision
+function isEarlierRevoke(observed: ObservedState, last: Delivery, active: LoginAccount): boolean {
   const revokedAt = active.history[0]?.at ?? last.at
-  return revokedAt < last.at && (hasOlderSecret || [...accounts.values()].some(isStale))
+  return (
+    revokedAt < last.at && (hasOlderSecret(observed, last) || [...observed.accounts.values()].some(isStale))
+  )
 }
 
 function describeRevoke({ accounts }: ObservedState, active: LoginAccount): string {

@@ -1,4 +1,4 @@
-/** Which account a repair mints after a restore has brought back a1. The status knows that b1 replaced it. */
+/** What a repair does after a restore has brought back a1. The status knows that b1 replaced it. */
 import { expect, test } from 'vitest'
 import type { Consumer } from '../../../../src/controllers/logins/consumers/consumers.ts'
 import { toTimestamp } from '../../../../src/core/text.ts'
@@ -9,6 +9,7 @@ import {
   FAILED,
   type Given,
   HOUR_MS,
+  held,
   minted,
   NOW,
   planFor,
@@ -50,7 +51,14 @@ const RESTORED: Given = {
 }
 const UNFINISHED = statusOf('b1', 2, { ...LAST_ROTATION, retiring: [ref('a1')] })
 const DELIVERED = secretOf('b1', { revision: 2, at: LAST_ROTATION.lastRotationTime })
+const RETIRING_AGAIN = secretOf('b1', {
+  revision: 2,
+  at: LAST_ROTATION.lastRotationTime,
+  retiring: [ref('a1')],
+})
+const ONLY_ACCOUNTS: Given = { secret: DELIVERED, accounts: [minted('a1'), revoked('b', 'helper')] }
 const MINTED_NOW = { history: [{ ...entry('Mint', 'helper'), at: toTimestamp(NOW) }] }
+const MINTED_B: Given = { accounts: [minted('a1'), minted('b2', MINTED_NOW)], held: held('b2') }
 const CLAIMS_A = 'record that me claims a'
 const CLAIMS_B = 'record that me claims b'
 
@@ -63,8 +71,19 @@ test.for<[string, Given, string]>([
   ['a pod has never started', withPod({ hasStarted: false, readSecretAt: undefined }), CLAIMS_A],
   ['a is claimed, and its engine never reports', { ...applied(claimed('a')), accounts: [minted('a1', SILENT), minted('b1', SILENT)] }, 'mint a'],
   ['a was restored first, so a1 is being retired again', { status: UNFINISHED, finishedId: 'b1' }, CLAIMS_A],
-  ['only the accounts were restored so far, which has locked b', { secret: DELIVERED, accounts: [minted('a1'), revoked('b', 'helper')] }, CLAIMS_A],
-  ['a has a password from after the last delivery', { secret: DELIVERED, accounts: [minted('a2', MINTED_NOW), unused('b')] }, CLAIMS_B],
+  ['b was revoked in the second of its next delivery, and a is claimed', { ...applied(claimed('a')), status: statusOf('b1', 2), accounts: [minted('a1'), revoked('b', 'helper')] }, 'mint a'],
+  ['the backup was taken during a rotation', { accounts: [minted('a1'), minted('b0')] }, CLAIMS_A],
+  ['a is minted, and no pod can have b0', { accounts: [minted('a2', MINTED_NOW), minted('b0')], held: held('a2') }, 'deliver a2, rolling (repair)'],
+  ['a is minted, and the pods have b1', { accounts: [minted('a2', MINTED_NOW), minted('b1')], held: held('a2') }, 'deliver a2, rolling, retiring b1 (repair)'],
+  ['the Secret was restored after b was minted', { ...MINTED_B, consumers: 'unknown' }, 'find-consumers'],
+  ['no pod has read it', MINTED_B, 'deliver b2, rolling (repair)'],
+  ['the database has a newer password of a', { ...MINTED_B, accounts: [minted('a1', { hasNewerPassword: true }), minted('b2', MINTED_NOW)] }, 'deliver b2, rolling, retiring a1 (repair)'],
+  ['a pod has read it', { ...MINTED_B, ...withPod({ readSecretAt: NOW }) }, 'deliver b2, rolling, retiring a1 (repair)'],
+  ['only the accounts were restored, which has locked b', ONLY_ACCOUNTS, CLAIMS_B],
+  ['before that, a1 was being retired again', { ...ONLY_ACCOUNTS, secret: RETIRING_AGAIN, finishedId: 'b1' }, CLAIMS_B],
+  ['b is minted again, and no pod can have a1', { ...ONLY_ACCOUNTS, accounts: [minted('a1'), minted('b2', MINTED_NOW)], held: held('b2') }, 'deliver b2, rolling (repair)'],
+  ['b is minted again, and a has a password from after the last delivery', { ...ONLY_ACCOUNTS, accounts: [minted('a2', MINTED_NOW), minted('b2', MINTED_NOW)], held: held('b2') }, 'deliver b2, rolling, retiring a2 (repair)'],
+  ['that repair has finished, and a1 is left', { secret: DELIVERED }, 'record b1, rolling, retiring a1'],
   ['a container has started since the restore', withPod({ readSecretAt: RESTORED_AT + 5000 }), CLAIMS_B],
   ['a container started at about that time', withPod({ readSecretAt: RESTORED_AT - 1000 }), CLAIMS_B],
   ['a container is about to restart', withPod({ readSecretAt: undefined }), CLAIMS_B],

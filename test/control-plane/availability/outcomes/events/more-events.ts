@@ -19,6 +19,7 @@ import {
 import { admitOnlyActiveUser, awaitUnequalUsersWarning, cutOffOperator } from './database-actions.ts'
 import type { TeamEvent } from './event.ts'
 import {
+  awaitDelivered,
   awaitExpiry,
   deleteAccountSecrets,
   deleteLoginSecret,
@@ -27,6 +28,7 @@ import {
   pause,
   restoreAccountsFirstAcross,
   restoreAcross,
+  restoreOnlyAccountsAcross,
   revoke,
   revokeActiveAccount,
   rotate,
@@ -37,6 +39,8 @@ const ROLLING = { kind: 'Deployment', strategy: 'RollingUpdate' } as const
 const RECREATE = { kind: 'Deployment', strategy: 'Recreate' } as const
 const DUAL = { engine: 'mariadb', accounts: 'dualPassword' } as const
 const ON_DELETE = { kind: 'StatefulSet', strategy: 'OnDelete' } as const
+/** After two quick restarts, Kubernetes may remove an unready pod, which would make room in a full quota. */
+const STAYS_READY = { ...ROLLING, replicas: 2, probe: 'http' } as const
 const OUTAGE = { causesOutage: true } as const
 const IS_PAIR = { isSingle: 'it already combines a restore with a stalled rollout' } as const
 /** Longer than any delay after which the Login reports a problem. */
@@ -70,6 +74,8 @@ const HARMLESS: readonly TeamEvent[] = [
   { id: 'restore-after-dual-password-leak', shape: DUAL, actions: [restoreAcross(rotateLeaked)] },
   { id: 'restore-after-first-rotation-with-full-quota', onMariadb: true, shape: { ...ROLLING, replicas: 2 }, actions: [restoreAcross(rotate, limitPods(2), OUTLAST_POD_START)], ...IS_PAIR },
   { id: 'slow-restore-after-first-rotation-with-full-quota', onMariadb: true, shape: { ...ROLLING, replicas: 2 }, actions: [restoreAccountsFirstAcross(rotate, limitPods(2), OUTLAST_POD_START)], ...IS_PAIR },
+  { id: 'restore-of-accounts-that-locks-the-first-user', onMariadb: true, actions: [rotate, restoreOnlyAccountsAcross(rotate), awaitDelivered], isSingle: 'it needs a finished rollout' },
+  { id: 'restore-of-accounts-that-locks-the-second-user', actions: [rotate, rotate, restoreOnlyAccountsAcross(rotate), awaitDelivered], isSingle: 'it needs a finished rollout' },
   { id: 'restore-after-expiry', actions: [mint(PERSON), restoreAcross(mint(PERSON, 10), awaitExpiry(PERSON))] },
   { id: 'restore-of-deleted-secrets', actions: [mint(PERSON), restoreAcross(revoke(PERSON), deleteAccountSecrets)] },
 ]
@@ -92,9 +98,10 @@ const HARMFUL: readonly TeamEvent[] = [
   { id: 'drain-during-stalled-rotation', shape: ROLLING, actions: [changeNode({ isCordoned: true }), rotate, evictPods], ...OUTAGE },
   { id: 'second-workload-cannot-restart', actions: [addWorker, changeNode({ isRegistryDown: true }), rotate], ...OUTAGE },
   { id: 'restore-during-lockout', onMariadb: true, shape: ON_DELETE, actions: [restoreAcross(rotateLeaked)], ...OUTAGE, ...IS_PAIR },
-  { id: 'restore-that-locks-the-active-user', onMariadb: true, shape: { ...ROLLING, replicas: 2 }, actions: [rotate, restoreAcross(rotate, limitPods(2), OUTLAST_POD_START)], ...OUTAGE, ...IS_PAIR, cause: /quota/ },
-  { id: 'slow-restore-that-locks-the-active-user', onMariadb: true, shape: { ...ROLLING, replicas: 2 }, actions: [rotate, restoreAccountsFirstAcross(rotate, limitPods(2), OUTLAST_POD_START)], ...OUTAGE, ...IS_PAIR, cause: /quota/ },
-  { id: 'slow-restore-across-two-rotations', shape: { ...ROLLING, replicas: 2 }, actions: [rotate, restoreAccountsFirstAcross(rotate, rotate, limitPods(2), OUTLAST_POD_START)], ...OUTAGE, ...IS_PAIR, cause: /quota/ },
+  { id: 'restore-that-locks-the-active-user', onMariadb: true, shape: STAYS_READY, actions: [rotate, restoreAcross(rotate, limitPods(2), OUTLAST_POD_START)], ...OUTAGE, ...IS_PAIR, cause: /quota/ },
+  { id: 'slow-restore-that-locks-the-active-user', onMariadb: true, shape: STAYS_READY, actions: [rotate, restoreAccountsFirstAcross(rotate, limitPods(2), OUTLAST_POD_START)], ...OUTAGE, ...IS_PAIR, cause: /quota/ },
+  { id: 'restore-from-the-middle-of-a-rotation', onMariadb: true, shape: STAYS_READY, actions: [rotate, changeNode({ isRegistryDown: true }), rotate, restoreAcross(changeNode({ isRegistryDown: false }), awaitDelivered, rotate, limitPods(2), OUTLAST_POD_START)], ...OUTAGE, ...IS_PAIR, cause: /quota/ },
+  { id: 'slow-restore-across-two-rotations', shape: STAYS_READY, actions: [rotate, restoreAccountsFirstAcross(rotate, rotate, limitPods(2), OUTLAST_POD_START)], ...OUTAGE, ...IS_PAIR, cause: /quota/ },
 ]
 
 const IS_EXCEPTION = { ...OUTAGE, isSingle: 'an exception would hide the violations of the other event' }

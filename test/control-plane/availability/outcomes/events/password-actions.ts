@@ -161,12 +161,24 @@ export const restoreAcross =
     await pause(10)(stage)
   }
 
+const isLoginSecret = ({ metadata }: Anything): boolean => metadata.name === LOGIN
+
+export const restoreOnlyAccountsAcross =
+  (...actions: readonly Action[]): Action =>
+  async (stage) => {
+    const backup = await backUpBefore(stage, actions)
+    await restore(
+      stage,
+      backup.filter((secret) => !isLoginSecret(secret)),
+    )
+    await pause(10)(stage)
+  }
+
 /** The Login controller reacts to the restored accounts before its own Secret is restored. */
 export const restoreAccountsFirstAcross =
   (...actions: readonly Action[]): Action =>
   async (stage) => {
     const backup = await backUpBefore(stage, actions)
-    const isLoginSecret = ({ metadata }: Anything) => metadata.name === LOGIN
     await restore(
       stage,
       backup.filter((secret) => !isLoginSecret(secret)),
@@ -175,6 +187,10 @@ export const restoreAccountsFirstAcross =
     await restore(stage, backup.filter(isLoginSecret))
     await pause(10)(stage)
   }
+
+/** Asserts that the Login finishes a rotation or a repair without a request. */
+export const awaitDelivered: Action = async ({ application, checker }) =>
+  expect(await checker.waitFor(application.isDelivered, 120)).toBe(true)
 
 export const deleteAccountSecrets: Action = ({ application: { id, remove } }) =>
   remove(`/api/v1/namespaces/${id}/secrets?labelSelector=${BACKED_UP[0]}`)
