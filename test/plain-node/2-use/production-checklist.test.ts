@@ -1,6 +1,7 @@
 /** The required steps of docs/installation/production-checklist.md, in order, on what the README's quick start leaves. */
 import { cp, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { createAuthority } from '../../support/certificates.ts'
 import { newPassword } from '../../support/databases/server.ts'
@@ -171,6 +172,28 @@ test('8. a restore brings back the Secrets of steps 3 and 4, and the application
   await page.run('#operations-restore', '#operations-restore-resources')
   await kubectl(`wait --for=condition=Ready --timeout=3m ${ACCOUNT_SET}`)
   await expectApplicationAs('web-a')
+})
+
+test('8. if a restore locks out the pods and their rollout stalls, the Login reports it with a fix that works', async () => {
+  const retired = uriOf(await hostOf('-n db pods -l app=orders'), await readDelivered())
+  await page.run('#operations-back-up', '#checklist-rotate')
+  await kubectl('-n shop create quota pods --hard=pods=2')
+  onTestFinished(async () => void (await kubectl('-n shop delete quota pods')))
+  // A container that started just before the restore might have read the restored password.
+  await sleep(5000)
+  await page.run('#operations-restore')
+
+  await kubectl('-n shop wait --for=condition=Degraded --timeout=3m login/orders')
+  await expect(queryFromPods('select')).rejects.toThrow('password authentication failed')
+  const { conditions } = (await get('-n shop login/orders')).status
+  const { reason, message } = conditions.find(({ type }: Anything) => type === 'Degraded')
+  expect(reason).toBe('PodsLockedOut')
+
+  await kubectl(message.split('run: kubectl ').at(-1))
+  await kubectl('-n shop wait --for=condition=Ready --timeout=3m login/orders')
+  await kubectl('-n shop rollout status deployment/orders --timeout=3m')
+  await expectApplicationAs((await readDelivered()).username)
+  expect(await query(retired)).toContain('password authentication failed')
 })
 
 test('kubectl diff shows that the original manifests would revert steps 3 and 4', async () => {

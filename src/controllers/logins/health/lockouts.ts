@@ -7,8 +7,8 @@ import { findCondition, fullName, type Login, listDownWorkloads } from '../../..
 import { holds, isStale, type LoginAccount } from '../accounts.ts'
 import { type Consumer, isPod, isReadyPod, restartAnnotation } from '../consumers/consumers.ts'
 import { CLOCK_SKEW_MS, findWriteTime } from '../consumers/old-pods.ts'
+import { findPasswordKeys } from '../consumers/password-keys.ts'
 import { allKeys, takesAny } from '../consumers/uses.ts'
-import { findKeysWith } from '../obstacles/setup.ts'
 import type { ObservedState } from '../plan/step.ts'
 import { findUnrecorded } from '../secret/record.ts'
 import { type Delivery, type PasswordRef, readDelivery } from '../secret/secret.ts'
@@ -58,9 +58,7 @@ export function findLockedOutPods(
   const isUnclear = isRestored || findUnrecorded(login, last).some((each) => !isInvalidated(observed, each))
   if (isUnclear && !hasKnownLockout(observed)) return []
 
-  // Without the Secret, the last delivery comes from the status, which has no address.
-  const address = last.address ?? accounts.get(fullName(last))?.address
-  const passwordKeys = findKeysWith('password', { spec: login.spec, accounts: [{ ...last, address }] })
+  const passwordKeys = findPasswordKeys(observed, last)
   const writtenAt = secret && readDelivery(secret)?.id === last.id ? findWriteTime(secret) : undefined
   const deliveredAt = writtenAt ?? Date.parse(last.at) - (hasKnownLockout(observed) ? 0 : CLOCK_SKEW_MS)
   const wasAlreadyFailing = createFailureTest(observed)

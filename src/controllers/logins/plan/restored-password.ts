@@ -6,6 +6,8 @@ import type { Secret } from '../../../k8s/objects.ts'
 import { findManagers } from '../../../k8s/secret-writers.ts'
 import { holds, type LoginAccount } from '../accounts.ts'
 import { type Consumer, isPod } from '../consumers/consumers.ts'
+import { findPasswordKeys } from '../consumers/password-keys.ts'
+import { keysAtStart, takesAny } from '../consumers/uses.ts'
 import { findUnrecorded } from '../secret/record.ts'
 import { type Delivery, type PasswordRef, readDelivery } from '../secret/secret.ts'
 import type { ObservedState } from './step.ts'
@@ -15,6 +17,10 @@ const MARGIN_MS = 2000
 
 export const hasOlderSecret = ({ secret }: ObservedState, last: Delivery): boolean =>
   (readDelivery(secret)?.revision ?? last.revision) < last.revision
+
+/** Whether the last change to the account's password is older than this delivery. */
+export const predatesDelivery = ({ history }: LoginAccount, { at }: Delivery): boolean =>
+  (history[0]?.at ?? at) < at
 
 /** If its account is restored, the controller begins to retire a password for a second time. That does not count. */
 export const listStillRetiring = ({ finishedId }: ObservedState, last: Delivery): readonly PasswordRef[] =>
@@ -34,15 +40,14 @@ export const isRestoredAndUnread = (
 ): boolean =>
   isUnaccountedFor(observed, last, account) &&
   account.id === readDelivery(observed.secret)?.id &&
-  !mayHaveReadRestoredSecret(observed)
+  !mayHaveReadRestoredPassword(observed, last)
 
 /** The password is older than the last delivery, and only its account Secret has it. */
 function isRestoredInAccountOnly(observed: ObservedState, last: Delivery, account: LoginAccount): boolean {
   const inSecret = readDelivery(observed.secret)
-  const isOlder = (account.history[0]?.at ?? last.at) < last.at
   return (
     isUnaccountedFor(observed, last, account) &&
-    isOlder &&
+    predatesDelivery(account, last) &&
     inSecret !== undefined &&
     account.id !== inSecret.id
   )
@@ -55,13 +60,15 @@ function isUnaccountedFor(observed: ObservedState, last: Delivery, account: Logi
   return !mayBeInUse.some((password) => holds(account, password))
 }
 
-function mayHaveReadRestoredSecret({ login, secret, consumers }: ObservedState): boolean {
+function mayHaveReadRestoredPassword(observed: ObservedState, last: Delivery): boolean {
+  const { login, secret, consumers } = observed
   const restoredAt = secret && findRestoreTime(secret)
   // Without restarts, the application reads the Secret in a way that its pods may not show.
   if (restoredAt === undefined || !consumers || login.spec.restart === false) return true
+  const passwordKeys = findPasswordKeys(observed, last)
   return consumers
     .filter((consumer) => isPod(consumer) && consumer.hasStarted)
-    .some((pod) => mayHaveReadSince(pod, restoredAt - MARGIN_MS))
+    .some((pod) => mayHaveReadSince(pod, passwordKeys, restoredAt - MARGIN_MS))
 }
 
 /** By the API server's clock. A backup tool that recreates the Secret may also restore its earlier managed fields. */
@@ -74,5 +81,11 @@ function findRestoreTime(secret: Secret): number | undefined {
 }
 
 /** The kubelet updates a mounted file, and a container that is waiting may start at any moment. */
-const mayHaveReadSince = ({ uses, readSecretAt }: Consumer, time: number): boolean =>
-  uses.files.length > 0 || readSecretAt === undefined || readSecretAt >= time
+function mayHaveReadSince(
+  { uses, readSecretAt }: Consumer,
+  keys: ReadonlySet<string>,
+  time: number,
+): boolean {
+  const mayHaveStarted = readSecretAt === undefined || readSecretAt >= time
+  return takesAny(uses.files, keys) || (mayHaveStarted && takesAny(keysAtStart(uses), keys))
+}

@@ -8,7 +8,7 @@ import { hasLivePassword, holds, isStale, type LoginAccount } from '../accounts.
 import { hasNewRequest } from '../schedule.ts'
 import { findUnrecorded } from '../secret/record.ts'
 import { type Delivery, readClaim } from '../secret/secret.ts'
-import { hasOlderSecret, listStillRetiring } from './restored-password.ts'
+import { hasOlderSecret, listStillRetiring, predatesDelivery } from './restored-password.ts'
 import { type LoginStep, type ObservedState, rest } from './step.ts'
 
 export function respectRevoke(observed: ObservedState, last: Delivery): LoginStep | undefined {
@@ -19,7 +19,7 @@ export function respectRevoke(observed: ObservedState, last: Delivery): LoginSte
   const isRequested = hasNewRequest(login, requestBeforeRevoke(login, last))
   const isRestored = isControllersOwnRevoke(observed, last, active) || isEarlierRevoke(observed, last, active)
   if (isRequested || isRestored) return undefined
-  return rest('Revoked', describeRevoke(observed, active))
+  return rest('Revoked', describeRevoke(observed, last, active))
 }
 
 /** The request that was in force while the active password still worked. Only a later change restores a revoked account. */
@@ -53,15 +53,18 @@ function isControllersOwnRevoke(observed: ObservedState, last: Delivery, active:
  * only together with other evidence of a restore.
  */
 function isEarlierRevoke(observed: ObservedState, last: Delivery, active: LoginAccount): boolean {
-  const revokedAt = active.history[0]?.at ?? last.at
   return (
-    revokedAt < last.at && (hasOlderSecret(observed, last) || [...observed.accounts.values()].some(isStale))
+    predatesDelivery(active, last) &&
+    (hasOlderSecret(observed, last) || [...observed.accounts.values()].some(isStale))
   )
 }
 
-function describeRevoke({ accounts }: ObservedState, active: LoginAccount): string {
+function describeRevoke({ accounts }: ObservedState, last: Delivery, active: LoginAccount): string {
   const { by = 'somebody', at = '' } = active.history[0] ?? {}
   const other = [...accounts.values()].find((account) => account.consents && hasLivePassword(account))
   const warning = other ? `. ${fullName(other)} still has a password` : ''
-  return `${by} revoked ${fullName(active)} at ${at}: change spec.rotation.request to deliver a new password${warning}`
+  const hint = predatesDelivery(active, last)
+    ? ', before the last delivery, so its account Secret was probably restored from a backup'
+    : ''
+  return `${by} revoked ${fullName(active)} at ${at}${hint}: change spec.rotation.request to deliver a new password${warning}`
 }

@@ -88,10 +88,25 @@ test.for<[string, Given, string]>([
   ['a container started at about that time', withPod({ readSecretAt: RESTORED_AT - 1000 }), CLAIMS_B],
   ['a container is about to restart', withPod({ readSecretAt: undefined }), CLAIMS_B],
   ['a pod mounts the Secret', withPod({ uses: { variables: [], files: ['username', 'password'], fixedFiles: [] } }), CLAIMS_B],
+  ['a pod mounts every key', withPod({ uses: { variables: [], files: ['*'], fixedFiles: [] } }), CLAIMS_B],
+  ['a pod mounts a file that contains the password', { spec: { secret: { data: { pgpass: '*:*:*:{username}:{password}' } } }, ...withPod({ uses: { variables: [], files: ['pgpass'], fixedFiles: [] } }) }, CLAIMS_B],
+  ['a pod mounts only the CA certificate', withPod({ uses: { variables: [['username', 'password']], files: ['ca.crt'], fixedFiles: [] } }), CLAIMS_A],
+  ['a pod that reads only the host has started since the restore', withPod({ readSecretAt: NOW, uses: { variables: [['host']], files: [], fixedFiles: [] } }), CLAIMS_A],
   ['restarts are disabled', { spec: { restart: false }, consumers: [] }, CLAIMS_B],
   ['the rotation had not retired a1 yet', { status: UNFINISHED, finishedId: 'a1' }, CLAIMS_B],
   ['the time of the restore is unknown', { secret: SECRET }, CLAIMS_B],
   ['the engine rejects a', { accounts: [minted('a1', FAILED), minted('b1')] }, CLAIMS_B],
 ])('%s', ([, given, expected]) => {
   expect(summarize(planFor({ ...RESTORED, ...given }))).toBe(expected)
+})
+
+test.for([
+  ['suggests a restore if the revocation is older than the last delivery', NOW - HOUR_MS, true],
+  ['does not suggest a restore for a later revocation', NOW, false],
+] as const)('Revoked %s', ([, revokedAt, suggestsRestore]) => {
+  const history = [{ ...entry('Revoke', 'admin'), at: toTimestamp(revokedAt) }]
+  const accounts = [revoked('a', 'helper'), { ...revoked('b', 'admin'), history }]
+  const step = planFor({ ...RESTORED, secret: DELIVERED, accounts })
+  expect(step).toMatchObject({ state: { reason: 'Revoked' } })
+  expect(JSON.stringify(step).includes('restored from a backup')).toBe(suggestsRestore)
 })
