@@ -23,8 +23,8 @@ export const predatesDelivery = ({ history }: LoginAccount, { at }: Delivery): b
   (history[0]?.at ?? at) < at
 
 /** If its account is restored, the controller begins to retire a password for a second time. That does not count. */
-export const listStillRetiring = ({ finishedId }: ObservedState, last: Delivery): readonly PasswordRef[] =>
-  finishedId === last.id ? [] : last.retiring
+export const listStillRetiring = ({ retiredById }: ObservedState, last: Delivery): readonly PasswordRef[] =>
+  retiredById === last.id ? [] : last.retiring
 
 export const hasUnusedRestoredPassword = (
   observed: ObservedState,

@@ -31,8 +31,8 @@ export interface ObservedState {
    * terminated.
    */
   readonly sessionChecks?: ReadonlyMap<string, ReadonlySet<string>> | undefined
-  /** The id of the last delivery whose rotation this process has seen finished. */
-  readonly finishedId?: string | undefined
+  /** The id of the last delivery whose old passwords this process has seen revoked. */
+  readonly retiredById?: string | undefined
   /** The last review in this process has found pods that are locked out. */
   readonly hasSeenLockout?: boolean | undefined
   /** Later than now after several mints in a row. */

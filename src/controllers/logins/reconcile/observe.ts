@@ -6,7 +6,7 @@ import { type Accounts, holds, isListed, type LoginAccount, outOfReach, toAccoun
 import { CHECKS_NEEDED } from '../plan/sessions.ts'
 import type { ObservedState } from '../plan/step.ts'
 import { findClaim, findUnrecorded, lastDelivery } from '../secret/record.ts'
-import { isUnfinished, type MintClaim, readDelivery, recordedPasswords } from '../secret/secret.ts'
+import { type MintClaim, readDelivery, recordedPasswords } from '../secret/secret.ts'
 import { type LoginServices, type Memory, unwrap, within } from './services.ts'
 
 /** What the reconciliation has read so far. If it fails, the status is based on this. */
@@ -50,7 +50,8 @@ export async function observe(
   const isOvertaken = claim !== undefined && claim.helper !== controllerId
   if (isOvertaken || !isUndelivered(memory.held, secret, accounts)) memory.held = undefined
   const last = lastDelivery(login, secret)
-  if (last && !isUnfinished(last)) memory.finishedId = last.id
+  if (last?.retiring.every((old) => accounts.get(fullName(old))?.origin === 'Revoked'))
+    memory.retiredById = last.id
   const now = services.now()
   const quietMs = now - findQuietSince(memory, now, claim, accounts)
   return {
@@ -62,7 +63,7 @@ export async function observe(
     now,
     quietMs,
     sessionChecks: recordSessionChecks(memory, secret, accounts),
-    finishedId: memory.finishedId,
+    retiredById: memory.retiredById,
     hasSeenLockout: memory.hasSeenLockout,
     mayMintAt: findNextMint(memory, now),
   }

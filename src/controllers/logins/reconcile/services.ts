@@ -38,7 +38,7 @@ export interface Memory {
   sessions?: { readonly id: string; readonly checks: Map<string, Set<string>> } | undefined
   /** The accounts of a Login whose last reconciliation ended with `Delivered`. */
   accountsAtRest?: Accounts | undefined
-  finishedId?: ObservedState['finishedId']
+  retiredById?: ObservedState['retiredById']
   /** `Health.stalledSince` of the last review. */
   stalledSince?: number | undefined
   /** `Health.hasLockout` of the last review that succeeded. */

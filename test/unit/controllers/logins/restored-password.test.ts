@@ -22,6 +22,8 @@ import {
   summarize,
   unused,
 } from './planner.ts'
+import { SimulatedController } from './simulation/controller.ts'
+import { World } from './simulation/world.ts'
 
 const RESTORED_AT = NOW - 60_000
 const wrote = (key: string, time: number) => ({
@@ -70,7 +72,7 @@ test.for<[string, Given, string]>([
   ['the Secret was recreated with its earlier managed fields', secretWith(RESTORED_AT, [wrote('password', NOW - HOUR_MS)]), CLAIMS_A],
   ['a pod has never started', withPod({ hasStarted: false, readSecretAt: undefined }), CLAIMS_A],
   ['a is claimed, and its engine never reports', { ...applied(claimed('a')), accounts: [minted('a1', SILENT), minted('b1', SILENT)] }, 'mint a'],
-  ['a was restored first, so a1 is being retired again', { status: UNFINISHED, finishedId: 'b1' }, CLAIMS_A],
+  ['a was restored first, so a1 is being retired again', { status: UNFINISHED, retiredById: 'b1' }, CLAIMS_A],
   ['b was revoked in the second of its next delivery, and a is claimed', { ...applied(claimed('a')), status: statusOf('b1', 2), accounts: [minted('a1'), revoked('b', 'helper')] }, 'mint a'],
   ['the backup was taken during a rotation', { accounts: [minted('a1'), minted('b0')] }, CLAIMS_A],
   ['a is minted, and no pod can have b0', { accounts: [minted('a2', MINTED_NOW), minted('b0')], held: held('a2') }, 'deliver a2, rolling (repair)'],
@@ -80,7 +82,7 @@ test.for<[string, Given, string]>([
   ['the database has a newer password of a', { ...MINTED_B, accounts: [minted('a1', { hasNewerPassword: true }), minted('b2', MINTED_NOW)] }, 'deliver b2, rolling, retiring a1 (repair)'],
   ['a pod has read it', { ...MINTED_B, ...withPod({ readSecretAt: NOW }) }, 'deliver b2, rolling, retiring a1 (repair)'],
   ['only the accounts were restored, which has locked b', ONLY_ACCOUNTS, CLAIMS_B],
-  ['before that, a1 was being retired again', { ...ONLY_ACCOUNTS, secret: RETIRING_AGAIN, finishedId: 'b1' }, CLAIMS_B],
+  ['before that, a1 was being retired again', { ...ONLY_ACCOUNTS, secret: RETIRING_AGAIN, retiredById: 'b1' }, CLAIMS_B],
   ['b is minted again, and no pod can have a1', { ...ONLY_ACCOUNTS, accounts: [minted('a1'), minted('b2', MINTED_NOW)], held: held('b2') }, 'deliver b2, rolling (repair)'],
   ['b is minted again, and a has a password from after the last delivery', { ...ONLY_ACCOUNTS, accounts: [minted('a2', MINTED_NOW), minted('b2', MINTED_NOW)], held: held('b2') }, 'deliver b2, rolling, retiring a2 (repair)'],
   ['that repair has finished, and a1 is left', { secret: DELIVERED }, 'record b1, rolling, retiring a1'],
@@ -93,7 +95,7 @@ test.for<[string, Given, string]>([
   ['a pod mounts only the CA certificate', withPod({ uses: { variables: [['username', 'password']], files: ['ca.crt'], fixedFiles: [] } }), CLAIMS_A],
   ['a pod that reads only the host has started since the restore', withPod({ readSecretAt: NOW, uses: { variables: [['host']], files: [], fixedFiles: [] } }), CLAIMS_A],
   ['restarts are disabled', { spec: { restart: false }, consumers: [] }, CLAIMS_B],
-  ['the rotation had not retired a1 yet', { status: UNFINISHED, finishedId: 'a1' }, CLAIMS_B],
+  ['the rotation had not retired a1 yet', { status: UNFINISHED, retiredById: 'a1' }, CLAIMS_B],
   ['the time of the restore is unknown', { secret: SECRET }, CLAIMS_B],
   ['the engine rejects a', { accounts: [minted('a1', FAILED), minted('b1')] }, CLAIMS_B],
 ])('%s', ([, given, expected]) => {
@@ -109,4 +111,30 @@ test.for([
   const step = planFor({ ...RESTORED, secret: DELIVERED, accounts })
   expect(step).toMatchObject({ state: { reason: 'Revoked' } })
   expect(JSON.stringify(step).includes('restored from a backup')).toBe(suggestsRestore)
+})
+
+test('the pods keep their password if the restore precedes the confirmation that a1 is revoked', async () => {
+  const world = new World()
+  const controller = new SimulatedController(world)
+  await controller.until('Delivered')
+  controller.letWorldMove()
+  const { secret: backup, pair: retired } = world
+  const restoreAccount = await world.database.backUp('a')
+
+  world.wait(HOUR_MS)
+  world.requestRotation()
+  await controller.until('WaitingForPods')
+  await controller.until('WaitingForEngine')
+  expect(controller.calls).toContain('revoke')
+  const inPods = world.pair
+
+  world.pods = world.pods.map((pod) => ({ ...pod, readSecretAt: pod.createdAt }))
+  world.wait(10_000)
+  world.putSecret(secretWith(world.now, [], backup).secret)
+  await restoreAccount()
+  // The simulation otherwise counts the password in the restored Secret as one that is in use.
+  world.mayLockOut = true
+  await controller.until('WaitingForPods')
+  expect(world.database.works(inPods)).toBe(true)
+  expect(world.database.works(retired)).toBe(false)
 })

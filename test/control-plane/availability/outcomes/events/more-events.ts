@@ -21,6 +21,7 @@ import type { TeamEvent } from './event.ts'
 import {
   awaitDelivered,
   awaitExpiry,
+  completeRotation,
   deleteAccountSecrets,
   deleteLoginSecret,
   mint,
@@ -72,10 +73,10 @@ const HARMLESS: readonly TeamEvent[] = [
   { id: 'leak-while-operator-is-cut-off', actions: [cutOffOperator, rotateLeaked] },
   { id: 'restore-after-rotation', actions: [restoreAcross(rotate)] },
   { id: 'restore-after-dual-password-leak', shape: DUAL, actions: [restoreAcross(rotateLeaked)] },
-  { id: 'restore-after-first-rotation-with-full-quota', onMariadb: true, shape: { ...ROLLING, replicas: 2 }, actions: [restoreAcross(rotate, limitPods(2), OUTLAST_POD_START)], ...IS_PAIR },
-  { id: 'slow-restore-after-first-rotation-with-full-quota', onMariadb: true, shape: { ...ROLLING, replicas: 2 }, actions: [restoreAccountsFirstAcross(rotate, limitPods(2), OUTLAST_POD_START)], ...IS_PAIR },
-  { id: 'restore-of-accounts-that-locks-the-first-user', onMariadb: true, actions: [rotate, restoreOnlyAccountsAcross(rotate), awaitDelivered], isSingle: 'it needs a finished rollout' },
-  { id: 'restore-of-accounts-that-locks-the-second-user', actions: [rotate, rotate, restoreOnlyAccountsAcross(rotate), awaitDelivered], isSingle: 'it needs a finished rollout' },
+  { id: 'restore-after-first-rotation-with-full-quota', onMariadb: true, shape: { ...ROLLING, replicas: 2 }, actions: [restoreAcross(completeRotation, limitPods(2), OUTLAST_POD_START)], ...IS_PAIR },
+  { id: 'slow-restore-after-first-rotation-with-full-quota', onMariadb: true, shape: { ...ROLLING, replicas: 2 }, actions: [restoreAccountsFirstAcross(completeRotation, limitPods(2), OUTLAST_POD_START)], ...IS_PAIR },
+  { id: 'restore-of-accounts-that-locks-the-first-user', onMariadb: true, actions: [completeRotation, restoreOnlyAccountsAcross(completeRotation), awaitDelivered], isSingle: 'it needs a finished rollout' },
+  { id: 'restore-of-accounts-that-locks-the-second-user', actions: [completeRotation, completeRotation, restoreOnlyAccountsAcross(completeRotation), awaitDelivered], isSingle: 'it needs a finished rollout' },
   { id: 'restore-after-expiry', actions: [mint(PERSON), restoreAcross(mint(PERSON, 10), awaitExpiry(PERSON))] },
   { id: 'restore-of-deleted-secrets', actions: [mint(PERSON), restoreAcross(revoke(PERSON), deleteAccountSecrets)] },
 ]
@@ -98,10 +99,10 @@ const HARMFUL: readonly TeamEvent[] = [
   { id: 'drain-during-stalled-rotation', shape: ROLLING, actions: [changeNode({ isCordoned: true }), rotate, evictPods], ...OUTAGE },
   { id: 'second-workload-cannot-restart', actions: [addWorker, changeNode({ isRegistryDown: true }), rotate], ...OUTAGE },
   { id: 'restore-during-lockout', onMariadb: true, shape: ON_DELETE, actions: [restoreAcross(rotateLeaked)], ...OUTAGE, ...IS_PAIR },
-  { id: 'restore-that-locks-the-active-user', onMariadb: true, shape: STAYS_READY, actions: [rotate, restoreAcross(rotate, limitPods(2), OUTLAST_POD_START)], ...OUTAGE, ...IS_PAIR, cause: /quota/ },
-  { id: 'slow-restore-that-locks-the-active-user', onMariadb: true, shape: STAYS_READY, actions: [rotate, restoreAccountsFirstAcross(rotate, limitPods(2), OUTLAST_POD_START)], ...OUTAGE, ...IS_PAIR, cause: /quota/ },
-  { id: 'restore-from-the-middle-of-a-rotation', onMariadb: true, shape: STAYS_READY, actions: [rotate, changeNode({ isRegistryDown: true }), rotate, restoreAcross(changeNode({ isRegistryDown: false }), awaitDelivered, rotate, limitPods(2), OUTLAST_POD_START)], ...OUTAGE, ...IS_PAIR, cause: /quota/ },
-  { id: 'slow-restore-across-two-rotations', shape: STAYS_READY, actions: [rotate, restoreAccountsFirstAcross(rotate, rotate, limitPods(2), OUTLAST_POD_START)], ...OUTAGE, ...IS_PAIR, cause: /quota/ },
+  { id: 'restore-that-locks-the-active-user', onMariadb: true, shape: STAYS_READY, actions: [completeRotation, restoreAcross(completeRotation, limitPods(2), OUTLAST_POD_START)], ...OUTAGE, ...IS_PAIR, cause: /quota/ },
+  { id: 'slow-restore-that-locks-the-active-user', onMariadb: true, shape: STAYS_READY, actions: [completeRotation, restoreAccountsFirstAcross(completeRotation, limitPods(2), OUTLAST_POD_START)], ...OUTAGE, ...IS_PAIR, cause: /quota/ },
+  { id: 'restore-from-the-middle-of-a-rotation', onMariadb: true, shape: STAYS_READY, actions: [completeRotation, changeNode({ isRegistryDown: true }), rotate, restoreAcross(changeNode({ isRegistryDown: false }), awaitDelivered, completeRotation, limitPods(2), OUTLAST_POD_START)], ...OUTAGE, ...IS_PAIR, cause: /quota/ },
+  { id: 'slow-restore-across-two-rotations', shape: STAYS_READY, actions: [completeRotation, restoreAccountsFirstAcross(completeRotation, completeRotation, limitPods(2), OUTLAST_POD_START)], ...OUTAGE, ...IS_PAIR, cause: /quota/ },
 ]
 
 const IS_EXCEPTION = { ...OUTAGE, isSingle: 'an exception would hide the violations of the other event' }

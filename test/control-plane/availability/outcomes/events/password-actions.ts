@@ -192,6 +192,12 @@ export const restoreAccountsFirstAcross =
 export const awaitDelivered: Action = async ({ application, checker }) =>
   expect(await checker.waitFor(application.isDelivered, 120)).toBe(true)
 
+/** On a busy machine, `rotate` alone can return while the old password is still in use. */
+export const completeRotation: Action = async (stage) => {
+  await rotate(stage)
+  await awaitDelivered(stage)
+}
+
 export const deleteAccountSecrets: Action = ({ application: { id, remove } }) =>
   remove(`/api/v1/namespaces/${id}/secrets?labelSelector=${BACKED_UP[0]}`)
 

@@ -5,10 +5,10 @@ import { readConfig } from '../../../../../src/config/config.ts'
 import type { UserCredentials } from '../../../../../src/controllers/logins/secret/user-credentials.ts'
 import { type Deps, noMetrics } from '../../../../../src/core/deps.ts'
 import type { Name } from '../../../../../src/k8s/crds/login.ts'
-import { KUBE_ORIGIN, sendOver } from '../../../../../src/k8s/send.ts'
+import { sendOver } from '../../../../../src/k8s/send.ts'
 import { createSandbox } from '../../../../../src/sandbox/sandbox.ts'
 import { createServices } from '../../../../../src/services.ts'
-import { type Anything, decode } from '../../../../support/kube.ts'
+import { adminOf, decode } from '../../../../support/kube.ts'
 import { accepts } from '../../../../support/passwords/verify.ts'
 
 const ACCOUNTS = ['a', 'b', 'c']
@@ -31,6 +31,8 @@ const accountSecret = (name: string) => ({
   stringData: { username: name },
 })
 
+const pathOf = (name: string) => `/api/v1/namespaces/db/secrets/${name}.account`
+
 const APPLIED = { type: 'Applied', status: 'True', reason: 'Applied', message: 'applied' } as const
 const PENDING = { type: 'Applied', status: 'False', reason: 'Pending', message: 'not applied yet' } as const
 
@@ -49,14 +51,27 @@ export function createDatabase(deps: Omit<Deps, 'metrics'>, isEngineSilent: bool
   /** The verifiers in the account Secrets, and those that the engine has applied. */
   const stored = new Map<string, string>()
   const applied = new Map<string, string>()
-  /** Only a mint or a revoke changes a Credential. Reading it once for each change saves most of the CPU time. */
+  /** Only minting, revoking and restoring change a Credential. Reading it once for each change saves most of the CPU time. */
   const credentials = new Map<string, Answer<Credential>>()
+
+  const admin = adminOf(sandbox.admin)
 
   async function readBack(name: string): Promise<void> {
     credentials.delete(name)
-    const url = `${KUBE_ORIGIN}/api/v1/namespaces/db/secrets/${name}.account`
-    const { data }: Anything = await (await sandbox.admin(new Request(url))).json()
+    const { data } = await admin.get(pathOf(name))
     if (data.password) stored.set(name, decode(data.password))
+  }
+
+  /** Returns a function that restores this account Secret. */
+  async function backUp(name: string): Promise<() => Promise<void>> {
+    const { data, metadata } = await admin.get(pathOf(name))
+    return async () => {
+      await admin.change(pathOf(name), (secret) => {
+        secret.data = data
+        secret.metadata.annotations = metadata.annotations
+      })
+      await readBack(name)
+    }
   }
 
   function clientOf(username: string) {
@@ -93,6 +108,7 @@ export function createDatabase(deps: Omit<Deps, 'metrics'>, isEngineSilent: bool
   return {
     asHelper: { ...asHelper, get },
     reported,
+    backUp,
     asAdministrator: clientOf('administrator'),
     /** Whether the engine accepts this login now. */
     works: acceptedBy(applied),
