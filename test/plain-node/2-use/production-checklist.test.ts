@@ -178,7 +178,12 @@ test('8. if a restore locks out the pods and their rollout stalls, the Login rep
   const retired = uriOf(await hostOf('-n db pods -l app=orders'), await readDelivered())
   await page.run('#operations-back-up', '#checklist-rotate')
   await kubectl('-n shop create quota pods --hard=pods=2')
-  onTestFinished(async () => void (await kubectl('-n shop delete quota pods')))
+  onTestFinished(async () => {
+    await kubectl('-n shop delete quota pods')
+    // The blocked rollout would otherwise resume during a later test, when its backoff ends.
+    await kubectl('-n shop rollout restart deployment/orders')
+    await kubectl('-n shop rollout status deployment/orders --timeout=3m')
+  })
   // A container that started just before the restore might have read the restored password.
   await sleep(5000)
   await page.run('#operations-restore')
@@ -191,8 +196,8 @@ test('8. if a restore locks out the pods and their rollout stalls, the Login rep
 
   await kubectl(message.split('run: kubectl ').at(-1))
   await kubectl('-n shop wait --for=condition=Ready --timeout=3m login/orders')
-  await kubectl('-n shop rollout status deployment/orders --timeout=3m')
-  await expectApplicationAs((await readDelivered()).username)
+  const { username } = await readDelivered()
+  await retry(() => expectApplicationAs(username))
   expect(await query(retired)).toContain('password authentication failed')
 })
 
