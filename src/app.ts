@@ -5,7 +5,7 @@ import { discovery } from './handlers/discovery.ts'
 import { livez, readyz, version } from './handlers/health.ts'
 import { authenticated } from './handlers/identity.ts'
 import { mint, noRetries, revoke, writeTimeouts } from './handlers/issue.ts'
-import { audited, countAs, createBaseApp, pathTooLong, timeout } from './handlers/middleware.ts'
+import { audited, countAs, createBaseApp, pathTooLong, routeUnknown, timeout } from './handlers/middleware.ts'
 import { openApi } from './handlers/openapi.ts'
 import { API_VERSION } from './handlers/services.ts'
 import { hints } from './platform/hints/routes.ts'
@@ -14,7 +14,7 @@ import { syncProjection, syncRelease } from './platform/sync/routes/sync.ts'
 
 /** Every route of mintonce. The app runs unchanged on Node and in a worker. */
 export function createApp(services: PlatformServices): Hono<Env> {
-  const app = createBaseApp(services) // metrics, path checks, 404, 405 and 500
+  const app = createBaseApp(services) // metrics, path checks, 405 and 500
 
   app.on('GET', ['/livez', '/healthz'], countAs('probe'), livez)
   app.get('/readyz', countAs('probe'), readyz(services))
@@ -48,5 +48,5 @@ export function createApp(services: PlatformServices): Hono<Env> {
   const api = `/apis/${services.group}/${API_VERSION}`
   app.route(`${api}/namespaces/:namespace`, namespaced)
   app.get(`${api}/credentials`, ...listing)
-  return app
+  return app.notFound(routeUnknown)
 }

@@ -2,6 +2,8 @@
 import { ok, type Result } from '../core/result.ts'
 import { type Authenticator, type Caller, type Presented, unauthenticated } from './authenticator.ts'
 
+const SEND_TOKEN = 'send one header "Authorization: Bearer TOKEN"'
+
 /**
  * Tries the authenticators in order, until one accepts or rejects. If none does, fails with
  * `unauthenticated`: there are no anonymous callers.
@@ -16,9 +18,9 @@ export const createAuthenticate =
       // An access review could allow an empty username because of its groups.
       return asked.value.username === '' ? unauthenticated(`${name}: an empty username`) : ok(asked.value)
     }
-    return unauthenticated(
-      presented.token === undefined ? 'no credentials' : 'no authenticator recognises the token',
-    )
+    return presented.token === undefined
+      ? unauthenticated('no credentials', SEND_TOKEN)
+      : unauthenticated('no authenticator recognises the token')
   }
 
 /** The scheme is case-insensitive (RFC 9110, section 11.1). A comma means that headers were joined. */
@@ -38,7 +40,7 @@ export function presentedBy(headers: Headers): Pick<Presented, 'token' | 'reject
     : 'the Authorization header is not a bearer token'
   return {
     token: undefined,
-    rejection: unauthenticated(why, 'send one header "Authorization: Bearer TOKEN"'),
+    rejection: unauthenticated(why, SEND_TOKEN),
   }
 }
 

@@ -83,7 +83,7 @@ export type Failure =
   | { readonly reason: 'body_too_large'; readonly maxBytes: number }
   /** The port has reached its limit of requests or memory. Nothing was done. */
   | { readonly reason: 'overloaded' }
-  | { readonly reason: 'route_unknown' }
+  | { readonly reason: 'route_unknown'; readonly hint?: string }
   | { readonly reason: 'method_not_allowed'; readonly allow: readonly string[]; readonly message: string }
   // Who asked.
   | { readonly reason: 'unauthenticated'; readonly why: string; readonly hint?: string }

@@ -40,18 +40,20 @@ interface Shape {
   readonly [field: string]: Shape | 'any'
 }
 
+const SPEC: Shape = {
+  expirationSeconds: 'any',
+  waitSeconds: 'any',
+  reason: 'any',
+  preconditions: { resourceVersion: 'any', uid: 'any' },
+  deliverTo: 'any',
+  force: 'any',
+}
+
 const SHAPE: Shape = {
   apiVersion: 'any',
   kind: 'any',
   metadata: { name: 'any', namespace: 'any', creationTimestamp: 'any' },
-  spec: {
-    preconditions: { resourceVersion: 'any', uid: 'any' },
-    waitSeconds: 'any',
-    deliverTo: 'any',
-    force: 'any',
-    expirationSeconds: 'any',
-    reason: 'any',
-  },
+  spec: SPEC,
   // Typed clients send an empty one; nothing in it is read.
   status: 'any',
 }
@@ -170,13 +172,20 @@ function checkIdentity(body: unknown, { apiVersion, name, namespace }: PathObjec
 /** Reports unknown and duplicate fields in kube-apiserver's words (KEP-2885). Returns the warnings. */
 function checkFields(body: unknown, text: string, { fieldValidation }: Query): Result<readonly string[]> {
   if (fieldValidation === 'Ignore') return ok([])
+  const unknown = unknownFields(body, SHAPE, '')
   const problems = [
-    ...unknownFields(body, SHAPE, '').map((path) => `unknown field ${quoted(path)}`),
+    ...unknown.map((path) => `unknown field ${quoted(path)}`),
     ...duplicateFields(text).map((path) => `duplicate field ${quoted(path)}`),
   ].slice(0, MAX_PROBLEMS)
   if (problems.length === 0 || fieldValidation === 'Warn') return ok(problems)
-  return malformed(`strict decoding error: ${problems.join(', ')}`)
+  const advice = unknown.length > 0 ? `; a request can set ${pathsOf(SPEC, 'spec.').join(', ')}` : ''
+  return malformed(`strict decoding error: ${problems.join(', ')}${advice}`)
 }
+
+const pathsOf = (shape: Shape, prefix: string): readonly string[] =>
+  Object.entries(shape).flatMap(([field, inner]) =>
+    inner === 'any' ? `${prefix}${field}` : pathsOf(inner, `${prefix}${field}.`),
+  )
 
 const quoted = (path: string): string => JSON.stringify(cutBytes(path, MAX_FIELD_BYTES))
 

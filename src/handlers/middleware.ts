@@ -11,6 +11,7 @@ import { timeLimit } from '../core/time-limit.ts'
 import { crashResponse, reject } from './answer.ts'
 import type { Env } from './context.ts'
 import { checkTarget } from './params.ts'
+import { API_VERSION } from './services.ts'
 
 interface Shared {
   readonly group: string
@@ -68,7 +69,7 @@ function wrongMethod(c: Context<Env>, allow: readonly string[]): Response {
   // For `kubectl edit`, `apply`, `label` and `delete`.
   const advice = /\/namespaces\/[^/]+\/credentials(\/[^/]+)?$/.test(path)
     ? ': credentials are read only. POST to .../credentials/NAME/mint or .../revoke, or use kubectl mint'
-    : ''
+    : `: use ${allow.join(' or ')}`
   // Drop the 404, or Hono would merge the two responses.
   c.res = undefined
   return reject(c, {
@@ -76,6 +77,14 @@ function wrongMethod(c: Context<Env>, allow: readonly string[]): Response {
     allow,
     message: `${method} is not supported on ${path}${advice}`,
   })
+}
+
+/** The usual causes are the other API group and the bare URL of the service. Discovery reveals as much to anyone. */
+export function routeUnknown(c: Context<Env>): Response {
+  const group = c.get('group')
+  const mint = `/apis/${group}/${API_VERSION}/namespaces/NAMESPACE/credentials/NAME/mint`
+  const hint = `it serves the API group ${group}. To mint a password, POST to ${mint}`
+  return reject(c, { reason: 'route_unknown', hint })
 }
 
 export const pathTooLong: Handler<Env> = (c) =>

@@ -57,7 +57,7 @@ const ERRORS: { readonly [R in Failure['reason']]: Row<R> } = {
     headers: { Connection: 'close' },
   }),
   overloaded: () => retryAfter(1, 'too many requests at once: nothing was done, try again'),
-  route_unknown: () => notFound('the server could not find the requested resource'),
+  route_unknown: ({ hint }) => notFound(explained('the server could not find the requested resource', hint)),
   method_not_allowed: ({ allow, message }) => ({
     code: 405,
     reason: 'MethodNotAllowed',
@@ -70,7 +70,7 @@ const ERRORS: { readonly [R in Failure['reason']]: Row<R> } = {
   unauthenticated: ({ hint }) => ({
     code: 401,
     reason: 'Unauthorized',
-    message: hint === undefined ? 'Unauthorized' : `Unauthorized: ${hint}`,
+    message: explained('Unauthorized', hint),
     headers: { 'WWW-Authenticate': 'Bearer' },
   }),
   issuer_unavailable: ({ issuer }) =>
@@ -332,11 +332,12 @@ const retryAfter = (retryAfterSeconds: number, message: string): StatusAnswer =>
 /** By Kubernetes convention, `kind` holds the plural resource. */
 const about = (name: string, group: string, kind = 'credentials'): Details => ({ name, group, kind })
 
+/** Clients recognize the words of kube-apiserver, which therefore come first. */
+const explained = (message: string, more: string | undefined): string =>
+  more === undefined ? message : `${message}: ${more}`
+
 const objectNotFound = (object: Details, why?: string): StatusAnswer =>
-  notFound(
-    `${object.kind}.${object.group} "${object.name}" not found${why === undefined ? '' : `: ${why}`}`,
-    object,
-  )
+  notFound(explained(`${object.kind}.${object.group} "${object.name}" not found`, why), object)
 
 function invalid(name: string, group: string, causes: readonly Cause[]): StatusAnswer {
   const problems = causes.map(({ field, message }) =>

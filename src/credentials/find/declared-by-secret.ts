@@ -35,7 +35,7 @@ export function declaredBySecret(
 ): Result<Account> {
   const declared = secret && readDeclaration(secret)
   if (!secret || !declared?.ok) {
-    const why = [whyNoDefinition ?? [], howToDeclare(name, secret)].flat().join('; ')
+    const why = [howToDeclare(name, secret), whyNoDefinition ?? []].flat().join('; ')
     return fail({ reason: 'credential_not_found', name, why })
   }
   const { username, format } = declared.value
@@ -78,13 +78,11 @@ export function howToDeclare(name: string, secret: Secret | undefined): string {
     : describeMissing(name)
 }
 
-/** Most callers have the wrong namespace, or their team was removed. Few of them can declare an account. */
+/** Most callers have a typo or the wrong namespace, or their team was removed. Few of them can declare an account. */
 const describeMissing = (name: string): string =>
   [
-    'this namespace has no such account or team. Check the namespace and the name.',
-    'If they worked before, ask an administrator whether it was removed.',
-    `An administrator declares one in an AccountSet, or in a Secret "${name}${SECRET_SUFFIX}" with the label`,
-    `${ACCOUNT_LABEL}=true, the annotation ${FORMAT} (such as scram-sha-256) and the key username`,
+    'check the name and the namespace, or ask an administrator whether the account or team was removed.',
+    `There is no Secret "${name}${SECRET_SUFFIX}" with the label ${ACCOUNT_LABEL}=true`,
   ].join(' ')
 
 /** What the Secret declares, or everything that is missing or wrong. */

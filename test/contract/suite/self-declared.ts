@@ -174,7 +174,9 @@ export function selfDeclared({ tenant }: Contract): void {
       const { body } = await acme.mint('orders.web')
       expect(body).toMatchObject({
         code: 404,
-        message: expect.stringMatching(/Check the namespace and the name\..* a Secret "orders.web.account"/),
+        message: expect.stringMatching(
+          /not found: check the name and the namespace.* no Secret "orders.web.account"/,
+        ),
       })
       expect((await acme.mint('orders.web.account')).body.message).toContain('did you mean "orders.web"')
       const before = await declare(acme, 'orders.web', { labels: {} })

@@ -149,3 +149,11 @@ test('the files that docs/contributing/architecture.md names exist', async () =>
   expect(paths).toContain('src/app.ts')
   for (const path of paths) await access(join(ROOT, path))
 })
+
+test('the sandbox serves the OpenAPI document at the URL in the reference', async () => {
+  const { origin, stop } = await serveCommand([])
+  onTestFinished(async () => void (await stop()))
+  const [, path] =
+    /<http:\/\/127\.0\.0\.1:8080(\/openapi\S+)>/.exec(await readText('docs/reference/api.md')) ?? []
+  expect(await (await fetch(`${origin}${path}`)).json()).toHaveProperty('components.schemas')
+})

@@ -38,12 +38,12 @@ describe('authenticators', () => {
   })
 
   test.each([
-    { token: undefined, why: 'no credentials' },
+    { token: undefined, why: 'no credentials', hint: 'send one header "Authorization: Bearer TOKEN"' },
     { token: 'token', why: 'no authenticator recognises the token' },
-  ])('that all abstain leave the caller unknown: $why', async ({ token, why }) => {
+  ])('that all abstain leave the caller unknown: $why', async ({ token, why, hint }) => {
     expect(await createAuthenticate([passes, passes])({ token })).toEqual({
       ok: false,
-      failure: { reason: 'unauthenticated', why },
+      failure: { reason: 'unauthenticated', why, hint },
     })
   })
 })

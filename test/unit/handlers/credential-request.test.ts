@@ -36,7 +36,9 @@ test('every precondition that matches anything is reported', () => {
 
 test('reports several problems in one response', () => {
   expect(parse('{"a":1,"b":2,"kind":"CredentialRequest","kind":"CredentialRequest"}')).toEqual(
-    malformed('^strict decoding error: unknown field "a", unknown field "b", duplicate field "kind"$'),
+    malformed(
+      '^strict decoding error: unknown field "a", unknown field "b", duplicate field "kind"; a request can set ',
+    ),
   )
 })
 
