@@ -109,8 +109,10 @@ async function build(env: WorkerEnv): Promise<Built> {
   return { app: await withAdmissionIfOn(api, config, services), services }
 }
 
-/** A worker's fetch trusts only public CAs. An issuer with a private CA needs Node. */
+/** The runtime decides which CAs a worker's fetch trusts. */
 function publicGet(certificateAuthority: string | undefined): Get {
   if (certificateAuthority === undefined) return getOver((request) => fetch(request))
-  throw new Error('bad configuration:\n  issuer.certificateAuthority: a worker cannot trust a CA of your own')
+  throw new Error(
+    'bad configuration:\n  issuer.certificateAuthority: a worker cannot load a CA itself: remove this field, and give the CA to the runtime (NODE_EXTRA_CA_CERTS in Miniflare). See docs/reference/configuration.md#private-cas',
+  )
 }

@@ -1,6 +1,7 @@
 import { createLocalJWKSet } from 'jose'
 import { createShare } from '../core/concurrency.ts'
 import type { Deps } from '../core/deps.ts'
+import { codeOf, isCertificateError } from '../core/error-code.ts'
 import type { Get } from '../core/get.ts'
 import { at, isObject, parseJson, textAt } from '../core/json.ts'
 import { fail, ok, type Result } from '../core/result.ts'
@@ -115,18 +116,17 @@ async function getJson(get: Get, url: string, signal: AbortSignal): Promise<Fetc
     const value = parseJson(fromUtf8(bytes) ?? '')
     return value === undefined ? { why: 'answered with invalid JSON' } : { value }
   } catch (error) {
-    return { why: codeOf(error) }
+    return { why: describeError(error) }
   }
 }
 
-const CODE = /^[A-Z][A-Z0-9_]+$/
+const UNTRUSTED =
+  "the issuer's certificate is not trusted: check its CA, hostname and expiry date. For a private CA, see docs/reference/configuration.md#private-cas"
 
-/** The error's code, such as `ENOTFOUND`, or else its name. */
-function codeOf(error: unknown): string {
-  if (!(error instanceof Error)) return 'failed'
-  for (const candidate of [error, error.cause]) {
-    if (!(candidate instanceof Error) || !('code' in candidate)) continue
-    if (typeof candidate.code === 'string' && CODE.test(candidate.code)) return candidate.code
-  }
-  return error.name
+/** Never quotes the error's message. */
+function describeError(error: unknown): string {
+  const code = codeOf(error)
+  if (isCertificateError(error)) return code ? `${UNTRUSTED} (${code})` : UNTRUSTED
+  // In workerd, a network error has neither a code nor a specific name.
+  return code ?? (error instanceof Error && error.name !== 'Error' ? error.name : 'the connection failed')
 }

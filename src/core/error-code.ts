@@ -38,6 +38,11 @@ export function describeCrash(error: unknown) {
 /** Whether the code means that the server's certificate is not trusted. */
 export const isUntrusted = (code: string): boolean => UNTRUSTED.test(code)
 
+/** Like `isUntrusted`, but also for workerd, whose errors have no code. */
+export const isCertificateError = (error: unknown): boolean =>
+  error instanceof Error &&
+  (isUntrusted(codeOf(error) ?? '') || error.message.includes('invalid peer certificate'))
+
 /** Marks an error that occurred before the request had a connection. */
 export const markNeverSent = (error: unknown): Error =>
   Object.assign(error instanceof Error ? error : new Error('not sent'), { neverSent: true })

@@ -1,5 +1,6 @@
 /** Calls the Kubernetes API through the bindings of a worker, and logs why the calls fail. */
 import type { Fetch } from '../core/deps.ts'
+import { isCertificateError } from '../core/error-code.ts'
 import { isBearerToken } from '../core/headers.ts'
 
 /** Cloudflare's `oidc_tokens` binding. Its tokens are short-lived, and must not be kept across requests. */
@@ -17,7 +18,8 @@ export interface KubeBindings {
 /** Takes a message for the administrator, which never contains a token or the text of an error. */
 type Report = (message: string) => void
 
-const NOT_RUNNING = 'KUBE does not reach a Kubernetes API. With wrangler dev, start "npm run dev:kube" first'
+const NOT_RUNNING =
+  'KUBE does not reach a Kubernetes API. With wrangler dev, start "npm run dev:kube", and then restart Wrangler, which reads the KUBE_TOKEN in .dev.vars only at startup'
 const NOT_TRUSTED =
   "the certificate of the Kubernetes API is not trusted. Check that the binding KUBE has the cluster's CA, and a hostname that the certificate has"
 const TOO_MANY_CALLS =
@@ -28,7 +30,7 @@ const REJECTED = {
     'the Kubernetes API rejected KUBE_TOKEN, which has expired, was deleted or is for another cluster. Replace it with the token from a ServiceAccount token Secret, which does not expire',
   binding:
     'the Kubernetes API rejected a token from the binding KUBE_TOKEN. Check the issuer, the audience and the subject in the authentication configuration of kube-apiserver',
-  none: 'the Kubernetes API rejected the worker, and KUBE_TOKEN is not set. Set it, or renew the client certificate of the binding KUBE',
+  none: 'the Kubernetes API rejected the worker, and KUBE_TOKEN is not set. Set it, or renew the client certificate of the binding KUBE. If you started "npm run dev:kube" after wrangler dev, restart Wrangler',
 }
 
 /** Each cause is reported once. Callers see only that the Kubernetes API is unavailable. */
@@ -85,7 +87,7 @@ function withToken(request: Request, token: string): Request {
 /** workerd's errors have no code, and workerd does not log them. */
 function explain(error: unknown): string | undefined {
   const message = error instanceof Error ? error.message : ''
-  if (message.includes('invalid peer certificate')) return NOT_TRUSTED
+  if (isCertificateError(error)) return NOT_TRUSTED
   if (/too many subrequests/i.test(message)) return TOO_MANY_CALLS
   const [, code] = /ProxyError: ([a-z_]{1,40})\b/.exec(message) ?? []
   return code && `the VPC service of the binding KUBE failed with ${code}. Check the tunnel and the service`
