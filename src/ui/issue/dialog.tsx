@@ -1,6 +1,7 @@
 /** The dialog for minting and revoking. The password is kept only in the dialog state and is discarded with it. */
 import { flushSync, useEffect, useLayoutEffect, useRef, useState } from 'hono/jsx/dom'
 import type { Answer, Credential, Failure, Issued } from '../../client/client.ts'
+import { ONLY_OWN_PASSWORD } from '../../core/web-ui.ts'
 import { useWebUi } from '../context.ts'
 import { explainWrite } from '../failures.ts'
 import type { Live } from '../live.ts'
@@ -59,7 +60,7 @@ export function IssueDialog({ request, live, onAnswer, onClose }: DialogProps) {
         <Result
           title={titleAfter(verb, shown)}
           issued={answer.value}
-          warnings={answer.warnings}
+          warnings={answer.warnings.filter((warning) => !warning.startsWith(ONLY_OWN_PASSWORD))}
           progress={describeProgress({ ...request, issued: answer.value.status }, live.value)}
           isStale={live.failure !== undefined}
           onClose={close}
