@@ -22,9 +22,10 @@ const suite = (name: string, options: object = {}): Suite => ({
 /** Files share a worker and its modules, so a test must undo what it changes globally. */
 const SHARED = { isolate: false, setupFiles: ['test/support/vitest/restore-globals.ts'] }
 
+const { filter: PATHS, options: FLAGS } = parseCLI(['vitest', ...process.argv.slice(2)])
+
 /** `npm test` asks for the sample, but files that are selected by their path always run in full. */
-const RUNS_SAMPLE =
-  IS_SAMPLE && !IS_SOAK && parseCLI(['vitest', ...process.argv.slice(2)]).filter.length === 0
+const RUNS_SAMPLE = IS_SAMPLE && !IS_SOAK && PATHS.length === 0
 
 /** In memory, no wait takes long, so a poll fails after five seconds, and any other wait after ten. */
 const IN_MEMORY = {
@@ -62,6 +63,10 @@ export const SUITES: readonly Suite[] = [
   suite('release-tools', { ...REAL, testTimeout: 900_000 }),
 ]
 
+/** Most suites install and start servers. They run only if `--project` or a path selects them. */
+const DEFAULT_SUITES = SUITES.filter(({ name }) => name === 'unit' || name === 'sandbox')
+const HAS_SELECTION = FLAGS.project !== undefined || PATHS.length > 0
+
 export default defineConfig({
   test: {
     reporters: ['default', './test/support/vitest/tally.ts'],
@@ -80,7 +85,7 @@ export default defineConfig({
       GOGC: '400',
       ...(IS_SAMPLE && !RUNS_SAMPLE && { TEST_SIZE: 'full' }),
     },
-    projects: SUITES.map((whole) => ({
+    projects: (HAS_SELECTION ? SUITES : DEFAULT_SUITES).map((whole) => ({
       extends: true,
       test: IS_USUAL_RUN ? { ...whole, include: usualFilesOf(whole.name) } : whole,
     })),
