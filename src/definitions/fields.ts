@@ -15,5 +15,5 @@ export function checkFields(value: Json, known: readonly string[], path: string)
   if (unknown === undefined) return
   // Quote an unusual name, so that it cannot inject lines into the output.
   const name = /^[\w-]+$/.test(unknown) ? `.${unknown}` : `[${JSON.stringify(unknown)}]`
-  throw new FieldError(`${path}${name}`, 'unknown field')
+  throw new FieldError(`${path}${name}`, `unknown field; use one of ${known.join(', ')}`)
 }

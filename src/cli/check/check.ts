@@ -1,21 +1,16 @@
-import { isObject, type Json, own, textAt } from '../../core/json.ts'
-import { DEFINITION_ANNOTATION } from '../../definitions/block.ts'
-import { type Definitions, indexDefinitions } from '../../definitions/lookup.ts'
-import type { CredentialRules } from '../../definitions/rules.ts'
-import { schemaProblem } from '../../definitions/schema-check.ts'
+import type { Json } from '../../core/json.ts'
 import type { Webhooks } from '../../definitions/webhook.ts'
-import { toStatus } from '../../handlers/status.ts'
-import { isDnsSubdomain } from '../../k8s/names.ts'
 import {
   type DefinitionFileOptions,
-  definitionOf,
   type Found,
+  locate,
   readAll,
   readFiles,
 } from '../shared/manifests/files.ts'
 import { distinct } from '../shared/manifests/sentences.ts'
 import { checkAccountSet } from './account-set.ts'
 import { isAccountSet } from './account-set-manifest.ts'
+import { checkDefinition, indexForCheck } from './definition.ts'
 import { asFinished, type Draft, readDraft, warnOfDraft } from './draft/draft.ts'
 import { readSecretDraft } from './draft/secret.ts'
 import { configMapsOf, type Entry, toEntry } from './entry.ts'
@@ -25,7 +20,7 @@ import { checkLogin } from './login.ts'
 import { isLogin } from './login-manifest.ts'
 import { findTypeProblem } from './misspelled-type.ts'
 import { failed, type Outcome } from './outcome.ts'
-import { BAD_NAME, checkRelease, NOT_ASKED } from './release.ts'
+import { checkRelease } from './release.ts'
 import { checkSecret, checkWriter, writesAccountSecret } from './secret.ts'
 import { isMeantAsAccount } from './secret-manifest.ts'
 
@@ -55,15 +50,12 @@ export async function runDefinitionCheck(options: DefinitionCheckOptions): Promi
     hasWorkloads: entries.some((entry) => entry.isWorkload),
   })
   const found = read.filter(({ object }) => object.kind === 'ApplicationDefinition')
-  const webhooks: Webhooks = { hosts, ask: async () => ({ ok: false, why: NOT_ASKED }) }
-  const definitions = indexDefinitions(
-    found.map(({ object }) => definitionOf(object)),
-    webhooks,
+  const definitions = indexForCheck(
+    found.map(({ object }) => object),
+    { hosts },
   )
 
   let code: 0 | 1 = 0
-  const locate = ({ file, object }: Found) =>
-    `${file}: ${textAt(object, 'kind') ?? 'object'} ${JSON.stringify(textAt(object, 'metadata', 'name') ?? '')}`
   function report(subject: Found, { problems, summary, warnings }: Outcome): void {
     const where = locate(subject)
     if (summary) print(`${where}: ok: ${summary}`)
@@ -162,42 +154,4 @@ function secretsToCheck(read: readonly Read[]): readonly Read[] {
     ({ object }) => object.kind === 'ApplicationDefinition' || isLogin(object) || isAccountSet(object),
   )
   return accounts.length > 0 || hasOther ? accounts : secrets
-}
-
-/** Returns the first problem of a definition, or else prints a summary. */
-async function checkDefinition(object: Json, { rulesFor }: Definitions, print: Print): Promise<string[]> {
-  const definition = definitionOf(object)
-  const kind = textAt(object, 'spec', 'application', 'kind')
-  if (!isDnsSubdomain(definition.metadata.name)) return [BAD_NAME]
-  if (!kind) return ['spec.application.kind: required']
-  const rules = rulesFor(kind)
-  if (!rules.ok) {
-    const { failure } = rules
-    if (failure.reason === 'definition_wrong') return [`${failure.field}: ${failure.problem}`]
-    return [toStatus(failure, '').message]
-  }
-  for (const source of rules.value?.sources ?? []) {
-    const wrong = await source.check?.()
-    if (wrong !== undefined) return [`${wrong.field}: ${wrong.problem}`]
-  }
-  const problem = rules.value ? schemaProblem(definition, rules.value.schema) : ignoredBlock(object)
-  if (problem !== undefined) return [problem]
-  print(rules.value ? summaryOf(kind, rules.value) : `${kind} has no spec.credentials, and is not served`)
-  return []
-}
-
-/** Finds a misplaced or empty block, which the server would silently ignore. */
-function ignoredBlock({ metadata, spec }: Json): string | undefined {
-  if (isObject(spec) && Object.hasOwn(spec, 'credentials')) return 'spec.credentials: is empty'
-  const similar = Object.keys(isObject(spec) ? spec : {}).find((key) => /^cred/i.test(key))
-  if (similar !== undefined)
-    return `spec[${JSON.stringify(similar)}]: unknown field; did you mean credentials?`
-  const annotations = own(metadata, 'annotations')
-  if (own(annotations, DEFINITION_ANNOTATION) === undefined) return undefined
-  return `metadata.annotations[${DEFINITION_ANNOTATION}]: must be a string that contains JSON`
-}
-
-function summaryOf(kind: string, { format, sources, valuesPath }: CredentialRules): string {
-  const values = valuesPath === undefined ? '' : `, values at ${valuesPath}`
-  return `ok: ${kind}, format ${format.name}, accounts from ${sources.map((source) => source.kind).join(', ')}${values}`
 }

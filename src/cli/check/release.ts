@@ -3,15 +3,22 @@
 import { formatColumns } from '../../core/columns.ts'
 import { isObject, type Json, textAt } from '../../core/json.ts'
 import { toCredentialName } from '../../credentials/naming.ts'
-import { readApplication } from '../../credentials/secret/application.ts'
+import {
+  APPLICATION_GROUP,
+  GROUP_LABEL,
+  KIND_LABEL,
+  NAME_LABEL,
+  readApplication,
+} from '../../credentials/secret/application.ts'
 import type { Definitions } from '../../definitions/lookup.ts'
 import { resolveDeclared } from '../../definitions/resolve.ts'
-import { isDnsSubdomain } from '../../k8s/names.ts'
+import { isDnsLabel, isDnsSubdomain } from '../../k8s/names.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'
 import { findChartNameProblems } from '../../platform/accounts/chart-names.ts'
 import { nameAccounts, reservedNames } from '../../platform/accounts/release-accounts.ts'
 import { findLegacyPasswords, findMissingWiring } from '../../platform/accounts/unused-accounts.ts'
 import { metadataOf } from '../shared/manifests/files.ts'
+import { distinct, quote } from '../shared/manifests/sentences.ts'
 import type { Input } from './input.ts'
 import { findLegacyCandidates } from './legacy-secrets.ts'
 import { readNamespace } from './namespaces.ts'
@@ -20,6 +27,20 @@ import { toSecret } from './secret-manifest.ts'
 
 export const BAD_NAME = 'metadata.name: required, in lower-case letters, digits, "-" and "."'
 export const NOT_ASKED = 'this check does not call webhooks'
+
+/** The labels that make a HelmRelease an application. */
+export const describeLabels = (kind = 'KIND'): string =>
+  `"${GROUP_LABEL}: ${APPLICATION_GROUP}", "${KIND_LABEL}: ${kind}" and "${NAME_LABEL}: NAME"`
+
+/** The Cozystack API names a release correctly, but a manually written one can have accounts that are never listed. */
+export function findReleaseNameProblem(object: Json): string | undefined {
+  const metadata = { ...metadataOf(object.metadata), uid: '' }
+  const application = readApplication({ metadata })
+  if (!isDnsLabel(metadata.name))
+    return 'metadata.name: must have at most 63 characters and no ".", or its accounts are not served'
+  if (application === undefined || metadata.name.endsWith(application.name)) return undefined
+  return `metadata.name: must end with the value of the label ${NAME_LABEL} (${quote(application.name)}), or its accounts are not listed: change one of them`
+}
 
 /** Prints the accounts of a release, and returns what is wrong with it. */
 export async function checkRelease(
@@ -31,13 +52,19 @@ export async function checkRelease(
   const spec = isObject(object.spec) ? object.spec : {}
   const release: HelmRelease = { metadata: { ...metadataOf(object.metadata), uid: '' }, spec }
   const application = readApplication(release)
-  if (application === undefined) return failed(['lacks the application labels'])
+  if (application === undefined)
+    return failed([`lacks the application labels: metadata.labels must have ${describeLabels()}`])
   if (!isDnsSubdomain(release.metadata.name)) return failed([BAD_NAME])
   if (!kinds.includes(application.kind))
-    return failed([`no definition of its kind ${application.kind} was given`])
+    return failed([
+      `no definition of its kind ${application.kind} was given: add the ApplicationDefinition, or set the label ${KIND_LABEL} to the spec.application.kind of an existing one`,
+    ])
   const rules = rulesFor(application.kind)
   if (!rules.ok) return failed([`its kind ${application.kind} is not served while its definition is wrong`])
-  if (rules.value === undefined) return failed([`its kind ${application.kind} has no minted credentials`])
+  if (rules.value === undefined)
+    return failed([
+      `its kind ${application.kind} has no minted credentials: add spec.credentials to its ApplicationDefinition`,
+    ])
 
   const declared = await resolveDeclared(rules.value, release)
   const { accounts, problems } = nameAccounts(declared, release.metadata.name)
@@ -73,5 +100,6 @@ export async function checkRelease(
     ...findLegacyPasswords(served, accounts, legacy),
     ...(isFromCluster ? await findMissingWiring(served, accounts) : []),
   ]
-  return { problems: messages, warnings: unused.map(({ problem, remedy }) => `${problem}: ${remedy}`) }
+  const warnings = unused.map(({ problem, remedy }) => `${problem}: ${remedy}`)
+  return { problems: messages, warnings: distinct([...warnings, findReleaseNameProblem(object)]) }
 }

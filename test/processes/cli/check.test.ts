@@ -14,7 +14,7 @@ const [POSTGRES, WITHOUT_BLOCK] = [definition(postgres), definition(undefined)]
 const labels = {
   'apps.cozystack.io/application.group': 'apps.cozystack.io',
   'apps.cozystack.io/application.kind': 'Postgres',
-  'apps.cozystack.io/application.name': 'orders',
+  'apps.cozystack.io/application.name': 'db',
 }
 const release = (users: object, more: object = {}) =>
   stringify({ kind: 'HelmRelease', metadata: { name: 'db', labels }, spec: { values: { users }, ...more } })
@@ -102,6 +102,13 @@ test.each([
   ['no definition of its kind Redis was given', release({}).replace('Postgres', 'Redis')],
 ])('reports a problem of a release: %s', async (message, text) => {
   expect(await check([POSTGRES], text)).toMatchObject({ code: 1, stderr: expect.stringContaining(message) })
+})
+
+test('warns about a release whose name does not end with that of its application', async () => {
+  expect(await check([POSTGRES], release({ web: {} }).replace(' name: db', ' name: renamed'))).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining('warning: metadata.name: must end with'),
+  })
 })
 
 test.each([

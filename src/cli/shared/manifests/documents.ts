@@ -11,7 +11,8 @@ export function createDocumentReader() {
     const text = await read.catch((error: NodeJS.ErrnoException) => {
       if (error instanceof InputTooLargeError) throw error
       if (error.code === 'EISDIR') throw new Error('is a folder: name the files in it', { cause: error })
-      throw new Error(`cannot be read (${error.code ?? 'unknown'})`, { cause: error })
+      const advice = error.code === 'ENOENT' ? ': there is no such file, so check the path' : ''
+      throw new Error(`cannot be read (${error.code ?? 'unknown'})${advice}`, { cause: error })
     })
     const warn = (warning: string) => process.stderr.write(`mintonce: warning: ${file}: ${warning}\n`)
     const documents = parseManifests(text, warn)

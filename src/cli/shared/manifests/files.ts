@@ -14,6 +14,10 @@ export interface Found {
   readonly object: Json
 }
 
+/** Starts a message about an object. */
+export const locate = ({ file, object }: Found): string =>
+  `${file}: ${textAt(object, 'kind') ?? 'object'} ${JSON.stringify(textAt(object, 'metadata', 'name') ?? '')}`
+
 /** Starts each comment that `mintonce import` writes about something that `import finish` adds. */
 export const UNTIL_FINISH = '# Until "import finish":'
 
@@ -22,7 +26,8 @@ export class PostponedFileError extends Error {
   override readonly message = 'is empty until "mintonce import finish" has run'
 }
 
-const EMPTY = 'is empty, or has only comments. If a command has written it, check that the command succeeded'
+export const EMPTY =
+  'is empty, or has only comments. If a command has written it, check that the command succeeded'
 const ENCRYPTED = 'is encrypted by SOPS: pass the output of "sops --decrypt" instead'
 const isEncrypted = (value: unknown): boolean =>
   typeof value === 'string' && value.startsWith('ENC[AES256_GCM,')
@@ -54,7 +59,7 @@ export async function readFiles(
     for (const file of useless) complain(`${file}: ${errors.get(file) ?? `holds no ${wanted}`}`)
     return useless.length === 0
   }
-  return { all, areAllUsed }
+  return { all, errors, areAllUsed }
 }
 
 /** Finds the objects of one kind. Prints an error and returns undefined if a file is unreadable or has none. */

@@ -1,0 +1,60 @@
+/** Checks an ApplicationDefinition with the code of the mint service. */
+import { isObject, type Json, own, textAt } from '../../core/json.ts'
+import { DEFINITION_ANNOTATION } from '../../definitions/block.ts'
+import { type Definitions, indexDefinitions } from '../../definitions/lookup.ts'
+import type { CredentialRules } from '../../definitions/rules.ts'
+import { schemaProblem } from '../../definitions/schema-check.ts'
+import type { Webhooks } from '../../definitions/webhook.ts'
+import { toStatus } from '../../handlers/status.ts'
+import { isDnsSubdomain } from '../../k8s/names.ts'
+import { definitionOf } from '../shared/manifests/files.ts'
+import { BAD_NAME, NOT_ASKED } from './release.ts'
+
+/** Which webhooks a definition may declare. */
+export type WebhookPolicy = Omit<Webhooks, 'ask'>
+
+/** The definitions never call their webhooks. */
+export const indexForCheck = (objects: readonly Json[], policy: WebhookPolicy): Definitions =>
+  indexDefinitions(objects.map(definitionOf), { ...policy, ask: async () => ({ ok: false, why: NOT_ASKED }) })
+
+/** Returns the first problem of a definition, or else prints a summary. */
+export async function checkDefinition(
+  object: Json,
+  { rulesFor }: Definitions,
+  print: (text: string) => void,
+): Promise<string[]> {
+  const definition = definitionOf(object)
+  const kind = textAt(object, 'spec', 'application', 'kind')
+  if (!isDnsSubdomain(definition.metadata.name)) return [BAD_NAME]
+  if (!kind) return ['spec.application.kind: required']
+  const rules = rulesFor(kind)
+  if (!rules.ok) {
+    const { failure } = rules
+    if (failure.reason === 'definition_wrong') return [`${failure.field}: ${failure.problem}`]
+    return [toStatus(failure, '').message]
+  }
+  for (const source of rules.value?.sources ?? []) {
+    const wrong = await source.check?.()
+    if (wrong !== undefined) return [`${wrong.field}: ${wrong.problem}`]
+  }
+  const problem = rules.value ? schemaProblem(definition, rules.value.schema) : ignoredBlock(object)
+  if (problem !== undefined) return [problem]
+  print(rules.value ? summaryOf(kind, rules.value) : `${kind} has no spec.credentials, and is not served`)
+  return []
+}
+
+/** Finds a misplaced or empty block, which the server would silently ignore. */
+function ignoredBlock({ metadata, spec }: Json): string | undefined {
+  if (isObject(spec) && Object.hasOwn(spec, 'credentials')) return 'spec.credentials: is empty'
+  const similar = Object.keys(isObject(spec) ? spec : {}).find((key) => /^cred/i.test(key))
+  if (similar !== undefined)
+    return `spec[${JSON.stringify(similar)}]: unknown field; did you mean credentials?`
+  const annotations = own(metadata, 'annotations')
+  if (own(annotations, DEFINITION_ANNOTATION) === undefined) return undefined
+  return `metadata.annotations[${DEFINITION_ANNOTATION}]: must be a string that contains JSON`
+}
+
+function summaryOf(kind: string, { format, sources, valuesPath }: CredentialRules): string {
+  const values = valuesPath === undefined ? '' : `, values at ${valuesPath}`
+  return `ok: ${kind}, format ${format.name}, accounts from ${sources.map((source) => source.kind).join(', ')}${values}`
+}
