@@ -1,5 +1,4 @@
 import { Miniflare } from 'miniflare'
-import { invitationOf } from '../src/cli/local-server/dev.ts'
 import { readConfig } from '../src/config/config.ts'
 import { bindingTo, guardedBy } from './kube-binding.ts'
 import { openKubernetes } from './kubernetes.ts'
@@ -15,6 +14,8 @@ const HELP = `Provides the service binding KUBE for "npx wrangler dev", until in
       uses the sandbox (the same as --sandbox)
   npm run dev:kube -- [--kubeconfig PATH] [--context NAME]
       uses that cluster, with your own permissions
+
+-f loads manifests as for "npm start". --port sets the port in the commands that it prints.
 `
 
 /** Matches `service = "kube"` in wrangler.toml. */
@@ -23,9 +24,9 @@ const SCRIPT = 'export default { fetch: (request, env) => env.NODE.fetch(request
 
 run(async (started) => {
   const options = parseOptions(process.argv.slice(2))
-  if (options.is === 'help') return void process.stdout.write(HELP)
+  if (options.help) return void process.stdout.write(HELP)
   const config = await readConfig({})
-  const { fetch, cluster } = await openKubernetes(options, config)
+  const { fetch, cluster, banner } = await openKubernetes(options, config)
   const { secret, file } = await sharedSecret(process.cwd())
   const worker = workerConfig({
     name: NAME,
@@ -39,9 +40,10 @@ run(async (started) => {
   })
   started(miniflare)
   await miniflare.ready
+  const { port = config.port } = options
   const what = cluster === undefined ? 'the sandbox' : `context ${cluster.context} (${cluster.server})`
   process.stdout.write(
-    `The service "${NAME}" is ${what}. It needs the KUBE_TOKEN in ${file}. In another terminal:\n\nnpx wrangler dev --port 8080\n\n`,
+    `The service "${NAME}" is ${what}. It needs the KUBE_TOKEN in ${file}. Run Wrangler in another terminal, or restart it if it is already running:\n\nnpx wrangler dev --port ${port}\n\n`,
   )
-  process.stdout.write(invitationOf({ ...config, origin: 'http://127.0.0.1:8080', cluster, hasWebUi: false }))
+  process.stdout.write(banner({ ...config, origin: `http://127.0.0.1:${port}`, hasWebUi: false }))
 })

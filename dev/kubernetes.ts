@@ -1,40 +1,38 @@
-import type { NamedCluster } from '../src/cli/local-server/dev.ts'
-import { openExample } from '../src/cli/local-server/example.ts'
+import {
+  clusterBanner,
+  type Endpoint,
+  type NamedCluster,
+  sandboxBanner,
+} from '../src/cli/local-server/banner.ts'
+import { readManifests } from '../src/cli/local-server/manifests/read.ts'
+import { openShowcase } from '../src/cli/local-server/showcase.ts'
+import { complain } from '../src/cli/run/process.ts'
 import { openCluster } from '../src/cli/shared/cluster/connect.ts'
 import type { Config } from '../src/config/config.ts'
 import type { Fetch } from '../src/core/deps.ts'
-import { createDeps } from '../src/node/command-services.ts'
-import { quickStartObjects } from '../src/sandbox/quick-start.ts'
 import { orBadGateway } from './kube-binding.ts'
 import type { Options } from './options.ts'
 
 const ROLES = new URL('../deploy/base/rbac/', import.meta.url)
+const NO_WEBHOOKS =
+  'a worker cannot call webhooks: load this definition with "npm run dev -- -f PATH" instead'
 
 interface Opened {
   readonly fetch: Fetch
   /** Undefined: the sandbox. */
   readonly cluster: NamedCluster | undefined
+  readonly banner: (endpoint: Endpoint) => string
 }
 
 /** The Kubernetes API that was asked for. Throws an Error that says what is missing. */
-export async function openKubernetes(
-  options: Exclude<Options, { readonly is: 'help' }>,
-  config: Config,
-): Promise<Opened> {
-  if (options.is === 'sandbox') {
-    const { audiences } = config
-    const { kube } = await openExample({
-      deps: createDeps(config),
-      rolesFolder: ROLES,
-      audiences,
-      moreObjects: quickStartObjects(),
-    })
-    return { fetch: kube, cluster: undefined }
+export async function openKubernetes(options: Options, config: Config): Promise<Opened> {
+  if (options.cluster === undefined) {
+    const webhooks = { hosts: config.webhookHosts, unable: NO_WEBHOOKS }
+    const manifests = await readManifests(options.paths, { webhooks, complain })
+    const { kube, accounts } = await openShowcase({ config, rolesFolder: ROLES, manifests, complain })
+    return { fetch: kube, cluster: undefined, banner: (endpoint) => sandboxBanner(endpoint, accounts) }
   }
-  const cluster = await openCluster(options.cluster)
-  return { fetch: orBadGateway(cluster.fetch, complain), cluster: { ...cluster, path: options.cluster.path } }
-}
-
-const complain = (why: string): void => {
-  process.stderr.write(`mintonce: the Kubernetes API did not answer: ${why}\n`)
+  const cluster = { ...(await openCluster(options.cluster)), path: options.cluster.path }
+  const fetch = orBadGateway(cluster.fetch, (why) => complain(`the Kubernetes API did not answer: ${why}`))
+  return { fetch, cluster, banner: (endpoint) => clusterBanner(endpoint, cluster) }
 }

@@ -4,7 +4,8 @@ import { createServer } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Miniflare } from 'miniflare'
 import { originOf, whyNotListening } from '../src/cli/local-server/address.ts'
-import { introduceCluster, invitationOf, warnUnlessReady } from '../src/cli/local-server/dev.ts'
+import { introduceCluster } from '../src/cli/local-server/banner.ts'
+import { warnUnlessReady } from '../src/cli/local-server/dev.ts'
 import { complain } from '../src/cli/run/process.ts'
 import { readConfig } from '../src/config/config.ts'
 import { bundleWorker, RUNTIME } from './bundle-worker.ts'
@@ -18,11 +19,16 @@ import { ISOLATED, workerConfig } from './worker-config.ts'
 
 const HELP = `Runs the worker in workerd (Miniflare), in front of a Kubernetes API, until interrupted
 
-  npm run dev:worker
+  npm start
       uses the sandbox (the same as --sandbox)
-  npm run dev:worker -- [--kubeconfig PATH] [--context NAME]
+  npm start -- -f PATH
+      also loads the ApplicationDefinitions, HelmReleases and account Secrets in a file or directory; -f can be repeated
+  npm start -- [--kubeconfig PATH] [--context NAME]
       uses that cluster, with your own permissions
+  npm start -- --port PORT
+      listens on this port instead of 8080; 0 selects a free one
 
+"npm run dev:worker -- FLAGS" is the same command.
 It reads PORT, MINTONCE_LISTEN_ADDRESS and the worker's settings: see docs/installation/running-as-a-worker.md.
 `
 
@@ -35,12 +41,13 @@ To mint a password, continue with step 4 of "With kind" in docs/installation/run
 
 run(async (started) => {
   const options = parseOptions(process.argv.slice(2))
-  if (options.is === 'help') return void process.stdout.write(HELP)
+  if (options.help) return void process.stdout.write(HELP)
   // Read the settings as the worker will, without files or YAML, to report mistakes early.
   const config = await readConfig(process.env)
   const host = config.listenAddress ?? '127.0.0.1'
-  await checkFree(host, config.port)
-  const { fetch, cluster } = await openKubernetes(options, config)
+  const { fetch, cluster, banner } = await openKubernetes(options, config)
+  const requestedPort = options.port ?? config.port
+  await checkFree(host, requestedPort)
   const secret = randomBytes(32).toString('base64url')
   const worker = workerConfig({
     name: 'mintonce',
@@ -53,24 +60,24 @@ run(async (started) => {
     workers: [{ config: worker }],
     ...ISOLATED,
     host,
-    port: config.port,
+    port: requestedPort,
     handleStructuredLogs: ({ message }) => void process.stderr.write(`${message}\n`),
   })
   started(miniflare)
   const { hostname, port } = await miniflare.ready
   const origin = originOf({ address: hostname.replace(/^\[|\]$/g, ''), port: Number(port) })
   const { group, audiences } = config
-  process.stdout.write('src/worker.ts, bundled, in workerd.\n')
+  process.stdout.write('The worker (src/worker.ts) is running in Miniflare.\n')
   if (cluster !== undefined) {
     const sweep = createSweepOnChange(fetch, async () => (await fireCron(miniflare, '*/5 * * * *')) === 'ok')
     await sweep()
     void repeat(1000, sweep)
   }
-  const banner =
+  const introduction =
     cluster !== undefined && (await isDevelopmentCluster(fetch))
       ? `${introduceCluster(origin, cluster)}\n${DEVELOPMENT_NOTICE}`
-      : invitationOf({ origin, group, audiences, cluster, hasWebUi: false })
-  process.stdout.write(`${banner}\n`)
+      : banner({ origin, group, audiences, hasWebUi: false })
+  process.stdout.write(`${introduction}\n`)
   // Ctrl-C also reaches workerd, and can stop it during this probe.
   await warnUnlessReady(origin, complain).catch(() => undefined)
   if ((process.env.MINTONCE_EXPIRY || 'tick') === 'tick')
@@ -99,7 +106,7 @@ async function checkFree(host: string, port: number): Promise<void> {
   try {
     await once(probe, 'listening')
   } catch (error) {
-    throw new Error(whyNotListening(error, `${host}:${port}`), { cause: error })
+    throw new Error(whyNotListening(error, `${host}:${port}`, '--port'), { cause: error })
   }
   probe.close()
   await once(probe, 'close')

@@ -7,7 +7,7 @@ kind: CustomResourceDefinition
 metadata:
   name: applicationdefinitions.cozystack.io
   labels:
-    credentials.cozystack.io/development: "true" # allows `npm run dev:worker` to sync every release in this cluster
+    credentials.cozystack.io/development: "true" # allows `npm start` to sync every release in this cluster
 spec:
   group: cozystack.io
   scope: Cluster

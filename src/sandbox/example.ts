@@ -1,4 +1,5 @@
 /** The example tenant: the platform objects for a tenant with four applications. */
+import type { Json } from '../core/json.ts'
 
 export const TENANT = 'tenant-acme'
 const MINT_SERVICE = { namespace: 'mintonce', name: 'mintonce' } as const
@@ -36,7 +37,7 @@ export const exampleTenant = (): readonly object[] => [
   serviceAccount(MINT_SERVICE.namespace, MINT_SERVICE.name),
   namespace(TENANT),
   serviceAccount(TENANT, 'pipeline'),
-  ...definitions(),
+  ...builtInDefinitions(),
   release('Postgres', 'orders', {
     users: { web: {}, report: {} },
     databases: { orders: { roles: { admin: ['web'] } } },
@@ -51,6 +52,19 @@ export const exampleTenant = (): readonly object[] => [
   applications(),
   binding('tenant-acme-admin-applications', 'applications', [group('tenant-acme-admin'), pipeline], 'Role'),
 ]
+
+/** The account of the README, which the definition `postgres` declares. */
+export const exampleAccount = { namespace: TENANT, name: 'postgres-orders.web' } as const
+
+/** Lets the example users view and mint in another namespace, as they can in the tenant's. */
+export function exampleBindingsIn(within: string): readonly object[] {
+  const bind = (role: string, subjects: readonly object[]) => ({
+    ...binding(role, role, subjects),
+    metadata: { name: `example-users:${role}`, namespace: within },
+  })
+  const minters = [group('tenant-acme-admin'), pipeline]
+  return [bind('mintonce:view', [...minters, group('tenant-acme-view')]), bind('mintonce:mint', minters)]
+}
 
 /** An account as it is declared on any cluster. */
 export const exampleSecret = {
@@ -81,7 +95,7 @@ const serviceAccount = (within: string, name: string) => ({
 const namespace = (name: string) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
 
 /** One ApplicationDefinition per engine, each with a different format. */
-const definitions = (): readonly object[] => [
+export const builtInDefinitions = (): readonly Json[] => [
   definition('Postgres', 'postgreses', {
     format: { kind: 'BuiltIn', name: 'scram-sha-256' },
     secretLabels: { 'cnpg.io/reload': 'true' },
@@ -121,7 +135,7 @@ function definition(
   plural: string,
   credentials: object,
   schema: object = { type: 'object' },
-): object {
+): Json {
   const singular = kind.toLowerCase()
   return {
     apiVersion: 'cozystack.io/v1alpha1',
@@ -210,7 +224,7 @@ const deployed = (name: string, chartName: string) => ({
 })
 
 export const group = (name: string) => ({ apiGroup: 'rbac.authorization.k8s.io', kind: 'Group', name })
-export const pipeline = { kind: 'ServiceAccount', name: 'pipeline', namespace: TENANT }
+const pipeline = { kind: 'ServiceAccount', name: 'pipeline', namespace: TENANT }
 
 export const binding = (
   name: string,

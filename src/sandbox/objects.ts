@@ -54,6 +54,7 @@ export const NAMESPACES = type('v1', 'Namespace', {
   isClusterScoped: true,
   initialStatus: { phase: 'Active' },
 })
+export const SECRETS = type('v1', 'Secret')
 export const QUOTAS = type('v1', 'ResourceQuota')
 export const CLUSTER_ROLES = type(RBAC, 'ClusterRole', { isClusterScoped: true })
 export const CLUSTER_ROLE_BINDINGS = type(RBAC, 'ClusterRoleBinding', { isClusterScoped: true })
@@ -62,6 +63,10 @@ export const ROLE_BINDINGS = type(RBAC, 'RoleBinding')
 export const DEFINITIONS = type('cozystack.io/v1alpha1', 'ApplicationDefinition', {
   isCustom: true,
   isClusterScoped: true,
+})
+export const HELM_RELEASES = type('helm.toolkit.fluxcd.io/v2', 'HelmRelease', {
+  isCustom: true,
+  initialStatus: { observedGeneration: -1 },
 })
 
 export const WORKLOADS = [
@@ -79,17 +84,14 @@ export const RESOURCE_TYPES: readonly ResourceType[] = [
   ROLES,
   ROLE_BINDINGS,
   DEFINITIONS,
-  type('v1', 'Secret'),
+  SECRETS,
   type('v1', 'ServiceAccount'),
   type('v1', 'ConfigMap'),
   // Pods and workloads are only stored: they get no defaults, and never run.
   type('v1', 'Pod', { initialStatus: { phase: 'Pending' } }),
   ...WORKLOADS,
   type('events.k8s.io/v1', 'Event'),
-  type('helm.toolkit.fluxcd.io/v2', 'HelmRelease', {
-    isCustom: true,
-    initialStatus: { observedGeneration: -1 },
-  }),
+  HELM_RELEASES,
   type('internal.cozystack.io/v1alpha1', 'TenantProjection', { isCustom: true }),
   type('cozystack.io/v1alpha1', 'CredentialTemplate', { isCustom: true }),
   type(DELIVERY_API, 'Login', { isCustom: true }),

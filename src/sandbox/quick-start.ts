@@ -1,7 +1,7 @@
 /** The manual's running example: the namespace `db`, with the accounts of the README's quick start and `orders.web`. */
 import { DELIVERY_API } from '../core/web-ui.ts'
 import { accountSecret } from './account.ts'
-import { binding, exampleSecret, group, pipeline } from './example.ts'
+import { exampleBindingsIn, exampleSecret } from './example.ts'
 import { teamSecret } from './team.ts'
 
 export const DB = 'db'
@@ -11,8 +11,7 @@ const ADDRESS = 'postgresql://orders.db.svc:5432/app'
 
 export const quickStartObjects = (): readonly object[] => [
   { apiVersion: 'v1', kind: 'Namespace', metadata: { name: DB } },
-  bind('mintonce:view', [group('tenant-acme-admin'), group('tenant-acme-view'), pipeline]),
-  bind('mintonce:mint', [group('tenant-acme-admin'), pipeline]),
+  ...exampleBindingsIn(DB),
   { ...exampleSecret, metadata: { ...exampleSecret.metadata, namespace: DB } },
   {
     apiVersion: DELIVERY_API,
@@ -24,11 +23,6 @@ export const quickStartObjects = (): readonly object[] => [
   account('web-b'),
   teamSecret({ namespace: DB, set: SET, name: 'analysts', address: ADDRESS, requiresReason: false }),
 ]
-
-const bind = (role: string, subjects: readonly object[]) => ({
-  ...binding(role, role, subjects),
-  metadata: { name: role, namespace: DB },
-})
 
 const account = (username: string) =>
   accountSecret({

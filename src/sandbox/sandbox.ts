@@ -1,6 +1,6 @@
 import type { Deps, Fetch } from '../core/deps.ts'
 import { ANONYMOUS, API_AUDIENCES, type TokenUser, type User } from './access.ts'
-import { type KubeObject, RESOURCE_TYPES } from './objects.ts'
+import { type KubeObject, RESOURCE_TYPES, type RequestPath } from './objects.ts'
 import { respond, type Server } from './server.ts'
 import { createStore, type Store } from './store.ts'
 import { collectGarbage, create } from './write.ts'
@@ -18,6 +18,10 @@ export interface Sandbox {
   /** Authenticates by bearer token. An unknown token gets 401, and a request without one is anonymous. */
   readonly fetch: Fetch
   readonly addToken: (token: string, user: TokenUser) => void
+  /** Creates an object with its `status`, in place of any with the same name. Throws if it is rejected. */
+  readonly load: (manifest: object) => void
+  /** Removes the object with this kind and name, without finalizers or garbage collection. */
+  readonly unload: (manifest: object) => void
   /** Runs the garbage collector. A delete also runs it. */
   readonly collect: () => void
   /** Expires all `continue` tokens. Requests that use them get 410. */
@@ -31,13 +35,14 @@ interface SandboxOptions extends Pick<Deps, 'now' | 'randomBytes'> {
   readonly manifests: readonly object[]
 }
 
+export const CLUSTER_ADMIN: User = { username: 'kubernetes-admin', groups: ['system:masters'] }
+
 /** Throws when a manifest is rejected. */
 export function createSandbox(options: SandboxOptions): Sandbox {
   const store = createStore(options)
   const server: Server = { store, snapshots: new Map(), tokens: new Map(), isDefinitionPatched: true }
   for (const name of ['default', 'kube-system']) load(store, { kind: 'Namespace', metadata: { name } })
-  // A copy, because the store shares what it is given.
-  for (const manifest of JSON.parse(JSON.stringify(options.manifests))) load(store, manifest)
+  for (const manifest of options.manifests) load(store, copyOf(manifest))
 
   const fetchAs =
     (user: User): Fetch =>
@@ -45,9 +50,15 @@ export function createSandbox(options: SandboxOptions): Sandbox {
       respond(server, authenticated(user), request)
   return {
     fetchAs,
-    admin: fetchAs({ username: 'kubernetes-admin', groups: ['system:masters'] }),
+    admin: fetchAs(CLUSTER_ADMIN),
     fetch: (request) => respond(server, bearerOf(server, request), request),
     addToken: (token, user) => void server.tokens.set(token, user),
+    load: (manifest) => {
+      const object = copyOf(manifest)
+      unload(store, object)
+      load(store, object)
+    },
+    unload: (manifest) => unload(store, copyOf(manifest)),
     collect: () => collectGarbage(store),
     expireContinueTokens: () => server.snapshots.clear(),
     setDefinitionPatched: (patched) => {
@@ -71,10 +82,23 @@ function bearerOf({ tokens }: Server, { headers }: Request): User | undefined {
     : undefined
 }
 
+/** The store shares what it is given. */
+const copyOf = (manifest: object): KubeObject => JSON.parse(JSON.stringify(manifest))
+
+function pathOf({ kind, metadata: { name, namespace = '' } }: KubeObject): RequestPath {
+  const type = RESOURCE_TYPES.find((each) => each.kind === kind)
+  if (type === undefined) throw new TypeError(`the sandbox stores no ${kind}`)
+  return { type, namespace, name }
+}
+
 function load(store: Store, manifest: KubeObject): void {
-  const type = RESOURCE_TYPES.find(({ kind }) => kind === manifest.kind)
-  if (type === undefined) throw new TypeError(`the sandbox stores no ${manifest.kind}`)
-  const { name, namespace = '' } = manifest.metadata
-  const created = create(store, { type, namespace, name }, manifest)
-  if (manifest.status) store.put(type, { ...created, status: manifest.status })
+  const path = pathOf(manifest)
+  const created = create(store, path, manifest)
+  if (manifest.status) store.put(path.type, { ...created, status: manifest.status })
+}
+
+function unload(store: Store, manifest: KubeObject): void {
+  const { type, namespace, name } = pathOf(manifest)
+  const stored = store.find(type, namespace, name)
+  if (stored) store.remove(type, stored)
 }

@@ -6,7 +6,7 @@
 import { toTimestamp } from '../core/text.ts'
 import { DELIVERY_API } from '../core/web-ui.ts'
 import { accountSecret } from './account.ts'
-import { binding, group } from './example.ts'
+import { binding, exampleBindingsIn, group } from './example.ts'
 import { teamSecret } from './team.ts'
 
 export const SHOP = 'shop'
@@ -127,6 +127,7 @@ const ACCOUNT_SETS = {
 
 export const showcaseObjects = (now: number): readonly object[] => [
   { apiVersion: 'v1', kind: 'Namespace', metadata: { name: SHOP } },
+  ...exampleBindingsIn(SHOP),
   ...permissions(),
   account('orders', 'web-a', { 'deliver-to': 'shop/orders' }),
   account('orders', 'web-b', { 'deliver-to': 'shop/orders' }),
@@ -210,11 +211,7 @@ function permissions(): readonly object[] {
     ])
   }
   return [
-    bind('mintonce:view', 'ClusterRole', viewers),
-    bind('mintonce:mint', 'ClusterRole', [
-      group('tenant-acme-admin'),
-      ...[AUTHORS.jane, AUTHORS.pipeline, AUTHORS.loginController].map(user),
-    ]),
+    bind('mintonce:mint', 'ClusterRole', [AUTHORS.jane, AUTHORS.pipeline, AUTHORS.loginController].map(user)),
     role('delivery', [
       { apiGroups: [`delivery.${PREFIX}`], resources: ['logins', 'accountsets'], verbs: ['get', 'list'] },
     ]),

@@ -412,3 +412,33 @@ test("an AccountSet's stray users and other users are shown as text", async () =
   expect(await page.locator('main img, main b').count()).toBe(0)
   await page.unrouteAll({ behavior: 'ignoreErrors' })
 })
+
+test('opens the namespace in which a password was last minted with the API', async () => {
+  const { origin, stop } = await serveCommand([])
+  onTestFinished(async () => void (await stop()))
+  const client = createClient({ baseUrl: origin, token: 'tenant-admin' })
+  await client.mint({ namespace: 'tenant-acme', name: 'postgres-orders.web' })
+  const { page } = await open(origin)
+  expect(await page.getByRole('row', { name: 'postgres-orders.web' }).textContent()).toContain('Minted')
+})
+
+test('the label of a copy button fits in a wide font', async () => {
+  const { button } = await open(linkTo('orders.reports'))
+  await button('Mint…').click()
+  await button('Mint').click()
+  const overflow = await button('Copy password').evaluate((element) => {
+    // Wider than DejaVu Sans, whichever fonts are installed.
+    element.style.letterSpacing = '0.4em'
+    return element.scrollWidth - element.clientWidth
+  })
+  expect(overflow).toBe(0)
+})
+
+test('revoking your own team password shows no warning', async () => {
+  await asJane().mint({ namespace: 'shop', name: 'orders.analysts' }, { reason: 'A second look' })
+  const { page, button, sees } = await open(linkTo('orders.analysts'))
+  await button('Revoke my password…').click()
+  await button('Revoke').click()
+  await sees('Revoked your password')
+  expect(await page.getByRole('dialog').textContent()).not.toContain('kubectl revoke --everyone')
+})

@@ -13,7 +13,14 @@ import { ISOLATED, workerConfig } from '../../dev/worker-config.ts'
 import { VERSION } from '../../src/version.ts'
 import type { Anything } from '../support/kube.ts'
 import { codeOf } from '../support/pages/code.ts'
-import { type Ended, ended, type Served, serveCommand } from '../support/processes/cli.ts'
+import {
+  answersTo,
+  type Ended,
+  ended,
+  pasteable,
+  type Served,
+  serveCommand,
+} from '../support/processes/cli.ts'
 import { ROOT } from '../support/root.ts'
 import { BUILD_FILES } from '../support/tools/build-files.ts'
 
@@ -69,12 +76,14 @@ async function succeed(script: string, cwd: string, env: Readonly<Record<string,
   return done
 }
 
+const EXAMPLE = 'examples/local-development/broker.yaml'
+
 /** A clone after `npm ci` has built and packed the package, and a folder of its own has installed that. */
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'mintonce-package.'))
   await mkdir(file('clone'))
   await mkdir(file('caller'))
-  for (const name of [...BUILD_FILES, 'LICENSE', 'README.md']) {
+  for (const name of [...BUILD_FILES, 'LICENSE', 'README.md', EXAMPLE]) {
     await cp(join(ROOT, name), file(`clone/${name}`))
   }
   for (const name of ['src', 'dev', 'node_modules']) await symlink(join(ROOT, name), file(`clone/${name}`))
@@ -122,6 +131,14 @@ describe('installed globally, on a path with spaces,', () => {
 
   test('mintonce runs the demo', async () => {
     expect((await succeed(`'${command('mintonce')}' demo`, folder)).stdout).toContain('All steps passed.')
+  })
+
+  test('mintonce dev mints from the example file in the package', async () => {
+    const example = file(`my tools/lib/node_modules/mintonce/${EXAMPLE}`)
+    const dev = await serveCommand(['-f', example], { entry: command('mintonce') })
+    onTestFinished(async () => void (await dev.stop()))
+    const [, minted] = await answersTo(pasteable(dev.output()))
+    expect(minted.status).toMatchObject({ username: 'consumer', password: expect.any(String) })
   })
 
   test.each(['mintonce', 'kubectl-mint', 'kubectl-revoke'])(

@@ -1,9 +1,10 @@
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { createClient } from '../../src/client/client.ts'
 import { answersTo, ended, pasteable, type Served, serveWorker } from '../support/processes/cli.ts'
 import { ROOT } from '../support/root.ts'
-import { QUICK_START_ITEMS } from './quick-start.ts'
+import { TENANT_ITEMS } from './quick-start.ts'
 import { refusalOf } from './refusal.ts'
 
 /** Runs `npm run dev:worker -- …` until it ends by itself. */
@@ -34,7 +35,7 @@ describe('dev:worker, by default on the sandbox', () => {
   test('prints lines that list, mint, read and revoke when they are pasted', async () => {
     const answers = await answersTo(pasteable(sandbox.output()))
     expect(answers).toMatchObject([
-      { kind: 'CredentialList', items: QUICK_START_ITEMS },
+      { kind: 'CredentialList', items: TENANT_ITEMS },
       { kind: 'CredentialRequest', status: { username: 'web', password: expect.stringMatching(/^\w{32}$/) } },
       { kind: 'Credential', status: { password: { origin: 'Minted', by: 'jane@example.org' } } },
       { kind: 'CredentialRequest', status: { username: 'web' } },
@@ -54,6 +55,17 @@ describe('dev:worker, by default on the sandbox', () => {
       .toMatchObject({ status: { password: { origin: 'Revoked', by: 'system:mintonce:expiry' } } })
   })
 
+  test('applies the password of a team member while the request waits', async () => {
+    const client = createClient({ baseUrl: sandbox.origin, token: 'tenant-admin' })
+    const minted = await client.mint({ namespace: 'db', name: 'orders.analysts' }, { waitSeconds: 30 })
+    expect(minted).toMatchObject({ value: { status: { applied: true } } })
+  })
+
+  test('mints for the self-declared account in the namespace db', async () => {
+    const client = createClient({ baseUrl: sandbox.origin, token: 'tenant-admin' })
+    expect(await client.mint({ namespace: 'db', name: 'orders.web' })).toMatchObject({ ok: true })
+  })
+
   test('listens on loopback only', () => {
     expect(sandbox.origin).toMatch(/^http:\/\/127\.0\.0\.1:\d+$/)
   })
@@ -63,7 +75,7 @@ describe('dev:worker, by default on the sandbox', () => {
     const { code, stderr } = await runWorker(['--sandbox'], { PORT: port })
     expect(code).toBe(1)
     expect(stderr).toBe(
-      `mintonce: 127.0.0.1:${port} is in use: choose another port with PORT (0: any that is free)\n`,
+      `mintonce: 127.0.0.1:${port} is in use: choose another port with --port (0: any that is free)\n`,
     )
   })
 })
@@ -80,13 +92,17 @@ test.each([
 
 test('dev:worker passes its environment variables to the worker', async () => {
   const { origin, output } = await served({ MINTONCE_API_GROUP: 'credentials.cozystack.io' })
-  const path = '/apis/credentials.cozystack.io/v1alpha1/namespaces/db/credentials'
+  const path = '/apis/credentials.cozystack.io/v1alpha1/namespaces/tenant-acme/credentials'
   expect(output()).toContain(`API=${origin}${path}`)
   expect((await fetch(`${origin}${path}`)).status).toBe(401)
 })
 
 test.each([
   [['--sandbox', '--context', 'kind'], {}, '--sandbox takes no cluster'],
+  [['-f', 'app.yaml', '--kubeconfig', 'missing.yaml'], {}, '-f loads manifests only into the sandbox'],
+  [['-f', 'app.yaml'], { INIT_CWD: '/missing' }, '/missing/app.yaml: cannot be read'],
+  [['app.yaml'], {}, 'put "--" before the flags'],
+  [['--port', '65536'], {}, '--port must be a number from 0 to 65535'],
   [
     ['--sandbox'],
     { MINTONCE_AUTHENTICATION_CONFIG_FILE: '/etc/authentication.yaml' },

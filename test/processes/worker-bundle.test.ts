@@ -60,6 +60,15 @@ test.each([
   expect(atStart.filter((path) => READERS.test(path))).toEqual([])
 })
 
+test.each(['worker', 'node'] as const)(
+  'the %s bundle contains neither the sandbox nor a command',
+  async (name) => {
+    const { inputs } = await bundled(name, `${name}.js`)
+    expect(inputs).toContain('src/app.ts')
+    expect(inputs.filter((path) => /^(src\/(sandbox|cli)|dev|examples)\/|miniflare/.test(path))).toEqual([])
+  },
+)
+
 test('the command line contains no development tools', async () => {
   const { inputs } = await bundled('cli', 'cli.js')
   expect(inputs).toContain('src/cli/local-server/dev.ts')

@@ -12,6 +12,7 @@ import {
   label,
   type OnParsed,
   READS_SETTINGS,
+  repeatable,
   textThat,
 } from './shared.ts'
 
@@ -36,6 +37,8 @@ export interface DevCommand {
   readonly cluster: ClusterOptions | undefined
   /** Adds a temporary PostgreSQL server and both controllers to the sandbox. */
   readonly database: boolean
+  /** The files and directories to load into the sandbox. */
+  readonly paths: readonly string[]
 }
 
 const SERVER_EXIT_CODES = { 1: 'Failed to start', 130: 'Stopped by SIGINT', 143: 'Stopped by SIGTERM' }
@@ -91,7 +94,20 @@ export function declareDev(program: Parser, onParsed: OnParsed<DevCommand>): voi
         'add a temporary PostgreSQL server, the operator and the Login controller to the sandbox (requires PostgreSQL)',
       ).conflicts(['kubeconfig', 'context']),
     )
+    .addOption(
+      repeatable(
+        new Option(
+          '-f, --filename <PATH>',
+          'load the ApplicationDefinitions, HelmReleases and account Secrets in this file or directory into the sandbox; can be repeated',
+        ),
+      ).conflicts(['kubeconfig', 'context']),
+    )
     .action((flags) =>
-      onParsed({ is: 'dev', cluster: clusterIfNamed(flags), database: flags.database ?? false }),
+      onParsed({
+        is: 'dev',
+        cluster: clusterIfNamed(flags),
+        database: flags.database ?? false,
+        paths: flags.filename ?? [],
+      }),
     )
 }

@@ -14,13 +14,18 @@ interface ExampleOptions {
   readonly moreObjects?: readonly object[]
 }
 
+export interface ExampleSandbox extends Sandbox {
+  /** Calls as the mint service. */
+  readonly kube: Sandbox['admin']
+}
+
 /** Starts an in-memory Kubernetes API with the example tenant. */
 export async function openExample({
   deps,
   rolesFolder,
   audiences,
   moreObjects = [],
-}: ExampleOptions): Promise<Sandbox & { readonly kube: Sandbox['admin'] }> {
+}: ExampleOptions): Promise<ExampleSandbox> {
   const manifests = [...(await readRoles(rolesFolder)), ...exampleTenant(), exampleSecret, ...moreObjects]
   const sandbox = createSandbox({ ...deps, manifests })
   for (const { token, ...user } of exampleUsers) sandbox.addToken(token, { ...user, audiences })

@@ -17,17 +17,20 @@ export const MENU = {
 
 interface Options {
   readonly group: string
-  /** The namespace to show initially. */
-  readonly namespace: string
+  /** The namespace to show if the URL has none. It can change between page loads. */
+  readonly namespace: () => string
   readonly users: readonly { readonly token: string; readonly label: string }[]
   readonly log: Log
 }
 
-export const withSandboxWebUi = (
-  app: App,
-  sandbox: Sandbox,
-  { group, namespace, users, log }: Options,
-): App => withWebUi(withDelivery(app, sandbox), { group, namespace, caller: { from: 'sandbox', users } }, log)
+export function withSandboxWebUi(app: App, sandbox: Sandbox, { group, namespace, users, log }: Options): App {
+  const api = withDelivery(app, sandbox)
+  const caller = { from: 'sandbox', users } as const
+  return {
+    fetch: (request, bindings) =>
+      withWebUi(api, { group, namespace: namespace(), caller }, log).fetch(request, bindings),
+  }
+}
 
 /** The mint service does not serve Logins and AccountSets, so the sandbox answers these reads itself. */
 const withDelivery = (app: App, sandbox: Sandbox): App => ({

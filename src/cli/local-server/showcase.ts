@@ -1,10 +1,8 @@
-/** Prepares the sandbox for the web UI: it gives the accounts a history and simulates the operator. */
-import { createApp } from '../../app.ts'
-import { createClient } from '../../client/client.ts'
-import { type Config, readConfig } from '../../config/config.ts'
+/** The sandbox without a database. It gives the accounts a history and simulates the operator. */
+
+import { readConfig } from '../../config/config.ts'
 import type { Deps } from '../../core/deps.ts'
 import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
-import { ok } from '../../core/result.ts'
 import { DELIVERY_API } from '../../core/web-ui.ts'
 import { readPerson, readTeam } from '../../credentials/team/secrets.ts'
 import { createIssuerGet } from '../../k8s/node-issuer.ts'
@@ -27,15 +25,18 @@ import {
   showcaseObjects,
 } from '../../sandbox/showcase.ts'
 import { createServices } from '../../services.ts'
+import { directClient } from './direct-client.ts'
 import { openExample } from './example.ts'
 import { MENU, withSandboxWebUi } from './sandbox-web-ui.ts'
+import { prepareToServe, type SandboxOptions } from './served-sandbox.ts'
 
 const secretsIn = (namespace: string) => `/api/v1/namespaces/${namespace}/secrets`
 /** Long enough for a user to see the status change in the web UI. */
 const OPERATOR_PAUSE_MS = 1500
 
 /** Starts the sandbox with all examples. Returns a connection for the mint service, and a wrapper that adds the web UI. */
-export async function openShowcase(config: Config, rolesFolder: URL) {
+export async function openShowcase(options: SandboxOptions) {
+  const { config, rolesFolder } = options
   const { group, audiences } = config
   const deps = createDeps(config)
   const sandbox = await openExample({
@@ -52,11 +53,14 @@ export async function openShowcase(config: Config, rolesFolder: URL) {
     await playOperator(sandbox, namespace)
     setInterval(playOperator, OPERATOR_PAUSE_MS, sandbox, namespace).unref()
   }
-  return {
-    send: sendOver(sandbox.kube),
-    addWebUi: (app: App) =>
-      withSandboxWebUi(app, sandbox, { group, namespace: SHOP, users: Object.values(MENU), log: deps.log }),
+  const { kube, accounts, activeNamespace } = await prepareToServe(sandbox, options)
+  const webUi = {
+    group,
+    namespace: () => activeNamespace() ?? SHOP,
+    users: Object.values(MENU),
+    log: deps.log,
   }
+  return { kube, accounts, addWebUi: (app: App) => withSandboxWebUi(app, sandbox, webUi) }
 }
 
 /** Creates the history by sending real requests to a mint service whose clock is set back. */
@@ -71,9 +75,7 @@ async function replayPast(sandbox: Sandbox, deps: Deps): Promise<void> {
       getFor: createIssuerGet,
       instance: 'sandbox',
     })
-    const caller = { username: AUTHORS[by], uid: undefined, groups: [], extra: {} }
-    const app = createApp({ ...services, authenticate: async () => ok(caller) })
-    const client = createClient({ baseUrl: KUBE_ORIGIN, fetch: async (request) => app.fetch(request) })
+    const client = directClient(services, { username: AUTHORS[by], groups: [] })
     const answer = await client[verb]({ namespace: SHOP, name }, spec)
     if (!answer.ok) throw new Error(`the sandbox cannot ${verb} ${name}: ${answer.failure.message}`)
   }

@@ -1,50 +1,63 @@
 /** `mintonce dev` and `mintonce ui`: connect `src/cli/local-server` to a cluster or to the sandbox. */
 
 import type { Config } from '../../config/config.ts'
-import type { Send } from '../../k8s/send.ts'
+import { type Send, sendOver } from '../../k8s/send.ts'
 import type { App } from '../../node/server.ts'
 import type { DevCommand, UiCommand } from '../flags/local.ts'
-import { invitationOf, listen, sandboxGroupOf, warnUnlessReady } from '../local-server/dev.ts'
-import { openCluster } from '../shared/cluster/connect.ts'
+import { clusterBanner, type Endpoint, sandboxBanner } from '../local-server/banner.ts'
+import { extraGroupOf, listen, warnUnlessReady } from '../local-server/dev.ts'
+import { type ClusterOptions, openCluster } from '../shared/cluster/connect.ts'
 import { complain, exitOnSignal, print, readSettings } from './process.ts'
 
 /** What `dev` serves: a cluster, the sandbox, or the sandbox with a database. */
 interface Backend {
   readonly send: Send
   readonly addWebUi?: (app: App) => App
-  readonly invite?: typeof invitationOf
+  readonly banner: (endpoint: Endpoint) => string
   readonly close?: () => Promise<void>
 }
 
 /** Resolves when the server listens. */
-export async function runDev({ cluster: options, database }: DevCommand, rolesFolder: URL): Promise<void> {
+export async function runDev(command: DevCommand, rolesFolder: URL): Promise<void> {
+  const { cluster } = command
   const config = await readSettings()
-  const cluster = options && { ...(await openCluster(options)), path: options.path }
   exitOnSignal()
-  const backend: Backend = cluster
-    ? { send: cluster.send }
-    : await (database ? openSandboxWithDatabase : openSandbox)(config, rolesFolder)
-  const { send, addWebUi, invite = invitationOf, close } = backend
+  const { send, addWebUi, banner, close } = await (cluster
+    ? openRealCluster(cluster)
+    : openSandbox(command, config, rolesFolder))
   if (config.frontProxy || config.admission || config.metricsPort !== undefined) {
     complain('dev ignores MINTONCE_FRONT_PROXY, MINTONCE_ADMISSION_PORT and MINTONCE_METRICS_PORT')
   }
-  const group = cluster ? config.group : sandboxGroupOf(config)
-  const { origin } = await listen(config, send, { addWebUi, extraGroup: group }).catch(async (error) => {
+  const { group, audiences } = config
+  const extraGroup = cluster ? group : extraGroupOf(config)
+  const { origin } = await listen(config, send, { addWebUi, extraGroup }).catch(async (error) => {
     await close?.()
     throw error
   })
-  print(invite({ origin, group, audiences: config.audiences, cluster }))
+  print(banner({ origin, group, audiences, hasWebUi: addWebUi !== undefined }))
   await warnUnlessReady(origin, complain)
 }
 
-async function openSandbox(config: Config, rolesFolder: URL) {
-  const { openShowcase } = await import('../local-server/showcase.ts')
-  return openShowcase(config, rolesFolder)
+async function openRealCluster(options: ClusterOptions): Promise<Backend> {
+  const cluster = { ...(await openCluster(options)), path: options.path }
+  return { send: cluster.send, banner: (endpoint) => clusterBanner(endpoint, cluster) }
 }
 
-async function openSandboxWithDatabase(config: Config, rolesFolder: URL) {
-  const { openWithDatabase } = await import('../local-server/database/dev.ts')
-  return openWithDatabase(config, rolesFolder)
+async function openSandbox(
+  { paths, database }: DevCommand,
+  config: Config,
+  rolesFolder: URL,
+): Promise<Backend> {
+  const { readManifests } = await import('../local-server/manifests/read.ts')
+  const manifests = await readManifests(paths, { webhooks: { hosts: config.webhookHosts }, complain })
+  const options = { config, rolesFolder, manifests, complain }
+  if (database) {
+    const { openWithDatabase } = await import('../local-server/database/dev.ts')
+    return openWithDatabase(options)
+  }
+  const { openShowcase } = await import('../local-server/showcase.ts')
+  const { kube, addWebUi, accounts } = await openShowcase(options)
+  return { send: sendOver(kube), addWebUi, banner: (endpoint) => sandboxBanner(endpoint, accounts) }
 }
 
 /** Resolves when the server listens. */

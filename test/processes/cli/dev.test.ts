@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { invitationOf } from '../../../src/cli/local-server/dev.ts'
+import { clusterBanner } from '../../../src/cli/local-server/banner.ts'
 import type { ApiServer } from '../../support/backends/api-server.ts'
 import { startSandboxApiServer } from '../../support/backends/sandbox-api-server.ts'
 import {
@@ -15,7 +15,7 @@ import {
   serveCommand,
 } from '../../support/processes/cli.ts'
 import { ROOT } from '../../support/root.ts'
-import { QUICK_START_ITEMS } from '../quick-start.ts'
+import { TENANT_ITEMS } from '../quick-start.ts'
 import { refusalOf } from '../refusal.ts'
 
 const CLUSTER = {
@@ -57,7 +57,7 @@ describe('dev', () => {
   test('prints lines that list, mint, read and revoke when they are pasted', async () => {
     const answers = await answersTo(pasteable(sandbox.output()))
     expect(answers).toMatchObject([
-      { kind: 'CredentialList', apiVersion: 'credentials.cozystack.io/v1alpha1', items: QUICK_START_ITEMS },
+      { kind: 'CredentialList', apiVersion: 'core.cozystack.io/v1alpha1', items: TENANT_ITEMS },
       { kind: 'CredentialRequest', status: { username: 'web', password: expect.stringMatching(/^\w{32}$/) } },
       { kind: 'Credential', status: { password: { origin: 'Minted', by: 'jane@example.org' } } },
       { kind: 'CredentialRequest', status: { username: 'web' } },
@@ -68,8 +68,8 @@ describe('dev', () => {
   test('the credentials and tokens that it prints work as described', async () => {
     const { output, origin } = sandbox
     const examples = [
-      { namespace: 'db', line: /^Other credentials: (.*)/m, count: 3 },
-      { namespace: 'tenant-acme', line: /^Cozystack example.*: (.*)/m, count: 5 },
+      { namespace: 'db', line: /^db +(.*)/m, count: 4 },
+      { namespace: 'tenant-acme', line: /^tenant-acme +(.*)/m, count: 6 },
     ]
     for (const { namespace, line, count } of examples) {
       const names = line.exec(output())?.[1]?.match(/[\w-]+\.[\w-]+/g) ?? []
@@ -89,6 +89,13 @@ describe('dev', () => {
       }
     }
     for (const token of ['tenant-viewer', 'pipeline', 'stranger']) expect(output()).toContain(`${token} (`)
+  })
+
+  test('rejects -f together with a cluster', async () => {
+    expect(await runCommand(['dev', '-f', 'app.yaml', '--kubeconfig', 'missing.yaml'])).toMatchObject({
+      code: 2,
+      stderr: expect.stringMatching(/--filename.* cannot be used with .*--kubeconfig/),
+    })
   })
 
   test('listens on loopback only', () => {
@@ -150,12 +157,15 @@ describe('dev', () => {
 })
 
 test('for a cluster, it prints a command that gets a token for the first audience', () => {
-  const lines = invitationOf({
-    origin: 'http://127.0.0.1:8080',
-    group: 'core.cozystack.io',
-    audiences: ['mintonce', 'second'],
-    cluster: CLUSTER,
-  })
+  const lines = clusterBanner(
+    {
+      origin: 'http://127.0.0.1:8080',
+      group: 'core.cozystack.io',
+      audiences: ['mintonce', 'second'],
+      hasWebUi: false,
+    },
+    CLUSTER,
+  )
   expect(lines).toContain('context kind-acme (https://127.0.0.1:6443)')
   expect(lines).toContain("kubectl --kubeconfig '/jo'\\''s file' --context kind-acme ")
   expect(lines).toContain('NAMESPACE=shop ')
@@ -183,7 +193,7 @@ test('stopping "npm run dev" stops the server', async () => {
 
 test('every dev script replaces its shell, so that signals reach it', async () => {
   const { scripts } = JSON.parse(await readFile(join(ROOT, 'package.json'), 'utf8'))
-  const dev = Object.entries(scripts).filter(([name]) => /^dev\b/.test(name))
+  const dev = Object.entries(scripts).filter(([name]) => /^(dev|start)\b/.test(name))
   expect(dev.length).toBeGreaterThan(2)
   for (const [, script] of dev) expect(script).toMatch(/^exec node /)
 })

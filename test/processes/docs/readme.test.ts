@@ -1,11 +1,14 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { codeOf } from '../../support/pages/code.ts'
 import { readText } from '../../support/pages/page.ts'
-import { answersTo, serveWorker } from '../../support/processes/cli.ts'
+import { answersTo, serveCommand, serveWorker } from '../../support/processes/cli.ts'
 
-test("the README's curl command mints a password in Miniflare, with the response that it shows", async () => {
-  expect(await readText('README.md')).toContain('run `npm run dev:worker`.')
-  const { origin, stop } = await serveWorker([])
+test.each([
+  ['npm start', serveWorker],
+  ['npm run dev', serveCommand],
+])("on %s, the README's curl command returns the response that it shows", async (command, serve) => {
+  expect(await readText('README.md')).toContain(`run \`${command}\``)
+  const { origin, stop } = await serve([])
   onTestFinished(async () => void (await stop('SIGTERM')))
 
   const sample = JSON.parse(codeOf('#readme-curl-output'))

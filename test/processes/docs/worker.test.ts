@@ -6,7 +6,8 @@ import { ISOLATED, workerConfig } from '../../../dev/worker-config.ts'
 import { startSandboxApiServer } from '../../support/backends/sandbox-api-server.ts'
 import { type BlockId, codeOf } from '../../support/pages/code.ts'
 import { readPage, readText } from '../../support/pages/page.ts'
-import { answersTo, serveWorker } from '../../support/processes/cli.ts'
+import { answersTo } from '../../support/processes/cli.ts'
+import { freePorts } from '../../support/processes/ports.ts'
 import { createWorkerProject, startListening } from '../../support/processes/worker-project.ts'
 
 const page = await readPage('docs/installation/running-as-a-worker.md')
@@ -17,24 +18,21 @@ const linesOf = (id: BlockId): readonly string[] =>
     .split('\n')
     .filter((line) => line !== '' && !line.startsWith('#'))
 
-/** Pastes the calls of the page and looks at their answers. */
+/** Pastes the call of the README. */
 async function expectMint(origin: string): Promise<void> {
-  const script = codeOf('#worker-calls').replace('http://127.0.0.1:8080', origin)
-  const answers = await answersTo(script)
-  expect(answers).toMatchObject([
+  const script = codeOf('#readme-curl').replace('http://127.0.0.1:8080', origin)
+  expect(await answersTo(script)).toMatchObject([
     { status: { username: 'web', password: expect.stringMatching(/^[A-Za-z0-9]{32}$/) } },
-    { kind: 'Credential', status: { password: { by: 'jane@example.org' } } },
   ])
 }
 
 describe('commands', () => {
-  test('the worker in Miniflare mints as documented', async () => {
-    const [line = '', ...more] = linesOf('#worker-start')
-    expect(more).toEqual([])
-    const [, args = ''] = line.split('npm run dev:worker -- ')
-    const { origin, stop } = await serveWorker(args.split(' '))
-    onTestFinished(async () => void (await stop('SIGTERM')))
-    await expectMint(origin)
+  test('the worker in Miniflare mints on the given port', async () => {
+    const project = await createWorkerProject()
+    onTestFinished(project.remove)
+    const [port] = await freePorts(1)
+    await project.start(codeOf('#worker-start').replace('9000', String(port)), /\/revoke\n/)
+    await expectMint(`http://127.0.0.1:${port}`)
   })
 
   test('wrangler dev mints through dev:kube, with the secret that dev:kube generates', async () => {
@@ -48,12 +46,17 @@ describe('commands', () => {
     await expectMint(origin)
   })
 
-  test('wrangler dev suggests dev:kube when that is not running', async () => {
+  test('without dev:kube, wrangler dev logs advice that works', async () => {
     const project = await createWorkerProject()
     onTestFinished(project.remove)
-    const { origin, output } = await startListening(project, linesOf('#worker-wrangler-dev')[1] ?? '')
+    const [kube = '', wrangler = ''] = linesOf('#worker-wrangler-dev')
+    const { origin, output, stop } = await startListening(project, wrangler)
     expect((await fetch(`${origin}/readyz`)).status).toBe(503)
-    await expect.poll(output).toContain('npm run dev:kube')
+    await expect.poll(output).toMatch(/npm run dev:kube.*restart Wrangler/)
+
+    await project.start(kube, /restart it if it is already running/)
+    await stop('SIGTERM')
+    await expectMint((await startListening(project, wrangler)).origin)
   })
 })
 

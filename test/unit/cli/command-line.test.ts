@@ -1,7 +1,12 @@
 import { expect, test } from 'vitest'
 import { parseCommandLine } from '../../../src/cli/command-line.ts'
 
-const dev = (path?: string, context?: string) => ({ is: 'dev', cluster: { path, context }, database: false })
+const dev = (path?: string, context?: string) => ({
+  is: 'dev',
+  cluster: { path, context },
+  database: false,
+  paths: [],
+})
 const adopt = (more: object = {}) => ({
   is: 'adopt',
   cluster: { path: undefined, context: undefined },
@@ -34,9 +39,13 @@ const HOOK = 'convert hook --platform-namespace cozy-system'
 test.each([
   ['demo', { is: 'demo', platform: false }],
   ['demo --platform', { is: 'demo', platform: true }],
-  ['dev', { is: 'dev', cluster: undefined, database: false }],
-  ['dev --sandbox', { is: 'dev', cluster: undefined, database: false }],
-  ['dev --database', { is: 'dev', cluster: undefined, database: true }],
+  ['dev', { is: 'dev', cluster: undefined, database: false, paths: [] }],
+  ['dev --sandbox', { is: 'dev', cluster: undefined, database: false, paths: [] }],
+  ['dev --database', { is: 'dev', cluster: undefined, database: true, paths: [] }],
+  [
+    'dev -f a.yaml --filename=b -f -',
+    { is: 'dev', cluster: undefined, database: false, paths: ['a.yaml', 'b', '-'] },
+  ],
   ['dev --kubeconfig', dev()],
   ['dev --kubeconfig /a/config', dev('/a/config')],
   ['dev --kubeconfig=/a/config', dev('/a/config')],

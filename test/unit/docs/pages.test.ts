@@ -95,8 +95,14 @@ test("the README and the tutorial show their example's AccountSet, Login and var
   const [accountSet] = await readObjects('examples/getting-started/orders.yaml')
   const [, login, deployment] = await readObjects('examples/getting-started/shop.yaml')
   const [{ env }] = deployment.spec.template.spec.containers
-  expect(yamlIn('README.md')).toEqual([accountSet])
+  expect(yamlIn('README.md').slice(1)).toEqual([accountSet])
   expect(yamlIn('docs/getting-started/tutorial.md')).toEqual([login, { env }])
+})
+
+test('the README shows an excerpt of the definition that the sandbox serves', () => {
+  const [excerpt] = yamlIn('README.md')
+  const { format, accounts } = Object(exampleDefinitions()[0]).spec.credentials
+  expect(excerpt).toEqual({ credentials: { format: { name: format.name }, accounts: accounts.slice(0, 1) } })
 })
 
 test("docs/people/teams.md shows its example's team and RBAC", async () => {

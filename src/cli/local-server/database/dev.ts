@@ -1,44 +1,56 @@
 /** `mintonce dev --database`: the sandbox with a temporary PostgreSQL server. */
-import type { Config } from '../../../config/config.ts'
+
 import { namePerson } from '../../../credentials/team/names.ts'
 import { sendOver } from '../../../k8s/send.ts'
 import { createDeps } from '../../../node/command-services.ts'
 import type { App } from '../../../node/server.ts'
 import { DATABASE, TEAM } from '../../../sandbox/database-example.ts'
 import { member } from '../../../sandbox/showcase.ts'
-import { adviseOnTls, credentialsUrl, curlAs, type Invitation, introduceSandbox } from '../dev.ts'
+import type { SandboxAccounts } from '../accounts.ts'
+import { adviseOnTls, credentialsUrl, curlAs, type Endpoint, introduceSandbox, withSpec } from '../banner.ts'
 import { MENU, withSandboxWebUi } from '../sandbox-web-ui.ts'
+import { prepareToServe, type SandboxOptions } from '../served-sandbox.ts'
 import { openDatabaseSandbox } from './database-sandbox.ts'
 import { INSTALL_ADVICE, startPostgresql, type TemporaryServer } from './postgresql.ts'
 
 /** The server and the controllers run until `close` is called or the process exits. */
-export async function openWithDatabase(config: Config, rolesFolder: URL) {
+export async function openWithDatabase(options: SandboxOptions) {
+  const { config, rolesFolder } = options
   const server = await startPostgresql()
   if ('problem' in server) throw new Error(`${server.problem}. To use --database, ${INSTALL_ADVICE}`)
   const sandbox = await openDatabaseSandbox(server, config, rolesFolder)
+  const { kube, accounts, activeNamespace } = await prepareToServe(sandbox, options).catch(async (error) => {
+    await sandbox.close()
+    throw error
+  })
   const webUi = {
     group: config.group,
-    namespace: TEAM.namespace,
+    namespace: () => activeNamespace() ?? TEAM.namespace,
     users: [MENU.jane, MENU.victor, MENU.mia, MENU.mallory],
     log: createDeps(config).log,
   }
   return {
-    send: sendOver(sandbox.kube),
+    send: sendOver(kube),
     addWebUi: (app: App) => withSandboxWebUi(app, sandbox, webUi),
-    invite: (invitation: Invitation) => invite(invitation, server),
+    banner: (endpoint: Endpoint) => databaseBanner(endpoint, accounts, server),
     close: sandbox.close,
   }
 }
 
-function invite({ origin, group }: Invitation, { version, host, port }: TemporaryServer): string {
+function databaseBanner(
+  endpoint: Endpoint,
+  accounts: SandboxAccounts,
+  { version, host, port }: TemporaryServer,
+): string {
+  const { origin, group } = endpoint
   const { username } = namePerson({ set: 'orders', name: 'analysts', owner: 'db/orders' }, member.username)
-  const curl = `${curlAs(member.token)} -H 'Content-Type: application/json' -d '{"spec":{"waitSeconds":30}}'`
+  const curl = `${curlAs(member.token)} ${withSpec({ waitSeconds: 30 })}`
   // hostaddr takes precedence over both PGHOST and PGHOSTADDR.
   const connection = `hostaddr=${host} port=${port} dbname=${DATABASE} user=${username} sslmode=disable`
   return [
     `PostgreSQL ${version} listens on ${host}:${port}. Its data is deleted when you stop this command.`,
-    ...introduceSandbox(origin),
-    '',
+    `Only the built-in accounts in the namespace ${TEAM.namespace} can log in to it.`,
+    ...introduceSandbox(endpoint, accounts),
     `API=${credentialsUrl(origin, group, TEAM.namespace)}`,
     `${curl} $API/${TEAM.name}/mint`,
     '',

@@ -1,0 +1,86 @@
+/** Prepares the accounts of a sandbox, and finds out which of them the banner can offer. */
+import type { Credential } from '../../client/client.ts'
+import type { Config } from '../../config/config.ts'
+import type { Target } from '../../credentials/account.ts'
+import { sendOver } from '../../k8s/send.ts'
+import { servicesFor } from '../../node/command-services.ts'
+import { type PlatformServices, syncServicesWith } from '../../platform/services.ts'
+import { seedMissing } from '../../platform/sync/seed-missing.ts'
+import { exampleAccount, exampleMintService } from '../../sandbox/example.ts'
+import { CLUSTER_ADMIN } from '../../sandbox/sandbox.ts'
+import { directClient } from './direct-client.ts'
+import type { ExampleSandbox } from './example.ts'
+import { matchAccounts } from './manifests/accounts.ts'
+import { loadManifests } from './manifests/load.ts'
+import type { Manifest } from './manifests/manifest.ts'
+
+interface ListedAccount extends Target {
+  readonly requireReason?: true | undefined
+}
+
+export interface SandboxAccounts {
+  /** Declared by the manifests of `-f`. */
+  readonly loaded: readonly Target[]
+  readonly builtIn: readonly Target[]
+  /** An account whose password can be minted. */
+  readonly suggested: ListedAccount
+}
+
+type Client = ReturnType<typeof directClient>
+type Warn = (warning: string) => void
+
+/** Loads the manifests, and creates the account Secrets of all releases, as the admission webhooks would. */
+export async function prepareAccounts(
+  sandbox: ExampleSandbox,
+  config: Config,
+  manifests: readonly Manifest[],
+  warn: Warn,
+): Promise<SandboxAccounts> {
+  loadManifests(sandbox, manifests)
+  const services = servicesFor({ ...config, logLevel: 'error' }, sendOver(sandbox.kube))
+  await seedReleases(services, warn)
+
+  const client = directClient(services, CLUSTER_ADMIN)
+  const matched = matchAccounts(manifests, await client.listAllNamespaces())
+  for (const warning of matched.warnings) warn(warning)
+  const loaded = targetsOf(matched.loaded)
+  const builtIn = targetsOf(matched.builtIn)
+  const suggested =
+    (await findMintable(client, loaded, warn)) ?? (await findMintable(client, [exampleAccount, ...builtIn]))
+  return { loaded, builtIn, suggested: suggested ?? exampleAccount }
+}
+
+async function seedReleases(services: PlatformServices, warn: Warn): Promise<void> {
+  const withoutEvents = syncServicesWith(services, () => undefined)
+  const everywhere = { namespace: undefined, release: undefined }
+  const seeded = await seedMissing(withoutEvents, everywhere, { by: exampleMintService.username })
+  if (!seeded.ok) throw new Error(`the sandbox cannot list its HelmReleases: ${seeded.failure.reason}`)
+  for (const { namespace, release, failure } of seeded.value.flat()) {
+    if (failure) warn(`HelmRelease ${namespace}/${release}: an account Secret was not created: ${failure}`)
+  }
+}
+
+/** A person's account is minted by the name of the team. */
+const targetsOf = (accounts: readonly Credential[]): readonly ListedAccount[] =>
+  accounts
+    .filter(({ spec }) => !spec.person)
+    .map(({ metadata: { namespace, name }, spec: { requireReason } }) => ({ namespace, name, requireReason }))
+
+/** Uses dry runs, because an account may belong to a Login, or its name to a release. */
+async function findMintable(
+  client: Client,
+  accounts: readonly ListedAccount[],
+  warn?: Warn,
+): Promise<ListedAccount | undefined> {
+  let firstFailure: string | undefined
+  for (const account of accounts) {
+    const answer = await client.mint(account, { dryRun: true })
+    if (answer.ok) return account
+    firstFailure ??= answer.failure.message
+  }
+  if (firstFailure)
+    warn?.(
+      `the commands below use a built-in account, because a mint request fails for yours: ${firstFailure}`,
+    )
+  return undefined
+}

@@ -1,0 +1,22 @@
+import { createApp } from '../../app.ts'
+import { type Credential, type CredentialList, createClient } from '../../client/client.ts'
+import { ok } from '../../core/result.ts'
+import { API_VERSION } from '../../handlers/services.ts'
+import { KUBE_ORIGIN } from '../../k8s/send.ts'
+import type { User } from '../../sandbox/access.ts'
+
+/** A client that calls a mint service in this process as the given user, without a token. RBAC still applies. */
+export function directClient(services: Parameters<typeof createApp>[0], { username, groups }: User) {
+  const caller = { username, groups, uid: undefined, extra: {} }
+  const app = createApp({ ...services, authenticate: async () => ok(caller) })
+  const { group } = services
+  return {
+    ...createClient({ baseUrl: KUBE_ORIGIN, group, fetch: async (request) => app.fetch(request) }),
+    /** `mintonce/client` lists only one namespace. */
+    async listAllNamespaces(): Promise<readonly Credential[]> {
+      const response = await app.request(`/apis/${group}/${API_VERSION}/credentials`)
+      if (!response.ok) throw new Error(`the sandbox cannot list its accounts (code ${response.status})`)
+      return ((await response.json()) as CredentialList).items
+    },
+  }
+}

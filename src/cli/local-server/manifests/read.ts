@@ -1,0 +1,69 @@
+/** Reads and checks the manifests of `-f`, before anything is started. */
+import { textAt } from '../../../core/json.ts'
+import { shortList } from '../../../core/lists.ts'
+import { visible } from '../../../core/text.ts'
+import type { WebhookPolicy } from '../../check/definition.ts'
+import { createDocumentReader } from '../../shared/manifests/documents.ts'
+import { EMPTY, type Found, locate, readFiles } from '../../shared/manifests/files.ts'
+import { findFileOverLimit, InputTooLargeError } from '../../shared/manifests/read-text.ts'
+import { distinct } from '../../shared/manifests/sentences.ts'
+import { type Manifest, toManifest } from './manifest.ts'
+import { expandPaths } from './paths.ts'
+import { checkIgnored, createManifestCheck } from './validate.ts'
+
+interface ReadOptions {
+  readonly webhooks: WebhookPolicy
+  readonly complain: (text: string) => void
+}
+
+const NOT_STARTED = 'the sandbox was not started, because of the errors above'
+const NOTHING_TO_LOAD =
+  'the files have no ApplicationDefinition, HelmRelease or account Secret: see docs/platform/declaring-accounts.md and docs/databases/accounts.md'
+
+/** Prints every warning and problem, and then throws if there was a problem. */
+export async function readManifests(
+  paths: readonly string[],
+  { webhooks, complain }: ReadOptions,
+): Promise<readonly Manifest[]> {
+  if (paths.length === 0) return []
+  const objects = await readObjects(paths, complain)
+  const manifests = objects.flatMap((found) => toManifest(found) ?? [])
+  const ignored = objects.filter((found) => toManifest(found) === undefined)
+
+  const check = createManifestCheck(manifests, webhooks)
+  const results = ignored.map((found) => ({ found, ...checkIgnored(found) }))
+  for (const found of manifests) results.push({ found, ...(await check(found)) })
+  for (const { found, warnings, problems } of results) {
+    for (const warning of warnings) complain(`warning: ${locate(found)}: ${warning}`)
+    for (const problem of problems) complain(`${locate(found)}: ${problem}`)
+  }
+  if (results.some(({ problems }) => problems.length > 0)) throw new Error(NOT_STARTED)
+
+  if (ignored.length > 0) complain(`ignored kinds: ${distinct(ignored.map(describeKind)).join(', ')}`)
+  if (manifests.length === 0) throw new Error(NOTHING_TO_LOAD)
+  return manifests
+}
+
+async function readObjects(
+  paths: readonly string[],
+  complain: ReadOptions['complain'],
+): Promise<readonly Found[]> {
+  const { files, subdirectories } = await expandPaths(paths)
+  if (subdirectories.length > 0)
+    complain(`ignored subdirectories: ${shortList(subdirectories)}. To load one, pass it with -f`)
+  const overLimit = await findFileOverLimit(files)
+  if (overLimit !== undefined) throw new Error(`${overLimit}: ${new InputTooLargeError().message}`)
+
+  const { all, errors } = await readFiles({ readDocuments: createDocumentReader(), complain }, files)
+  // In a directory, a file that is commented out is normal.
+  const fatal = [...errors].filter(([file, error]) => error !== EMPTY || paths.includes(file))
+  for (const [file, error] of fatal) complain(`${file}: ${error}`)
+  if (fatal.length > 0) throw new Error(NOT_STARTED)
+  return all
+}
+
+function describeKind({ file, object }: Found): string {
+  const kind = textAt(object, 'kind')
+  if (kind === undefined) return `a document without a kind (${file})`
+  return kind === 'Secret' ? 'Secret (unless it declares an account)' : visible(kind)
+}

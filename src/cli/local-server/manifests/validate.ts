@@ -1,0 +1,57 @@
+/** Runs the checks of `mintonce check` on the manifests of `-f`, and adds those that an API server would make. */
+import { textAt } from '../../../core/json.ts'
+import { read } from '../../../core/shape.ts'
+import { DEFINITIONS, SECRETS } from '../../../sandbox/objects.ts'
+import { checkDefinition, indexForCheck, type WebhookPolicy } from '../../check/definition.ts'
+import { asFinished } from '../../check/draft/draft.ts'
+import { toEntry } from '../../check/entry.ts'
+import { indexInput } from '../../check/input.ts'
+import { findTypeProblem } from '../../check/misspelled-type.ts'
+import { failed, type Outcome } from '../../check/outcome.ts'
+import { checkRelease, findReleaseNameProblem } from '../../check/release.ts'
+import { checkSecret } from '../../check/secret.ts'
+import { findMetadataProblems } from '../../shared/manifests/crd/metadata.ts'
+import type { Found } from '../../shared/manifests/files.ts'
+import { type Manifest, splitBuiltInDefinitions } from './manifest.ts'
+
+/** The banner lists the accounts instead. */
+const skipSummary = () => undefined
+
+const keyOf = ({ type, namespace, name }: Manifest): string => `${type.kind}/${namespace}/${name}`
+
+/** Returns a function that checks one of the manifests. A release can also use a built-in definition. */
+export function createManifestCheck(manifests: readonly Manifest[], webhooks: WebhookPolicy) {
+  const byKey = Map.groupBy(manifests, keyOf)
+  const firstOf = (manifest: Manifest) => byKey.get(keyOf(manifest))?.[0] ?? manifest
+  const unique = manifests.filter((manifest) => firstOf(manifest) === manifest)
+  const loaded = unique.filter(({ type }) => type === DEFINITIONS).map(({ object }) => object)
+  const definitions = indexForCheck([...loaded, ...splitBuiltInDefinitions(unique).kept], webhooks)
+  const entries = unique.map(({ object }) => toEntry(object, asFinished(object)))
+  const input = indexInput(entries, { isLive: false, hasWorkloads: false })
+
+  return async (manifest: Manifest): Promise<Outcome> => {
+    const { type, object } = manifest
+    const first = firstOf(manifest)
+    const basic = failed([
+      object.apiVersion !== type.apiVersion && `apiVersion: must be ${type.apiVersion}`,
+      ...findMetadataProblems(read(Object, object.metadata)),
+      first !== manifest && `is already declared in ${first.file}: rename or remove one of them`,
+    ])
+    if (basic.problems.length > 0) return basic
+    if (type === DEFINITIONS) return failed(await checkDefinition(object, definitions, skipSummary))
+    if (type === SECRETS) return checkSecret(object, input)
+    // `check` only warns about the name, but the sandbox must be able to list the accounts.
+    const nameProblem = findReleaseNameProblem(object)
+    return nameProblem ? failed([nameProblem]) : checkRelease(object, definitions, input, skipSummary)
+  }
+}
+
+/** An object must not be ignored merely because its kind is missing or misspelled. */
+export function checkIgnored({ object }: Found): Outcome {
+  const lacksKind = !textAt(object, 'kind') && object.metadata !== undefined
+  return failed([
+    lacksKind
+      ? 'kind: required, such as ApplicationDefinition, HelmRelease or Secret'
+      : findTypeProblem(object),
+  ])
+}
