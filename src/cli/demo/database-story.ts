@@ -4,7 +4,6 @@ import { formatColumns } from '../../core/columns.ts'
 import { codeOf } from '../../core/error-code.ts'
 import { textAt } from '../../core/json.ts'
 import { sleep } from '../../core/time-limit.ts'
-import { AGGREGATED_GROUP } from '../../kubectl/flags.ts'
 import { renderText } from '../../kubectl/output.ts'
 import { LOGIN, TEAM } from '../../sandbox/database-example.ts'
 import { member } from '../../sandbox/showcase.ts'
@@ -12,6 +11,7 @@ import { readDelivered, requestRotation, waitForDelivery } from '../local-server
 import type { Credentials, TemporaryServer } from '../local-server/database/postgresql.ts'
 import { type Row, runQuery } from '../local-server/database/query.ts'
 import { type Connections, keepConnecting } from './application.ts'
+import { definitionStep } from './definition-step.ts'
 import {
   checkRejection,
   checkVerifier,
@@ -62,8 +62,10 @@ function stepsOn(stage: DatabaseStage): readonly Step[] {
     minted ? run(stage, minted) : 'Mia has no password'
 
   return [
+    definitionStep(stage),
     {
-      title: 'An administrator declares an account for an application, and a team for people.',
+      title:
+        'For the PostgreSQL server, an AccountSet declares an account for an application, and a team for people.',
       proves: "the operator has created the application's user, knowing only the hash of its password",
       run: () => showUsers(stage),
     },
@@ -158,7 +160,7 @@ async function rotateUnderLoad({ server, admin, print }: DatabaseStage): Promise
 
 function mintWithCurl({ baseUrl, fetch, print }: Stage): Promise<Answer<Issued>> {
   const transcribed = withTranscript(fetch, print, 'mia')
-  const client = createClient({ baseUrl, fetch: transcribed, token: TOKENS.mia, group: AGGREGATED_GROUP })
+  const client = createClient({ baseUrl, fetch: transcribed, token: TOKENS.mia })
   return client.mint(TEAM, WAIT)
 }
 
@@ -169,7 +171,7 @@ async function kubectl(
   verb: 'mint' | 'revoke',
 ): Promise<Answer<Issued>> {
   print(`${person}$ kubectl ${verb} -n ${TEAM.namespace} ${TEAM.name} --wait`)
-  const client = createClient({ baseUrl, fetch, token: TOKENS[person], group: AGGREGATED_GROUP })
+  const client = createClient({ baseUrl, fetch, token: TOKENS[person] })
   const answer = await client[verb](TEAM, WAIT)
   print(
     `${answer.ok ? renderText(answer.value, verb, TEAM.name, false) : `Error: ${answer.failure.message}`}\n`,

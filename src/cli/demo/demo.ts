@@ -3,7 +3,6 @@ import { type Config, readConfig } from '../../config/config.ts'
 import type { Fetch } from '../../core/deps.ts'
 import { createHttpsClient } from '../../k8s/node-https.ts'
 import { sendOver } from '../../k8s/send.ts'
-import { AGGREGATED_GROUP } from '../../kubectl/flags.ts'
 import { createDeps } from '../../node/command-services.ts'
 import { VERSION } from '../../version.ts'
 import { INSTALL_ADVICE, startPostgresql, type TemporaryServer } from '../local-server/database/postgresql.ts'
@@ -38,7 +37,7 @@ async function runOnDatabase(server: TemporaryServer, rolesFolder: URL, print: P
   print('Each step shows the command that you would type, and sends the equivalent request.')
   const { openDatabaseSandbox } = await import('../local-server/database/database-sandbox.ts')
   const { databaseStory } = await import('./database-story.ts')
-  const config = await configFor(AGGREGATED_GROUP)
+  const config = await demoConfig()
   const { admin, kube, close } = await openDatabaseSandbox(server, config, rolesFolder)
   return whileServing(config, kube, (service) =>
     tell(databaseStory(server), { ...service, admin, print }),
@@ -48,7 +47,7 @@ async function runOnDatabase(server: TemporaryServer, rolesFolder: URL, print: P
 async function runWithoutDatabase(story: Story, rolesFolder: URL, print: Print): Promise<boolean> {
   const { config, admin, kube } = await openSandboxFor(story, rolesFolder)
   return whileServing(config, kube, (service) => {
-    print(`mintonce ${VERSION}: one password, from the request to the check that a database makes.`)
+    print(`mintonce ${VERSION}: passwords, from the request to the check that a database makes.`)
     print(
       `The real server listens on ${service.baseUrl}. The cluster is a sandbox in memory, with no database.`,
     )
@@ -70,11 +69,10 @@ async function whileServing(
 }
 
 /** Ignores the environment, so that every run is the same. */
-const configFor = (apiGroup: string | undefined): Promise<Config> =>
-  readConfig({ PORT: '0', MINTONCE_LOG_LEVEL: 'error', MINTONCE_API_GROUP: apiGroup })
+const demoConfig = (): Promise<Config> => readConfig({ PORT: '0', MINTONCE_LOG_LEVEL: 'error' })
 
-export async function openSandboxFor({ apiGroup, objects, users }: Story, rolesFolder: URL) {
-  const config = await configFor(apiGroup)
+export async function openSandboxFor({ objects, users }: Story, rolesFolder: URL) {
+  const config = await demoConfig()
   const { audiences } = config
   const sandbox = await openExample({
     deps: createDeps(config),

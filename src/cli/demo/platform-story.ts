@@ -2,6 +2,7 @@
 import { stringify } from 'yaml'
 import { createClient } from '../../client/client.ts'
 import { exampleSecret, orderedRelease } from '../../sandbox/example.ts'
+import { mintAndVerify } from './definition-step.ts'
 import {
   check,
   checkRejection,
@@ -11,16 +12,16 @@ import {
   KUBE,
   PASSWORD,
   type Problem,
-  readStored,
   type Stage,
   type Step,
   type Story,
+  showStored,
 } from './story.ts'
 import { readable, withTranscript } from './transcript.ts'
 
 const LEDGER = { namespace: 'tenant-acme', release: 'postgres-ledger' } as const
 const WEB = { namespace: LEDGER.namespace, name: 'orders.web' } as const
-const SECRET = `${WEB.name}.account`
+const LEDGER_WEB = { namespace: LEDGER.namespace, name: `${LEDGER.release}.web` } as const
 const PIPELINE = 'system:serviceaccount:tenant-acme:pipeline'
 
 export const platformStory: Story = { objects: [], users: [], stepsOn }
@@ -36,12 +37,6 @@ function stepsOn(stage: Stage): readonly Step[] {
     const problem = check(minted, ({ status }) => isNew(status.password))
     if (minted.ok) seen.passwords.push(minted.value.status.password)
     return problem
-  }
-
-  async function showStored(): Promise<string | undefined> {
-    const stored = await readStored(stage, WEB)
-    print(`${stored ?? '(no such Secret)'}\n`)
-    return stored
   }
 
   return [
@@ -69,9 +64,9 @@ function stepsOn(stage: Stage): readonly Step[] {
       },
     },
     {
-      title: `What the cluster holds (data.password of Secret ${SECRET}), checked as PostgreSQL would.`,
+      title: 'What the cluster holds, checked as PostgreSQL would.',
       proves: 'it accepts the password, rejects another, and is not the password',
-      run: async () => checkVerifier(await showStored(), seen.passwords[0] ?? ''),
+      run: async () => checkVerifier(await showStored(stage, WEB), seen.passwords[0] ?? ''),
     },
     {
       title: 'A pipeline with a ServiceAccount token mints for the same user: that replaces the password.',
@@ -99,9 +94,9 @@ function stepsOn(stage: Stage): readonly Step[] {
       run: async () => check(await as('tenant-admin').revoke(WEB), ({ status }) => !('password' in status)),
     },
     {
-      title: `What the cluster holds now (data.password of Secret ${SECRET}).`,
+      title: 'What the cluster holds now.',
       proves: 'it rejects every password that was issued',
-      run: async () => checkRevoked(await showStored(), seen.passwords),
+      run: async () => checkRevoked(await showStored(stage, WEB), seen.passwords),
     },
     {
       title:
@@ -127,11 +122,12 @@ function stepsOn(stage: Stage): readonly Step[] {
     {
       title: 'She reads the credential: it is there, and nobody has its password.',
       proves: 'its origin is NotIssued: a random password was thrown away unseen',
-      run: async () =>
-        check(
-          await as('tenant-admin').get({ ...WEB, name: `${LEDGER.release}.web` }),
-          hasOrigin('NotIssued'),
-        ),
+      run: async () => check(await as('tenant-admin').get(LEDGER_WEB), hasOrigin('NotIssued')),
+    },
+    {
+      title: 'She mints its password. The ApplicationDefinition of Postgres sets the format.',
+      proves: 'the Secret stores a verifier that matches the password',
+      run: () => mintAndVerify(stage, LEDGER_WEB),
     },
   ]
 }

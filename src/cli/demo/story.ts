@@ -17,8 +17,6 @@ export interface Stage {
 }
 
 export interface Story {
-  /** The API group that the server serves, if it is not the default one. */
-  readonly apiGroup?: string
   /** What the sandbox needs in addition to the example tenant. */
   readonly objects: readonly object[]
   readonly users: readonly {
@@ -64,6 +62,14 @@ export async function readStored({ admin }: Stage, { namespace, name }: Target):
   const url = `${KUBE}/api/v1/namespaces/${namespace}/secrets/${name}${SECRET_SUFFIX}`
   const response = await admin(new Request(url))
   return decodeData(textAt(await response.json(), 'data', 'password'))
+}
+
+export async function showStored(stage: Stage, account: Target): Promise<string | undefined> {
+  const stored = await readStored(stage, account)
+  stage.print(
+    `The key "password" of the Secret ${account.name}${SECRET_SUFFIX}:\n${stored ?? '(no such Secret)'}\n`,
+  )
+  return stored
 }
 
 /** Checks a password as PostgreSQL would. */

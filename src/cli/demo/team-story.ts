@@ -5,10 +5,10 @@
 import { type Answer, createClient, type Issued, type Minted } from '../../client/client.ts'
 import { formatColumns } from '../../core/columns.ts'
 import { namePerson } from '../../credentials/team/names.ts'
-import { AGGREGATED_GROUP } from '../../kubectl/flags.ts'
 import { renderText } from '../../kubectl/output.ts'
 import { group } from '../../sandbox/example.ts'
 import { teamSecret } from '../../sandbox/team.ts'
+import { definitionStep } from './definition-step.ts'
 import {
   check,
   checkRejection,
@@ -21,6 +21,7 @@ import {
   type Stage,
   type Step,
   type Story,
+  showStored,
 } from './story.ts'
 import { withTranscript } from './transcript.ts'
 
@@ -45,7 +46,6 @@ teams:
   - { name: analysts, access: read, maxTTL: 8h, requireReason: true }
 
 # In a Role that is bound to the group "analysts":
-apiGroups: [${AGGREGATED_GROUP}]
 resources: [credentials, credentials/mint, credentials/revoke]
 resourceNames: [orders.analysts]
 verbs: [get, create]
@@ -60,7 +60,6 @@ const bind = (kind: string, name: string, groupName: string) => ({
 })
 
 export const teamStory: Story = {
-  apiGroup: AGGREGATED_GROUP,
   objects: [
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE } },
     teamSecret({ ...ANALYSTS, namespace: NAMESPACE, address: 'postgresql://orders.db.svc:5432/app' }),
@@ -70,7 +69,7 @@ export const teamStory: Story = {
       metadata: { name: TEAM.name, namespace: NAMESPACE },
       rules: [
         {
-          apiGroups: [AGGREGATED_GROUP],
+          apiGroups: ['core.cozystack.io'],
           resources: ['credentials', 'credentials/mint', 'credentials/revoke'],
           resourceNames: [TEAM.name],
           verbs: ['get', 'create'],
@@ -89,8 +88,7 @@ const accountOf = (person: Person) => ({ namespace: NAMESPACE, name: namesOf(per
 
 function stepsOn(stage: Stage): readonly Step[] {
   const { baseUrl, fetch, print } = stage
-  const as = (token: Person, send = fetch) =>
-    createClient({ baseUrl, token, fetch: send, group: AGGREGATED_GROUP })
+  const as = (token: Person, send = fetch) => createClient({ baseUrl, token, fetch: send })
   const passwords = { jane: '', li: '' }
 
   function show(person: Person, verb: 'mint' | 'revoke', flags: string, answer: Answer<Issued>): void {
@@ -117,13 +115,6 @@ function stepsOn(stage: Stage): readonly Step[] {
     )
   }
 
-  async function showStored(person: Person): Promise<string | undefined> {
-    const account = accountOf(person)
-    const stored = await readStored(stage, account)
-    print(`The key "password" of the Secret ${account.name}.account:\n${stored ?? '(no such Secret)'}\n`)
-    return stored
-  }
-
   async function review(): Promise<Problem> {
     const listed = await as('auditor').list(NAMESPACE)
     const people = listed.ok ? listed.value.items.filter(({ spec }) => spec.person) : []
@@ -134,7 +125,7 @@ function stepsOn(stage: Stage): readonly Step[] {
       status.history?.[0]?.reason ?? '',
     ])
     print(
-      `auditor$ kubectl get credentials.credentials.cozystack.io -n ${NAMESPACE} \\\n  -o 'custom-columns=${REVIEW_COLUMNS}' | grep -v '<none>'`,
+      `auditor$ kubectl get credentials -n ${NAMESPACE} \\\n  -o 'custom-columns=${REVIEW_COLUMNS}' | grep -v '<none>'`,
     )
     print(`${formatColumns([['USER', 'PERSON', 'UNTIL', 'REASON'], ...rows])}\n`)
     const showsPassword = Object.values(passwords).some((password) =>
@@ -146,6 +137,7 @@ function stepsOn(stage: Stage): readonly Step[] {
   }
 
   return [
+    definitionStep(stage),
     {
       title: 'An administrator declares a team with one line, and gives a group one Role.',
       proves: 'the team exists, and nobody has a password yet',
@@ -169,7 +161,7 @@ function stepsOn(stage: Stage): readonly Step[] {
     {
       title: 'The cluster stores only a verifier. The demo checks passwords with it, as PostgreSQL would.',
       proves: "it accepts Jane's password, rejects another, and is not the password",
-      run: async () => checkVerifier(await showStored('jane'), passwords.jane),
+      run: async () => checkVerifier(await showStored(stage, accountOf('jane')), passwords.jane),
     },
     {
       title: 'Li is in the group too, and mints the same name with one HTTP request.',
@@ -189,7 +181,7 @@ function stepsOn(stage: Stage): readonly Step[] {
         show('jane', 'revoke', '', revoked)
         return (
           check(revoked, ({ status }) => !('password' in status)) ??
-          checkRevoked(await showStored('jane'), [passwords.jane]) ??
+          checkRevoked(await showStored(stage, accountOf('jane')), [passwords.jane]) ??
           checkVerifier(await readStored(stage, accountOf('li')), passwords.li)
         )
       },

@@ -65,8 +65,8 @@ describe('demo', () => {
     const withoutCounts = (text: string) => text.replace(/[1-9]\d* (?=succeeded|as )/g, 'N ')
     for (const line of withoutCounts(codeOf('#demo-output')).split('\n'))
       expect(withoutCounts(stdout)).toContain(line)
-    expect(stdout.match(/(?<=[\s"])[A-Za-z0-9]{32,}(?=[\s"])/g), 'passwords').toHaveLength(1)
-    expect(stdout.match(/(?<=\$ curl [^$]*)\/mint\n\n +HTTP\/1\.1 201 Created/g), 'requests').toHaveLength(1)
+    expect(stdout.match(/(?<=[\s"])[A-Za-z0-9]{32,}(?=[\s"])/g), 'passwords').toHaveLength(2)
+    expect(stdout.match(/(?<=\$ curl [^$]*)\/mint\n\n +HTTP\/1\.1 201 Created/g), 'requests').toHaveLength(2)
     await expectRemoved(stdout)
   })
 
@@ -128,6 +128,10 @@ describe('dev --database', () => {
     )
     await answersTo(`${api}\n${revoke}`)
     expect((await logIn(status.password)).stderr).toContain('password authentication failed')
+
+    const [origin = ''] = /http:\/\/127\.0\.0\.1:\d+/.exec(dev.output()) ?? []
+    const fromReadme = await answersTo(codeOf('#readme-curl').replace('http://127.0.0.1:8080', origin))
+    expect(fromReadme).toMatchObject([{ status: { username: 'web', password: expect.any(String) } }])
 
     expect(dev.output()).not.toContain('"level":"warn","event":"login"')
     await dev.stop('SIGINT')

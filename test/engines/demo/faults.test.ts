@@ -10,7 +10,6 @@ import { runQuery } from '../../../src/cli/local-server/database/query.ts'
 import { readConfig } from '../../../src/config/config.ts'
 import type { Fetch } from '../../../src/core/deps.ts'
 import { sendOver } from '../../../src/k8s/send.ts'
-import { AGGREGATED_GROUP } from '../../../src/kubectl/flags.ts'
 import { servicesFor } from '../../../src/node/command-services.ts'
 import { pathWithPostgresql } from '../../support/databases/for-demo.ts'
 
@@ -19,7 +18,7 @@ const ROLES = new URL('../../../deploy/base/rbac/', import.meta.url)
 async function openDemo() {
   const server = await startPostgresql(findInstallations(await pathWithPostgresql()))
   if ('problem' in server) throw new Error(server.problem)
-  const config = await readConfig({ MINTONCE_API_GROUP: AGGREGATED_GROUP, MINTONCE_LOG_LEVEL: 'error' })
+  const config = await readConfig({ MINTONCE_LOG_LEVEL: 'error' })
   const { admin, kube, close } = await openDatabaseSandbox(server, config, ROLES)
   onTestFinished(close)
   const app = createApp(servicesFor(config, sendOver(kube)))

@@ -9,17 +9,19 @@ import { sendOver } from '../../../src/k8s/send.ts'
 import { servicesFor } from '../../../src/node/command-services.ts'
 import { type Ended, runCommand } from '../../support/processes/cli.ts'
 
-/** Changes a response. It also gets the first password and the first stored value. */
+/** Changes a response. It also gets the first password and the first stored value after the definition step. */
 type Fault = (body: string, first: readonly string[]) => string
 
 const storing = (body: string, value = '') => body.replace(/"password":"[^"]*"/, `"password":"${value}"`)
 
 test.each<[string, RegExp, Fault]>([
+  ['An ApplicationDefinition', /web\/mint$/, (body) => storing(body, 'another')],
+  ['An ApplicationDefinition', /web.account$/, () => '{}'],
   ['An administrator', /analysts$/, (body) => body.replace('NotIssued', 'Minted')],
   ['Jane is in', /\/mint\b/, (body) => body.replaceAll('spec.reason', 'spec')],
-  ['Jane is in', /\/mint\b/, (body) => storing(body, 'short')],
+  ['Jane is in', /analysts\/mint\b/, (body) => storing(body, 'short')],
   ['Mallory', /\/mint\b/, (body) => body.replaceAll('mallory', 'somebody')],
-  ['The cluster stores', /account$/, (body, [password = '']) => storing(body, btoa(password))],
+  ['The cluster stores', /jane.*account$/, (body, [password = '']) => storing(body, btoa(password))],
   ['Li is in', /\/mint\b/, (body) => body.replace('"li_', '"jane_')],
   ['An auditor', /credentials$/, (body) => body.replace('INC-2041', '')],
   ['An auditor', /credentials$/, (body, [password]) => body.replace('{', `{"a":"${password}",`)],
@@ -34,9 +36,9 @@ test.each<[string, RegExp, Fault]>([
   ['Jane, an admin', /mint$/, () => '<html>'],
   ['Jane, an admin', /mint$/, () => expect.unreachable('no connection')],
   ['She reads the credential: who', /web$/, (body, [password]) => body.replace('{', `{"a":"${password}",`)],
-  ['What the cluster holds (', /account$/, (body, [password = '']) => storing(body, btoa(password))],
-  ['What the cluster holds (', /account$/, (body) => storing(body, btoa('SCRAM-SHA-256$1:a$b:c'))],
-  ['What the cluster holds (', /account$/, () => '{}'],
+  ['What the cluster holds,', /account$/, (body, [password = '']) => storing(body, btoa(password))],
+  ['What the cluster holds,', /account$/, (body) => storing(body, btoa('SCRAM-SHA-256$1:a$b:c'))],
+  ['What the cluster holds,', /account$/, () => '{}'],
   ['A pipeline', /mint$/, (body, [password]) => storing(body, password)],
   ['Jane mints once more', /mint$/, (body) => body.replace('issued by', 'issued by nobody')],
   ['Victor may', /mint$/, (body) => body.replaceAll('victor', 'somebody')],
@@ -45,6 +47,7 @@ test.each<[string, RegExp, Fault]>([
   ['On a platform', /helmreleases$/, () => ''],
   ['She asks for a sync', /sync$/, (body) => body.replace('"message":"1"', '"message":"0"')],
   ['She reads the credential: it is there', /ledger.web$/, (body) => body.replace('NotIssued', 'Minted')],
+  ['She mints its password', /ledger.web\/mint$/, (body) => storing(body, 'another')],
 ])('with --platform, the step "%s" fails on a wrong response to %s', (...row) =>
   expectFailure(platformStory, ...row),
 )
@@ -59,7 +62,7 @@ async function expectFailure(story: Story, title: string, url: RegExp, fault: Fa
   const faulty = (fetch: Fetch) => async (request: Request) => {
     const response = await fetch(request)
     const body = await response.text()
-    seen.push(...(body.match(/(?<="password":")[^"]+/) ?? []))
+    if (!request.url.includes('postgres-orders')) seen.push(...(body.match(/(?<="password":")[^"]+/) ?? []))
     const changed = url.test(request.url) ? fault(body, seen) : body
     return new Response(changed, { status: changed ? response.status : 500 })
   }
@@ -98,8 +101,10 @@ test('without PostgreSQL, the demo explains what to install, passes and shows ea
   expect([code, stderr, stdout.trim().split('\n').at(-1)]).toEqual([0, '', 'All steps passed.'])
   expect(stdout).toMatch(/^PostgreSQL was not found.*apt install postgresql/)
   const passwords = stdout.match(/(?<=password: |"password": ?")\w{32}/g) ?? []
-  expect(passwords.map((password) => stdout.split(password).length - 1)).toEqual([1, 1])
-  expect(stdout.match(/(?<=\$ curl [^$]*)\/mint\S*\n\n +HTTP\/1\.1 201 Created/g)).toHaveLength(1)
+  expect(passwords.map((password) => stdout.split(password).length - 1)).toEqual([1, 1, 1])
+  expect(stdout.match(/(?<=\$ curl [^$]*)\/mint\S*\n\n +HTTP\/1\.1 201 Created/g)).toHaveLength(2)
+  expect(stdout).toMatch(/postgres-orders\.web\.account:\n +SCRAM-SHA-256\$/)
+  expect(stdout, 'a second API group').not.toContain('credentials.cozystack.io')
 })
 
 describe('mintonce demo --platform', () => {
@@ -110,7 +115,7 @@ describe('mintonce demo --platform', () => {
 
   test('shows each password once', () => {
     const passwords = run.stdout.match(/(?<="password": ?")\w{32}/g) ?? []
-    expect(passwords.map((password) => run.stdout.split(password).length - 1)).toEqual([1, 1])
+    expect(passwords.map((password) => run.stdout.split(password).length - 1)).toEqual([1, 1, 1])
   })
 
   test('passes', () => {
@@ -130,6 +135,7 @@ describe('mintonce demo --platform', () => {
       '/credentials/orders.web/revoke 201 Created',
       '/helmreleases/postgres-ledger/sync 200 OK',
       '/credentials/postgres-ledger.web 200 OK',
+      '/credentials/postgres-ledger.web/mint 201 Created',
     ])
   })
 })
