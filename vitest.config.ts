@@ -64,7 +64,7 @@ export const SUITES: readonly Suite[] = [
 ]
 
 /** Most suites install and start servers. They run only if `--project` or a path selects them. */
-const DEFAULT_SUITES = SUITES.filter(({ name }) => name === 'unit' || name === 'sandbox')
+const DEFAULT_SUITES = ['unit', 'sandbox']
 const HAS_SELECTION = FLAGS.project !== undefined || PATHS.length > 0
 
 export default defineConfig({
@@ -85,7 +85,8 @@ export default defineConfig({
       GOGC: '400',
       ...(IS_SAMPLE && !RUNS_SAMPLE && { TEST_SIZE: 'full' }),
     },
-    projects: (HAS_SELECTION ? SUITES : DEFAULT_SUITES).map((whole) => ({
+    ...(!HAS_SELECTION && { project: DEFAULT_SUITES }),
+    projects: SUITES.map((whole) => ({
       extends: true,
       test: IS_USUAL_RUN ? { ...whole, include: usualFilesOf(whole.name) } : whole,
     })),

@@ -23,7 +23,7 @@ export function toManifest(found: Found): Manifest | undefined {
 const mayDeclareAccount = (secret: Json): boolean =>
   isMeantAsAccount(secret) && (identifyDeclarer(toSecret(secret)) ?? 'secret') === 'secret'
 
-export const nameOf = (object: unknown): string => textAt(object, 'metadata', 'name') ?? ''
+const nameOf = (object: unknown): string => textAt(object, 'metadata', 'name') ?? ''
 
 export const applicationKindOf = (definition: unknown): string | undefined =>
   textAt(definition, 'spec', 'application', 'kind')
