@@ -79,13 +79,13 @@ function wrongMethod(c: Context<Env>, allow: readonly string[]): Response {
   })
 }
 
-/** The usual causes are the other API group and the bare URL of the service. Discovery reveals as much to anyone. */
-export function routeUnknown(c: Context<Env>): Response {
-  const group = c.get('group')
-  const mint = `/apis/${group}/${API_VERSION}/namespaces/NAMESPACE/credentials/NAME/mint`
-  const hint = `it serves the API group ${group}. To mint a password, POST to ${mint}`
-  return reject(c, { reason: 'route_unknown', hint })
-}
+/** Discovery reveals as much to anyone. */
+export const describeApi = (group: string): string =>
+  `serves the API group ${group}. To mint a password, POST to /apis/${group}/${API_VERSION}/namespaces/NAMESPACE/credentials/NAME/mint`
+
+/** The usual causes are the other API group and the bare URL of the service. */
+export const routeUnknown = (c: Context<Env>): Response =>
+  reject(c, { reason: 'route_unknown', hint: `it ${describeApi(c.get('group'))}` })
 
 export const pathTooLong: Handler<Env> = (c) =>
   reject(c, { reason: 'request_malformed', message: 'the path has segments after the name of the call' })

@@ -6,6 +6,9 @@ import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
 /** No path of this API needs percent-encoding. */
 const SAFE_PATH = /^(\/|(\/[A-Za-z0-9._~:@!$&'()*+,=-]+)+)$/
 
+/** If the web UI is enabled, it answers a browser before this check. */
+const NO_WEB_UI = 'the path must not end with a slash. To enable the web UI, see docs/people/web-ui.md'
+
 /**
  * Checks a request target before it is decoded or normalised. A proxy may authorise `.../x/mint/..%2f..%2fb/…` as one
  * object while a URL parser resolves it to another, so such paths are rejected.
@@ -14,6 +17,7 @@ export function checkTarget(target: string): Result<undefined> {
   const [path = ''] = target.split('?', 1)
   const dotted = path.split('/').some((segment) => segment === '.' || segment === '..')
   if (SAFE_PATH.test(path) && !dotted) return ok(undefined)
+  if (path === '/ui/') return malformed(NO_WEB_UI)
   return malformed(
     'the path must be absolute, without percent-encoding, empty or dot segments, ";" and "\\", and without a slash at its end',
   )
@@ -31,7 +35,7 @@ export function parseTarget(namespace = '', name = ''): Result<Target> {
   if (!checked.ok) return checked
   if (isDnsSubdomain(`${name}${SECRET_SUFFIX}`)) return ok({ namespace, name })
   return malformed(
-    'the name in the path must be a DNS-1123 subdomain of at most 245 characters, such as "postgres-orders.web"',
+    'the name in the path must be a DNS-1123 subdomain of at most 245 characters, such as "postgres-orders.web". It can differ from the username: list the credentials to find it',
   )
 }
 

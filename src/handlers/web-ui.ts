@@ -4,6 +4,7 @@ import type { Log } from '../core/deps.ts'
 import type { WebUiSettings } from '../core/web-ui.ts'
 import { HEADERS, statusResponse } from './answer.ts'
 import type { Bindings } from './context.ts'
+import { describeApi } from './middleware.ts'
 
 export interface Api {
   readonly fetch: (request: Request, bindings: Bindings) => Response | Promise<Response>
@@ -41,7 +42,8 @@ export function withWebUi(api: Api, settings: WebUiSettings, log: Log): Api {
       }
       if (!isRead) return api.fetch(request, bindings)
       // Relative, so that it also works below a proxy's path prefix.
-      if (path === '/' || path === '/ui') return redirect(`ui/${search}`)
+      if (path === '/' || path === '/ui')
+        return redirect(`ui/${search}`, `The web UI is at /ui/. This server ${describeApi(settings.group)}\n`)
       return (await serveFile(path, settings)) ?? api.fetch(request, bindings)
     },
   }
@@ -66,8 +68,9 @@ const rejectOtherOrigin = (): Response =>
     message: 'forbidden: a browser sent this request from another origin. Use the mintonce web UI',
   })
 
-export const redirect = (location: string): Response =>
-  new Response(null, { status: 302, headers: { ...WEB_UI_HEADERS, Location: location } })
+/** A browser ignores the text, but curl prints it. */
+export const redirect = (location: string, text?: string): Response =>
+  new Response(text, { status: 302, headers: { ...WEB_UI_HEADERS, Location: location } })
 
 async function serveFile(path: string, settings: WebUiSettings): Promise<Response | undefined> {
   switch (path) {

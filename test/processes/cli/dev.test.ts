@@ -91,6 +91,11 @@ describe('dev', () => {
     for (const token of ['tenant-viewer', 'pipeline', 'stranger']) expect(output()).toContain(`${token} (`)
   })
 
+  test('the redirect to the web UI names the mint route, for curl', async () => {
+    const response = await fetch(sandbox.origin, { redirect: 'manual' })
+    expect([response.status, await response.text()]).toEqual([302, expect.stringContaining('/NAME/mint')])
+  })
+
   test('rejects -f together with a cluster', async () => {
     expect(await runCommand(['dev', '-f', 'app.yaml', '--kubeconfig', 'missing.yaml'])).toMatchObject({
       code: 2,

@@ -24,6 +24,8 @@ test.each([
   ['the bare URL', '/', { method: 'GET', token: '' }, 404, 'NotFound', ROUTE],
   ['the other API group', MINT.replace('core.', 'credentials.'), {}, 404, 'NotFound', ROUTE],
   ['a misspelled operation', `${API}/orders.web/mnit`, {}, 404, 'NotFound', ROUTE],
+  ['the web UI while it is off', '/ui/', { method: 'GET' }, 400, 'BadRequest', /To enable the web UI/],
+  ['a username as the name', `${API}/orders.ci_bot/mint`, {}, 400, 'BadRequest', /list the credentials/],
   ['a missing token', MINT, { token: '' }, 401, 'Unauthorized', /"Authorization: Bearer TOKEN"/],
   ['GET on mint', MINT, { method: 'GET' }, 405, 'MethodNotAllowed', /use POST$/],
   ['GET on revoke', `${API}/orders.web/revoke`, { method: 'GET' }, 405, 'MethodNotAllowed', /use POST$/],
