@@ -77,7 +77,8 @@ export const LAYERS: Readonly<Record<string, string>> = {
   'cli/rotate': `${RESOURCES} client k8s/client kubectl controllers/logins`,
   'cli/rotate-admin': `${DATABASE} k8s k8s/client credentials formats controllers/logins databases databases/admin-secret controllers/operator/connections node:util`,
   'platform/jobs': `${ACCOUNTS} ${PLATFORM} platform platform/conversion`,
-  'cli/local-server/manifests': 'core credentials client sandbox cli/check cli/shared/manifests node:*',
+  'cli/local-server/manifests':
+    'core definitions credentials client sandbox cli/check cli/shared/manifests node:*',
   'cli/local-server': `${LOCAL} handlers app.ts services.ts platform platform/sync cli/local-server/manifests`,
   'cli/local-server/database': `${LOCAL} app.ts cli/local-server k8s/crds controllers/logins controllers/operator controllers/operator/connections controllers/operator/kubernetes databases pg`,
   'cli/demo': `${LOCAL} cli/local-server cli/local-server/database kubectl`,

@@ -15,6 +15,8 @@ const MAX_PORT = 65_535
 
 /** The arguments after the script's name. Throws an Error that says what was not understood. */
 export function parseOptions(args: readonly string[]): Options {
+  if (args.includes('--database'))
+    throw new Error('the worker has no database: run "npm run dev -- --database" instead')
   const { values, positionals } = parseArgs({
     args: [...args],
     allowPositionals: true,

@@ -16,7 +16,7 @@ spec:
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata:
-  name: broker-jobs # the prefix, followed by the label application.name
+  name: broker-jobs # must end with the label application.name
   namespace: tenant-demo
   labels:
     apps.cozystack.io/application.group: apps.cozystack.io

@@ -48,6 +48,9 @@ const ADVICE: Partial<Record<ErrorCode, string>> = {
   TAB_AS_INDENT: 'indent with spaces, not tabs',
 }
 
+const describeDuplicate = (key: unknown): string =>
+  `this key appears twice${key === 'apiVersion' || key === 'kind' ? ': if a new object starts here, add a line with "---" before it' : ''}`
+
 const NO_BREAK_SPACE = 'has a no-break space (U+00A0), as text from a web page often does: type a space there'
 
 /** Detects damage from an editor or a clipboard, which the parser would report as an indentation error. */
@@ -86,7 +89,7 @@ function parse(text: string, options: Options, warn?: Warn): readonly unknown[] 
     if (options.uniqueKeys === false) return
     const seen = new Set<unknown>()
     for (const { value, range } of items.map(({ key }) => key).filter(isScalar)) {
-      if (seen.has(value)) throw invalid(range?.[0] ?? 0, 'this key appears twice')
+      if (seen.has(value)) throw invalid(range?.[0] ?? 0, describeDuplicate(value))
       seen.add(value)
     }
   }
@@ -100,7 +103,9 @@ function parse(text: string, options: Options, warn?: Warn): readonly unknown[] 
       // The parser's own limit rejects an anchor that is used 100 times, whatever its size.
       return document.toJS({ maxAliasCount: -1 })
     } catch {
-      throw new Error('is not valid YAML: an alias (*) or a merge key (<<) cannot be resolved')
+      throw new Error(
+        'is not valid YAML: an alias (*) or a merge key (<<) cannot be resolved: quote a value that starts with *',
+      )
     }
   }
 

@@ -1,5 +1,4 @@
 /** The example tenant: the platform objects for a tenant with four applications. */
-import type { Json } from '../core/json.ts'
 
 export const TENANT = 'tenant-acme'
 const MINT_SERVICE = { namespace: 'mintonce', name: 'mintonce' } as const
@@ -37,7 +36,7 @@ export const exampleTenant = (): readonly object[] => [
   serviceAccount(MINT_SERVICE.namespace, MINT_SERVICE.name),
   namespace(TENANT),
   serviceAccount(TENANT, 'pipeline'),
-  ...builtInDefinitions(),
+  ...definitions(),
   release('Postgres', 'orders', {
     users: { web: {}, report: {} },
     databases: { orders: { roles: { admin: ['web'] } } },
@@ -95,7 +94,7 @@ const serviceAccount = (within: string, name: string) => ({
 const namespace = (name: string) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
 
 /** One ApplicationDefinition per engine, each with a different format. */
-export const builtInDefinitions = (): readonly Json[] => [
+const definitions = (): readonly object[] => [
   definition('Postgres', 'postgreses', {
     format: { kind: 'BuiltIn', name: 'scram-sha-256' },
     secretLabels: { 'cnpg.io/reload': 'true' },
@@ -135,7 +134,7 @@ function definition(
   plural: string,
   credentials: object,
   schema: object = { type: 'object' },
-): Json {
+): object {
   const singular = kind.toLowerCase()
   return {
     apiVersion: 'cozystack.io/v1alpha1',

@@ -101,6 +101,7 @@ test.each([
   [['--sandbox', '--context', 'kind'], {}, '--sandbox takes no cluster'],
   [['-f', 'app.yaml', '--kubeconfig', 'missing.yaml'], {}, '-f loads manifests only into the sandbox'],
   [['-f', 'app.yaml'], { INIT_CWD: '/missing' }, '/missing/app.yaml: cannot be read'],
+  [['--database'], {}, 'run "npm run dev -- --database"'],
   [['app.yaml'], {}, 'put "--" before the flags'],
   [['--port', '65536'], {}, '--port must be a number from 0 to 65535'],
   [

@@ -28,13 +28,18 @@ import { toSecret } from './secret-manifest.ts'
 export const BAD_NAME = 'metadata.name: required, in lower-case letters, digits, "-" and "."'
 export const NOT_ASKED = 'this check does not call webhooks'
 
+export const toRelease = ({ metadata, spec }: Json): HelmRelease => ({
+  metadata: { ...metadataOf(metadata), uid: '' },
+  spec: isObject(spec) ? spec : {},
+})
+
 /** The labels that make a HelmRelease an application. */
 export const describeLabels = (kind = 'KIND'): string =>
   `"${GROUP_LABEL}: ${APPLICATION_GROUP}", "${KIND_LABEL}: ${kind}" and "${NAME_LABEL}: NAME"`
 
 /** The Cozystack API names a release correctly, but a manually written one can have accounts that are never listed. */
 export function findReleaseNameProblem(object: Json): string | undefined {
-  const metadata = { ...metadataOf(object.metadata), uid: '' }
+  const { metadata } = toRelease(object)
   const application = readApplication({ metadata })
   if (!isDnsLabel(metadata.name))
     return 'metadata.name: must have at most 63 characters and no ".", or its accounts are not served'
@@ -49,8 +54,7 @@ export async function checkRelease(
   input: Input,
   print: (text: string) => void,
 ): Promise<Outcome> {
-  const spec = isObject(object.spec) ? object.spec : {}
-  const release: HelmRelease = { metadata: { ...metadataOf(object.metadata), uid: '' }, spec }
+  const release = toRelease(object)
   const application = readApplication(release)
   if (application === undefined)
     return failed([`lacks the application labels: metadata.labels must have ${describeLabels()}`])

@@ -42,7 +42,6 @@ export async function prepareAccounts(
 
   const client = directClient(services, CLUSTER_ADMIN)
   const matched = matchAccounts(manifests, await client.listAllNamespaces())
-  for (const warning of matched.warnings) warn(warning)
   const loaded = targetsOf(matched.loaded)
   const builtIn = targetsOf(matched.builtIn)
   const suggested =
@@ -66,7 +65,7 @@ const targetsOf = (accounts: readonly Credential[]): readonly ListedAccount[] =>
     .filter(({ spec }) => !spec.person)
     .map(({ metadata: { namespace, name }, spec: { requireReason } }) => ({ namespace, name, requireReason }))
 
-/** Uses dry runs, because an account may belong to a Login, or its name to a release. */
+/** Uses dry runs, because an account may belong to a Login or use a webhook that fails. */
 async function findMintable(
   client: Client,
   accounts: readonly ListedAccount[],

@@ -61,6 +61,8 @@ function databaseBanner(
     'Revoke the password and terminate its sessions:',
     '',
     `${curl} $API/${TEAM.name}/revoke`,
+    '',
+    'For the other accounts, use the token tenant-admin.',
     ...adviseOnTls(origin),
     '',
   ].join('\n')

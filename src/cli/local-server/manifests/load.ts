@@ -5,11 +5,11 @@ import type { Sandbox } from '../../../sandbox/sandbox.ts'
 import { StatusError } from '../../../sandbox/status.ts'
 import { locate } from '../../shared/manifests/files.ts'
 import { distinct } from '../../shared/manifests/sentences.ts'
-import { type Manifest, splitBuiltInDefinitions } from './manifest.ts'
+import { type Manifest, splitBuiltIn } from './manifest.ts'
 
 /** Also creates their namespaces, and lets the example users into them. Throws if the sandbox rejects an object. */
 export function loadManifests(sandbox: Sandbox, manifests: readonly Manifest[]): void {
-  for (const definition of splitBuiltInDefinitions(manifests).replaced) sandbox.unload(definition)
+  for (const { object } of splitBuiltIn(manifests).replaced) sandbox.unload(object)
   for (const name of distinct(manifests.map(({ namespace }) => namespace))) {
     sandbox.load({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
     for (const binding of exampleBindingsIn(name)) sandbox.load(binding)

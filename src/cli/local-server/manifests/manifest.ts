@@ -1,7 +1,7 @@
 /** The kinds of objects that `-f` loads into the sandbox. */
-import { type Json, textAt } from '../../../core/json.ts'
+import { isObject, type Json, textAt } from '../../../core/json.ts'
 import { identifyDeclarer } from '../../../credentials/secret/ownership.ts'
-import { builtInDefinitions } from '../../../sandbox/example.ts'
+import { exampleTenant } from '../../../sandbox/example.ts'
 import { DEFINITIONS, HELM_RELEASES, type RequestPath, SECRETS } from '../../../sandbox/objects.ts'
 import { readNamespace } from '../../check/namespaces.ts'
 import { isMeantAsAccount, toSecret } from '../../check/secret-manifest.ts'
@@ -16,25 +16,29 @@ export function toManifest(found: Found): Manifest | undefined {
   const type = [DEFINITIONS, HELM_RELEASES, SECRETS].find(({ kind }) => kind === object.kind)
   if (type === undefined || (type === SECRETS && !mayDeclareAccount(object))) return undefined
   const namespace = type.isClusterScoped ? '' : (readNamespace(object) ?? 'default')
-  return { ...found, type, namespace, name: nameOf(object) }
+  return { ...found, type, namespace, name: textAt(object, 'metadata', 'name') ?? '' }
 }
 
 /** An export from a cluster also has the Secrets of its releases. The sandbox creates its own. */
 const mayDeclareAccount = (secret: Json): boolean =>
   isMeantAsAccount(secret) && (identifyDeclarer(toSecret(secret)) ?? 'secret') === 'secret'
 
-const nameOf = (object: unknown): string => textAt(object, 'metadata', 'name') ?? ''
+export const keyOf = ({ type, namespace, name }: RequestPath): string => `${type.kind}/${namespace}/${name}`
 
 export const applicationKindOf = (definition: unknown): string | undefined =>
   textAt(definition, 'spec', 'application', 'kind')
 
-/** A kind can have only one definition, so a built-in one is also replaced by a definition with another name. */
-export function splitBuiltInDefinitions(manifests: readonly Manifest[]) {
-  const loaded = manifests.filter(({ type }) => type === DEFINITIONS)
-  const { kept = [], replaced = [] } = Object.groupBy(builtInDefinitions(), (builtIn) => {
-    const replaces = ({ name, object }: Manifest) =>
-      name === nameOf(builtIn) || applicationKindOf(object) === applicationKindOf(builtIn)
-    return loaded.some(replaces) ? 'replaced' : 'kept'
-  })
-  return { kept, replaced }
+/**
+ * Splits the built-in definitions and releases by whether the manifests replace them. A kind can have only one
+ * definition, so a definition with another name replaces it too.
+ */
+export function splitBuiltIn(manifests: readonly Manifest[]) {
+  const keys = new Set(manifests.map(keyOf))
+  const kinds = new Set(manifests.map(({ object }) => applicationKindOf(object)))
+  const isReplaced = (each: Manifest) =>
+    keys.has(keyOf(each)) || (each.type === DEFINITIONS && kinds.has(applicationKindOf(each.object)))
+  const builtIn = exampleTenant()
+    .filter(isObject)
+    .flatMap((object) => toManifest({ file: 'built-in', object }) ?? [])
+  return { kept: builtIn.filter((each) => !isReplaced(each)), replaced: builtIn.filter(isReplaced) }
 }

@@ -12,20 +12,21 @@ import { checkRelease, findReleaseNameProblem } from '../../check/release.ts'
 import { checkSecret } from '../../check/secret.ts'
 import { findMetadataProblems } from '../../shared/manifests/crd/metadata.ts'
 import type { Found } from '../../shared/manifests/files.ts'
-import { type Manifest, splitBuiltInDefinitions } from './manifest.ts'
+import { createApplicationChecks } from './applications.ts'
+import { keyOf, type Manifest, splitBuiltIn } from './manifest.ts'
 
 /** The banner lists the accounts instead. */
 const skipSummary = () => undefined
-
-const keyOf = ({ type, namespace, name }: Manifest): string => `${type.kind}/${namespace}/${name}`
 
 /** Returns a function that checks one of the manifests. A release can also use a built-in definition. */
 export function createManifestCheck(manifests: readonly Manifest[], webhooks: WebhookPolicy) {
   const byKey = Map.groupBy(manifests, keyOf)
   const firstOf = (manifest: Manifest) => byKey.get(keyOf(manifest))?.[0] ?? manifest
   const unique = manifests.filter((manifest) => firstOf(manifest) === manifest)
-  const loaded = unique.filter(({ type }) => type === DEFINITIONS).map(({ object }) => object)
-  const definitions = indexForCheck([...loaded, ...splitBuiltInDefinitions(unique).kept], webhooks)
+  const all = [...unique, ...splitBuiltIn(unique).kept]
+  const allDefinitions = all.filter(({ type }) => type === DEFINITIONS).map(({ object }) => object)
+  const definitions = indexForCheck(allDefinitions, webhooks)
+  const { warnIfUnused, findShadowing, explainRelease } = createApplicationChecks(all, definitions)
   const entries = unique.map(({ object }) => toEntry(object, asFinished(object)))
   const input = indexInput(entries, { isLive: false, hasWorkloads: false })
 
@@ -38,11 +39,15 @@ export function createManifestCheck(manifests: readonly Manifest[], webhooks: We
       first !== manifest && `is already declared in ${first.file}: rename or remove one of them`,
     ])
     if (basic.problems.length > 0) return basic
-    if (type === DEFINITIONS) return failed(await checkDefinition(object, definitions, skipSummary))
+    if (type === DEFINITIONS) {
+      const problems = await checkDefinition(object, definitions, skipSummary)
+      return { problems, warnings: problems.length > 0 ? [] : warnIfUnused(manifest) }
+    }
+    // `check` only warns about the name of a release, but the sandbox must be able to list its accounts.
+    const nameProblem = type === SECRETS ? findShadowing(manifest) : findReleaseNameProblem(object)
+    if (nameProblem) return failed([nameProblem])
     if (type === SECRETS) return checkSecret(object, input)
-    // `check` only warns about the name, but the sandbox must be able to list the accounts.
-    const nameProblem = findReleaseNameProblem(object)
-    return nameProblem ? failed([nameProblem]) : checkRelease(object, definitions, input, skipSummary)
+    return explainRelease(manifest, await checkRelease(object, definitions, input, skipSummary))
   }
 }
 

@@ -1,4 +1,5 @@
 import { createReadStream } from 'node:fs'
+import { resolve } from 'node:path'
 import { parseManifests } from '../../../k8s/node-yaml.ts'
 import { PostponedFileError, UNTIL_FINISH } from './files.ts'
 import { createTextReader, InputTooLargeError } from './read-text.ts'
@@ -11,7 +12,7 @@ export function createDocumentReader() {
     const text = await read.catch((error: NodeJS.ErrnoException) => {
       if (error instanceof InputTooLargeError) throw error
       if (error.code === 'EISDIR') throw new Error('is a folder: name the files in it', { cause: error })
-      const advice = error.code === 'ENOENT' ? ': there is no such file, so check the path' : ''
+      const advice = error.code === 'ENOENT' ? `: ${resolve(file)} does not exist, so check the path` : ''
       throw new Error(`cannot be read (${error.code ?? 'unknown'})${advice}`, { cause: error })
     })
     const warn = (warning: string) => process.stderr.write(`mintonce: warning: ${file}: ${warning}\n`)

@@ -131,10 +131,15 @@ describe('loading', () => {
     [
       'a misspelled path',
       BROKER.replace('path: users', 'path: user'),
-      /"broker-jobs": has no accounts: check/,
+      /"broker-jobs": has no accounts: .*"path":"user"/,
+    ],
+    [
+      'a user without a value',
+      BROKER.replace('producer: {}', 'producer:'),
+      /users\["producer"\]: is null.*write \{\}/,
     ],
   ])('warns about %s', async (_, text, warning) => {
-    expect((await load({ 'a.yaml': text })).lines.at(-1)).toMatch(warning)
+    expect((await load({ 'a.yaml': text })).lines).toEqual([expect.stringMatching(warning)])
   })
 })
 
@@ -187,6 +192,9 @@ describe('mistakes', () => {
     ['application.kind: Broker', 'application.kind: broker', /no definition of its kind broker .* set the label/],
     ['name: jobs', 'name: tasks', /metadata\.name: must end with .*"tasks"/],
     ['broker-jobs', 'broker.jobs', /metadata\.name: .* no "\."/],
+    ['---\n', '', /line 15, column 1: .* add a line with "---"/],
+    ['ValuesMap', 'ValuesList', /must be a list of users.*\n.*or the account sources .*ValuesList/],
+    ['ValuesMap, path: users', 'Expression, expression: spec.values', /finds no field.*\n.*#account-sources/],
     ['producer: {}', 'admin: {}', /spec\.values: the username "admin" is reserved/],
     ['ValuesMap, path: users', 'Webhook, webhook: {values: [users], clientConfig: {service: {namespace: a, name: b}}}', /clientConfig: no webhooks/],
   ])('rejects the example if %j becomes %j', async (correct, wrong, error) => {
@@ -200,6 +208,7 @@ describe('mistakes', () => {
     ['a directory without manifests', { 'a/b/c.yaml': BROKER }, 'a', /^a: has no \.yaml/],
     ['only ignored kinds', { 'a.yaml': 'kind: Pod' }, '.', /^ignored kinds: Pod\nthe files have no ApplicationDefinition/],
     ['a duplicate object', { 'a.yaml': BROKER, 'b.yaml': DEFINITION }, '.', /^b\.yaml: .* already declared in a\.yaml/],
+    ['a Secret named after a release', { 'a.yaml': SECRET.replace('cache.app.account', 'postgres-orders.app.account\n  namespace: tenant-acme') }, '.', /^a\.yaml: Secret .* belong to the HelmRelease "postgres-orders"/],
     ['an invalid account Secret', { 'a.yaml': SECRET.replace('username', 'user') }, '.', /^a\.yaml: Secret .* needs the key username/],
     ['a Secret that Kubernetes would reject', { 'a.yaml': SECRET.replace('app }', 'app, a b: c }') }, '.', /^a\.yaml: Secret .*data\[a b\]/m],
   ])('rejects %s', async (_, files, path, error) => {

@@ -1,0 +1,97 @@
+/** Checks that the definitions, releases and Secrets of `-f` fit together, so that each yields the intended accounts. */
+import { at, type Json, listAt, own, textAt } from '../../../core/json.ts'
+import { shortList } from '../../../core/lists.ts'
+import { fail } from '../../../core/result.ts'
+import { read } from '../../../core/shape.ts'
+import { credentialOfSecret } from '../../../credentials/naming.ts'
+import { KIND_LABEL } from '../../../credentials/secret/application.ts'
+import { readBlock } from '../../../definitions/block.ts'
+import type { Definitions } from '../../../definitions/lookup.ts'
+import { resolveDeclared } from '../../../definitions/resolve.ts'
+import { type CredentialRules, countTenants } from '../../../definitions/rules.ts'
+import { HELM_RELEASES } from '../../../sandbox/objects.ts'
+import type { Outcome } from '../../check/outcome.ts'
+import { describeLabels, toRelease } from '../../check/release.ts'
+import { definitionOf } from '../../shared/manifests/files.ts'
+import { quote } from '../../shared/manifests/sentences.ts'
+import { applicationKindOf, keyOf, type Manifest } from './manifest.ts'
+
+const kindOfRelease = ({ object }: Manifest): string => textAt(object, 'metadata', 'labels', KIND_LABEL) ?? ''
+
+/** `all` has the loaded objects, and the built-in ones that they do not replace. */
+export function createApplicationChecks(all: readonly Manifest[], { rulesFor }: Definitions) {
+  const releases = all.filter(({ type }) => type === HELM_RELEASES)
+  const kindsByRelease = new Map(releases.map((release) => [keyOf(release), kindOfRelease(release)]))
+  const usedKinds = new Set(kindsByRelease.values())
+  const definitionsByKind = new Map(all.map(({ object }) => [applicationKindOf(object), object]))
+  function rulesOf(kind = ''): CredentialRules | undefined {
+    const rules = rulesFor(kind)
+    return rules.ok ? rules.value : undefined
+  }
+
+  return {
+    /** For a valid definition. */
+    warnIfUnused({ object }: Manifest): readonly string[] {
+      const kind = applicationKindOf(object) ?? ''
+      if (!rulesOf(kind)) return ['has no accounts: add spec.credentials']
+      return usedKinds.has(kind)
+        ? []
+        : [`has no accounts: add a HelmRelease with the labels ${describeLabels(kind)}`]
+    },
+
+    /** A definition takes precedence over a Secret, whose account would be listed but could not be minted. */
+    findShadowing({ namespace, name }: Manifest): string | undefined {
+      const release = credentialOfSecret(name)?.release ?? ''
+      if (!rulesOf(kindsByRelease.get(keyOf({ type: HELM_RELEASES, namespace, name: release }))))
+        return undefined
+      return `metadata.name: names that start with "${release}." belong to the HelmRelease ${quote(release)}: rename the Secret, or declare the user in the values of that release instead`
+    },
+
+    /** The mint service blames the values, because a tenant cannot edit the definition. Here, either may be wrong. */
+    async explainRelease(release: Manifest, { problems, warnings }: Outcome): Promise<Outcome> {
+      const kind = kindOfRelease(release)
+      const [rules, definition] = [rulesOf(kind), definitionsByKind.get(kind)]
+      if (!rules || !definition) return { problems, warnings }
+      const advice = adviseOnSources(definition)
+      if (problems.length === 0)
+        return {
+          problems,
+          warnings: [...warnings, ...(await warnOfMissingUsers(release.object, rules, advice))],
+        }
+      const isAboutAccounts = problems.some((problem) => /^spec\.(values|credentials)/.test(problem))
+      return { problems: isAboutAccounts ? [...problems, advice] : problems, warnings }
+    },
+  }
+}
+
+async function warnOfMissingUsers(
+  release: Json,
+  rules: CredentialRules,
+  advice: string,
+): Promise<readonly string[]> {
+  const values = read(Object, at(release, 'spec', 'values'))
+  const entries = rules.sources.flatMap((source) => source.entries?.({ values, schema: rules.schema }) ?? [])
+  const nulls = entries.filter(({ within, username }) => at(values, ...within.split('.'), username) === null)
+  if (nulls.length > 0)
+    return nulls.map(
+      ({ within, username }) =>
+        `spec.values.${within}[${quote(username)}]: is null, which Helm reads as a removed user: write {} after the colon`,
+    )
+  // The checks do not call webhooks.
+  if (rules.sources.some(({ kind }) => kind === 'Webhook')) return []
+  const { accounts } = await resolveDeclared(rules, toRelease(release))
+  return countTenants(accounts) > 0 ? [] : [`has no accounts: ${advice}`]
+}
+
+function adviseOnSources(object: Json): string {
+  const definition = definitionOf(object)
+  const { name } = definition.metadata
+  const block = readBlock(definition, (field, problem) =>
+    fail({ reason: 'definition_wrong', definition: name, field, problem }),
+  )
+  const sources = block.ok ? listAt(block.value, 'accounts') : []
+  const shown = sources.map((source) =>
+    own(source, 'kind') === 'Webhook' ? 'a webhook' : JSON.stringify(source),
+  )
+  return `change spec.values, or the account sources of the definition ${quote(name)}, which are ${shortList(shown)}. See docs/platform/declaring-accounts.md#account-sources`
+}
