@@ -1,5 +1,5 @@
 /** The phases of the `cluster` row, and the lines that each adds to the table. */
-import { buildRelease, LAST_RELEASE } from '../../test/support/tools/releases.ts'
+import { buildRelease } from '../../test/support/tools/releases.ts'
 import { cells, type Finding, type Line } from '../figures.ts'
 import { type Bench, say } from '../measure.ts'
 import { workFolder } from '../servers.ts'
@@ -13,7 +13,9 @@ import { type Cluster, startCluster } from './setup.ts'
 
 /** The default of the Login controller's --resync. */
 const RESYNC_MS = 10 * 60_000
-const RELEASE = `release ${LAST_RELEASE}`
+/** Version 0.7.0. The goal is half of its idle CPU use, so this does not follow the last release. */
+const BASELINE = '9a559da7'
+const RELEASE = `release ${BASELINE}`
 
 export interface ClusterPlan {
   /** The numbers of AccountSets. */
@@ -30,7 +32,7 @@ export async function measureCluster(bench: Bench, plan: ClusterPlan): Promise<r
     for (const line of added) say(`result: ${cells(line).filter(Boolean).join(' | ')}`)
     lines.push(...added)
   }
-  const released = { folder: await buildRelease(LAST_RELEASE) }
+  const released = { folder: await buildRelease(BASELINE) }
   const ours = { folder: await workFolder(bench) }
 
   bench.doing('seeding and settling')

@@ -1,4 +1,4 @@
-/** All three components in a large cluster, against a tenth of it and against the last release. Needs Linux. */
+/** All three components in a large cluster, against a tenth of it and against version 0.7.0. Needs Linux. */
 import { type ClusterPlan, measureCluster } from '../cluster/phases.ts'
 import type { Row } from '../measure.ts'
 
