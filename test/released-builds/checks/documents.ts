@@ -281,7 +281,18 @@ const MORE_VALUES: Partial<Record<Release, readonly string[]>> = {
   '4e1a3021': VALUES_OF_E474DE5E,
   c45c12a7: VALUES_OF_E474DE5E,
   '9a559da7': [...VALUES_OF_E474DE5E, '-f ../c45c12a7/values.yaml'],
+  '0e549bdc': [
+    ...VALUES_OF_E474DE5E,
+    '-f ../c45c12a7/values.yaml',
+    '-f values.yaml -f values-controllers.yaml',
+  ],
 }
+
+const LEFT_OUT_SINCE_9A559DA7 = [
+  ['', '-f ../e474de5e/values-everything.yaml'],
+  ['-f ../e474de5e/values.yaml', '--set logins.enabled=true --set operator.enabled=true'],
+  ['--set logins.enabled=true --set operator.enabled=true', '-f ../c45c12a7/values.yaml'],
+]
 
 /** Flags that must leave out objects, and the flags to compare them with. */
 const LEFT_OUT: Partial<Record<Release, readonly string[][]>> = {
@@ -308,11 +319,8 @@ const LEFT_OUT: Partial<Record<Release, readonly string[][]>> = {
     ['-f ../e474de5e/values.yaml', '--set logins.enabled=true --set operator.enabled=true'],
     ['--set logins.enabled=true --set operator.enabled=true', '--set variant=standalone -f values.yaml'],
   ],
-  '9a559da7': [
-    ['', '-f ../e474de5e/values-everything.yaml'],
-    ['-f ../e474de5e/values.yaml', '--set logins.enabled=true --set operator.enabled=true'],
-    ['--set logins.enabled=true --set operator.enabled=true', '-f ../c45c12a7/values.yaml'],
-  ],
+  '9a559da7': LEFT_OUT_SINCE_9A559DA7,
+  '0e549bdc': LEFT_OUT_SINCE_9A559DA7,
 }
 
 /** Since 0.7.0, users install the chart from this path in a clone. */

@@ -16,8 +16,9 @@ export const EARLIER_RELEASES = [
   'e474de5e',
   '4e1a3021',
   'c45c12a7',
+  '9a559da7',
 ] as const
-export const LAST_RELEASE = '9a559da7'
+export const LAST_RELEASE = '0e549bdc'
 /** Oldest first. Each has a folder in test/released-builds/programs. */
 export const RELEASES = [...EARLIER_RELEASES, LAST_RELEASE] as const
 /** The test node upgrades from this release's image and manifests. */
