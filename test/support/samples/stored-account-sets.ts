@@ -40,13 +40,15 @@ export function findAccount<T extends { readonly credential: string }>(
   return found
 }
 
+export const markerOf = ({ note }: Pick<StoredAccount, 'note'>): Anything => JSON.parse(note).mintonce
+
 /** A message may be reworded. */
 export const withoutMessages = (value: object) =>
   JSON.parse(JSON.stringify(value), (key, each) => (key === 'message' ? undefined : each))
 
 /** No Secret of a test has this version. */
 const EARLIER_VERSION = '1'
-const VERSION_FIELDS = ['secretVersion', 'appliedVersions', 'uncheckedVersions']
+const VERSION_FIELDS = ['secretVersion', 'appliedVersions', 'uncheckedVersions', 'staleVersions']
 
 interface Loadable {
   readonly sets: readonly Anything[]
