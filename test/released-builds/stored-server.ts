@@ -80,6 +80,20 @@ export async function restoreDump(server: DatabaseServer, file: string): Promise
   else await server.asAdmin(await readFile(file, 'utf8'))
 }
 
+/** The id that 0.7.0 and later store for a server. It must not come from the operator's code, which is under test. */
+export async function readServerId(
+  engine: StoredSets['engine'],
+  { asAdmin }: Pick<DatabaseServer, 'asAdmin'>,
+): Promise<string> {
+  if (engine === 'postgresql') {
+    const [row] = await asAdmin('SELECT extract(epoch FROM pg_postmaster_start_time())::text AS id')
+    return String(row?.id)
+  }
+  const uuid = engine === 'mysql' ? '@@server_uuid' : 'NULL'
+  const [row = {}] = await asAdmin(`SELECT ${uuid}, CONCAT(@@server_id), @@hostname, CONCAT(@@port)`)
+  return JSON.stringify(Object.values(row))
+}
+
 /** A test server has another port than the one on which the samples were made. */
 export const replacePort = (text: string, stored: number, actual: number): string =>
   text.replace(new RegExp(`(?<=^|127\\.0\\.0\\.1(:| -p | port=))${stored}\\b`, 'g'), String(actual))

@@ -7,11 +7,11 @@ import { readFile } from 'node:fs/promises'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { setsIn } from '../../support/control-plane/account-set-place.ts'
 import { openPartition } from '../../support/databases/partition.ts'
-import type { Client, DatabaseServer, Login, Replica } from '../../support/databases/server.ts'
+import type { Client, DatabaseServer, Login } from '../../support/databases/server.ts'
 import { collectionOf, loaderOf } from '../../support/fixtures.ts'
 import { type Anything, decode } from '../../support/kube.ts'
 import { startProgram } from '../../support/processes/program.ts'
-import { findAccount, loadSets, type StoredAccount } from '../../support/samples/stored-account-sets.ts'
+import { findAccount, loadSets, markerOf } from '../../support/samples/stored-account-sets.ts'
 import {
   imported,
   madeAt,
@@ -27,6 +27,7 @@ import { credentialsIn, factsIn, type Operator, startOperator } from '../operato
 import {
   isAlive,
   observe,
+  readServerId,
   recordWrites,
   replacePort,
   replacePortInSecret,
@@ -75,7 +76,6 @@ const urlOf = (object: Anything) => `${collectionOf(object)}/${object.metadata.n
 const reread = (object: Anything) => cluster.admin.get(urlOf(object))
 const namespaceFlags = () =>
   [...sites.map(({ namespace }) => namespace), ATLAS.name].map((name) => `--namespace=${name}`)
-const markerOf = ({ note }: StoredAccount) => JSON.parse(note).mintonce
 const withUncheckedReplica = ({ accounts }: StoredOutage) =>
   accounts.filter((account) => markerOf(account).unchecked)
 
@@ -106,17 +106,6 @@ async function expectCanRead({ server }: Site, { username, password }: Login, ad
   const { port, pathname } = new URL(address)
   const client = await server.connect(username, password, { port: Number(port), database: pathname.slice(1) })
   expect(await client.query('SELECT id FROM items').finally(client.close)).toEqual([{ id: 1 }])
-}
-
-/** The id that 0.7.0 stores for a server. It must not come from the operator's code, which is under test. */
-async function readServerId(engine: Site['engine'], { asAdmin }: Pick<Replica, 'asAdmin'>): Promise<string> {
-  if (engine === 'postgresql') {
-    const [row] = await asAdmin('SELECT extract(epoch FROM pg_postmaster_start_time())::text AS id')
-    return String(row?.id)
-  }
-  const uuid = engine === 'mysql' ? '@@server_uuid' : 'NULL'
-  const [row = {}] = await asAdmin(`SELECT ${uuid}, CONCAT(@@server_id), @@hostname, CONCAT(@@port)`)
-  return JSON.stringify(Object.values(row))
 }
 
 /** The `revokeId` that 0.7.0 derives from the Secret of a removed team member. */
@@ -363,7 +352,7 @@ function checkHeldBackAddress(): void {
   })
 }
 
-/** Call it once in a test file, and last, because its replicas would appear in the warnings of other formats. */
+/** Call it once in a test file, after the older formats, because its replicas would appear in their warnings. */
 export function checkFormat8(release: Release, getCluster: OnDemand<RealCluster>, servers: Servers): void {
   beforeAll(async () => {
     cluster = await getCluster()

@@ -9,7 +9,7 @@ import type { RealCluster } from '../control-plane.ts'
 import { connectAsPod, recreateImport } from '../stored-import.ts'
 import { replacePortInSecret, type StoredServer } from '../stored-server.ts'
 
-/** The import folder of format 7 or 8. Each has a Deployment, a Deployment that keeps its user, and a Helm release. */
+/** The import folder of format 7 or later. Each has a Deployment, a Deployment that keeps its user, and a Helm release. */
 export interface ImportFolder {
   /** The name of the namespace, the folder, the AccountSet and the database. */
   readonly name: string

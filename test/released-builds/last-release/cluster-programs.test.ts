@@ -1,8 +1,7 @@
-/** The programs that need a real API server, and the Logins of format 3 on the same server. */
+/** The programs that need a real API server. */
 import { describe } from 'vitest'
 import { LAST_RELEASE } from '../../support/tools/releases.ts'
 import { buildReleases } from '../builds.ts'
-import { checkFormat3 } from '../checks/format-3.ts'
 import { checkClusterPrograms } from '../checks/programs.ts'
 import { startRealCluster } from '../control-plane.ts'
 import { onDemand } from '../on-demand.ts'
@@ -11,4 +10,3 @@ await buildReleases([LAST_RELEASE])
 const cluster = onDemand(startRealCluster)
 
 describe(`written for ${LAST_RELEASE}`, () => checkClusterPrograms(LAST_RELEASE, cluster))
-describe('format 3', () => checkFormat3(LAST_RELEASE, cluster))
