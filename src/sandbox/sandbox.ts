@@ -85,10 +85,10 @@ function bearerOf({ tokens }: Server, { headers }: Request): User | undefined {
 /** The store shares what it is given. */
 const copyOf = (manifest: object): KubeObject => JSON.parse(JSON.stringify(manifest))
 
-function pathOf({ kind, metadata: { name, namespace = '' } }: KubeObject): RequestPath {
+function pathOf({ kind, metadata }: KubeObject): RequestPath {
   const type = RESOURCE_TYPES.find((each) => each.kind === kind)
   if (type === undefined) throw new TypeError(`the sandbox stores no ${kind}`)
-  return { type, namespace, name }
+  return { type, namespace: metadata.namespace ?? '', name: metadata.name }
 }
 
 function load(store: Store, manifest: KubeObject): void {
