@@ -26,7 +26,7 @@ test('workerd serves the web UI, and a user can mint a password in it', async ()
   // In place of a login proxy.
   const visit = await startVisit(browser, { extraHTTPHeaders: { Authorization: 'Bearer tenant-admin' } })
   await visit.page.goto(`${worker.origin}/ui/?namespace=tenant-acme`)
-  await visit.page.getByRole('link', { name: 'orders.web' }).click()
+  await visit.page.getByRole('link', { name: 'orders.web', exact: true }).click()
   await visit.button('Mint…').click()
   await visit.button('Mint').click()
   expect(await visit.copy('password')).toMatch(/^\w{32}$/)
