@@ -1,15 +1,13 @@
 /** The operator's SQL with real replication, while the replica is unreachable, behind or promoted. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { resultFor } from '../../src/controllers/operator/reconcile/status.ts'
-import type { Driver } from '../../src/databases/connection.ts'
 import type { Database, DesiredUser } from '../../src/databases/database.ts'
-import { SERVERS } from '../../src/databases/index.ts'
 import { startMariadb } from '../support/databases/mysql.ts'
 import { startPartition } from '../support/databases/partition.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'
 import { type DatabaseServer, newPassword, type Replica } from '../support/databases/server.ts'
 import { eventually } from '../support/eventually.ts'
-import { type Account, createKit, isAlive, OWNER } from './account-sets/kit.ts'
+import { type Account, createKit, isAlive, OWNER, poolWith } from './account-sets/kit.ts'
 
 const untilChecked = (user: Account, database?: Database) =>
   eventually('no replica is unchecked', async () => {
@@ -199,14 +197,11 @@ describe.each([
         () => undefined,
       )
     }
-    const connect: Driver['connect'] = async (endpoint, host) => {
-      const connection = await SERVERS[engine].connect(endpoint, host)
-      const terminateSessions = (ids: readonly number[]) =>
-        intrude().then(() => connection.terminateSessions(ids))
-      return { ...connection, terminateSessions }
-    }
+    const pool = poolWith((connection) => ({
+      terminateSessions: (ids) => intrude().then(() => connection.terminateSessions(ids)),
+    }))
 
-    await untilChecked(user, open(there, { connect }))
+    await untilChecked(user, open(there, { pool }))
     expect(await Promise.all(sessions.map(isAlive))).not.toContain(true)
     expect([await user.admits(stolen, there), await user.admits(password, there)]).toEqual([false, true])
   })

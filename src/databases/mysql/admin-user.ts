@@ -13,7 +13,7 @@ import { WRITE_MARKER } from './alter-user.ts'
 import { isPrimary, withMarkerTable } from './marker-table.ts'
 import { isReadOnly, type Server } from './server.ts'
 
-export async function requireWritable(server: Server): Promise<void> {
+export async function requireWritable(server: Pick<Server, 'query' | 'host'>): Promise<void> {
   if (!(await isReadOnly(server))) return
   throw readOnly(
     server.host,

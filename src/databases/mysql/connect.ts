@@ -3,7 +3,7 @@
  */
 import { type Message, message } from '../../core/message.ts'
 import { withClient } from '../access.ts'
-import { type Connection, IDLE_SECONDS, LOCK_WAIT_SECONDS } from '../connection.ts'
+import { type AdminClient, type Connection, IDLE_SECONDS, LOCK_WAIT_SECONDS } from '../connection.ts'
 import type { Endpoint, HostAndPort } from '../database.ts'
 import { nameOf, notPrepared, Outage, Rejection } from '../errors.ts'
 import { tryEachPassword } from '../passwords.ts'
@@ -24,21 +24,22 @@ import { createSurvey, hasDatabase } from './survey.ts'
 const SET_UP = `SET NAMES utf8mb4, SESSION autocommit = 1, wait_timeout = ${IDLE_SECONDS},
   lock_wait_timeout = ${LOCK_WAIT_SECONDS}, innodb_lock_wait_timeout = ${LOCK_WAIT_SECONDS}`
 
+const DEFAULT_MAX_CONNECTIONS = 151
+
 export async function connectWith(
   dialect: Dialect,
   endpoint: Endpoint,
   host: HostAndPort,
-): Promise<Connection> {
-  const { query, close } = await openClient(endpoint, host)
+): Promise<AdminClient> {
+  const { query, remoteAddress, close } = await openClient(endpoint, host)
   try {
     await query(SET_UP)
     const settings = await readSettings(query)
     checkVersion(dialect, host, settings.version)
     await query(`SET SESSION sql_mode = '${dialect.sqlMode}'`)
-    const server: Server = {
+    const server = {
       query,
       dialect,
-      endpoint,
       host,
       adminUser: await readAdminUser(query),
       superTerminatesSessions: superTerminatesSessions(dialect, settings.version),
@@ -47,7 +48,14 @@ export async function connectWith(
       isGalera: settings.wsrep_on === 'ON',
     }
     const serverId = JSON.stringify(IDENTITY.map((name) => settings[name]))
-    return { serverId, ...operations(server), close }
+    return {
+      serverId,
+      remoteAddress,
+      maxConnections: Number(settings.max_connections ?? DEFAULT_MAX_CONNECTIONS),
+      requireWritable: () => requireWritable(server),
+      bind: (binding) => ({ serverId, ...operations({ ...server, ...binding }) }),
+      close,
+    }
   } catch (error) {
     close()
     throw error instanceof Rejection ? notPrepared(host, error.message) : error
@@ -66,7 +74,14 @@ function onSecondConnection(server: Server, signal: AbortSignal, work: (second: 
 
 /** MariaDB has no UUID, and the nodes of a Galera cluster may share their server_id. */
 const IDENTITY = ['server_uuid', 'server_id', 'hostname', 'port'] as const
-const SETTINGS = [...IDENTITY, 'version', 'partial_revokes', 'lower_case_table_names', 'wsrep_on'] as const
+const SETTINGS = [
+  ...IDENTITY,
+  'version',
+  'partial_revokes',
+  'lower_case_table_names',
+  'wsrep_on',
+  'max_connections',
+] as const
 type Settings = { readonly [name in (typeof SETTINGS)[number]]?: string }
 
 /** Unlike a SELECT, this leaves out the variables that a server does not have. */
@@ -105,7 +120,7 @@ async function readAdminUser(query: Query): Promise<Server['adminUser']> {
   return { name, host, account: `${identifier(name)}@${identifier(host)}` }
 }
 
-function operations(server: Server): Omit<Connection, 'serverId' | 'close'> {
+function operations(server: Server): Omit<Connection, 'serverId'> {
   const { query, dialect, lowersDatabaseNames } = server
   const checkAdminUser = createAdminUserCheck(server)
   let capabilities: AdminCapabilities | undefined

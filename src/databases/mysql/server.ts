@@ -2,6 +2,7 @@
 
 import type { StoredCode } from '../connection.ts'
 import type { Endpoint, HostAndPort } from '../database.ts'
+import type { Scans } from '../scans.ts'
 import type { Query } from './client.ts'
 
 /** A table of grants that has the columns `User` and `Host`, and an expression for each part of a grant that it has. */
@@ -75,6 +76,7 @@ export interface Server {
   readonly query: Query
   readonly dialect: Dialect
   readonly endpoint: Endpoint
+  readonly scans: Scans
   readonly host: HostAndPort
   readonly adminUser: { readonly name: string; readonly host: string; readonly account: string }
   /** SUPER includes the privilege to terminate the sessions of other users. */
@@ -86,7 +88,7 @@ export interface Server {
 }
 
 /** A write would not fail: the privilege to terminate sessions also allows writes to a read-only server. */
-export async function isReadOnly({ query }: Server): Promise<boolean> {
+export async function isReadOnly({ query }: Pick<Server, 'query'>): Promise<boolean> {
   const flags = await query<{ flag: number | string }>('SELECT @@global.read_only AS flag')
   return flags.some(({ flag }) => flag !== 0 && flag !== 'OFF')
 }

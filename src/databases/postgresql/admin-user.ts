@@ -15,11 +15,13 @@ export interface AdminUser {
   /** It could read pg_hba.conf when it connected. */
   readonly mayReadRules: boolean
   readonly serverId: string
+  readonly maxConnections: number
 }
 
 const ADMIN_USER = `
   SELECT current_user AS name, current_setting('server_version_num')::int >= 160000 AS "needsAdminOption",
-    extract(epoch FROM pg_postmaster_start_time())::text AS "serverId", ${MAY_READ_RULES} AS "mayReadRules"`
+    extract(epoch FROM pg_postmaster_start_time())::text AS "serverId", ${MAY_READ_RULES} AS "mayReadRules",
+    current_setting('max_connections')::int AS "maxConnections"`
 
 export async function readAdminUser(query: Query): Promise<AdminUser> {
   const [adminUser] = await query<AdminUser>(ADMIN_USER)

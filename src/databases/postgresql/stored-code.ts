@@ -1,7 +1,7 @@
 /** Finds the functions that could set a user's password after it has been revoked. */
 import type { StoredCode } from '../connection.ts'
 import { Outage } from '../errors.ts'
-import { type Client, identifier, type Query } from './client.ts'
+import { identifier, type Query, type QueryIn } from './client.ts'
 import { printSql } from './printed-sql.ts'
 
 /** All databases share pg_shdepend, but each has its own pg_proc. */
@@ -17,15 +17,13 @@ const DEFINER_FUNCTIONS = `
 export async function findStoredCode(
   query: Query,
   username: string,
-  connectTo: (database: string) => Promise<Client>,
+  queryIn: QueryIn,
 ): Promise<readonly StoredCode[]> {
   const found: StoredCode[] = []
   for (const { database } of await query<{ database: string }>(DATABASES_WITH_FUNCTIONS, [username])) {
     const place = `in the database ${identifier(database)}`
-    let client: Client | undefined
     try {
-      client = await connectTo(database)
-      for (const { name } of await client.query<{ name: string }>(DEFINER_FUNCTIONS, [username])) {
+      for (const { name } of await queryIn<{ name: string }>(database, DEFINER_FUNCTIONS, [username])) {
         const remedy = `If you trust it, give it another owner. Otherwise run there: ${printSql([`DROP ROUTINE ${name}`])}`
         found.push({ name: `the SECURITY DEFINER function ${name} ${place}`, remedy })
       }
@@ -34,8 +32,6 @@ export async function findStoredCode(
       if (!(error instanceof Outage)) throw error
       const remedy = `Let the operator connect to that database, so that it can check. ${error.message}`
       found.push({ name: `a function ${place}`, remedy })
-    } finally {
-      client?.close()
     }
   }
   return found

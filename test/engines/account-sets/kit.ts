@@ -2,10 +2,11 @@
 import { randomBytes } from 'node:crypto'
 import { expect, onTestFinished } from 'vitest'
 import { openDatabase } from '../../../src/controllers/operator/connections/open-database.ts'
+import { createPool, type Pool } from '../../../src/controllers/operator/connections/pool.ts'
 import type { Resolve } from '../../../src/controllers/operator/connections/replicas.ts'
 import type { Timing } from '../../../src/controllers/operator/converge/preparation.ts'
 import { valueId } from '../../../src/credentials/secret/value-location.ts'
-import type { Driver } from '../../../src/databases/connection.ts'
+import type { Connection } from '../../../src/databases/connection.ts'
 import type {
   Database,
   DesiredPassword,
@@ -29,10 +30,18 @@ export type Account = ReturnType<Kit['account']>
 type Spec = Partial<Omit<DesiredUser, 'password' | 'secretVersion'>>
 
 interface Ways {
-  readonly connect?: Driver['connect']
+  readonly pool?: Pool
   readonly resolve?: Resolve
   readonly timing?: Timing
 }
+
+/** A pool of real connections, with some of their calls replaced. */
+export const poolWith = (replace: (connection: Connection) => Partial<Connection>): Pool =>
+  createPool(async (endpoint, host) => {
+    const client = await SERVERS[endpoint.engine].connect(endpoint, host)
+    const withReplacements = (connection: Connection) => ({ ...connection, ...replace(connection) })
+    return { ...client, bind: (binding) => withReplacements(client.bind(binding)) }
+  })
 
 /** MySQL hides that a user does not exist by picking any plug-in for it, also one that is not loaded. */
 export const REJECTED =
@@ -59,9 +68,9 @@ export function createKit(engine: Endpoint['engine'], server: () => DatabaseServ
   const verifiers: string[] = []
   let accounts = 0
 
-  function open(changes: Partial<Endpoint> = {}, { connect, resolve, timing }: Ways = {}): Database {
+  function open(changes: Partial<Endpoint> = {}, ways: Ways = {}): Database {
     const endpoint = { ...server().endpoint, ...changes }
-    const { converge, ...others } = openDatabase(endpoint, connect, resolve, timing)
+    const { converge, ...others } = openDatabase(endpoint, ways)
     onTestFinished(others.close)
     return {
       ...others,

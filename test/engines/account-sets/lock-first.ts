@@ -1,10 +1,8 @@
 /** Nothing that has gone wrong keeps a revoked user unlocked. */
 import { expect, test } from 'vitest'
 import { ABANDONED_SECONDS } from '../../../src/controllers/operator/converge/mutex.ts'
-import type { Driver } from '../../../src/databases/connection.ts'
-import { SERVERS } from '../../../src/databases/index.ts'
 import { eventually } from '../../support/eventually.ts'
-import { isAlive, type Kit, OWNER } from './kit.ts'
+import { isAlive, type Kit, OWNER, poolWith } from './kit.ts'
 import { startProxy } from './proxy.ts'
 
 export function testLockFirst(kit: Kit): void {
@@ -72,7 +70,7 @@ function testMissingPrivilege({ account, engine, forThisTest, isPostgresql, open
   })
 }
 
-function testSilence({ account, engine, isPostgresql, open, server }: Kit): void {
+function testSilence({ account, isPostgresql, open, server }: Kit): void {
   test('an unresponsive replica does not delay the lock', async () => {
     const user = account()
     const password = await user.live()
@@ -91,18 +89,16 @@ function testSilence({ account, engine, isPostgresql, open, server }: Kit): void
   })
 
   /** To this driver, every holder of a lock seems to have been silent for longer. */
-  const later: Driver['connect'] = async (...way) => {
-    const connection = await SERVERS[engine].connect(...way)
-    const tryMutex: typeof connection.tryMutex = async (name) => {
+  const later = poolWith((connection) => ({
+    async tryMutex(name) {
       const answer = await connection.tryMutex(name)
       if (answer.is !== 'held' || !answer.by) return answer
       return {
         ...answer,
         by: { ...answer.by, silentSeconds: answer.by.silentSeconds + ABANDONED_SECONDS - 1 },
       }
-    }
-    return { ...connection, tryMutex }
-  }
+    },
+  }))
 
   test('the operator terminates its own stale connection that still holds the lock', async () => {
     const user = account()
@@ -115,7 +111,7 @@ function testSilence({ account, engine, isPostgresql, open, server }: Kit): void
     const silent = open({ port: proxy.port }).converge(OWNER, [{ ...user.desired(), reread }])
     await eventually('the connection is silent', async () => proxy.isHolding())
 
-    await user.apply(open({}, { connect: later }))
+    await user.apply(open({}, { pool: later }))
     expect(await user.admits(password)).toBe(true)
     await eventually('the silent connection has ended', async () => !proxy.isConnected())
     await silent

@@ -6,6 +6,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { textAt } from '../../../src/core/json.ts'
 import type { Endpoint } from '../../../src/databases/database.ts'
 import { SERVERS } from '../../../src/databases/index.ts'
+import { createScans } from '../../../src/databases/scans.ts'
 import { serve } from '../../support/network/loopback.ts'
 
 const PASSWORD = 'q7Zp2Lw9Xk4Vb8Nm'
@@ -56,8 +57,9 @@ test.each([
     replicas: [],
     tls: { mode: 'disable' },
   }
-  const connection = await SERVERS[engine].connect(endpoint, endpoint)
-  onTestFinished(connection.close)
+  const client = await SERVERS[engine].connect(endpoint, endpoint)
+  onTestFinished(client.close)
+  const connection = client.bind({ endpoint, scans: createScans()(new Map()), inspect: (work) => work() })
 
   const change = { do: 'setPassword', verifier: VERIFIER, validUntil: 0, marker: { owner: 'o' } } as const
   const error = inspect(await connection.change('jane', change).catch((caught: unknown) => caught), {

@@ -1,8 +1,7 @@
-/** Finds the servers behind the names in `server.replicas`, and keeps a connection to each. */
+/** Finds the servers behind the names in `server.replicas`, and connects to each. */
 import { lookup } from 'node:dns/promises'
 import { isIPv4 } from 'node:net'
-import type { Connection } from '../../../databases/connection.ts'
-import type { HostAndPort } from '../../../databases/database.ts'
+import type { Endpoint, HostAndPort } from '../../../databases/database.ts'
 import {
   connectionFailed,
   nameOf,
@@ -12,7 +11,11 @@ import {
   withTimeout,
 } from '../../../databases/errors.ts'
 import type { Replica } from '../converge/sessions.ts'
-import { createHostConnection } from './host-connection.ts'
+import type { Ticket } from './budgets.ts'
+import type { SharedHost } from './hosts.ts'
+import { withConnection, withLease } from './lease.ts'
+import { joinPool, type Member } from './member.ts'
+import type { Pool } from './pool.ts'
 
 export type Resolve = (host: string) => Promise<readonly string[]>
 
@@ -25,22 +28,25 @@ export async function resolveHost(host: string): Promise<readonly string[]> {
 /** How long a sweep waits for a replica. The next revocation waits behind that sweep, so a second wait is short. */
 export const REPLICA_WAIT_MS = { usual: 5000, afterOutage: 250 }
 
-export function createReplicas(
-  hosts: readonly HostAndPort[],
-  connect: (host: HostAndPort) => Promise<Connection>,
-  resolve: Resolve,
-) {
-  const names = hosts.map((host) => ({
-    host,
-    resolve: withBoundedWait(host, () => addressesOf(host, resolve)),
-    withLastSeen: rememberReadOnly(),
-  }))
+export type Replicas = ReturnType<typeof createReplicas>
+
+export function createReplicas(pool: Pool, endpoint: Endpoint, resolve: Resolve) {
+  const names = endpoint.replicas.map((host) => {
+    const { shared, leave } = pool.hosts.join(nameOf(host))
+    const waitFor = createBoundedWait<readonly string[]>(host, shared)
+    return {
+      host,
+      resolve: () => waitFor(() => addressesOf(host, resolve)),
+      withLastSeen: rememberReadOnly(),
+      leave,
+    }
+  })
   const servers = new Map<string, ReturnType<typeof createServer>>()
 
-  async function reach(host: HostAndPort): Promise<Replica> {
-    const server = servers.get(nameOf(host)) ?? createServer(host, connect)
+  async function reach(host: HostAndPort, ticket: Ticket): Promise<Replica> {
+    const server = servers.get(nameOf(host)) ?? createServer(host, joinPool(pool, endpoint, host))
     servers.set(nameOf(host), server)
-    return server.reach()
+    return server.reach(ticket)
   }
 
   function closeExcept(replicas: readonly Replica[]): void {
@@ -52,11 +58,11 @@ export function createReplicas(
   }
 
   /** For one sweep. Each server appears once, and the primary never, whichever names lead to them. */
-  async function find(primaryId: string): Promise<readonly Replica[]> {
+  async function find(primaryId: string, ticket: Ticket): Promise<readonly Replica[]> {
     const reaching = names.map(({ host, resolve, withLastSeen }) =>
       resolve()
         .then(
-          (addresses) => Promise.all(addresses.map((address) => reach({ ...host, address }))),
+          (addresses) => Promise.all(addresses.map((address) => reach({ ...host, address }, ticket))),
           (error: unknown) => [unreachable(host, error)],
         )
         .then(withLastSeen),
@@ -70,7 +76,12 @@ export function createReplicas(
     )
   }
 
-  return { find, close: () => closeExcept([]) }
+  function close(): void {
+    closeExcept([])
+    for (const { leave } of names) leave()
+  }
+
+  return { find, close }
 }
 
 /** For the servers behind one name: gives an unreachable one the `isReadOnly` that it had when it last answered. */
@@ -95,27 +106,25 @@ async function addressesOf(host: HostAndPort, resolve: Resolve): Promise<readonl
   }
 }
 
-function createServer(host: HostAndPort, connect: (host: HostAndPort) => Promise<Connection>) {
-  const hostConnection = createHostConnection(() => connect(host))
-  let isClosed = false
+type Seen = Pick<Replica, 'serverId' | 'isReadOnly'>
 
-  const check = withBoundedWait(host, async () => {
-    try {
+function createServer(host: HostAndPort, member: Member) {
+  const waitFor = createBoundedWait<Seen>(host, member.shared)
+
+  const check = (ticket: Ticket): Promise<Seen> =>
+    withLease(member, ticket, async (lease) => {
       // If a new connection fails, the old one can still terminate sessions.
-      if (hostConnection.isOld()) await hostConnection.renew().catch(() => undefined)
-      return await hostConnection.use(async (connection) => {
+      if (lease.isOld()) await lease.renew().catch(() => undefined)
+      return lease.use(async (connection) => {
         await connection.checkAdminUser()
         return { serverId: connection.serverId, isReadOnly: await connection.isReadOnly?.() }
       })
-    } finally {
-      if (isClosed) hostConnection.close()
-    }
-  })
+    })
 
-  async function reach(): Promise<Replica> {
-    let seen: Pick<Replica, 'serverId' | 'isReadOnly'>
+  async function reach(ticket: Ticket): Promise<Replica> {
+    let seen: Seen
     try {
-      seen = await check()
+      seen = await waitFor(() => check(ticket))
     } catch (error) {
       return unreachable(host, error)
     }
@@ -125,7 +134,7 @@ function createServer(host: HostAndPort, connect: (host: HostAndPort) => Promise
       if (outage !== undefined) throw outage
       try {
         // The connection may have been replaced, and a new one must first find out how to terminate sessions.
-        return await hostConnection.use((connection) =>
+        return await withConnection(member, ticket, (connection) =>
           connection.checkAdminUser().then(() => work(connection)),
         )
       } catch (error) {
@@ -133,33 +142,31 @@ function createServer(host: HostAndPort, connect: (host: HostAndPort) => Promise
         throw error
       }
     }
-    return { name: nameOf(host), ...seen, use }
+    return { name: nameOf(host), ...seen, shared: member.shared, use }
   }
 
-  function close(): void {
-    isClosed = true
-    hostConnection.close()
-  }
-  return { reach, close }
+  return { reach, close: member.leave }
 }
 
 function unreachable(host: HostAndPort, error: unknown): Replica {
   const outage = error instanceof Rejection ? notPrepared(host, error.message) : error
   if (!(outage instanceof Outage)) throw error
-  return { name: nameOf(host), outage, use: () => Promise.reject(outage) }
+  return { name: nameOf(host), outage, shared: {}, use: () => Promise.reject(outage) }
 }
 
 /**
- * Gives up on a slow call, but lets it continue. The next call joins it, and waits only briefly if the last one failed.
+ * Gives up on a slow call, but lets it continue. The next call joins it, and waits only briefly if the last one failed,
+ * or if another AccountSet has given up on this host.
  */
-function withBoundedWait<T>(host: HostAndPort, call: () => Promise<T>): () => Promise<T> {
+function createBoundedWait<T>(host: HostAndPort, shared: SharedHost): (call: () => Promise<T>) => Promise<T> {
   let running: Promise<T> | undefined
   let failure: unknown
 
-  async function run(): Promise<T> {
+  async function run(call: () => Promise<T>): Promise<T> {
     try {
       const result = await call()
       failure = undefined
+      shared.silence = undefined
       return result
     } catch (error) {
       failure = error
@@ -169,12 +176,14 @@ function withBoundedWait<T>(host: HostAndPort, call: () => Promise<T>): () => Pr
     }
   }
 
-  return async () => {
+  return async (call) => {
+    failure ??= shared.silence
     const waitMs = failure === undefined ? REPLICA_WAIT_MS.usual : REPLICA_WAIT_MS.afterOutage
-    running ??= run()
+    running ??= run(call)
     try {
       return await withTimeout(host, waitMs, running)
     } catch (error) {
+      if (failure === undefined && error instanceof Outage) shared.silence = error
       failure ??= error
       throw failure
     }

@@ -5,7 +5,7 @@
 import { countOf } from '../../../core/text.ts'
 import type { Comparison, Difference } from '../../comparison.ts'
 import { Outage, Rejection } from '../../errors.ts'
-import { type Client, identifier, type Query } from '../client.ts'
+import { identifier, type Query, type QueryIn } from '../client.ts'
 import { comparisonsIn, HERE, HERE_AND_SHARED, type ObjectRow, toParameter } from './objects.ts'
 import { toCopyScript, toObjectDifferences } from './statements.ts'
 
@@ -45,7 +45,7 @@ type Objects = readonly ObjectRow[] | undefined
  * For one connection. A database is visited again only after its rows or a password have changed. A further privilege
  * on the same object changes neither, and is found by the next connection.
  */
-export function createDatabaseComparer(query: Query, connectTo: (database: string) => Promise<Client>) {
+export function createDatabaseComparer(query: Query, queryIn: QueryIn) {
   const known = new Map<string, { readonly key: string; readonly objects: Objects }>()
 
   /** A warning must not prevent a revocation from being reported. */
@@ -57,15 +57,11 @@ export function createDatabaseComparer(query: Query, connectTo: (database: strin
 
   /** The database's owner can shut the operator out, which must not look like an outage of the server. */
   async function visitOther(database: string, parameter: string): Promise<Objects> {
-    let client: Client | undefined
     try {
-      client = await connectTo(database)
-      return await client.query<ObjectRow>(IN_OTHER_DATABASE, [parameter])
+      return await queryIn<ObjectRow>(database, IN_OTHER_DATABASE, [parameter])
     } catch (error) {
       if (error instanceof Outage || error instanceof Rejection) return undefined
       throw error
-    } finally {
-      client?.close()
     }
   }
 

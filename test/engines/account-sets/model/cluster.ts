@@ -30,7 +30,7 @@ export function createCluster({ engine, host, port }: Endpoint, replicaPort?: nu
   const world = createTeamWorld({
     engine,
     privileges: {},
-    openDatabase: (endpoint) => openDatabase(endpoint, undefined, undefined, timing),
+    openDatabase: (endpoint) => openDatabase(endpoint, { timing }),
   })
   const server = { engine, host, port, database: DATABASE, createDatabase: true, tls: { mode: 'disable' } }
   const replicas = replicaPort === undefined ? [] : [`${host}:${replicaPort}`]

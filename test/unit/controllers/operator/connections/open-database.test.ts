@@ -6,7 +6,7 @@ import { openDatabase } from '../../../../../src/controllers/operator/connection
 import type { Change, Connection } from '../../../../../src/databases/connection.ts'
 import { CONNECT_MS } from '../../../../../src/databases/connection.ts'
 import type { DesiredUser, Endpoint } from '../../../../../src/databases/database.ts'
-import { serverInMemory } from '../server.ts'
+import { type MemoryConnection, poolOf, serverInMemory } from '../server.ts'
 
 const PASSWORD = 'q7Zp2Lw9Xk4Vb8Nm'
 const endpointOf = (engine: Endpoint['engine'], port: number): Endpoint => ({
@@ -56,7 +56,7 @@ describe('with a connection in memory', () => {
   function open(more: Partial<Connection> = {}) {
     const calls: string[] = []
     const record = async (call: string) => void calls.push(call)
-    const connection: Connection = {
+    const connection: MemoryConnection = {
       ...serverInMemory().connect(),
       findUsers: async () => new Map(),
       change: (_, change: Change) => record(change.do),
@@ -65,7 +65,7 @@ describe('with a connection in memory', () => {
       close: () => void record('close'),
       ...more,
     }
-    return { calls, database: openDatabase(endpointOf('postgresql', 0), async () => connection) }
+    return { calls, database: openDatabase(endpointOf('postgresql', 0), { pool: poolOf(() => connection) }) }
   }
 
   test.each([

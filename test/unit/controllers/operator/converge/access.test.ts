@@ -13,7 +13,7 @@ import { Outage, Rejection } from '../../../../../src/databases/errors.ts'
 import { readMarker, writeDatabaseMarker } from '../../../../../src/databases/ownership-marker.ts'
 import { roleNameOf } from '../../../../../src/databases/postgresql/level-roles.ts'
 import { readText } from '../../../../support/pages/page.ts'
-import { OWNER, serverInMemory } from '../server.ts'
+import { OWNER, poolOf, serverInMemory } from '../server.ts'
 
 const NOT_READY = { isReady: false }
 const READ = { isReady: true, privileges: { memberOf: ['shop_read'] } }
@@ -78,9 +78,12 @@ function createShop(changes: Partial<Endpoint> = {}, waitMs = 600_000) {
     ...{ engine: 'postgresql', host: 'db', port: 1, username: 'mintonce', database: 'shop' },
     ...{ replicas: [], tls: { mode: 'disable' }, ...changes },
   }
-  const database = openDatabase(endpoint, async () => server.connect(), undefined, {
-    now: () => shop.now,
-    waitMs,
+  const database = openDatabase(endpoint, {
+    pool: poolOf(server.connect),
+    timing: {
+      now: () => shop.now,
+      waitMs,
+    },
   })
   onTestFinished(database.close)
   return shop

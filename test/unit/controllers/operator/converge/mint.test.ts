@@ -5,7 +5,7 @@ import type { Connection, MutexAnswer } from '../../../../../src/databases/conne
 import type { DesiredPassword, DesiredUser, Endpoint } from '../../../../../src/databases/database.ts'
 import { Outage, Rejection } from '../../../../../src/databases/errors.ts'
 import { readyTeam } from '../reconcile/teams/place.ts'
-import { OWNER, serverInMemory } from '../server.ts'
+import { type MemoryConnection, OWNER, poolOf, serverInMemory } from '../server.ts'
 
 const verifier = `SCRAM-SHA-256$4096:${'A'.repeat(22)}==$${'A'.repeat(43)}=:${'A'.repeat(43)}=`
 const MINTED = { is: 'live', id: 'p2', verifier } as const
@@ -26,7 +26,7 @@ function user(username: string, password: DesiredPassword, more: Partial<Desired
 function open(overrides: Partial<Connection> = {}) {
   const server = Object.assign(serverInMemory(['jane', 'joe']), { overrides })
   const calls: string[] = []
-  const record: ProxyHandler<Connection> = {
+  const record: ProxyHandler<MemoryConnection> = {
     get(connection, name: keyof Connection) {
       const value = connection[name]
       if (typeof value !== 'function') return value
@@ -36,7 +36,7 @@ function open(overrides: Partial<Connection> = {}) {
       }
     },
   }
-  const { converge } = openDatabase(ENDPOINT, async () => new Proxy(server.connect(), record))
+  const { converge } = openDatabase(ENDPOINT, { pool: poolOf(() => new Proxy(server.connect(), record)) })
   const mint = (jane: Partial<DesiredUser> = {}, ...others: DesiredUser[]) =>
     converge(OWNER, [user('jane', MINTED, jane), ...others])
   return { server, calls, mint }

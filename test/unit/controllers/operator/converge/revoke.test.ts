@@ -1,6 +1,6 @@
 /** The order of a revoke, and what it waits for, with servers in memory and a clock that the test moves. */
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import { MAX_AGE_MS } from '../../../../../src/controllers/operator/connections/host-connection.ts'
+import { MAX_AGE_MS } from '../../../../../src/controllers/operator/connections/lease.ts'
 import { openDatabase } from '../../../../../src/controllers/operator/connections/open-database.ts'
 import { REPLICA_WAIT_MS } from '../../../../../src/controllers/operator/connections/replicas.ts'
 import type { Connection } from '../../../../../src/databases/connection.ts'
@@ -12,7 +12,7 @@ import type {
   UserResult,
 } from '../../../../../src/databases/database.ts'
 import { ConnectionLimit, Outage, Rejection } from '../../../../../src/databases/errors.ts'
-import { OWNER, serverInMemory } from '../server.ts'
+import { type MemoryConnection, OWNER, poolOf, serverInMemory } from '../server.ts'
 
 const verifier = `SCRAM-SHA-256$4096:${'A'.repeat(22)}==$${'A'.repeat(43)}=:${'A'.repeat(43)}=`
 const LIVE = { is: 'live', id: 'p1', verifier } as const
@@ -30,7 +30,7 @@ function user(username: string, password: DesiredPassword, more: Partial<Desired
 
 /** `hosts` says what each name or address leads to. `addresses` are those of the replicas' names. */
 function open(
-  hosts: Record<string, () => Connection | Promise<Connection>>,
+  hosts: Record<string, () => MemoryConnection | Promise<MemoryConnection>>,
   addresses: Record<string, string[]> = {},
   changes: Partial<Endpoint> = {},
 ) {
@@ -40,7 +40,10 @@ function open(
     ...changes,
   }
   const connect = async (_: Endpoint, { host, address = host }: HostAndPort) => (hosts[address] ?? never)()
-  const { converge } = openDatabase(endpoint, connect, async (host) => addresses[host] ?? [])
+  const { converge } = openDatabase(endpoint, {
+    pool: poolOf(connect),
+    resolve: async (host) => addresses[host] ?? [],
+  })
 
   /** Moves the clock until the pass has ended. */
   async function reconcile(...users: DesiredUser[]) {
@@ -181,7 +184,7 @@ describe('confirmation over a new connection', () => {
 
   test('is required to report a revocation as applied, but not to lock the user', async () => {
     const server = serverInMemory(['jane', 'joe'])
-    const hosts = { primary: (): Connection | Promise<Connection> => server.connect() }
+    const hosts = { primary: (): MemoryConnection | Promise<MemoryConnection> => server.connect() }
     const { reconcile } = open(hosts)
     await reconcile()
     hosts.primary = () => Promise.reject(new Outage('Unreachable', 'too many clients'))
@@ -211,7 +214,9 @@ describe('confirmation over a new connection', () => {
   })
 
   /** The first connection has become too old, and `next` takes the place of any later one. */
-  async function withOldConnection(next: (server: ReturnType<typeof serverInMemory>) => Promise<Connection>) {
+  async function withOldConnection(
+    next: (server: ReturnType<typeof serverInMemory>) => Promise<MemoryConnection>,
+  ) {
     const server = serverInMemory(['jane'])
     const requireWritable = vi.fn(async () => undefined)
     server.overrides = { requireWritable }

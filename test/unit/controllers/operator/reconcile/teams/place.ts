@@ -1,11 +1,10 @@
 /** A team's world with the operator's real planner, on a server in memory. */
 
 import { openDatabase } from '../../../../../../src/controllers/operator/connections/open-database.ts'
-import type { Connection } from '../../../../../../src/databases/connection.ts'
 import { Outage } from '../../../../../../src/databases/errors.ts'
 import type { TeamSpec } from '../../../../../../src/k8s/crds/account-set.ts'
 import { createTeamWorld } from '../../../../../support/in-memory/team-world.ts'
-import { serverInMemory } from '../../server.ts'
+import { type MemoryConnection, poolOf, serverInMemory } from '../../server.ts'
 
 const ROLES = ['readers', 'writers']
 
@@ -23,7 +22,7 @@ export function createTeamPlace(privileges: Partial<TeamSpec> = { memberOf: ['re
   db.overrides.findRoles = async (names) =>
     names.filter((name) => ROLES.includes(name)).map((name) => ({ name, canLogIn: false }))
 
-  async function connect(): Promise<Connection> {
+  async function connect(): Promise<MemoryConnection> {
     const entries = Object.entries(db.connect()).map(([name, value]) => {
       if (typeof value !== 'function' || name === 'close') return [name, value]
       async function recorded(...args: unknown[]) {
@@ -38,7 +37,10 @@ export function createTeamPlace(privileges: Partial<TeamSpec> = { memberOf: ['re
     return Object.fromEntries(entries)
   }
 
-  const world = createTeamWorld({ privileges, openDatabase: (endpoint) => openDatabase(endpoint, connect) })
+  const world = createTeamWorld({
+    privileges,
+    openDatabase: (endpoint) => openDatabase(endpoint, { pool: poolOf(connect) }),
+  })
 
   function member(person: string) {
     const self = world.member(person)

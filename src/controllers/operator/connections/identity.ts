@@ -1,0 +1,23 @@
+/** Decides which AccountSets may use the same client. */
+import { hash } from 'node:crypto'
+import type { Endpoint, HostAndPort } from '../../../databases/database.ts'
+import { listPasswords } from '../../../databases/passwords.ts'
+
+/**
+ * An identity is a digest of everything that a login depends on. It leaves out the name of the admin Secret, because
+ * each namespace may have its own copy.
+ */
+export function createIdentities(endpoint: Endpoint, { host, port, address }: HostAndPort) {
+  const { engine, username, adminDatabase, adminAuth, tls } = endpoint
+  // Without allowOpenSessions, an AccountSet may find a client unusable and close it, while its neighbor depends on it.
+  const login = [engine, username, adminDatabase, adminAuth === 'token', endpoint.allowOpenSessions === true]
+  const settings = digest([host, port, address, tls.mode, tls.ca, tls.cert, tls.key, ...login])
+  const withPassword = (password: string | undefined): string => digest([settings, password])
+  return {
+    withPassword,
+    /** One for each password that the admin Secret holds now. */
+    listCurrent: () => listPasswords(endpoint.passwordSource?.current() ?? endpoint).map(withPassword),
+  }
+}
+
+const digest = (values: readonly unknown[]): string => hash('sha256', JSON.stringify(values))
