@@ -14,7 +14,7 @@ const MAX_STARTS = 40
  * A resync can use up all slots and starts, and a revocation must not wait for it. Urgent work therefore has extra ones.
  * A namespace uses at most one extra slot at a time.
  */
-const EXTRA = { slots: 2, starts: 10 }
+const EXTRA = { slots: 2, starts: 10, running: 8 }
 
 interface Namespace {
   readonly urgent: Set<string>
@@ -100,8 +100,8 @@ export function createQueue(work: (key: string) => Promise<number | undefined>, 
   return { add, finishRunning: () => Promise.all(running.values()) }
 }
 
-const mayRunMore = (namespace: Namespace, allRunning: number): boolean =>
-  namespace.running === 0 || (namespace.running < MAX_RUNNING.ofNamespace && allRunning < MAX_RUNNING.all)
+const mayRunMore = ({ running }: Namespace, allRunning: number, extra = 0): boolean =>
+  running === 0 || (running < MAX_RUNNING.ofNamespace + extra && allRunning < MAX_RUNNING.all + extra)
 
 function createSlots(): Pool {
   let used = 0
@@ -128,7 +128,7 @@ function createExtraSlots(): Pool {
       holders.size < EXTRA.slots &&
       !holders.has(namespace) &&
       namespace.recentStarts < MAX_STARTS + EXTRA.starts &&
-      mayRunMore(namespace, allRunning),
+      mayRunMore(namespace, allRunning, EXTRA.running),
     take: (namespace) => void holders.add(namespace),
     release: (namespace) => void holders.delete(namespace),
   }

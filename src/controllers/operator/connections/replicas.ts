@@ -142,7 +142,7 @@ function createServer(host: HostAndPort, member: Member) {
         throw error
       }
     }
-    return { name: nameOf(host), ...seen, shared: member.shared, use }
+    return { name: nameOf(host), ...seen, setbacks: member.shared, use }
   }
 
   return { reach, close: member.leave }
@@ -151,7 +151,7 @@ function createServer(host: HostAndPort, member: Member) {
 function unreachable(host: HostAndPort, error: unknown): Replica {
   const outage = error instanceof Rejection ? notPrepared(host, error.message) : error
   if (!(outage instanceof Outage)) throw error
-  return { name: nameOf(host), outage, shared: {}, use: () => Promise.reject(outage) }
+  return { name: nameOf(host), outage, setbacks: {}, use: () => Promise.reject(outage) }
 }
 
 /**

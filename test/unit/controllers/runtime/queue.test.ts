@@ -89,6 +89,14 @@ test('slow work accumulates only to a limit, and a new namespace still gets a sl
   expect(started.at(-1)).toBe('e/0')
 })
 
+test('urgent work starts although slow work has reached its limit', async () => {
+  const { add, started } = queueOf(hangs)
+  for (const namespace of ['a', 'b']) addMany(add, namespace, 100)
+  await vi.advanceTimersByTimeAsync(100_000)
+  add('a/urgent', true)
+  expect(started.slice(64)).toEqual(['a/urgent'])
+})
+
 test('namespaces take turns', async () => {
   const { add, started } = queueOf(() => after(100))
   for (let number = 0; number < 20; number += 1) addMany(add, `busy-${number}`, 10)
