@@ -24,6 +24,9 @@ const KINDS = {
   preparation: { budget: 'databases', leavesOneFree: true },
 } as const
 
+/** A revocation can stay blocked for hours, and its retries must leave a connection for new work. */
+const MAX_RETRIES_AT_ONCE = 2
+
 export type WorkKind = keyof typeof KINDS
 
 const BY_URGENCY = Object.keys(KINDS) as readonly WorkKind[]
@@ -54,6 +57,8 @@ export function createBudgets() {
     const { budget, leavesOneFree } = KINDS[kind]
     const inUse = [...running].map((turn) => KINDS[turn.kind]).filter((each) => each.budget === budget)
     if (inUse.length >= CONNECTIONS_PER_BUDGET) return false
+    if (kind === 'retry' && inUse.filter((each) => each === KINDS.retry).length >= MAX_RETRIES_AT_ONCE)
+      return false
     return !leavesOneFree || inUse.filter((each) => each.leavesOneFree).length < CONNECTIONS_PER_BUDGET - 1
   }
 

@@ -26,11 +26,12 @@ test('each budget has four connections, and slow work leaves one of them to brie
 
 test('a new revocation goes ahead of a password, and a retry comes last', async () => {
   const { add, started, letWorkEnd } = createLine()
-  add(4, 'retry')
-  add(1, 'password')
+  add(3, 'retry')
+  add(2, 'password')
   add(1, 'revocation')
   letWorkEnd()
   await nextTurn()
+  expect(started.slice(0, 3)).toEqual(['a retry', 'a retry', 'a password'])
   expect(started.slice(3)).toEqual(['a revocation', 'a password', 'a retry'])
 })
 
