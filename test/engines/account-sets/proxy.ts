@@ -21,6 +21,7 @@ export async function startProxy(target: number) {
     cutsFrom: Number.POSITIVE_INFINITY,
     isHolding: () => held.length > 0,
     isConnected: () => sockets.size > 0,
+    countOpen: () => sockets.size,
     release() {
       proxy.holdsFrom = Number.POSITIVE_INFINITY
       for (const send of held.splice(0)) send()

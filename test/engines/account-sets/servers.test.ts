@@ -18,6 +18,7 @@ import { testReadBack } from './read-back.ts'
 import { testRepairs } from './repairs.ts'
 import { testReplacedCa } from './replaced-ca.ts'
 import { testRevokes } from './revokes.ts'
+import { testSharing } from './sharing.ts'
 import { testStoredCode } from './stored-code.ts'
 import { testTeams } from './teams.ts'
 import { testUnequalUsers } from './unequal-users.ts'
@@ -43,6 +44,7 @@ describe.each(FIELD_SERVERS.map((each) => [each.name, each] as const))(
     testReadBack(kit)
     testStoredCode(kit)
     testConnections(kit)
+    testSharing(kit)
     testAdminUser(kit, isImitation)
     testWarnings(kit)
     testAdminSecret(kit)

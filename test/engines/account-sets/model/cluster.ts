@@ -1,6 +1,7 @@
 /** The Kubernetes side of a history, in memory: the AccountSet, its Secrets, their backup, and the operator's process. */
 import { isDeepStrictEqual } from 'node:util'
 import { openDatabase } from '../../../../src/controllers/operator/connections/open-database.ts'
+import { createPool } from '../../../../src/controllers/operator/connections/pool.ts'
 import { createDatabaseCache } from '../../../../src/controllers/operator/reconcile/database-cache.ts'
 import { type Memory, reconcileAccountSet } from '../../../../src/controllers/operator/reconcile/reconcile.ts'
 import { toTimestamp } from '../../../../src/core/text.ts'
@@ -8,7 +9,7 @@ import { sleep } from '../../../../src/core/time-limit.ts'
 import type { Endpoint } from '../../../../src/databases/database.ts'
 import type { Access, AccountSet, AccountSetStatus } from '../../../../src/k8s/crds/account-set.ts'
 import type { Login } from '../../../support/databases/server.ts'
-import { RESYNC_MS, secretWith } from '../../../support/in-memory/operator-world.ts'
+import { createWorld, RESYNC_MS, secretWith } from '../../../support/in-memory/operator-world.ts'
 import { createTeamWorld, HOUR_MS } from '../../../support/in-memory/team-world.ts'
 import { type Anything, decode } from '../../../support/kube.ts'
 import { type Entry, type Holder, isPerson } from './history.ts'
@@ -27,14 +28,17 @@ export type Cluster = ReturnType<typeof createCluster>
 export function createCluster({ engine, host, port }: Endpoint, replicaPort?: number) {
   // Each pass waits for its preparation, however slow the machine is.
   const timing = { now: () => world.services.now(), waitMs: HOUR_MS }
+  const pool = createPool()
   const world = createTeamWorld({
     engine,
     privileges: {},
-    openDatabase: (endpoint) => openDatabase(endpoint, { timing }),
+    openDatabase: (endpoint) => openDatabase(endpoint, { pool, timing }),
   })
   const server = { engine, host, port, database: DATABASE, createDatabase: true, tls: { mode: 'disable' } }
   const replicas = replicaPort === undefined ? [] : [`${host}:${replicaPort}`]
   world.edit({ server: { ...server, replicas, adminSecret: 'admin' }, teams: [] })
+  const neighbor = createWorld([{ name: 'neighbor' }], 'neighbor', world.services.openDatabase)
+  neighbor.edit({ server: { ...world.set().spec.server, database: 'my_app', createDatabase: false } })
 
   const status = (): AccountSetStatus | undefined => world.set().status
   return {
@@ -42,8 +46,10 @@ export function createCluster({ engine, host, port }: Endpoint, replicaPort?: nu
     ...createSpec(world),
     ...createMintService(world),
     ...createBackup(world),
-    ...createOperator(world),
-    setAdminUser: (adminUser: Login) => void world.store(secretWith('admin', { ...adminUser })),
+    ...createOperator(world, neighbor),
+    setAdminUser(adminUser: Login) {
+      for (const each of [world, neighbor]) each.store(secretWith('admin', { ...adminUser }))
+    },
   }
 }
 
@@ -134,13 +140,28 @@ function createBackup(world: World) {
   }
 }
 
-function createOperator(world: World) {
-  const start = (): Memory => ({ databaseCache: createDatabaseCache(world.services), retries: 0 })
-  let memory = start()
+/** The neighbor is another AccountSet with the same admin user, so the two pass their connections back and forth. */
+function createOperator(world: World, neighbor: ReturnType<typeof createWorld>) {
+  const start = ({ services }: typeof neighbor): Memory => ({
+    databaseCache: createDatabaseCache(services),
+    retries: 0,
+  })
+  let memory = start(world)
+  let neighborMemory = start(neighbor)
+  const stop = () => Promise.all([memory.databaseCache.close(), neighborMemory.databaseCache.close()])
 
   async function restart(): Promise<void> {
-    await memory.databaseCache.close()
-    memory = start()
+    await stop()
+    memory = start(world)
+    neighborMemory = start(neighbor)
+  }
+
+  async function checkNeighbor(): Promise<void> {
+    neighbor.clock.aheadMs = world.clock.aheadMs
+    await reconcileAccountSet(neighbor.services, neighbor.watched(), neighborMemory)
+    const { reason, message } = neighbor.ready()
+    if (!['Applied', ...TRANSIENT_REASONS].includes(reason))
+      throw new Error(`the neighbor is not ready: ${message}`)
   }
 
   /**
@@ -149,6 +170,7 @@ function createOperator(world: World) {
    */
   async function settle(afterReconcile: () => Promise<void>, isReplicaPaused: boolean): Promise<void> {
     world.clock.aheadMs += RESYNC_MS
+    await checkNeighbor()
     for (let count = 0; count < MAX_RECONCILES; count++) {
       const before = world.set().status
       const { peopleDelay = RESYNC_MS } = await reconcileAccountSet(world.services, world.watched(), memory)
@@ -164,5 +186,5 @@ function createOperator(world: World) {
     }
     throw new Error(`the status does not settle: ${JSON.stringify(world.logged.slice(-3))}`)
   }
-  return { restart, settle, stop: () => memory.databaseCache.close() }
+  return { restart, settle, stop }
 }
