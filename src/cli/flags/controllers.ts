@@ -36,6 +36,8 @@ export interface DeliverCommand extends ControllerOptions {
     | undefined
   readonly group: string
   readonly consent: 'annotation' | 'rbac'
+  /** False if `--resync` is set. */
+  readonly skipsIdleLogins: boolean
   /** Set for `--once`. */
   readonly timeoutMs: number | undefined
 }
@@ -115,7 +117,11 @@ export function declareDeliver(program: Parser, onParsed: OnParsed<DeliverComman
         .choices(['annotation', 'rbac'])
         .default('annotation'),
     )
-    .option('--resync <TIME>', 'interval at which every Login is reconciled (default: 10m)', duration)
+    .option(
+      '--resync <TIME>',
+      'interval at which every Login is reconciled (default: 10m, but 1h for a healthy, unchanged Login unless --server is set)',
+      duration,
+    )
     .addOption(probesPortOption())
 
   parser.action((flags) => {
@@ -123,6 +129,7 @@ export function declareDeliver(program: Parser, onParsed: OnParsed<DeliverComman
     const command: DeliverCommand = {
       is: 'deliver',
       ...toControllerOptions(flags, 600_000),
+      skipsIdleLogins: flags.resync === undefined,
       server: url && { url, tokenFile, caFile },
       group: flags.group ?? (url ? 'core.cozystack.io' : AGGREGATED_GROUP),
       consent,

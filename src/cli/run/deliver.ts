@@ -23,7 +23,7 @@ import { print } from './process.ts'
 
 /** Returns the exit code. */
 export async function runDeliver(command: DeliverCommand): Promise<number> {
-  const { server, group, consent, timeoutMs } = command
+  const { server, group, consent, skipsIdleLogins, timeoutMs } = command
   // With --once, standard output is for the result.
   const output = timeoutMs === undefined ? process.stdout : process.stderr
   const { fetch, common, serveUntilStopped } = await openControllerProcess(command, output)
@@ -39,6 +39,7 @@ export async function runDeliver(command: DeliverCommand): Promise<number> {
     controllerId: nameInstance(),
     onDelivery: metrics.onDelivery,
     watchedGroup: server ? undefined : group,
+    skipsIdleLogins,
   }
   if (timeoutMs !== undefined) return deliverOnce(options, timeoutMs)
 

@@ -21,6 +21,11 @@ test('by default it serves all namespaces through the APIService, and needs cons
   })
 })
 
+test('an explicit --resync disables the skipping of idle Logins, even with the default interval', () => {
+  expect(parse('')).toMatchObject({ resyncMs: 600_000, skipsIdleLogins: true })
+  expect(parse('--resync 10m')).toMatchObject({ resyncMs: 600_000, skipsIdleLogins: false })
+})
+
 test.each(['--server https://me:secret@x --token-file t', '--token=secret'])('%s is not quoted', (line) => {
   expect(parse(line)).toEqual({ is: 'mistake', message: expect.not.stringContaining('secret') })
 })

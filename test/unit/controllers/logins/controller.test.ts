@@ -138,7 +138,7 @@ async function withCredentials() {
   const credential = {
     metadata: { namespace: 'shop', name: 'a' },
     spec: { deliverTo: 'shop/app-199' },
-    status: {},
+    status: { password: {} },
   }
   const api = createPagedApi({ 'shop/credentials': [credential] })
   const urls: string[] = []

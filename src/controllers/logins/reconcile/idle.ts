@@ -1,0 +1,34 @@
+/** Decides whether a resync may skip a delivered Login for as long as its consumers stay the same. */
+import { hash } from 'node:crypto'
+import { fullName, type Login } from '../../../k8s/crds/login.ts'
+import type { LoginAccount } from '../accounts.ts'
+import { type Consumer, isPod } from '../consumers/consumers.ts'
+import type { Health } from '../health/health.ts'
+import { isServing } from '../health/pods.ts'
+import type { ObservedState } from '../plan/step.ts'
+
+export const digestConsumers = (consumers: readonly Consumer[]): string =>
+  hash('sha256', JSON.stringify(consumers))
+
+/** `consumers` includes the results of the restart dry runs. */
+export function isIdle(
+  { login, accounts, now }: ObservedState,
+  health: Health,
+  consumers: readonly Consumer[],
+): boolean {
+  if (health.degraded || health.restarts.length > 0) return false
+  // The verdict on a pod that is not serving can change with time alone.
+  if (consumers.some((consumer) => isPod(consumer) && !isServing(consumer, now))) return false
+  // Only another dry run shows that an admission policy allows the restart again.
+  if (consumers.some(({ restartRejection }) => restartRejection)) return false
+  return [...accounts.values()].every((account) => isCoveredByWatch(login, account))
+}
+
+function isCoveredByWatch(login: Login, { deliverTo, applied, unequalUsers }: LoginAccount): boolean {
+  // A watch event finds its Login through `deliverTo`, which is optional with `--consent rbac`.
+  if (deliverTo !== fullName(login.metadata)) return false
+  // The watch reads the engine's report separately, and sends no event when only this read has failed.
+  if (applied.reason === 'Unreadable') return false
+  // The watch reports that two users differ, but not which difference remains.
+  return unequalUsers === undefined
+}

@@ -1,0 +1,66 @@
+/**
+ * Selects the Logins that a resync reconciles while the watches work. The watches report changes to a Login, its Secret
+ * and its accounts, which leaves the clock and the consumers to check.
+ */
+import { forEachLimited } from '../../core/concurrency.ts'
+import { fullName, type Login, secretOf } from '../../k8s/crds/login.ts'
+import type { Cluster } from './cluster.ts'
+import { digestConsumers } from './reconcile/idle.ts'
+import type { Memory } from './reconcile/services.ts'
+
+/** Limits how long a change that no watch reports, such as a lost permission, can go unnoticed. */
+const FULL_READ_MS = 3600_000
+/** The lists of all namespaces share one memory budget. */
+const NAMESPACES_AT_ONCE = 4
+
+export interface ResyncEntry extends Pick<Memory, 'idleConsumers'> {
+  login: Login
+  /** Logins are numbered consecutively, which divides their hourly full reads evenly among the resyncs. */
+  readonly serial: number
+  /** Set if the last reconciliation ended with `Delivered`: the summary that it began with, and when the next is due. */
+  delivered?: { readonly login: Login; readonly dueAt: number } | undefined
+}
+
+interface Options {
+  readonly cluster: Pick<Cluster, 'findConsumers'>
+  readonly wake: (key: string) => void
+  readonly resyncMs: number
+  readonly now: () => number
+  readonly signal: AbortSignal
+}
+
+/** Call the result once for each resync. It never rejects. */
+export function createSelectiveResync({ cluster, wake, resyncMs, now, signal }: Options) {
+  const turns = Math.max(Math.floor(FULL_READ_MS / resyncMs), 1)
+  let turn = 0
+
+  function maySkip({ login, serial, delivered, idleConsumers }: ResyncEntry): boolean {
+    if (!delivered || !idleConsumers || serial % turns === turn) return false
+    // An edited status does not trigger a reconciliation, but it does replace the summary.
+    if (delivered.login !== login) return false
+    // Only a reconciliation sets the timer for work that is due before the next resync.
+    return delivered.dueAt > now() + resyncMs
+  }
+
+  async function checkConsumers({ login, idleConsumers }: ResyncEntry): Promise<void> {
+    const isUnchanged = await cluster.findConsumers(secretOf(login)).then(
+      (consumers) => digestConsumers(consumers) === idleConsumers,
+      // The reconciliation reports the failure.
+      () => false,
+    )
+    if (!isUnchanged) wake(fullName(login.metadata))
+  }
+
+  /** Concurrent checks share one round of lists. */
+  async function checkNamespace(entries: readonly ResyncEntry[]): Promise<void> {
+    await Promise.all(entries.map(checkConsumers))
+  }
+
+  return async function resync(entries: Iterable<ResyncEntry>): Promise<void> {
+    turn = (turn + 1) % turns
+    const { idle = [], due = [] } = Object.groupBy(entries, (entry) => (maySkip(entry) ? 'idle' : 'due'))
+    for (const { login } of due) wake(fullName(login.metadata))
+    const namespaces = Map.groupBy(idle, ({ login }) => login.metadata.namespace)
+    await forEachLimited([...namespaces.values()], NAMESPACES_AT_ONCE, checkNamespace, signal)
+  }
+}
