@@ -135,6 +135,12 @@ export async function until(what: string, isSo: () => unknown): Promise<void> {
     if (performance.now() > end) throw new Error(`not within two minutes: ${what}`)
 }
 
+/** Waits for both even if one fails, so that the other cannot start servers after the cleanup. */
+export async function whenBoth<T>(first: Promise<T>, second: Promise<T>): Promise<readonly [T, T]> {
+  await Promise.allSettled([first, second])
+  return Promise.all([first, second])
+}
+
 /** Starts something that rows share when the first one needs it. It ends with the process. */
 export function shared<T>(start: (bench: Bench) => Promise<T>): (bench: Bench) => Promise<T> {
   let started: Promise<T> | undefined

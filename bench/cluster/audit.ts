@@ -46,7 +46,7 @@ const createTally = () => ({
   /** The operator reads the admin Secret in each resync of an AccountSet. */
   driftChecks: 0,
   /** The Login controller reads the Secret of a Login in each reconciliation. */
-  logins: { reconciliations: 0, secrets: new Set<string>(), lastCallAt: 0 },
+  logins: { secrets: new Set<string>(), lastCallAt: 0 },
 })
 
 export type Tally = ReturnType<typeof createTally>
@@ -63,7 +63,6 @@ function count(tally: Tally, event: AuditEvent): void {
   if (name !== 'logins' || verb === 'watch') return
   tally.logins.lastCallAt = Date.parse(event.stageTimestamp)
   if (verb !== 'get' || resource !== 'secrets') return
-  tally.logins.reconciliations += 1
   tally.logins.secrets.add(requestURI)
 }
 

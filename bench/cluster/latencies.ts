@@ -1,4 +1,4 @@
-/** The four latencies of the row. Each sample concerns another AccountSet. */
+/** The latencies in a seeded cluster. Each sample concerns another AccountSet. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Answer } from '../../src/client/client.ts'
 import { loginsPath } from '../../src/k8s/client/paths.ts'
@@ -104,7 +104,7 @@ export const LATENCIES = {
   revoke: {
     what: 'from a revocation to the end of the session',
     goal: 1.3,
-    rounds: 21,
+    rounds: 41,
     pauseMs: 100,
     time: timeRevocation,
   },
@@ -121,13 +121,13 @@ export const LATENCIES = {
 export async function compareLatency(
   bench: Bench,
   { what, goal, time, ...plan }: (typeof LATENCIES)[keyof typeof LATENCIES],
-  large: Cluster,
-  small: Cluster,
+  ours: Cluster,
+  baseline: Cluster,
 ): Promise<Line> {
   const timeIn = (cluster: Cluster) => () =>
     time(cluster).catch((error: Error) => Promise.reject(new Error(`${cluster.label}: ${error.message}`)))
-  return inPairs(bench, { ...plan, warmUp: 3 }, { ours: timeIn(large), baseline: timeIn(small) }).then(
-    (pairs) => ({ what, against: small.label, goal, ...pairs }),
+  return inPairs(bench, { ...plan, warmUp: 3 }, { ours: timeIn(ours), baseline: timeIn(baseline) }).then(
+    (pairs) => ({ what, against: baseline.label, goal, ...pairs }),
     (error: Error) => ({ what, result: error.message, goal: { limit: goal, isMet: false } }),
   )
 }

@@ -42,6 +42,10 @@ const childrenOf = (pid: number): readonly string[] =>
 export const findChild = (text: string): number =>
   Number(childrenOf(process.pid).find((pid) => read(pid, 'cmdline').includes(text)))
 
-/** The CPU time of a process and its children. */
-export const readFamilyCpuMs = (pid: number): number =>
-  [pid, ...childrenOf(pid)].reduce<number>((sum, each) => sum + readStat(each).cpuMs, 0)
+/** The CPU time of a process and its children, including those that have exited. */
+export function readFamilyCpuMs(pid: number): number {
+  const family = [pid, ...childrenOf(pid)].map(readStat)
+  // The time of a child that exits during the reads moves to the parent, which has already been read.
+  if (family.slice(1).some(({ parent }) => parent !== pid)) return readFamilyCpuMs(pid)
+  return family.reduce((sum, { cpuMs }) => sum + cpuMs, 0)
+}

@@ -31,7 +31,7 @@ const inSet =
   (text) =>
     text.replaceAll(EXEMPLAR.namespace, namespace).replaceAll(EXEMPLAR.set, set)
 
-/** Each namespace has its own server. With the exemplar's port, the operator would move every account. */
+/** A namespace may have its own server. With the exemplar's port, the operator would move every account. */
 function toServerOf({ serverOf }: Cluster, { namespace }: SetName): Rewrite {
   const exemplarPort = new RegExp(`\\b${serverOf(EXEMPLAR.namespace).endpoint.port}\\b`, 'g')
   return (text) => text.replace(exemplarPort, String(serverOf(namespace).endpoint.port))

@@ -79,8 +79,7 @@ export function settleLogins(cluster: Cluster, from: Build, limitMs: number): Pr
     await cluster.start('mint', from)
     await cluster.start('logins', from)
   }
-  // The benchmark revokes some.
-  const isAtRest = (login: Login) => ['Delivered', 'Revoked'].includes(readyCondition(login)?.reason ?? '')
+  const isAtRest = (login: Login) => readyCondition(login)?.reason === 'Delivered'
   return settle(
     cluster,
     'the Login controller has',

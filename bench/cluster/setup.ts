@@ -1,4 +1,4 @@
-/** A control plane with deploy/complete and a PostgreSQL server for each namespace, in which components can be started and replaced. */
+/** A control plane with deploy/complete and PostgreSQL servers, in which components can be started and replaced. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -23,8 +23,13 @@ type DatabaseServer = Awaited<ReturnType<typeof startPostgresql>>
 
 export type Cluster = Awaited<ReturnType<typeof startCluster>>
 
-/** Starts an empty cluster with room for this many AccountSets. */
-export async function startCluster({ atEnd }: Pick<Bench, 'atEnd'>, label: string, setCount: number) {
+/** Starts an empty cluster with room for this many AccountSets. By default, each namespace has its own server. */
+export async function startCluster(
+  { atEnd }: Pick<Bench, 'atEnd'>,
+  label: string,
+  setCount: number,
+  { hasOneServer = false } = {},
+) {
   const folder = await mkdtemp(join(tmpdir(), 'mintonce-bench-audit.'))
   const plane = await startControlPlane({
     isPlain: true,
@@ -34,8 +39,8 @@ export async function startCluster({ atEnd }: Pick<Bench, 'atEnd'>, label: strin
   atEnd(plane.stop)
   const sets = listSets(setCount)
   const servers = new Map<string, DatabaseServer>()
-  for (const [namespace, own] of Map.groupBy(sets, (set) => set.namespace)) {
-    // Each AccountSet keeps a connection, and the connections of a replaced operator may linger.
+  for (const [namespace, own] of Map.groupBy(sets, (set) => (hasOneServer ? '' : set.namespace))) {
+    // A released operator may hold a connection for each AccountSet, and a second one while it reconnects.
     const settings = { max_connections: 2 * own.length + 100, shared_buffers: '32MB' }
     const server = await startPostgresql('debian', { settings })
     atEnd(server.stop)
@@ -70,7 +75,7 @@ export async function startCluster({ atEnd }: Pick<Bench, 'atEnd'>, label: strin
     label,
     sets,
     plane,
-    /** The exemplar uses the first server. */
+    /** A namespace without its own server, such as that of the exemplar, uses the first one. */
     serverOf: (namespace: string) => (servers.get(namespace) ?? [...servers.values()][0]) as DatabaseServer,
     admin: adminOf(plane.adminFetch),
     components: components as ReadonlyMap<ComponentName, Component>,
@@ -93,6 +98,14 @@ export async function startCluster({ atEnd }: Pick<Bench, 'atEnd'>, label: strin
       etcd: readProcess(pids.etcd)?.cpuMs ?? 0,
       PostgreSQL: pids.postmasters.reduce((sum, pid) => sum + readFamilyCpuMs(pid), 0),
     }),
+
+    /** The operator's open connections to all servers. */
+    async countConnections(): Promise<number> {
+      const sessions = [...servers.values()].map(({ asAdmin, endpoint }) =>
+        asAdmin(`SELECT pid FROM pg_stat_activity WHERE usename = '${endpoint.username}'`),
+      )
+      return (await Promise.all(sessions)).flat().length
+    },
 
     /** A client of the mint service that acts as this user, with every permission. */
     clientOf(user: string) {

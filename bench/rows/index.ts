@@ -5,6 +5,7 @@ import { check } from './check.ts'
 import { cluster } from './cluster.ts'
 import { convert, expiry, list, sweep } from './fleet.ts'
 import { formats } from './formats.ts'
+import { idle } from './idle.ts'
 import { logins } from './logins.ts'
 import { memory, mint, throughput, watch } from './mint.ts'
 import { operator } from './operator.ts'
@@ -13,6 +14,7 @@ import { pods, standalone, wait } from './pods.ts'
 import { pooler } from './pooler.ts'
 import { release } from './release.ts'
 import { session } from './session.ts'
+import { single } from './single.ts'
 import { start } from './start.ts'
 import { tables } from './tables.ts'
 import { teams } from './teams.ts'
@@ -36,6 +38,8 @@ export const IN_PROCESSES: Readonly<Record<string, Row>> = {
   pooler,
   teams,
   release,
+  single,
+  idle,
   cluster,
   tables,
   verify,
