@@ -6,14 +6,14 @@ import {
   runOnce,
   startLoginController,
 } from '../../../../src/controllers/logins/controller.ts'
-import { type Memory, reconcileLogin } from '../../../../src/controllers/logins/reconcile/reconcile.ts'
+import * as reconciler from '../../../../src/controllers/logins/reconcile/reconcile.ts'
+import type { Memory } from '../../../../src/controllers/logins/reconcile/services.ts'
 import type { State } from '../../../../src/controllers/logins/status.ts'
 import { sleep } from '../../../../src/core/time-limit.ts'
 import { createPagedApi, times } from './paged-api.ts'
 
-vi.mock('../../../../src/controllers/logins/reconcile/reconcile.ts', () => ({ reconcileLogin: vi.fn() }))
 beforeEach(() => void vi.useFakeTimers())
-afterEach(() => void vi.useRealTimers())
+afterEach(() => void vi.useRealTimers().restoreAllMocks())
 
 const DELIVERED: State = { reason: 'Delivered', message: '' }
 const login = (index: number, more = {}) => ({
@@ -28,8 +28,8 @@ const login = (index: number, more = {}) => ({
   spec: { credentials: { names: ['a'] } },
 })
 
-function setUp(logins: readonly object[], pass: typeof reconcileLogin) {
-  vi.mocked(reconcileLogin).mockReset().mockImplementation(pass)
+function setUp(logins: readonly object[], pass: typeof reconciler.reconcileLogin) {
+  vi.spyOn(reconciler, 'reconcileLogin').mockImplementation(pass)
   const api = createPagedApi({ 'shop/logins': logins })
   const stop = new AbortController()
   onTestFinished(() => stop.abort())
@@ -58,7 +58,7 @@ test.each(Object.entries(WAYS))('%s: 30 idle Logins need one round of lists', as
   })
   void run(options)
   await vi.advanceTimersByTimeAsync(2000)
-  expect(reconcileLogin).toHaveBeenCalledTimes(30)
+  expect(reconciler.reconcileLogin).toHaveBeenCalledTimes(30)
   expect(calls.filter(({ list }) => list === 'shop/pods')).toHaveLength(1)
 })
 
@@ -111,7 +111,7 @@ test.each(['SecretUnusable', 'RotationBlocked'])('a Login with the reason %s is 
   const { options } = setUp([login(0)], async () => ({ reason, message: '' }) as State)
   startLoginController(options)
   await vi.advanceTimersByTimeAsync(3500)
-  expect(reconcileLogin).toHaveBeenCalledTimes(4)
+  expect(reconciler.reconcileLogin).toHaveBeenCalledTimes(4)
 })
 
 test('between reconciliations, a namespace keeps a limited number of workloads in memory', async () => {
