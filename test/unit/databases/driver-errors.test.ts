@@ -1,6 +1,7 @@
 /** A server may quote a statement in its error, and the drivers add the SQL. Neither may leave a connection. */
+import { EventEmitter } from 'node:events'
 import { inspect } from 'node:util'
-import mysql2 from 'mysql2/promise'
+import mysql2 from 'mysql2'
 import pg from 'pg'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { textAt } from '../../../src/core/json.ts'
@@ -27,10 +28,12 @@ function fakeDrivers(fields: object): void {
     vi
       .spyOn(pg.Client.prototype, 'query')
       .mockImplementation(async (query) => ({ rows: answer(textAt(query, 'text') ?? '', fields) })),
-    vi.spyOn(mysql2, 'createConnection').mockResolvedValue({
-      ...{ on: () => undefined, end: async () => undefined },
-      query: async (sql: string) => [answer(sql, fields)],
-    } as never),
+    vi.spyOn(mysql2, 'createConnection').mockImplementation(() => {
+      const client = { end: async () => undefined, query: async (sql: string) => [answer(sql, fields)] }
+      const connection = Object.assign(new EventEmitter(), { promise: () => client })
+      queueMicrotask(() => connection.emit('connect'))
+      return connection as never
+    }),
   ]
   onTestFinished(() => {
     for (const spy of spies) spy.mockRestore()
