@@ -45,6 +45,20 @@ describe('the test vectors of SHA-crypt.txt, in the implementation and in the te
   })
 })
 
+test.each(['sha256', 'sha512'] as const)(
+  'SHA-crypt with %s agrees with the test verifier around the digest size and the cycle of 42 rounds',
+  (name) => {
+    const salt = Buffer.from('saltstring')
+    for (const length of [0, 1, 31, 32, 33, 63, 64, 65]) {
+      const password = LONG.slice(0, length)
+      for (const rounds of [1, 41, 42, 43, 85])
+        expect(shaCrypt(name, bytes(password), salt, rounds)).toBe(
+          another.shaCrypt(name, password, salt, rounds),
+        )
+    }
+  },
+)
+
 describe('caching_sha2_password', () => {
   // MySQL 8 reference manual, "SHOW CREATE USER Statement": BY 'secret', in two of its editions.
   test.each([
