@@ -43,7 +43,7 @@ export function expectNoSecrets(text: string, secrets: readonly string[]): void 
   )
 }
 
-/** Node prints an uncaught exception, an unhandled rejection or a warning as plain text among the JSON lines. */
+/** An uncaught exception or an unhandled rejection changes the exit code. A warning of Node or a driver is not JSON. */
 export async function expectCleanExit(controller: Running, secrets: readonly string[]): Promise<void> {
   const code = await controller.stop('SIGTERM')
   const lines = controller.output().trim().split('\n')
