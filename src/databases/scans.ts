@@ -1,32 +1,37 @@
 /** Reuses the results of costly queries. They may be out of date, so they must lead only to warnings. */
-import { isFresh } from '../core/time-limit.ts'
 
 /** For one AccountSet on one server. Each name must always be used with the same type. */
 export interface Scans {
   /**
    * For a query of the whole server that does not depend on the AccountSet. The AccountSets that share connections
-   * share its result, and each gets it only once. It therefore runs about once per resync, and never predates an
-   * AccountSet's previous check.
+   * share its result, and each gets it only once. It therefore runs about once per resync, and in every check of an
+   * AccountSet without neighbors.
    */
-  readonly shared: <T>(name: string, scan: () => Promise<T>) => Promise<T>
-  /** For a query about this AccountSet. It runs again when its result has reached that age, or `version` changes. */
-  readonly own: <T>(name: string, reuse: Reuse, scan: () => Promise<T>) => Promise<T>
+  readonly shared: <T>(name: string, scan: () => Promise<T>, mayReuse?: MayReuse<T>) => Promise<T>
+  /** For a query about this AccountSet. The result outlasts the connection. */
+  readonly own: <T>(name: string, scan: (last?: T) => Promise<T>, mayReuse: MayReuse<T>) => Promise<T>
+  /** Discards a result of `own`. */
+  readonly forget: (name: string) => void
 }
 
-interface Reuse {
-  readonly maxAgeMs: number
-  readonly version?: string
-}
+/** The age counts from the start of the scan. */
+type MayReuse<T> = (last: T, ageMs: number) => boolean
 
 interface Result {
   readonly value: unknown
   readonly startedAt: number
-  readonly version?: string | undefined
 }
 
 export type ScanResults = Map<string, Result>
 
 const MAX_SHARED_AGE_MS = 30_000
+
+const ageOf = ({ startedAt }: Result): number => performance.now() - startedAt
+
+async function run(scan: () => Promise<unknown>): Promise<Result> {
+  const startedAt = performance.now()
+  return { value: await scan(), startedAt }
+}
 
 /**
  * For one AccountSet. Only finished scans are shared, so that no AccountSet waits for another one's connection or gets
@@ -36,28 +41,26 @@ export function createScans(): (sharedResults: ScanResults) => Scans {
   const ownResults: ScanResults = new Map()
   const used = new WeakSet<Result>()
 
-  async function run(scan: () => Promise<unknown>, version?: string): Promise<Result> {
-    const startedAt = performance.now()
-    return { value: await scan(), startedAt, version }
-  }
-
   return (sharedResults) => ({
-    async shared<T>(name: string, scan: () => Promise<T>) {
+    async shared<T>(name: string, scan: () => Promise<T>, mayReuse: MayReuse<T> = () => true) {
       const last = sharedResults.get(name)
       const isUsable =
-        last && !used.has(last) && isFresh(last.startedAt, MAX_SHARED_AGE_MS, performance.now())
+        last && !used.has(last) && ageOf(last) < MAX_SHARED_AGE_MS && mayReuse(last.value as T, ageOf(last))
       const result = isUsable ? last : await run(scan)
-      sharedResults.set(name, result)
+      // A slow scan must not replace one that started later.
+      if (result.startedAt >= (sharedResults.get(name)?.startedAt ?? 0)) sharedResults.set(name, result)
       used.add(result)
       return result.value as T
     },
-    async own<T>(name: string, { maxAgeMs, version }: Reuse, scan: () => Promise<T>) {
+    async own<T>(name: string, scan: (last?: T) => Promise<T>, mayReuse: MayReuse<T>) {
       const last = ownResults.get(name)
-      const isUsable =
-        last && last.version === version && isFresh(last.startedAt, maxAgeMs, performance.now())
-      const result = isUsable ? last : await run(scan, version)
+      const result =
+        last && mayReuse(last.value as T, ageOf(last))
+          ? last
+          : await run(() => scan(last?.value as T | undefined))
       ownResults.set(name, result)
       return result.value as T
     },
+    forget: (name) => void ownResults.delete(name),
   })
 }

@@ -16,7 +16,10 @@ const STARTING = `
   SELECT DISTINCT pid AS id, 'starting' AS is FROM pg_locks LEFT JOIN pg_stat_activity activity USING (pid)
   WHERE locktype = 'virtualxid' AND pid IS NOT NULL AND (activity.pid IS NULL OR state = 'starting')`
 
-const KNOWN = `SELECT pid AS id, 'known' AS is, usename AS username FROM pg_stat_activity WHERE usename IS NOT NULL`
+/** For the column `usename`, the server would scan all roles. The parameter makes the client keep the plan. */
+const KNOWN = `
+  SELECT pid AS id, $1::text AS is, rolname AS username
+  FROM pg_stat_activity, LATERAL (SELECT rolname FROM pg_roles WHERE oid = usesysid LIMIT 1) r`
 
 const MUTEX_HOLDER = `
   SELECT pid AS id, usename = session_user AS "isOperator",
@@ -40,7 +43,7 @@ export function sessionCalls(query: Query) {
     async findPeers({ needsOnlyKnown } = {}) {
       // In the other order, a connection that finishes authenticating between the two queries would be in neither.
       const starting = needsOnlyKnown ? [] : await query<Peer>(STARTING)
-      return [...starting, ...(await query<Peer>(KNOWN))]
+      return [...starting, ...(await query<Peer>(KNOWN, ['known']))]
     },
     async terminateSessions(ids) {
       await query('SELECT pg_terminate_backend(pid) FROM unnest($1::int[]) pid', [ids])

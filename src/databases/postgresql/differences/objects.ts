@@ -45,6 +45,10 @@ export const toParameter = (comparisons: readonly Comparison[]): string =>
     })),
   )
 
+/** An item of a FROM list. For a plain join, the server would scan all roles. */
+export const lookUpRole = (condition: string): string =>
+  `LATERAL (SELECT * FROM pg_roles WHERE ${condition} LIMIT 1)`
+
 /** A user may own millions of large objects, and a revocation is reported only after this query. */
 const MAX_DEPENDENCIES = 10_000
 
@@ -56,8 +60,8 @@ const MAX_DEPENDENCIES = 10_000
 export const comparisonsIn = (parameter: string): string => `
   compared AS MATERIALIZED (
     SELECT given.*, h.oid AS holder_id, o.oid AS other_id, ARRAY(SELECT oid FROM pg_roles WHERE rolname = ANY(roles)) AS role_ids
-    FROM json_to_recordset(${parameter}::json) given (holder name, other name, roles name[], acts_as_role boolean, shared_role name)
-    JOIN pg_roles h ON h.rolname = holder JOIN pg_roles o ON o.rolname = other),
+    FROM json_to_recordset(${parameter}::json) given (holder name, other name, roles name[], acts_as_role boolean, shared_role name),
+      ${lookUpRole('rolname = holder')} h, ${lookUpRole('rolname = other')} o),
   held AS MATERIALIZED (
     SELECT own.* FROM compared, LATERAL (
       SELECT * FROM pg_shdepend WHERE refclassid = 'pg_authid'::regclass AND refobjid BETWEEN holder_id AND holder_id

@@ -2,7 +2,14 @@
 import type { Comparison, Difference } from '../../comparison.ts'
 import { rolesAmong } from '../../privilege.ts'
 import { identifier, literal } from '../client.ts'
-import { comparisonsIn, type ObjectRow, toCreateSharedRole, toParameter, UNSHARED_HERE } from './objects.ts'
+import {
+  comparisonsIn,
+  lookUpRole,
+  type ObjectRow,
+  toCreateSharedRole,
+  toParameter,
+  UNSHARED_HERE,
+} from './objects.ts'
 
 /**
  * Whoever creates an object chooses its name. A status cannot show a control character, and a character beyond ASCII
@@ -62,7 +69,7 @@ export interface AttributeRow {
 
 /** It needs `comparisonsIn`. Only REPLICATION is checked against the user that logs in. */
 export const ATTRIBUTES = `
-  SELECT holder, other, attribute FROM compared JOIN pg_roles h ON h.oid = holder_id JOIN pg_roles o ON o.oid = other_id,
+  SELECT holder, other, attribute FROM compared, ${lookUpRole('oid = holder_id')} h, ${lookUpRole('oid = other_id')} o,
     LATERAL (VALUES ('BYPASSRLS', h.rolbypassrls > o.rolbypassrls), ('CREATEDB', h.rolcreatedb > o.rolcreatedb),
       ('INHERIT', h.rolinherit > o.rolinherit AND current_setting('server_version_num')::int < 160000),
       ('REPLICATION', h.rolreplication > o.rolreplication)) attributes (attribute, differs)
