@@ -3,6 +3,7 @@ import type { Change, Privilege } from '../connection.ts'
 import { Denied, Rejection } from '../errors.ts'
 import { writeMarker } from '../ownership-marker.ts'
 import { identifier } from './client.ts'
+import { forgetDefiners } from './definers.ts'
 import { accountOf, PRIVILEGES, patternOf } from './names.ts'
 import { findHosts, findPrivilegesByWildcard } from './read-users.ts'
 import type { Dialect, Server } from './server.ts'
@@ -11,6 +12,8 @@ export const WRITE_MARKER =
   'INSERT INTO mintonce.users (username, note) VALUES (?, ?) ON DUPLICATE KEY UPDATE note = ?'
 
 export async function applyChange(server: Server, username: string, change: Change): Promise<void> {
+  // The user may have stored code since the last search.
+  if (change.do === 'lock') forgetDefiners(server)
   if ('marker' in change) {
     // The marker comes first, so that a crash never leaves a user without an owner. The next reconciliation completes
     // the change.

@@ -37,7 +37,9 @@ export async function connectWith(
     const settings = await readSettings(query)
     checkVersion(dialect, host, settings.version)
     await query(`SET SESSION sql_mode = '${dialect.sqlMode}'`)
+    const serverId = JSON.stringify(IDENTITY.map((name) => settings[name]))
     const server = {
+      serverId,
       query,
       dialect,
       host,
@@ -47,7 +49,6 @@ export async function connectWith(
       lowersDatabaseNames: Number(settings.lower_case_table_names) > 0,
       isGalera: settings.wsrep_on === 'ON',
     }
-    const serverId = JSON.stringify(IDENTITY.map((name) => settings[name]))
     return {
       serverId,
       remoteAddress,
@@ -139,7 +140,7 @@ function operations(server: Server): Omit<Connection, 'serverId'> {
     findAccounts: (usernames) => findAccounts(server, usernames),
     findNamesAtOtherHosts: (owner) => findNamesAtOtherHosts(server, owner),
     followRenames: (owner, usernames) => followRenames(server, owner, usernames),
-    findOtherUsers: (owner, databases) => findOtherUsers(server, owner, databases),
+    findOtherUsers: (owner, databases, isNeighbor) => findOtherUsers(server, owner, databases, isNeighbor),
     findRoles: (names) => findRoles(server, names),
     hasDatabase: (name) => hasDatabase(server, name),
     survey: createSurvey(server),

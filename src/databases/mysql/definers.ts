@@ -1,10 +1,13 @@
 /** Finds the definers of the database's stored code. The code keeps its definer when the operator locks that user. */
-import type { Definer } from '../connection.ts'
+import { fingerprint } from '../../core/text.ts'
+import { listDatabasesOf } from '../access.ts'
+import type { Definer, DefinerRequest } from '../connection.ts'
+import { Rejection } from '../errors.ts'
 import { identifier } from './client.ts'
 import { bytes } from './names.ts'
 import type { Server } from './server.ts'
 
-export interface DefinerRow {
+interface DefinerRow {
   /** NAME@HOST */
   readonly definer: string | null
   readonly canSetPassword: number
@@ -27,7 +30,7 @@ const IN_DATABASE = [
 ]
 
 /** A query for `DefinerRow`s, with one example for each user, database and danger. EVENT is the first kind in the alphabet. */
-export function queryDefiners({ dialect }: Server, databases: readonly string[]) {
+function queryDefiners({ dialect }: Server, databases: readonly string[]) {
   const risky = dialect.storedCode ? [`${select('kind', 'name', 1)} FROM (${dialect.storedCode}) risky`] : []
   const sql = `
     SELECT CONVERT(definer USING utf8mb4) AS definer, canSetPassword, CONVERT(MIN(example) USING utf8mb4) AS example,
@@ -38,12 +41,8 @@ export function queryDefiners({ dialect }: Server, databases: readonly string[])
 }
 
 /** Code in any other database than `main` is named with its database. */
-export function readDefiners(rows: readonly DefinerRow[], main: string): readonly Definer[] {
-  // A join with other rows repeats each one.
-  const distinct = new Map(
-    rows.map((row) => [JSON.stringify([row.definer, row.canSetPassword, row.place]), row]),
-  )
-  return [...distinct.values()].flatMap(({ definer, canSetPassword, example, place }) => {
+function readDefiners(rows: readonly DefinerRow[], main: string): readonly Definer[] {
+  return rows.flatMap(({ definer, canSetPassword, example, place }) => {
     if (definer === null) return []
     const [kind = '', ...name] = example.split(':')
     const qualifier = place === '' || place === main ? '' : `${identifier(place)}.`
@@ -53,3 +52,75 @@ export function readDefiners(rows: readonly DefinerRow[], main: string): readonl
     ]
   })
 }
+
+/** The search opens each table of the database. It must not delay the status of a revocation for long. */
+const TIME_LIMIT_SECONDS = 2
+
+/** Undefined if the search fails or times out. A warning must not prevent a revocation from being reported. */
+async function search(server: Server, main: string): Promise<readonly Definer[] | undefined> {
+  const { query, dialect, endpoint, lowersDatabaseNames } = server
+  const { sql, values } = queryDefiners(server, listDatabasesOf(endpoint, lowersDatabaseNames))
+  try {
+    return readDefiners(await query<DefinerRow>(dialect.limitTime(sql, TIME_LIMIT_SECONDS), values), main)
+  } catch (error) {
+    if (error instanceof Rejection) return undefined
+    throw error
+  }
+}
+
+interface Search {
+  readonly definers: readonly Definer[] | undefined
+  readonly serverId: string
+  readonly period: number
+  /** The revocations that preceded the search. */
+  readonly revocations: ReadonlySet<string>
+}
+
+const SCAN = 'definers'
+const PERIOD_MS = 10 * 60_000
+/** With a resync every 30 seconds, every second one searches. */
+const RECHECK_MS = 55_000
+
+/**
+ * Periods follow the clock, so that the replicas of the operator search at about the same time. Otherwise they would
+ * overwrite each other's warnings for minutes. The offset spreads out the databases of a server.
+ */
+function currentPeriod(database: string): number {
+  const offsetMs = Number.parseInt(fingerprint(database).slice(-7), 16)
+  return Math.floor((Date.now() + offsetMs) / PERIOD_MS)
+}
+
+/**
+ * Searches once per period, and for each new revocation. It searches every minute after a failure, and also while there
+ * is a warning, so that the warning disappears soon after its cause.
+ */
+export async function findDefiners(
+  server: Server,
+  main: string,
+  { revocations, causesWarning }: DefinerRequest,
+): Promise<readonly Definer[]> {
+  const { scans, serverId } = server
+  const period = currentPeriod(main)
+  const { definers = [] } = await scans.own<Search>(
+    SCAN,
+    async (last) => {
+      // One sweep covers only some of a team's members, and a revocation may stay unapplied for long.
+      const earlier = last?.period === period ? last.revocations : []
+      return {
+        definers: await search(server, main),
+        serverId,
+        period,
+        revocations: new Set([...earlier, ...revocations]),
+      }
+    },
+    (last, ageMs) => {
+      if (last.serverId !== serverId || last.period !== period) return false
+      if (revocations.some((id) => !last.revocations.has(id))) return false
+      const needsRecheck = last.definers === undefined || last.definers.some(causesWarning)
+      return !needsRecheck || ageMs < RECHECK_MS
+    },
+  )
+  return definers
+}
+
+export const forgetDefiners = ({ scans }: Server): void => scans.forget(SCAN)

@@ -40,6 +40,12 @@ const otherWay = (key: string) =>
 /** A role has an empty host, and can have the name of a user. */
 const IS_USER = 'LENGTH(Host) > 0'
 
+/** The view mysql.user keeps the collation of the server's first start, which may not be this connection's. */
+const IS_ADMINISTRATOR = "'Y' IN (CAST(Super_priv AS BINARY), CAST(Create_user_priv AS BINARY))"
+
+const HAS_LIFETIME =
+  "COALESCE(NULLIF(CAST(JSON_VALUE(Priv, '$.password_lifetime') AS SIGNED), -1), @@global.default_password_lifetime) > 0"
+
 const via = (verifier: string) => `mysql_native_password USING '${verifier}'`
 
 const DIALECT: Dialect = {
@@ -50,16 +56,18 @@ const DIALECT: Dialect = {
   connectionAdmin: 'CONNECTION ADMIN',
   // MDEV-29668
   superIsSplitFrom: '11.0.1',
-  // The view mysql.user keeps the collation of the server's first start, which may not be this connection's.
+  // The view mysql.user parses JSON for each row, so the query reads it only for the roles and the given users.
   users: `
     WITH RECURSIVE administrators AS (
-      SELECT User, Host FROM mysql.user WHERE 'Y' IN (CAST(Super_priv AS BINARY), CAST(Create_user_priv AS BINARY))
+      SELECT User, Host FROM mysql.user WHERE Host = '' AND ${IS_ADMINISTRATOR}
       UNION SELECT member.User, member.Host FROM mysql.roles_mapping member
         JOIN administrators ON member.Role = administrators.User AND administrators.Host = '')
     SELECT User AS name, Host AS host, JSON_CONTAINS(Priv, 'true', '$.account_locked') AS isLocked,
-      (User, Host) IN (SELECT User, Host FROM administrators) AS isSuperuser, JSON_VALUE(Priv, '$.plugin') AS plugin,
-      COALESCE(NULLIF(CAST(JSON_VALUE(Priv, '$.password_lifetime') AS SIGNED), -1), @@global.default_password_lifetime) > 0
-        AS hasLifetime,
+      (User, Host) IN (SELECT User, Host FROM administrators) OR (
+        SELECT COUNT(*) FROM mysql.user own
+        WHERE own.Host = global_priv.Host AND own.User = global_priv.User AND ${IS_ADMINISTRATOR}) > 0 AS isSuperuser,
+      JSON_VALUE(Priv, '$.plugin') AS plugin,
+      ${HAS_LIFETIME} AS hasLifetime,
       GREATEST(COALESCE(CAST(JSON_VALUE(Priv, '$.password_lifetime') AS SIGNED), 0), 0) AS ownLifetimeDays,
       NOT JSON_VALUE(Priv, '$.password_last_changed') <=> '0' AS hasSettings,
       JSON_VALUE(Priv, '$.authentication_string') AS firstVerifier,
@@ -68,6 +76,7 @@ const DIALECT: Dialect = {
         WHEN ${otherWay('plugin')} = 'mysql_native_password' THEN COALESCE(${otherWay('authentication_string')}, '')
         ELSE '' END AS secondVerifier
     FROM mysql.global_priv WHERE User IN (?) AND ${IS_USER}`,
+  hasLifetime: HAS_LIFETIME,
   accounts: `mysql.global_priv WHERE ${IS_USER}`,
   unlocked: `mysql.global_priv WHERE ${IS_USER} AND NOT JSON_CONTAINS(Priv, 'true', '$.account_locked') <=> 1`,
   memberships: { table: 'mysql.roles_mapping', user: 'User', host: 'Host', role: 'Role' },

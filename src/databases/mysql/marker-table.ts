@@ -9,6 +9,13 @@ import { isReadOnly, type Server } from './server.ts'
 export const CREATE_TABLE = `CREATE TABLE IF NOT EXISTS mintonce.users
   (username VARBINARY(512) PRIMARY KEY, note TEXT NOT NULL) CHARACTER SET utf8mb4`
 
+/** No index covers the markers, so this runs for each one. Searching bytes is several times faster than using a collation. */
+const IS_OF_OWNER = 'LOCATE(CAST(? AS BINARY), CAST(note AS BINARY)) > 0'
+
+/** A condition on `username`. The server uses its index of accounts only for a name in the character set of `User`. */
+const isOwnAccountIn = (accounts: string): string => `(
+  SELECT COUNT(*) FROM ${accounts} AND Host = '%' AND User = CONVERT(username USING utf8) AND ${bytes('User')} = username) > 0`
+
 /** The operator's user is the account at '%'. An account of that name at another host may be unrelated. */
 export async function findOpenMarkers(
   server: Server,
@@ -16,13 +23,15 @@ export async function findOpenMarkers(
   scope: Scope,
   people: readonly PeopleFilter[] = [],
 ) {
-  const canLogIn = `username IN (SELECT ${bytes('User')} FROM ${server.dialect.unlocked} AND Host = '%')`
-  const exists = `username IN (SELECT ${bytes('User')} FROM ${server.dialect.accounts})`
+  const { unlocked, accounts } = server.dialect
+  const canLogIn = isOwnAccountIn(unlocked)
+  // The second condition reads all accounts, and is reached only for a user that was dropped or renamed.
+  const exists = `${isOwnAccountIn(accounts)} OR username IN (SELECT ${bytes('User')} FROM ${accounts})`
   const isAlsoIncluded = ['FALSE', ...people.map(() => 'LOCATE(?, note) > 0')].join(' OR ')
   const sql = `
     SELECT CONVERT(username USING utf8mb4) AS username, note,
       CASE WHEN ${canLogIn} THEN 1 WHEN ${exists} THEN 0 END AS canLogIn FROM mintonce.users
-    WHERE LOCATE(?, note) > 0 AND ${openMarkersIn(scope, isAlsoIncluded, canLogIn)}`
+    WHERE ${IS_OF_OWNER} AND ${openMarkersIn(scope, isAlsoIncluded, canLogIn)}`
   const rows = await withMarkerTable(server, () =>
     server.query<MarkerRow>(sql, [ownerInMarker(owner), ...people.map(filterInMarker)]),
   )

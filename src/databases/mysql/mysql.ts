@@ -11,6 +11,8 @@ const ADMINISTRATORS = `
   SELECT User, Host FROM mysql.user WHERE Super_priv = 'Y' OR Create_user_priv = 'Y'
   UNION SELECT USER, HOST FROM mysql.global_grants WHERE PRIV = 'SYSTEM_USER'`
 
+const HAS_LIFETIME = 'COALESCE(password_lifetime, @@global.default_password_lifetime) > 0'
+
 const identified = (verifier: string) => `IDENTIFIED WITH caching_sha2_password AS ${verifier}`
 const discardOthers = (account: string) => `, ${account} DISCARD OLD PASSWORD PASSWORD REQUIRE CURRENT`
 
@@ -31,12 +33,13 @@ const DIALECT: Dialect = {
       UNION SELECT TO_USER, TO_HOST FROM mysql.role_edges JOIN administrators ON FROM_USER = User AND FROM_HOST = Host)
     SELECT User AS name, Host AS host, account_locked = 'Y' AS isLocked,
       (User, Host) IN (SELECT User, Host FROM administrators) AS isSuperuser,
-      plugin, COALESCE(password_lifetime, @@global.default_password_lifetime) > 0 AS hasLifetime,
+      plugin, ${HAS_LIFETIME} AS hasLifetime,
       COALESCE(password_lifetime, 0) AS ownLifetimeDays,
       password_expired = 'N' AND Password_require_current <=> 'Y' AS hasSettings,
       CONCAT('0x', HEX(authentication_string)) AS firstVerifier,
       CONCAT('0x', HEX(JSON_UNQUOTE(JSON_EXTRACT(User_attributes, '$.additional_password')))) AS secondVerifier
     FROM mysql.user WHERE User IN (?)`,
+  hasLifetime: HAS_LIFETIME,
   accounts: 'mysql.user WHERE TRUE',
   unlocked: "mysql.user WHERE account_locked = 'N'",
   memberships: { table: 'mysql.role_edges', user: 'TO_USER', host: 'TO_HOST', role: 'FROM_USER' },

@@ -46,6 +46,12 @@ export const lockSql = (name: string, hosts: readonly string[]): string =>
 /** For comparing columns of the system tables, which have different collations. */
 export const bytes = (column: string): string => `CAST(CONVERT(${column} USING utf8mb4) AS BINARY)`
 
+/**
+ * For mysql.db, which has an index of usernames. With a plain comparison, MariaDB may prefer the index that starts with
+ * the host, and read the grants of all users.
+ */
+export const DB_HOST_IS_ANY = "CAST(Host AS BINARY) = '%'"
+
 /** The column `definer` without its host. A user's name may contain @ too. */
 export const DEFINER_NAME =
   "LEFT(definer, CHAR_LENGTH(definer) - CHAR_LENGTH(SUBSTRING_INDEX(definer, '@', -1)) - 1)"

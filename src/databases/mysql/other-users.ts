@@ -1,6 +1,6 @@
 /** Finds other users with access: the accounts that are not locked and have a privilege on the application's data. */
 import type { AccountRow, OtherUserRow } from '../connection.ts'
-import { ownerInMarker } from '../ownership-marker.ts'
+import { MARKER_START, ownerInMarker } from '../ownership-marker.ts'
 import { bytes } from './names.ts'
 import type { Server } from './server.ts'
 
@@ -19,16 +19,24 @@ const GLOBAL_PRIVILEGES = [
 /** A grant to the anonymous user, or to MariaDB's PUBLIC, reaches every account. */
 const EVERYBODY = ['', 'PUBLIC']
 
-interface Grantee {
+interface Account {
   readonly username: string
   readonly host: string
+}
+
+interface Grantee extends Account {
   readonly isOnDatabase: number
 }
+
+const usernamesOf = (accounts: readonly Account[]) => accounts.map(({ username }) => username)
+
+/** The only index of the accounts starts with the host, so a search by name alone reads all of them. */
+const hostsOf = (accounts: readonly Account[]) => [...new Set(accounts.map(({ host }) => host))]
 
 /** Those of the users that have a privilege on one of the databases, or a role, since any role may have one. */
 function findGrantees(
   { query, dialect }: Server,
-  usernames: readonly string[],
+  accounts: readonly Account[],
   databases: readonly string[],
 ) {
   const text = (column: string) => `CONVERT(${column} USING utf8mb4) COLLATE utf8mb4_bin`
@@ -39,13 +47,14 @@ function findGrantees(
   const matchesOne = databases.map(() => `${bytes('?')} LIKE ${bytes('Db')}`).join(' OR ')
   const onDatabases = ['mysql.db', 'mysql.tables_priv', 'mysql.procs_priv']
   const selects = [
-    from('mysql.user', isGlobal),
+    from('mysql.user', `Host IN (?) AND ${isGlobal}`),
     from(dialect.memberships.table, 'TRUE', dialect.memberships),
     ...onDatabases.map((table) => from(table, matchesOne)),
   ]
-  const names = [...usernames, ...EVERYBODY]
+  const names = [...usernamesOf(accounts), ...EVERYBODY]
   return query<Grantee>(selects.join(' UNION '), [
     names,
+    hostsOf(accounts),
     names,
     ...onDatabases.flatMap(() => [names, ...databases]),
   ])
@@ -54,26 +63,47 @@ function findGrantees(
 const MARKER = `(SELECT note FROM mintonce.users
   WHERE username = ${bytes('account.User')} AND ${bytes('account.Host')} = '%')`
 
-/** The server could not use an index to join the system tables, and would need seconds for a thousand accounts. */
+/** The unlocked accounts. The owner is null unless the account's marker begins with `MARKER_START`. */
+async function scanUsersByOwner({ query, dialect }: Server) {
+  const sql = `
+    SELECT account.User AS username, account.Host AS host, IF(${bytes('account.Host')} = '%' AND ${bytes('LEFT(note, ?)')} = ?,
+      SUBSTRING_INDEX(SUBSTRING_INDEX(note, '"', 6), '"', -1), NULL) AS owner
+    FROM (SELECT User, Host FROM ${dialect.unlocked}) account
+    LEFT JOIN mintonce.users ON username = ${bytes('account.User')}`
+  const rows = await query<Account & { owner: string | null }>(sql, [MARKER_START.length, MARKER_START])
+  return [...Map.groupBy(rows, ({ owner }) => owner)].map(([owner, group]) => ({
+    owner,
+    accounts: group.map(({ username, host }) => ({ username, host })),
+  }))
+}
+
+/**
+ * The shared scan only selects the candidates. They are read again, because one may have been locked or adopted since.
+ * Their grants take another query: the server could not use an index to join the system tables.
+ */
 export async function findOtherUsers(
   server: Server,
   owner: string,
   databases: readonly string[],
+  isNeighbor: (owner: string) => boolean,
 ): Promise<readonly OtherUserRow[]> {
+  const groups = await server.scans.shared('users by owner', () => scanUsersByOwner(server))
+  const candidates = groups
+    .filter((group) => group.owner === null || !(group.owner === owner || isNeighbor(group.owner)))
+    .flatMap((group) => group.accounts)
+  if (candidates.length === 0) return []
+
   const sql = `
     SELECT account.User AS username, account.Host AS host, ${MARKER} AS note
-    FROM (SELECT User, Host FROM ${server.dialect.unlocked}) account WHERE COALESCE(LOCATE(?, ${MARKER}), 0) = 0`
-  const accounts = await server.query<OtherUserRow>(sql, [ownerInMarker(owner)])
-  if (databases.length === 0) return accounts
+    FROM (SELECT User, Host FROM ${server.dialect.unlocked} AND Host IN (?) AND User IN (?)) account`
+  const rows = await server.query<OtherUserRow & Account>(sql, [hostsOf(candidates), usernamesOf(candidates)])
+  const accounts = rows.filter(({ note }) => !note?.includes(ownerInMarker(owner)))
+  if (databases.length === 0 || accounts.length === 0) return accounts
 
-  const grantees = await findGrantees(
-    server,
-    accounts.map(({ username }) => username),
-    databases,
-  )
+  const grantees = await findGrantees(server, accounts, databases)
   if (grantees.some(({ username, isOnDatabase }) => isOnDatabase && EVERYBODY.includes(username)))
     return accounts
-  const keyOf = ({ username, host }: Omit<OtherUserRow, 'note'>) => JSON.stringify([username, host])
+  const keyOf = ({ username, host }: Account) => JSON.stringify([username, host])
   const granted = new Set(grantees.map(keyOf))
   return accounts.filter((account) => granted.has(keyOf(account)))
 }
@@ -81,9 +111,9 @@ export async function findOtherUsers(
 export function findAccounts({ query, dialect }: Server, usernames: readonly string[]) {
   const sql = `
     SELECT account.User AS username, account.Host AS host, ${MARKER} AS note,
-      (account.User, account.Host) IN (SELECT User, Host FROM ${dialect.unlocked} AND User IN (?)) AS canLogIn
+      (SELECT COUNT(*) FROM ${dialect.unlocked} AND Host = account.Host AND User = account.User) AS canLogIn
     FROM (SELECT User, Host FROM ${dialect.accounts} AND User IN (?)) account`
-  return query<AccountRow>(sql, [usernames, usernames])
+  return query<AccountRow>(sql, [usernames])
 }
 
 export async function findNamesAtOtherHosts({ query, dialect }: Server, owner: string) {

@@ -3,7 +3,7 @@ import { type FoundRole, type FoundUser, type Privilege, UNRETAINABLE } from '..
 import { type OwnershipMarker, readMarker } from '../ownership-marker.ts'
 import { identifier } from './client.ts'
 import { onReplicaWithoutTable } from './marker-table.ts'
-import { accountOf, COLUMNS, patternOf } from './names.ts'
+import { accountOf, COLUMNS, DB_HOST_IS_ANY, patternOf } from './names.ts'
 import type { Server } from './server.ts'
 
 interface UserRow {
@@ -34,7 +34,7 @@ const withMarkers = (users: string): string => `
   SELECT found.*, note FROM (${users}) found
   LEFT JOIN mintonce.users ON username = CAST(CONVERT(found.name USING utf8mb4) AS BINARY)`
 
-const GRANTS = "SELECT * FROM mysql.db WHERE Host = '%' AND User IN (?)"
+const GRANTS = `SELECT * FROM mysql.db WHERE ${DB_HOST_IS_ANY} AND User IN (?)`
 type GrantRow = Readonly<Record<string, string>> & { readonly User: string; readonly Db: string }
 
 export async function findUsers(

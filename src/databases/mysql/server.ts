@@ -34,6 +34,8 @@ export interface Dialect {
   readonly accounts: string
   /** The same for the accounts that are not locked. */
   readonly unlocked: string
+  /** A condition on a row of `accounts`: the server expires its password by age. */
+  readonly hasLifetime: string
   /** The table of roles' members, and its columns for the member and the role. */
   readonly memberships: Readonly<Record<'table' | 'user' | 'host' | 'role', string>>
   /** A query for the `RoleRow`s of the names in `?`. */
@@ -73,6 +75,7 @@ export interface Dialect {
 }
 
 export interface Server {
+  readonly serverId: string
   readonly query: Query
   readonly dialect: Dialect
   readonly endpoint: Endpoint

@@ -1,14 +1,14 @@
 /** Queries MySQL or MariaDB for every condition that causes a warning. */
 import { listDatabasesOf } from '../access.ts'
-import type { Connection, Definer, Survey } from '../connection.ts'
+import type { Connection, Survey } from '../connection.ts'
 import { Missing, Rejection } from '../errors.ts'
 import { identifier } from './client.ts'
-import { type DefinerRow, queryDefiners, readDefiners } from './definers.ts'
+import { findDefiners } from './definers.ts'
 import { findDifferences, listGrantees } from './differences/differences.ts'
 import { type GrantRow, queryGrants, readGrants } from './differences/grants.ts'
 import { findUsersWithGrant } from './grantees.ts'
 import { bytes } from './names.ts'
-import type { Server } from './server.ts'
+import type { Dialect, Server } from './server.ts'
 
 interface Row {
   readonly replicas: number
@@ -28,16 +28,11 @@ const writableByPublic = (databases: readonly string[]): string => `
   WHERE ${['FALSE', ...databases.map(() => `${bytes('?')} LIKE pattern`)].join(' OR ')}`
 
 /** A client gets the account with the most exact host, so an anonymous user at a named host wins over NAME@'%'. */
-const surveyWith = (users: string, databases: readonly string[]): string => `
+const surveyWith = ({ accounts, hasLifetime }: Dialect, databases: readonly string[]): string => `
   SELECT (SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%') AS replicas,
-    (SELECT MIN(Host) FROM mysql.user WHERE LENGTH(User) = 0 AND CAST(Host AS BINARY) NOT IN ('%', '')) AS anonymousHost,
-    (SELECT hasLifetime FROM (${users}) found WHERE CAST(host AS BINARY) = ?) AS adminHasLifetime,
+    (SELECT MIN(Host) FROM mysql.user WHERE LENGTH(User) = 0 AND Host NOT IN ('%', '')) AS anonymousHost,
+    (SELECT ${hasLifetime} FROM ${accounts} AND User = ? AND Host = ?) AS adminHasLifetime,
     (${writableByPublic(databases)}) AS writableByPublic`
-
-/**
- * The query for stored code opens each table of the database. It must not delay the status of a revocation for long.
- */
-const DEFINERS_SECONDS = 2
 
 interface Statement {
   readonly sql: string
@@ -50,15 +45,14 @@ const join = (survey: Statement, more: Statement): Statement => ({
   values: [...survey.values, ...more.values],
 })
 
-/** For one connection. It looks for definers only once. Neither they nor the comparisons add a statement. */
+/** The comparisons add no statement. */
 export function createSurvey(server: Server): Connection['survey'] {
   const { query, dialect, adminUser } = server
   const databases = listDatabasesOf(server.endpoint, server.lowersDatabaseNames)
   const basic = {
-    sql: surveyWith(dialect.users, databases),
-    values: [[adminUser.name], adminUser.host, ...databases],
+    sql: surveyWith(dialect, databases),
+    values: [adminUser.name, adminUser.host, ...databases],
   }
-  let known: readonly Definer[] | undefined
 
   /** Empty if the server rejects it. A warning must not prevent a revocation from being reported. */
   const tryQuery = <More>({ sql, values }: Statement) =>
@@ -67,34 +61,19 @@ export function createSurvey(server: Server): Connection['survey'] {
       throw error
     })
 
-  async function queryWithDefiners(survey: Statement, database: string) {
-    const { sql, values } = join(survey, queryDefiners(server, databases))
-    const rows = await tryQuery<DefinerRow & Partial<GrantRow>>({
-      sql: dialect.limitTime(sql, DEFINERS_SECONDS),
-      values,
-    })
-    known = readDefiners(rows, database)
-    return rows
-  }
-
-  async function readRows(
-    definersOf: string | undefined,
-    grantees: readonly string[],
-  ): Promise<readonly (Row & Partial<GrantRow>)[]> {
-    const survey = grantees.length > 0 ? join(basic, queryGrants(server, grantees)) : basic
-    const withDefiners = definersOf === undefined ? [] : await queryWithDefiners(survey, definersOf)
-    if (withDefiners.length > 0) return withDefiners
-    const withGrants = grantees.length > 0 ? await tryQuery<GrantRow>(survey) : []
+  async function readRows(grantees: readonly string[]): Promise<readonly (Row & Partial<GrantRow>)[]> {
+    const withGrants =
+      grantees.length > 0 ? await tryQuery<GrantRow>(join(basic, queryGrants(server, grantees))) : []
     return withGrants.length > 0 ? withGrants : query<Row>(basic.sql, basic.values)
   }
 
-  return async (database, usernames, needsDefiners, comparisons) => {
-    const definersOf = needsDefiners && known === undefined ? database : undefined
-    const rows = await readRows(definersOf, listGrantees(comparisons))
+  return async (database, usernames, definerRequest, comparisons) => {
+    const rows = await readRows(listGrantees(comparisons))
     const grants = readGrants(rows)
     const survey = {
       ...(await toSurvey(server, database, rows[0] as Row)),
-      definers: known ?? [],
+      definers:
+        definerRequest && database !== undefined ? await findDefiners(server, database, definerRequest) : [],
       differences: comparisons.flatMap((comparison) => findDifferences(server, grants, comparison)),
     }
     if (database === undefined || survey.databaseState === undefined) return survey

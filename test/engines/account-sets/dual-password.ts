@@ -460,7 +460,7 @@ function testSilentReplica(kit: Kit): void {
 }
 
 function testDefiners({ account, asAdmin, engine, open }: Kit): void {
-  /** The operator looks once for each connection, and gives up if the server is slow. */
+  /** The operator reuses its last search, and gives up if the server is slow. */
   const warningsOf = async (user: ReturnType<Kit['account']>) => {
     const database = open()
     const { warnings = [] } = await user.reconcile(database)

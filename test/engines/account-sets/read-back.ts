@@ -184,7 +184,7 @@ function testDefiners({ account, asAdmin, open }: Kit): void {
     onTestFinished(async () => void (await asAdmin('DROP EVENT my_app.of_jane')))
     const named = expect.stringContaining('definer of the event `of_jane`')
 
-    // The operator looks once for each connection, and gives up if the server is slow.
+    // The operator reuses its last search, and gives up if the server is slow.
     async function look() {
       const database = open()
       return user.settle(database, OWNER).finally(database.close)

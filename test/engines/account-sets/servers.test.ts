@@ -18,6 +18,7 @@ import { testReadBack } from './read-back.ts'
 import { testRepairs } from './repairs.ts'
 import { testReplacedCa } from './replaced-ca.ts'
 import { testRevokes } from './revokes.ts'
+import { testScans } from './scans.ts'
 import { testSharing } from './sharing.ts'
 import { testStoredCode } from './stored-code.ts'
 import { testTeams } from './teams.ts'
@@ -57,6 +58,7 @@ describe.each(FIELD_SERVERS.map((each) => [each.name, each] as const))(
     testTeams(kit, isImitation)
     testRepairs(kit)
     testUnlistedUsers(kit)
+    testScans(kit)
     testUnequalUsers(kit)
   },
 )

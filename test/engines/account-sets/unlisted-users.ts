@@ -69,7 +69,7 @@ function testLists(kit: Kit): void {
     expect(repairs.toSorted()).toEqual([`${set.username} Session`, `${jane.username} Session`])
   })
 
-  test('does not count the users of another AccountSet on the server, and on PostgreSQL does not read them', async () => {
+  test('neither counts nor reads the users of another AccountSet on the server', async () => {
     const neighbor = await createSet(kit)
     for (const person of ['jane', 'joe', 'jim']) await neighbor.mintPerson(person)
     const owner = `db/${neighbor.name}`
@@ -85,7 +85,7 @@ function testLists(kit: Kit): void {
     }
     const [without, withNeighbor] = [await search(false), await search(true)]
     expect(without.count - withNeighbor.count).toBe(3)
-    expect(withNeighbor.asked).toHaveLength(kit.isPostgresql ? 1 : 3)
+    expect(withNeighbor.asked).toHaveLength(1)
   })
 
   test('does not touch the members of a team that has moved to another cluster', async () => {

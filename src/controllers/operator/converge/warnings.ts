@@ -3,8 +3,14 @@
 import { countOf } from '../../../core/text.ts'
 import { isOwnDatabase, warnOfDatabaseName } from '../../../databases/access.ts'
 import { warnOfBroadRole } from '../../../databases/broad-roles.ts'
-import type { FoundRole, Survey } from '../../../databases/connection.ts'
-import { type DesiredTeam, type DesiredUser, isRevoked } from '../../../databases/database.ts'
+import type { Definer, DefinerRequest, FoundRole, Survey } from '../../../databases/connection.ts'
+import {
+  type DesiredTeam,
+  type DesiredUser,
+  isRevoked,
+  passwordsOf,
+  versionOf,
+} from '../../../databases/database.ts'
 import type { PrivilegeSpec } from '../../../k8s/crds/account-set.ts'
 import type { Sweep } from './context.ts'
 import { type Pair, toComparison } from './pairs.ts'
@@ -38,13 +44,12 @@ export async function readServerFacts(
   )
   const roleNames = [...new Set(withUsablePrivileges.flatMap(rolesOf))]
   const usernames = users.map((user) => user.username)
-  const needsDefiners = users.some((user) => user.rotates || isPersonOrRevoked(user))
   const comparisons = [...pairs.values()].map((pair) => toComparison(server, pair))
   return {
     server,
     pairs,
     roles: roleNames.length > 0 ? await primary.findRoles(roleNames) : [],
-    survey: await primary.survey(server.database, usernames, needsDefiners, comparisons),
+    survey: await primary.survey(server.database, usernames, requestDefiners(users), comparisons),
     replicas: await sweep.replicas(),
     canTerminateSessions: (await sweep.checkAdminUser()).canTerminateSessions,
     teamWarnings: teams.length > 0 ? ((await primary.warnOfTeams?.()) ?? []) : [],
@@ -174,10 +179,30 @@ const warnOfOwnDatabase = (database: string): string =>
 const isPersonOrRevoked = (user: DesiredUser): boolean =>
   user.identity !== undefined || (isRevoked(user) && user.rotates === undefined)
 
-export function warnOfStoredCode({ survey }: ServerFacts, user: DesiredUser): readonly string[] {
+const needsDefiners = (user: DesiredUser): boolean => user.rotates !== undefined || isPersonOrRevoked(user)
+
+function requestDefiners(users: readonly DesiredUser[]): DefinerRequest | undefined {
+  if (!users.some(needsDefiners)) return undefined
+  return {
+    revocations: users.flatMap(listUnappliedRevocations),
+    causesWarning: (definer) => users.some((user) => warnOfDefiners([definer], user).length > 0),
+  }
+}
+
+function listUnappliedRevocations(user: DesiredUser): readonly string[] {
+  if (user.wasRevoked || user.appliedVersion === versionOf(user)) return []
+  return passwordsOf(user).flatMap((password) =>
+    password.is === 'revoked' ? `${user.username} ${password.id}` : [],
+  )
+}
+
+export const warnOfStoredCode = ({ survey }: ServerFacts, user: DesiredUser): readonly string[] =>
+  warnOfDefiners(survey.definers ?? [], user)
+
+function warnOfDefiners(definers: readonly Definer[], user: DesiredUser): readonly string[] {
+  if (!needsDefiners(user)) return []
   const { username, rotates } = user
-  if (rotates === undefined && !isPersonOrRevoked(user)) return []
-  const own = survey.definers?.filter((definer) => definer.username === username) ?? []
+  const own = definers.filter((definer) => definer.username === username)
   return own.flatMap(({ code, canSetPassword }) => {
     if (canSetPassword) {
       const harm = 'Once a revocation has locked the user, minting will not unlock it.'

@@ -1,5 +1,5 @@
 /** Reads the grants of some users and roles, at every level. */
-import { bytes, COLUMNS } from '../names.ts'
+import { bytes, COLUMNS, DB_HOST_IS_ANY } from '../names.ts'
 import type { GrantSource, Server } from '../server.ts'
 
 export interface GrantRow {
@@ -59,7 +59,7 @@ const text = (expression = "''"): string => `CONVERT(${bytes(expression)} USING 
 const select = ({ table, level, database, object, column, privileges }: GrantSource): string => `
   SELECT ${text('User')} AS grantee, ${text(level)} AS grantLevel, ${text(database)} AS grantDatabase,
     ${text(object)} AS grantObject, ${text(column)} AS grantColumn, ${text(privileges)} AS grantPrivileges
-  FROM ${table} WHERE Host = '%' AND User IN (?) AND LENGTH(${privileges}) > 0`
+  FROM ${table} WHERE ${table === 'mysql.db' ? DB_HOST_IS_ANY : "Host = '%'"} AND User IN (?) AND LENGTH(${privileges}) > 0`
 
 /** A query for `GrantRow`s. */
 export function queryGrants({ dialect }: Server, grantees: readonly string[]) {
