@@ -8,6 +8,7 @@ import { formats } from './formats.ts'
 import { idle } from './idle.ts'
 import { logins } from './logins.ts'
 import { memory, mint, throughput, watch } from './mint.ts'
+import { mysql } from './mysql.ts'
 import { operator } from './operator.ts'
 import { page } from './page.ts'
 import { pods, standalone, wait } from './pods.ts'
@@ -40,6 +41,7 @@ export const IN_PROCESSES: Readonly<Record<string, Row>> = {
   release,
   single,
   idle,
+  mysql,
   cluster,
   tables,
   verify,
