@@ -129,6 +129,7 @@ export async function observe(server: DatabaseServer) {
   const readAllWrites = async (): Promise<readonly string[]> =>
     (await dialect.readLog(server))
       .slice(start)
+      .map((statement) => statement.replace(/^SET LOCAL lock_timeout = \d+; /, ''))
       .filter((statement) => WRITE.test(statement.replace(TIME_LIMIT, '')))
 
   /** Those that have changed each user or its note. */

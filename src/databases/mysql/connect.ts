@@ -38,19 +38,20 @@ export async function connectWith(
     checkVersion(dialect, host, settings.version)
     await query(`SET SESSION sql_mode = '${dialect.sqlMode}'`)
     const serverId = JSON.stringify(IDENTITY.map((name) => settings[name]))
+    const { adminUser, processId } = await readSession(query)
     const server = {
       serverId,
       query,
       dialect,
       host,
-      adminUser: await readAdminUser(query),
+      adminUser,
       superTerminatesSessions: superTerminatesSessions(dialect, settings.version),
       hasWildcards: settings.partial_revokes !== 'ON',
       lowersDatabaseNames: Number(settings.lower_case_table_names) > 0,
       isGalera: settings.wsrep_on === 'ON',
     }
     return {
-      serverId,
+      instanceId: `${serverId} ${processId}`,
       remoteAddress,
       maxConnections: Number(settings.max_connections ?? DEFAULT_MAX_CONNECTIONS),
       requireWritable: () => requireWritable(server),
@@ -114,11 +115,16 @@ function superTerminatesSessions({ superIsSplitFrom }: Dialect, version: string 
   return version !== undefined && isOlder(version, superIsSplitFrom)
 }
 
-async function readAdminUser(query: Query): Promise<Server['adminUser']> {
-  const [{ adminUser = '' } = {}] = await query<{ adminUser?: string }>('SELECT CURRENT_USER() AS adminUser')
+/** The end of a UUID is the server's MAC address, and a number that it has drawn when it started. */
+const SESSION = 'SELECT CURRENT_USER() AS adminUser, RIGHT(UUID(), 17) AS processId'
+
+async function readSession(query: Query) {
+  const [{ adminUser = '', processId = '' } = {}] = await query<{ adminUser?: string; processId?: string }>(
+    SESSION,
+  )
   const at = adminUser.lastIndexOf('@')
   const [name, host] = [adminUser.slice(0, at), adminUser.slice(at + 1)]
-  return { name, host, account: `${identifier(name)}@${identifier(host)}` }
+  return { adminUser: { name, host, account: `${identifier(name)}@${identifier(host)}` }, processId }
 }
 
 function operations(server: Server): Omit<Connection, 'serverId'> {

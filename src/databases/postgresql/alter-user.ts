@@ -43,6 +43,15 @@ function statementsOf(user: string, change: Change): readonly string[] {
   }
 }
 
+/**
+ * Any user can block changes to itself with an open transaction. Other AccountSets may be waiting for this connection,
+ * so the operator gives up soon and tries again later.
+ */
+const LOCK_TIMEOUT_MS = { ofLocking: 100, usual: 400 }
+
+const withLockTimeout = (sql: string, milliseconds = LOCK_TIMEOUT_MS.usual): string =>
+  `SET LOCAL lock_timeout = ${milliseconds}; ${sql}`
+
 interface ChangeOptions {
   /** More statements for the same transaction. */
   readonly alsoRuns?: readonly string[]
@@ -68,7 +77,8 @@ export async function applyChange(
   try {
     // The statements of one query are one transaction.
     const sql = [...statementsOf(user, change), ...comment, ...alsoRuns].join('; ')
-    await query(sql, [], 'verifier' in change ? change.verifier : undefined)
+    const timeoutMs = LOCK_TIMEOUT_MS[change.do === 'lock' ? 'ofLocking' : 'usual']
+    await query(withLockTimeout(sql, timeoutMs), [], 'verifier' in change ? change.verifier : undefined)
   } catch (error) {
     if (error instanceof Blocked) throw (await findPreparedTransactions(query)) ?? error
     if (!(error instanceof Denied)) throw error
@@ -85,7 +95,7 @@ async function copySettings(
 ) {
   const resets = reset.map((setting) => resetSetting(username, setting))
   for (const sql of [...resets, ...set.map((setting) => setSetting(username, setting))]) {
-    const rejection = await rejectionOf(query(sql))
+    const rejection = await rejectionOf(query(withLockTimeout(sql)))
     if (rejection instanceof Blocked) throw rejection
   }
 }
@@ -117,7 +127,7 @@ async function revokeGrants(
     `REVOKE ${identifier(role)} FROM ${identifier(member)} GRANTED BY ${identifier(grantor)};`
   const grants = await query<Grant>(GRANTS, [username, roles])
   const own = grants.filter(({ mayRevoke }) => mayRevoke)
-  if (own.length > 0) await query(own.map(toRevoke).join(' '))
+  if (own.length > 0) await query(withLockTimeout(own.map(toRevoke).join(' ')))
 
   const others = grants.filter(({ mayRevoke }) => !mayRevoke)
   const [first] = others

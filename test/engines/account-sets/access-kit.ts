@@ -39,7 +39,8 @@ export async function superuserOf({ asAdmin, isPostgresql }: Kit): Promise<Login
 }
 
 /** A statement that changes something, in a message of either protocol. A SELECT may have such words in its texts. */
-const WRITE = /^.{5,7}((?:CREATE|ALTER|GRANT|REVOKE|COMMENT|INSERT|SET LOCAL|DROP) .*)/s
+const WRITE =
+  /^.{5,7}(?:SET LOCAL lock_timeout = \d+; )?((?:CREATE|ALTER|GRANT|REVOKE|COMMENT|INSERT|SET LOCAL|DROP) .*)/s
 
 /** A proxy that sees the operator's statements. */
 export async function startListener(kit: Kit) {

@@ -21,6 +21,13 @@ export function testSharing({ account, open, server }: Kit): void {
     await eventually('that one has closed', async () => !proxy.isConnected())
   })
 
+  test('recognizes one server behind two addresses', async () => {
+    const [pool, proxy] = [createPool(), await startProxy(server().endpoint.port)]
+    for (const changes of [{}, { port: proxy.port }]) await open(changes, { pool }).converge(OWNER, [])
+    const [direct, proxied] = pool.clients.list(() => true)
+    expect(proxied).toHaveProperty('server', direct?.server)
+  })
+
   test('a wrong admin password fails although a neighbor has a connection open', async () => {
     const pool = createPool()
     const neighbor = account({}, open({}, { pool }))

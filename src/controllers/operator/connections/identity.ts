@@ -20,4 +20,7 @@ export function createIdentities(endpoint: Endpoint, { host, port, address }: Ho
   }
 }
 
+export const digestCredentials = ({ username, password, tls }: Endpoint): string =>
+  digest([username, password, tls.key])
+
 const digest = (values: readonly unknown[]): string => hash('sha256', JSON.stringify(values))
