@@ -3,7 +3,6 @@ import { expect, onTestFinished, test } from 'vitest'
 import { sleep } from '../../src/core/time-limit.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../src/k8s/crds/account-set.ts'
 import { backdate } from '../contract/suite/expiry.ts'
-import { admits, isAlive } from '../engines/account-sets/kit.ts'
 import { setsIn, startAccountSetPlace } from '../support/control-plane/account-set-place.ts'
 import { startMariadb } from '../support/databases/mysql.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'
@@ -134,7 +133,7 @@ test.for([
     await startOperator()
     await awaitApplied('Minted')
     await expect.poll(listUnready, PATIENTLY).toEqual([])
-    for (const login of logins) expect(await admits(server, ...login)).toBe(true)
+    for (const login of logins) await runOnce(await server.connect(...login))
     await expect.poll(application.countOperator, PATIENTLY).toBe(1)
     application.expectUndisturbed()
   },
@@ -171,7 +170,7 @@ test(
     expect(
       await server.asAdmin("SELECT rolname FROM pg_roles WHERE rolname ~ '^preview' AND rolcanlogin"),
     ).toEqual([])
-    expect(await Promise.all(sessions.map(isAlive))).not.toContain(true)
+    for (const session of sessions) await expect(session.query('SELECT 1')).rejects.toThrow()
     expect(await countBlocked()).toBe(10)
     application.expectUndisturbed()
   },
