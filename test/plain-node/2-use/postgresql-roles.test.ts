@@ -99,6 +99,8 @@ describe("the README's Login", () => {
       },
     ])
     await poolerIsUp()
+    // PgBouncer can accept connections before the kubelet reports it as started, and its log is unreadable until then.
+    await kubectl('-n db rollout status deployment/orders-pool --timeout=5m')
   })
   afterAll(async () => {
     // The files that follow need the Login, but not its pods, whose logins and probes keep the node busy.
