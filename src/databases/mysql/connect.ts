@@ -55,7 +55,7 @@ export async function connectWith(
       remoteAddress,
       maxConnections: Number(settings.max_connections ?? DEFAULT_MAX_CONNECTIONS),
       requireWritable: () => requireWritable(server),
-      bind: (binding) => ({ serverId, ...operations({ ...server, ...binding }) }),
+      bind: (binding) => operations({ ...server, ...binding }),
       close,
     }
   } catch (error) {
@@ -127,11 +127,12 @@ async function readSession(query: Query) {
   return { adminUser: { name, host, account: `${identifier(name)}@${identifier(host)}` }, processId }
 }
 
-function operations(server: Server): Omit<Connection, 'serverId'> {
-  const { query, dialect, lowersDatabaseNames } = server
+function operations(server: Server): Connection {
+  const { serverId, query, dialect, lowersDatabaseNames } = server
   const checkAdminUser = createAdminUserCheck(server)
   let capabilities: AdminCapabilities | undefined
   return {
+    serverId,
     lowersDatabaseNames,
     isReadOnly: () => isReadOnly(server),
     readPosition: () => readPosition(server),
