@@ -68,7 +68,7 @@ test.each([
   const error = inspect(await connection.change('jane', change).catch((caught: unknown) => caught), {
     depth: 9,
   })
-  expect(error).toMatch(/refused near .*ALTER/)
+  expect(error).toMatch(/refused near (SET LOCAL lock_timeout = 400; )?ALTER/)
   expect(error).not.toContain(VERIFIER.slice(0, 6))
   expect(error).not.toContain(PASSWORD.slice(0, 6))
 })
