@@ -143,7 +143,7 @@ export function debian(): Promise<Archive> {
   const inputs = [recipe, entrypoint, process.execPath]
   return build(OF_DEBIAN, inputs, async (scratch) => {
     const root = join(scratch, 'context/root')
-    await contained('debootstrap', '--variant=minbase', 'bookworm', root)
+    await contained(scratch, 'debootstrap', '--variant=minbase', 'bookworm', root)
     await rm(join(root, 'dev'), { recursive: true })
     const npm = join(await realpath(process.env.npm_execpath ?? installed('npm') ?? 'npm'), '../..')
     await cp(npm, join(root, 'usr/local/lib/node_modules/npm'), { recursive: true })
@@ -221,7 +221,7 @@ function pgbouncer(): Promise<Archive> {
     const root = join(scratch, 'context/root')
     await mkdir(join(root, 'etc'), { recursive: true })
     const download = ['--download-only', '--variant=minbase', '--include=pgbouncer']
-    await contained('debootstrap', ...download, 'trixie', join(scratch, 'debian'))
+    await contained(scratch, 'debootstrap', ...download, 'trixie', join(scratch, 'debian'))
     for await (const file of glob(join(scratch, 'debian/var/cache/apt/archives/*.deb'))) {
       const isNeeded = /^(pgbouncer|zlib|lib(?!perl))/.test(basename(file))
       if (isNeeded) await succeed('dpkg-deb', ['--extract', file, root])
@@ -372,6 +372,7 @@ async function build(
 
 const buildah = (scratch: string, ...args: readonly string[]) =>
   contained(
+    scratch,
     'env',
     `TMPDIR=${scratch}`,
     'buildah',
@@ -384,4 +385,11 @@ const buildah = (scratch: string, ...args: readonly string[]) =>
 /** Arguments of `setpriv`: the mounts and processes of the command that follows end with it, or with this process. */
 export const CONTAINED = '--pdeathsig KILL unshare --mount --pid --fork --mount-proc --kill-child'.split(' ')
 
-const contained = (...command: readonly string[]) => succeed('setpriv', [...CONTAINED, ...command])
+/**
+ * Docker and systemd mount `/dev/shm` with `nodev`, and often with `noexec`, but a build creates devices and runs
+ * programs. The command gets a private mount of its scratch folder without those options.
+ */
+const ALLOW_BUILDS = 'mount --bind "$0" "$0" && mount -o remount,bind,dev,exec,suid "$0" && exec "$@"'
+
+const contained = (scratch: string, ...command: readonly string[]) =>
+  succeed('setpriv', [...CONTAINED, 'sh', '-c', ALLOW_BUILDS, scratch, ...command])
