@@ -44,7 +44,7 @@ export const USUAL_FILES: Readonly<Record<string, readonly string[]>> = {
   ],
   engines: [...LOCAL_FILES.engines, 'kubectl-clients', 'minted'],
   browser: ['bundles', 'sandbox'],
-  'plain-node': ['1-install/from-a-clone', '2-use/account-sets'],
+  'plain-node': ['1-install/from-a-clone', '1-install/account-sets'],
 }
 
 const SELECTED_FILES: typeof USUAL_FILES = IS_LOCAL_RUN ? LOCAL_FILES : USUAL_FILES

@@ -1,4 +1,4 @@
-/** `doctor` on the installations that test/plain-node/3-repair/doctor.test.ts does not have. Nothing runs pods here. */
+/** `doctor` on the installations that test/plain-node/7-repair/doctor.test.ts does not have. Nothing runs pods here. */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { delimiter, dirname, join, relative, resolve } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'

@@ -19,7 +19,7 @@ import { bareEnv } from '../support/processes/program.ts'
 import { builtFile } from '../support/tools/own-build.ts'
 import { program } from '../support/tools/programs.ts'
 
-// The plug-in and the real `kubectl proxy`, in front of a scripted server. test/plain-node/2-use/connect.test.ts has a real kubelet.
+// The plug-in and the real `kubectl proxy`, in front of a scripted server. test/plain-node/2-accounts/connect.test.ts has a real kubelet.
 
 const SOON = { timeout: 90_000 }
 const BOTH = ['mint', 'revoke']

@@ -1,6 +1,6 @@
 /**
  * The states in which a test file can start. Each file asks for its state, so it can run alone. What an earlier file
- * has installed is kept, and the folders are numbered so that little has to be installed twice.
+ * has installed is kept. The files of a folder share an installation, and the folders run in the order of their numbers.
  */
 import { readFile } from 'node:fs/promises'
 import { delimiter, join } from 'node:path'
@@ -9,7 +9,7 @@ import { inject } from 'vitest'
 import { apply, get, kubectl, retry, rolledOut } from '../support/node/cluster.ts'
 import { open } from '../support/node/install.ts'
 import { installHelper, uninstallLogins } from '../support/node/logins.ts'
-import { crdWithoutSchema, installMariadbOperator } from '../support/node/platform.ts'
+import { crdWithoutSchema, installCloudNativePg, installMariadbOperator } from '../support/node/platform.ts'
 import type { Followed } from '../support/pages/follow.ts'
 
 export const EXAMPLES = 'examples/any-cluster'
@@ -30,19 +30,27 @@ export function withPlugins(): void {
   process.env.PATH = [join(inject('clone'), 'bin'), process.env.PATH].join(delimiter)
 }
 
-/** The state after the README's first commands: mintonce runs, the plug-ins are on `PATH`, and `orders.web` can log in. */
+export async function withCloudNativePg(): Promise<void> {
+  if (await exists('crd clusters.postgresql.cnpg.io')) return
+
+  await installCloudNativePg()
+  // The operator's webhook becomes reachable a moment after its pod is ready.
+  await retry(() => kubectl(`apply --dry-run=server -f ${EXAMPLES}/postgres.yaml`))
+}
+
+/** The state after the README's first commands: mintonce runs, the plugins are on `PATH`, and `orders.web` can log in. */
 export async function withReadmeCluster(): Promise<void> {
   withPlugins()
   if (await exists('credential orders.web')) return
 
-  await kubectl('apply -k deploy/standalone')
+  await Promise.all([kubectl('apply -k deploy/standalone'), withCloudNativePg()])
   await kubectl(`apply -f ${EXAMPLES}/postgres.yaml`)
   await rolledOut('mintonce')
   await kubectl('wait --for=condition=Ready --timeout=5m cluster/orders')
   await retry(() => kubectl('mint orders.web --wait'))
 }
 
-/** mintonce with its helper and its operator, and with the plug-ins on `PATH`. */
+/** mintonce with both controllers, and with the plugins on `PATH`. */
 export async function withOperator(): Promise<void> {
   withPlugins()
   await kubectl('apply -k deploy/complete')
@@ -50,7 +58,7 @@ export async function withOperator(): Promise<void> {
   await kubectl('wait --for=condition=Available --timeout=3m apiservice/v1alpha1.credentials.cozystack.io')
 }
 
-/** Removes the operator, the helper, and the namespaces `shop` and `db`. */
+/** Removes both controllers, and the namespaces `shop` and `db`. */
 export async function withoutOperator(): Promise<void> {
   await kubectl('delete --ignore-not-found -k deploy/operator')
   await uninstallLogins()
@@ -81,7 +89,7 @@ export async function withMariadb(): Promise<void> {
   await kubectl('wait --for=condition=Ready --timeout=5m users.k8s.mariadb.com/web')
 }
 
-/** The README's Login, with a helper that serves all namespaces. */
+/** The README's Login, with a Login controller that serves all namespaces. */
 export async function withLogins(): Promise<void> {
   await installHelper('deploy/logins')
   if (!(await exists('-n shop login orders'))) await kubectl('apply -f examples/logins')

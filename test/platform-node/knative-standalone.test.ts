@@ -1,7 +1,7 @@
 /** docs/installation/running-on-knative.md, with the default settings of Knative. The tests build on each other. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Anything } from '../support/kube.ts'
-import { get, inToolbox, kubectl, retryAndReport } from '../support/node/cluster.ts'
+import { get, inToolbox, kubectl } from '../support/node/cluster.ts'
 import { open } from '../support/node/install.ts'
 import { installKnativeServing, resetDefinitions } from '../support/node/platform.ts'
 import type { Followed } from '../support/pages/follow.ts'
@@ -12,8 +12,7 @@ const MINT_SERVICE = '-n mintonce pods -l serving.knative.dev/service=mintonce'
 let page: Followed
 let first: Anything
 
-/** On a busy machine, a call to Kubernetes can exceed the five seconds that the manifests allow. */
-const mint = async () => JSON.parse(await retryAndReport(() => page.run('#serverless-mint'))).status
+const mint = async () => JSON.parse(await page.run('#serverless-mint')).status
 
 /** Returns the user of the session, or the error. */
 function logIn({ username, password }: Anything): Promise<string> {
@@ -58,7 +57,7 @@ test('the next request starts a pod and replaces the password', async () => {
 test('the same request to /revoke revokes it', async () => {
   const current = await mint()
   const revoking = await open(PAGE, (block) => block.replace('analysts/mint', 'analysts/revoke'))
-  await retryAndReport(() => revoking.run('#serverless-mint')).finally(revoking.remove)
+  await revoking.run('#serverless-mint').finally(revoking.remove)
   expect(await logIn(current)).toContain('password authentication failed')
 })
 

@@ -1,4 +1,4 @@
-/** `mintonce rotate-admin` on real servers. test/plain-node/2-use/admin-password.test.ts runs the program and its CronJob. */
+/** `mintonce rotate-admin` on real servers. test/plain-node/4-operator/admin-password.test.ts runs the program and its CronJob. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { FIELD_SERVERS } from '../../support/databases/field.ts'
 import { type DatabaseServer, HOST, newPassword } from '../../support/databases/server.ts'

@@ -3,10 +3,10 @@ import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import { kubectl } from '../../support/node/cluster.ts'
 import { open } from '../../support/node/install.ts'
 import { startDoctor } from '../examine.ts'
-import { EXAMPLES, withoutMintonce } from '../states.ts'
+import { EXAMPLES, withCloudNativePg, withoutMintonce } from '../states.ts'
 
 beforeAll(async () => {
-  await withoutMintonce()
+  await Promise.all([withoutMintonce(), withCloudNativePg()])
   await kubectl(`delete --ignore-not-found --cascade=foreground -f ${EXAMPLES}/postgres.yaml`)
 })
 

@@ -14,7 +14,7 @@ import { freePorts } from '../../support/processes/ports.ts'
 import { bareEnv } from '../../support/processes/program.ts'
 import { builtFile } from '../../support/tools/own-build.ts'
 
-// The real plug-in, with a small server for the API and a script for kubectl. test/plain-node/2-use/connect.test.ts has the real ones.
+// The real plug-in, with a small server for the API and a script for kubectl. test/plain-node/2-accounts/connect.test.ts has the real ones.
 // The server is http://, so no proxy is used: test/control-plane/kubectl-proxy.test.ts has that.
 
 /** Like `kubectl port-forward` with PostgreSQL, it exits after one connection. The far end is an echo. */

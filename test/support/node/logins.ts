@@ -27,10 +27,14 @@ export async function installHelper(folder: Folder): Promise<void> {
 export const uninstallHelper = (folder: Folder): Promise<string> =>
   kubectl('delete --ignore-not-found --cascade=foreground --timeout=3m -k', pathOf(folder))
 
-/** Removes the helper and the namespaces of examples/logins. */
+/** Removes the namespaces that the examples use, and keeps mintonce. */
+export const removeExamples = (): Promise<string> =>
+  kubectl('delete --ignore-not-found --timeout=5m namespace shop db')
+
+/** Removes the Login controller and the examples. */
 export async function uninstallLogins(): Promise<void> {
   await uninstallHelper('deploy/logins')
-  await kubectl('delete --ignore-not-found --timeout=5m namespace shop db')
+  await removeExamples()
 }
 
 /** Waits until the Login is ready after exactly `revision` deliveries. Returns the values in its Secret. */

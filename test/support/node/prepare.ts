@@ -12,36 +12,50 @@ const PACKAGES =
   'buildah containerd containernetworking-plugins debootstrap iproute2 netavark nftables postgresql-client procps runc'
 const PROGRAMS = 'buildah containerd ctr debootstrap ip nft pgrep psql runc'
 
-/** All that the usual run starts on the node: the README's quick start, and an upgrade. */
-const USUAL_IMAGES = [IMAGES.mintonce, IMAGES.released, IMAGES.plainPostgres18]
+/** Every part of a suite starts these. */
+const COMMON = [IMAGES.mintonce, IMAGES.plainPostgres18]
 
-/** The images that a suite never starts, and neither do the rows of the benchmark that CI runs after it. */
-const UNUSED_BY: Readonly<Record<string, readonly string[]>> = {
-  'plain-node': KNATIVE_PARTS.map(IMAGES.knative),
-  'platform-node': [
-    IMAGES.pgbouncer,
+/** The images that a job of `.ci/run full` needs. One name stands for all tags of an image. */
+const IMAGES_OF_JOB: Readonly<Record<string, readonly string[]>> = {
+  'node-install': [...COMMON, IMAGES.node, IMAGES.released, IMAGES.cloudNativePg],
+  'node-accounts': [
+    ...COMMON,
+    IMAGES.node,
+    IMAGES.cloudNativePg,
+    IMAGES.mariadbOperator,
     IMAGES.traefik,
-    IMAGES.haproxy,
+    IMAGES.clickhouse,
     IMAGES.valkey,
-    IMAGES.wordpress,
-    IMAGES.django,
-    IMAGES.released,
+  ],
+  'node-logins': [...COMMON, IMAGES.node, IMAGES.cloudNativePg, IMAGES.mariadbOperator, IMAGES.pgbouncer],
+  'node-operator': [...COMMON, IMAGES.haproxy],
+  'node-applications': [...COMMON, IMAGES.node, IMAGES.cloudNativePg, IMAGES.wordpress, IMAGES.django],
+  'node-import': [...COMMON, IMAGES.node, IMAGES.helmController, IMAGES.wordpress, IMAGES.django],
+  'release-tools': [IMAGES.node, IMAGES.smallest],
+  platform: [
+    ...COMMON,
+    IMAGES.node,
+    IMAGES.cloudNativePg,
+    IMAGES.mariadbOperator,
+    IMAGES.helmController,
+    IMAGES.clickhouse,
+    IMAGES.smallest,
+    ...KNATIVE_PARTS.map(IMAGES.knative),
   ],
 }
 
-/** `TEST_NODE_IMAGES` may list the images to load, or name a suite. Loading all of them is most of the node's start. */
-function isWanted(names: Archive['names']): boolean {
-  const isAmong = (images: readonly string[]) => names.some((name) => images.includes(name))
-  const asked = process.env.TEST_NODE_IMAGES
-  if (isAmong([IMAGES.pause])) return true
-  if (IS_USUAL_RUN) return isAmong(USUAL_IMAGES)
-  if (asked === undefined) return true
-  const unused = UNUSED_BY[asked]
-  return unused ? !isAmong(unused) : isAmong(asked.split(' '))
+/** All that the usual run starts on the node: the README's quick start, and an upgrade. */
+const USUAL_IMAGES: readonly string[] = [...COMMON, IMAGES.released]
+
+/** Loading images is most of the node's start. `asked` is a job or a list of images, and otherwise all are wanted. */
+function isWanted(names: Archive['names'], asked: string | undefined): boolean {
+  if (names.includes(IMAGES.pause)) return true
+  const ofFullRun = asked === undefined ? names : (IMAGES_OF_JOB[asked] ?? asked.split(' '))
+  return (IS_USUAL_RUN ? USUAL_IMAGES : ofFullRun).some((image) => names.includes(image))
 }
 
 /** Fetches and builds everything that runs on the test node, which cannot download anything. Returns its images. */
-export async function prepareNode(): Promise<readonly Archive[]> {
+export async function prepareNode(images = process.env.TEST_NODE_IMAGES): Promise<readonly Archive[]> {
   const hasPrograms = PROGRAMS.split(' ').every(installed) && existsSync('/usr/lib/cni/bridge')
   if (!hasPrograms) await fromDebian(PACKAGES.split(' '))
   await controlPlanePrograms()
@@ -49,7 +63,7 @@ export async function prepareNode(): Promise<readonly Archive[]> {
     await program(name)
   await ownBuild()
   if (!IS_USUAL_RUN) await prepareForFullRun()
-  return buildImages(isWanted)
+  return buildImages((names) => isWanted(names, images))
 }
 
 async function prepareForFullRun(): Promise<void> {

@@ -1,22 +1,25 @@
+/** Reads the jobs of `.ci/run`. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ROOT } from '../root.ts'
 
-const script = readFileSync(join(ROOT, '.ci/run'), 'utf8')
+type Size = 'usual' | 'full'
 
-/** The commands that a function of the script runs as steps, also on a node. */
-function stepsOf(job: string): readonly string[] {
-  const [, body = ''] = new RegExp(`^${job}\\(\\) \\{$([^]*?)^\\}$`, 'm').exec(script) ?? []
-  const steps = [...body.matchAll(/\bstep (.*)$/gm)].map(([, command = '']) => command)
-  const [, onNode] = /\.ci\/run (\w+)/.exec(body) ?? []
-  return onNode ? [...steps, ...stepsOf(onNode)] : steps
+function stepsOf(size: Size) {
+  const lines = readFileSync(join(ROOT, '.ci/jobs', size), 'utf8').matchAll(/^([a-z]\S*) +(.*)$/gm)
+  return [...lines].map(([, job = '', step = '']) => ({ job, step }))
 }
 
-/** The steps of the jobs that `.ci/run` starts at this size. */
-export function runByCi(size: 'usual' | 'full' = 'full'): readonly string[] {
-  const [, jobs = ''] = new RegExp(`^${size.toUpperCase()}_JOBS=\\((.*)\\)$`, 'm').exec(script) ?? []
-  return ['install', 'readme', ...jobs.split(' ')].flatMap(stepsOf)
-}
+export const jobsOf = (size: Size): readonly string[] => [...new Set(stepsOf(size).map(({ job }) => job))]
+
+/** The commands that `.ci/run` runs at this size, also on a node, without their variables. */
+export const runByCi = (size: Size = 'full'): readonly string[] => [
+  'npm ci',
+  ...stepsOf(size).flatMap(({ step }) => {
+    const [, script] = / sh -c '(.*)'$/.exec(step) ?? []
+    return [step.replace(/^(\w+=\S+ )+/, ''), ...(script?.split(' && ') ?? [])]
+  }),
+]
 
 /** Whether one of these is the command, maybe with more options. */
 export const includesCommand = (commands: readonly string[], wanted: string): boolean =>

@@ -1,6 +1,6 @@
 /**
- * Compiles and builds what takes minutes on a new machine. `.ci/run` does this first, so that no test's time limit has
- * to cover it. A suite that runs alone builds what it needs by itself.
+ * `npm run test:prepare [-- JOB…]` downloads and builds what these jobs of `.ci/run` need, or what all of them need.
+ * That takes minutes on a new machine, so `.ci/run` does it first, and no test's time limit has to cover it.
  */
 import { IS_USUAL_RUN } from '../../sizes.ts'
 import { findChromium } from '../browser/chromium.ts'
@@ -8,44 +8,72 @@ import { platformCrds } from '../control-plane/crds.ts'
 import { installFieldServers } from '../databases/field.ts'
 import { installMysql } from '../databases/mysql.ts'
 import { prepareNode } from '../node/prepare.ts'
+import { jobsOf } from '../pages/ci-steps.ts'
 import { installEngines } from './debian.ts'
 import { fluxNotificationCrds } from './flux-notification.ts'
 import { goTools } from './go.ts'
 import { installKafka, installOpenSearch } from './java.ts'
-import { controlPlanePrograms } from './programs.ts'
-import { buildRelease, EARLIER_RELEASES, LAST_RELEASE } from './releases.ts'
+import { controlPlanePrograms, program } from './programs.ts'
+import { buildRelease, LAST_RELEASE, RELEASES } from './releases.ts'
 
-async function forNodeAndEngines(): Promise<void> {
-  await installEngines()
-  await installFieldServers()
-  await findChromium()
-  await prepareNode()
+type Step = () => Promise<unknown>
+
+const onlyInFullRun = (...steps: readonly Step[]): readonly Step[] => (IS_USUAL_RUN ? [] : steps)
+const compile = (module: string) => () => goTools(module)
+const newest = (name: 'kube-apiserver' | 'kubectl') => () => program(name, 'newest')
+const node = (images?: string) => () => prepareNode(images)
+
+const CONTROL_PLANE = [controlPlanePrograms, platformCrds]
+const DATABASES = [installEngines, installFieldServers, installMysql]
+const RELEASED_BUILDS = (IS_USUAL_RUN ? ([LAST_RELEASE] as const) : RELEASES).map(
+  (release) => () => buildRelease(release),
+)
+
+/** By the name of a job, without the number of its shard. */
+function stepsOf(job: string): readonly Step[] {
+  switch (job) {
+    case 'readme':
+      return []
+    case 'processes':
+      return onlyInFullRun(...CONTROL_PLANE, ...DATABASES, () => buildRelease(LAST_RELEASE))
+    case 'released-builds':
+      return [...CONTROL_PLANE, ...DATABASES, ...RELEASED_BUILDS]
+    case 'control-plane':
+      return [
+        ...CONTROL_PLANE,
+        ...DATABASES,
+        ...RELEASED_BUILDS,
+        ...onlyInFullRun(
+          ...['argo-rollouts', 'external-secrets', 'flux-values', 'terraform-provider-caller'].map(compile),
+          fluxNotificationCrds,
+        ),
+      ]
+    case 'newest-control-plane':
+      return [...CONTROL_PLANE, newest('kube-apiserver'), newest('kubectl')]
+    case 'engines':
+      return [
+        ...DATABASES,
+        ...onlyInFullRun(compile('external-secrets'), compile('knative'), installOpenSearch, installKafka),
+      ]
+    case 'browser':
+      return [findChromium, ...onlyInFullRun(...CONTROL_PLANE, installEngines, compile('oauth2-proxy'))]
+    case 'node':
+      return [node()]
+    case 'node-install':
+      return [installEngines, ...RELEASED_BUILDS, node(job)]
+    case 'bench':
+      return [installEngines, () => buildRelease(LAST_RELEASE), node('platform')]
+    default:
+      return [installEngines, node(job)]
+  }
 }
 
-async function forOtherSuites(): Promise<void> {
-  await platformCrds()
-  await buildRelease(LAST_RELEASE)
-  // The stored formats are restored into this version.
-  await installMysql()
-  if (IS_USUAL_RUN) return
+const jobs = process.argv.length > 2 ? process.argv.slice(2) : jobsOf(IS_USUAL_RUN ? 'usual' : 'full')
+const steps = new Set(jobs.flatMap((job) => stepsOf(job.replace(/-\d+$/, '')))).values()
 
-  for (const release of EARLIER_RELEASES) await buildRelease(release)
-  for (const module of [
-    'argo-rollouts',
-    'external-secrets',
-    'flux-values',
-    'oauth2-proxy',
-    'terraform-provider-caller',
-  ])
-    await goTools(module)
-  await fluxNotificationCrds()
-  await installOpenSearch()
-  await installKafka()
-}
-
-// Two at once, so that one compiles while the other downloads.
-await Promise.all([forNodeAndEngines(), forOtherSuites()])
-if (!IS_USUAL_RUN) {
-  process.env.TEST_KUBERNETES = 'newest'
-  await controlPlanePrograms()
-}
+// Two at once, so that one compiles while the other downloads. They take their steps from the same iterator.
+await Promise.all(
+  [1, 2].map(async () => {
+    for (const step of steps) await step()
+  }),
+)

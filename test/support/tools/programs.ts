@@ -24,32 +24,33 @@ const SOURCES = {
   vault: ['vault=2.0.1'],
 } as const
 
+type Name = keyof typeof SOURCES
+
 const VERSION = 'k8s.io/component-base/version'
 const NEWEST = `-X ${VERSION}.gitVersion=v1.36.3 -X ${VERSION}.gitMajor=1 -X ${VERSION}.gitMinor=36`
+
+/** Only Go modules have the newest Kubernetes. The other programs work beside it as they are, and take minutes to compile. */
+const HAVE_NEWEST: readonly Name[] = ['kube-apiserver', 'kubectl']
 
 const reported = new Set<string>()
 
 /** Finds a program on this machine, on conda-forge or in Go modules, in that order, and reports which it took. */
-export async function program(name: keyof typeof SOURCES): Promise<string> {
-  const [path, source] = await find(name)
+export async function program(name: Name, kubernetes = process.env.TEST_KUBERNETES): Promise<string> {
+  const [path, source] = await find(name, kubernetes === 'newest' && HAVE_NEWEST.includes(name))
   if (!reported.has(name)) report(`${name} from ${source}`)
   reported.add(name)
   return path
 }
 
-/** Only Go modules have the newest Kubernetes. The other programs work beside it as they are, and take minutes to compile. */
-const mustBeNewest = (name: string): boolean =>
-  process.env.TEST_KUBERNETES === 'newest' && (name === 'kube-apiserver' || name === 'kubectl')
-
-async function find(name: keyof typeof SOURCES): Promise<readonly [path: string, source: string]> {
+async function find(name: Name, mustBeNewest: boolean): Promise<readonly [path: string, source: string]> {
   const [conda, tool] = SOURCES[name]
-  if (!mustBeNewest(name)) {
+  if (!mustBeNewest) {
     // Most machines have some kubectl, but its version must match the API server's.
     const here = name === 'kubectl' && !installed('kube-apiserver') ? undefined : installed(name)
     if (here !== undefined) return [here, here]
   }
   // Compiling takes many minutes, so it is the last resort.
-  const mustCompile = mustBeNewest(name) || (!installed('micromamba') && installed('go') !== undefined)
+  const mustCompile = mustBeNewest || (!installed('micromamba') && installed('go') !== undefined)
   if (tool === undefined || !mustCompile)
     return [join(await fromCondaForge(conda), name), `conda-forge (${conda})`]
   // Go names a program after its package.

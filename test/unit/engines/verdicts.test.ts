@@ -1,4 +1,4 @@
-/** What the operators' files make of their objects. test/plain-node/2-use/role-settings.test.ts asks the real CloudNativePG. */
+/** What the operators' files make of their objects. test/plain-node/2-accounts/role-settings.test.ts asks the real CloudNativePG. */
 import { hash } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { judge } from '../../../src/engines/index.ts'

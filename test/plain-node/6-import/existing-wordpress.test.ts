@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { get, kubectl, retry } from '../../support/node/cluster.ts'
-import { uninstallLogins } from '../../support/node/logins.ts'
+import { removeExamples } from '../../support/node/logins.ts'
 import { stepsIn } from '../../support/pages/import-steps.ts'
 import { followSteps, passwordIn, paste, start } from '../existing/steps.ts'
 import { request, underLoad, urlOf } from '../load.ts'
-import { withOperator, withoutOperator } from '../states.ts'
+import { withOperator } from '../states.ts'
 import { installWordPress, TITLE } from '../wordpress.ts'
 
 const IMPORT = `mintonce import -n db --engine mariadb --admin-secret blog-mariadb --host blog-mariadb \\
@@ -48,11 +48,11 @@ async function startApplication(): Promise<void> {
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'mintonce-import.'))
-  await uninstallLogins()
+  await removeExamples()
   await Promise.all([withOperator(), startApplication()])
 })
 afterAll(async () => {
-  await withoutOperator()
+  await removeExamples()
   await rm(folder, { recursive: true, force: true })
 })
 

@@ -2,10 +2,10 @@
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { get, kubectl, patch, retry, rolledOut } from '../../support/node/cluster.ts'
-import { uninstallLogins } from '../../support/node/logins.ts'
+import { removeExamples } from '../../support/node/logins.ts'
 import { request, urlOf } from '../load.ts'
 import { type Login, openPsql, query, uriOf } from '../session.ts'
-import { standbyIsReady, withOperator, withoutOperator } from '../states.ts'
+import { standbyIsReady, withCloudNativePg, withOperator } from '../states.ts'
 
 const LOGIN = '-n shop login/billing'
 const CLUSTER = '-n db cluster/billing'
@@ -49,8 +49,8 @@ async function expectRotatedAfterFailover(lostPrimary: string, old: Login): Prom
 }
 
 beforeAll(async () => {
-  await uninstallLogins()
-  await withOperator()
+  await removeExamples()
+  await Promise.all([withOperator(), withCloudNativePg()])
   for (const namespace of ['db', 'shop']) await kubectl(`create namespace ${namespace}`)
   await kubectl('apply -f examples/account-sets/cloudnative-pg-18.yaml')
   await standbyIsReady('billing')
@@ -58,7 +58,7 @@ beforeAll(async () => {
   await kubectl('apply -f', join(import.meta.dirname, '../django.yaml'))
   await rolledOut('shop')
 })
-afterAll(withoutOperator)
+afterAll(removeExamples)
 
 test('finishes a rotation that loses the primary between the delivery and the revocation', async () => {
   const [primary, old] = [await readPrimary(), await readDelivered()]

@@ -8,6 +8,7 @@ import { parse } from 'yaml'
 import { apply, get, kubectl, patch, retry } from '../../support/node/cluster.ts'
 import { IMAGES } from '../../support/node/images.ts'
 import { open } from '../../support/node/install.ts'
+import { removeExamples } from '../../support/node/logins.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import type { Followed } from '../../support/pages/follow.ts'
 import { readText } from '../../support/pages/page.ts'
@@ -16,7 +17,7 @@ import { AUTHORITIES } from '../../support/samples/authorities.ts'
 import { startDoctor } from '../examine.ts'
 import { nodeAddress, type OutsideServer, publishHost, startOutsideServer } from '../outside-server.ts'
 import { signIn } from '../people.ts'
-import { withOperator, withoutOperator } from '../states.ts'
+import { withOperator } from '../states.ts'
 
 const HOST = 'orders.db.example.org'
 const EXAMPLE = 'examples/private-database'
@@ -68,7 +69,7 @@ beforeAll(async () => {
   ])
 })
 afterAll(async () => {
-  await withoutOperator()
+  await removeExamples()
   await page?.remove()
   await server?.stop()
 })

@@ -5,7 +5,7 @@ import { apply, get, kubectl, retry } from '../../support/node/cluster.ts'
 import { readText } from '../../support/pages/page.ts'
 import { command, succeed } from '../../support/processes/command.ts'
 import { startDoctor } from '../examine.ts'
-import { EXAMPLES, openAfterReadme, withLogins, withReadmeCluster } from '../states.ts'
+import { EXAMPLES, openAfterReadme, withLogins, withoutOperator, withReadmeCluster } from '../states.ts'
 
 const { KUBECONFIG: path = '' } = process.env
 const DEPLOYMENT = 'deployment/mintonce-apiserver'
@@ -78,6 +78,7 @@ const describeErrors = (findings: readonly Finding[]) =>
   )
 
 beforeAll(async () => {
+  await withoutOperator()
   await withReadmeCluster()
   await withLogins()
   // The node's API server has a random port. Its network enforces no policy, so this is only a warning.

@@ -3,11 +3,12 @@ import { readFile } from 'node:fs/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { apply, get, kubectl, retry } from '../../support/node/cluster.ts'
 import { open } from '../../support/node/install.ts'
+import { removeExamples } from '../../support/node/logins.ts'
 import type { Followed } from '../../support/pages/follow.ts'
 import { command } from '../../support/processes/command.ts'
 import { adminLogin } from '../../support/samples/admin-login.ts'
 import { hostOf, query, uriOf } from '../session.ts'
-import { withOperator, withoutOperator } from '../states.ts'
+import { withOperator } from '../states.ts'
 
 const SERVICE_ACCOUNT = 'system:serviceaccount:db:mintonce-rotate-admin-orders'
 
@@ -64,7 +65,7 @@ beforeAll(async () => {
 })
 afterAll(async () => {
   await page?.remove()
-  await withoutOperator()
+  await removeExamples()
 })
 
 test('rejects an admin Secret that a Login delivers', async () => {

@@ -3,10 +3,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Anything } from '../../support/kube.ts'
 import { apply, get, kubectl, patch, retry, rolledOut } from '../../support/node/cluster.ts'
-import { uninstallLogins } from '../../support/node/logins.ts'
+import { removeExamples } from '../../support/node/logins.ts'
 import { messageOf } from '../../support/node/remedies.ts'
 import { command, succeed } from '../../support/processes/command.ts'
-import { openAfterReadme, withOperator, withoutOperator } from '../states.ts'
+import { openAfterReadme, withOperator } from '../states.ts'
 
 const LABEL = 'degraded-test'
 const API_VERSION = 'delivery.credentials.cozystack.io/v1alpha1'
@@ -16,7 +16,7 @@ const NO_RESTART = { restart: false, overlapSeconds: 5 }
 const REPORT_MS = 60_000
 
 beforeAll(async () => {
-  await uninstallLogins()
+  await removeExamples()
   await withOperator()
   const page = await openAfterReadme('README.md')
   await page.run('#readme-start').finally(page.remove)
@@ -24,7 +24,7 @@ beforeAll(async () => {
 })
 afterAll(async () => {
   await kubectl(`delete namespaces --wait=false -l ${LABEL}`)
-  await withoutOperator()
+  await removeExamples()
 })
 
 const LOG_IN = 'psql "$URL" -Atc "select session_user"'

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { createAuthority } from '../../support/certificates.ts'
 import type { Anything } from '../../support/kube.ts'
-import { get, kubectl, patch, retry, rolledOut } from '../../support/node/cluster.ts'
+import { get, kubectl, patch, retry } from '../../support/node/cluster.ts'
 import type { Followed } from '../../support/pages/follow.ts'
 import { command } from '../../support/processes/command.ts'
 import { hostOf, query, uriOf } from '../session.ts'
@@ -77,10 +77,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await withoutOperator()
   await withoutMintonce()
-  // Later files expect the mint service, and use it in other namespaces.
-  await kubectl('apply -k deploy/standalone')
-  await rolledOut('mintonce')
-  await retry(() => kubectl('get credentials'))
   await page?.remove()
 })
 

@@ -1,23 +1,24 @@
 /** "The application is down" in docs/applications/rotation-problems.md, with the README's example and real pods. */
+
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import type { Anything } from '../../support/kube.ts'
 import { apply, get, kubectl, patch, retry, rolledOut } from '../../support/node/cluster.ts'
-import { uninstallLogins } from '../../support/node/logins.ts'
+import { removeExamples } from '../../support/node/logins.ts'
 import { messageOf } from '../../support/node/remedies.ts'
 import { command, succeed } from '../../support/processes/command.ts'
-import { openAfterReadme, withOperator, withoutOperator } from '../states.ts'
+import { openAfterReadme, withOperator } from '../states.ts'
 
 const LOGIN = '-n shop login/orders'
 const DEPLOYMENT = '-n shop deployment/orders'
 const ENFORCE = 'pod-security.kubernetes.io/enforce'
 
 beforeAll(async () => {
-  await uninstallLogins()
+  await removeExamples()
   await withOperator()
   const page = await openAfterReadme('README.md')
   await page.run('#readme-start').finally(page.remove)
 })
-afterAll(withoutOperator)
+afterAll(removeExamples)
 
 const mintonce = (line: string) => command('mintonce', line.split(' '))
 const degradedOf = async () =>

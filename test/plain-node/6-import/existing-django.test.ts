@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { get, kubectl, retry } from '../../support/node/cluster.ts'
 import { open } from '../../support/node/install.ts'
-import { uninstallLogins } from '../../support/node/logins.ts'
+import { removeExamples } from '../../support/node/logins.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import type { Followed } from '../../support/pages/follow.ts'
 import { stepsIn } from '../../support/pages/import-steps.ts'
@@ -13,7 +13,7 @@ import { asSuperuser, psql, rejectedLogins, startPostgresql } from '../existing/
 import { followSteps, paste, start } from '../existing/steps.ts'
 import { request, underLoad, urlOf } from '../load.ts'
 import { expectSample } from '../samples.ts'
-import { withOperator, withoutOperator } from '../states.ts'
+import { withOperator } from '../states.ts'
 
 const GUIDE = 'docs/import/importing-an-existing-database.md'
 const ROTATE = 'mintonce rotate web-login -n shop --wait'
@@ -42,12 +42,12 @@ async function startApplication(): Promise<void> {
 }
 
 beforeAll(async () => {
-  await uninstallLogins()
+  await removeExamples()
   await Promise.all([withOperator(), startApplication()])
   guide = await open(GUIDE)
 })
 afterAll(async () => {
-  await withoutOperator()
+  await removeExamples()
   await guide?.remove()
 })
 

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { get, kubectl, retry } from '../../support/node/cluster.ts'
-import { uninstallLogins } from '../../support/node/logins.ts'
+import { removeExamples } from '../../support/node/logins.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import { type PrintedStep, stepsIn } from '../../support/pages/import-steps.ts'
 import { leaks } from '../../support/passwords/seen.ts'
@@ -16,7 +16,7 @@ import { backUp, duringBackups } from '../existing/backups.ts'
 import { asSuperuser, psql, rejectedLogins, startPostgresql } from '../existing/postgresql.ts'
 import { followSteps, passwordIn, paste } from '../existing/steps.ts'
 import { type Answer, request, underLoad, urlOf } from '../load.ts'
-import { withOperator, withoutOperator } from '../states.ts'
+import { withOperator } from '../states.ts'
 
 /** A Helm release in the namespace `shop`, with its own database and user. */
 interface Application {
@@ -30,11 +30,11 @@ let folder: string
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'mintonce-import.'))
-  await uninstallLogins()
+  await removeExamples()
   await Promise.all([withOperator(), startPostgresql()])
 })
 afterAll(async () => {
-  await withoutOperator()
+  await removeExamples()
   await rm(folder, { recursive: true, force: true })
 })
 

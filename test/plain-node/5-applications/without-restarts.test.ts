@@ -6,12 +6,12 @@ import { parse } from 'yaml'
 import { objectsIn } from '../../support/control-plane/shipped.ts'
 import type { Anything } from '../../support/kube.ts'
 import { apply, get, kubectl, patch, retry } from '../../support/node/cluster.ts'
-import { uninstallLogins } from '../../support/node/logins.ts'
+import { removeExamples } from '../../support/node/logins.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import { ROOT } from '../../support/root.ts'
 import { sized } from '../../support/soak.ts'
 import { request, underLoad, urlOf } from '../load.ts'
-import { withOperator, withoutOperator } from '../states.ts'
+import { withCloudNativePg, withOperator } from '../states.ts'
 
 const LOGIN = '-n shop login billing'
 /** Shorter than on the page. The test node's kubelet syncs every 10 seconds, or every minute with `SOAK=1`. */
@@ -95,14 +95,14 @@ const failedLogins = async () =>
   (await kubectl('-n db logs billing-1 -c postgres')).match(/.*"user_name":"web.*"FATAL".*/g) ?? []
 
 beforeAll(async () => {
-  await uninstallLogins()
-  await withOperator()
+  await removeExamples()
+  await Promise.all([withOperator(), withCloudNativePg()])
   const login = parse(codeOf('#no-restart-login'))
   login.spec.overlapSeconds = OVERLAP_SECONDS
   await apply(['db', 'shop'].map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })))
   await apply([...(await database()), login])
 })
-afterAll(withoutOperator)
+afterAll(removeExamples)
 
 test('Django connects through the service file', { timeout: 900_000 }, async () => {
   await kubectl('-n db wait --for=condition=Ready --timeout=8m cluster/billing')

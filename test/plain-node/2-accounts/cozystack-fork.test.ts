@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { apply, get, kubectl, retry } from '../../support/node/cluster.ts'
 import { helmOnFork } from '../../support/tools/postgres-fork.ts'
+import { withCloudNativePg } from '../states.ts'
 
 const NAMESPACE = 'postgres-fork'
 const SHOP = { createRole: true, bypassRls: true }
@@ -40,6 +41,7 @@ const accountSecret = (username: string) => ({
 })
 
 beforeAll(async () => {
+  await withCloudNativePg()
   const installed = await helmOnFork(
     `install -n ${NAMESPACE} --create-namespace --server-side=false orders`,
     {},

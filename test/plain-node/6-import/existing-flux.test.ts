@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { apply, get, kubectl, patch, retry } from '../../support/node/cluster.ts'
-import { uninstallLogins } from '../../support/node/logins.ts'
+import { removeExamples } from '../../support/node/logins.ts'
 import { installFlux, publish, uninstallFlux } from '../../support/node/platform.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import { stepsIn } from '../../support/pages/import-steps.ts'
 import { succeed } from '../../support/processes/command.ts'
 import { asSuperuser, psql, startPostgresql } from '../existing/postgresql.ts'
 import { followSteps, paste } from '../existing/steps.ts'
-import { withOperator, withoutOperator } from '../states.ts'
+import { withOperator } from '../states.ts'
 
 const PASSWORD = 'first-password-of-app'
 const RELEASE = '-n shop helmrelease web'
@@ -26,13 +26,13 @@ beforeAll(async () => {
     folder,
     join(import.meta.dirname, '../existing/flux-chart'),
   ])
-  await uninstallLogins()
+  await removeExamples()
   await installFlux(folder)
   await Promise.all([withOperator(), startPostgresql(), publish('ordered', folder, 'ordered', '1.0.0')])
 })
 afterAll(async () => {
   // The namespace `shop` goes first, because helm-controller must remove the finalizer of its HelmRelease.
-  await withoutOperator()
+  await removeExamples()
   await uninstallFlux()
   await rm(folder, { recursive: true, force: true })
 })

@@ -4,13 +4,13 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Anything } from '../../support/kube.ts'
 import { get, kubectl, patch, retry } from '../../support/node/cluster.ts'
 import { open } from '../../support/node/install.ts'
-import { uninstallLogins } from '../../support/node/logins.ts'
+import { removeExamples } from '../../support/node/logins.ts'
 import { succeed } from '../../support/processes/command.ts'
 import { sized } from '../../support/soak.ts'
 import { unpackedFromDebian } from '../../support/tools/debian.ts'
 import { request, underLoad, urlOf } from '../load.ts'
 import { query } from '../session.ts'
-import { standbyIsReady, withOperator, withoutOperator } from '../states.ts'
+import { standbyIsReady, withCloudNativePg, withOperator } from '../states.ts'
 import { installWordPress, TITLE } from '../wordpress.ts'
 
 /** An odd number, so that the second account is active at the end. */
@@ -66,14 +66,14 @@ const runClient = (line: string, sql: string) =>
   kubectl(`-n db exec ${line}`, sql).then((text) => text.trim(), String)
 
 beforeAll(async () => {
-  await uninstallLogins()
-  await withOperator()
+  await removeExamples()
+  await Promise.all([withOperator(), withCloudNativePg()])
   const page = await open('examples/wordpress/README.md')
   await page.run('#wordpress-start').finally(page.remove)
   // This server starts while WordPress's tests run.
   await kubectl('apply -f examples/account-sets/cloudnative-pg-18.yaml')
 })
-afterAll(withoutOperator)
+afterAll(removeExamples)
 
 describe('WordPress on MariaDB, with a fixed username', () => {
   const SECRET = '-n shop secret blog'
