@@ -71,6 +71,8 @@ export default defineConfig({
   test: {
     reporters: ['default', './test/support/vitest/tally.ts'],
     setupFiles: process.env.TEST_TIMES ? ['test/support/vitest/cpu-time.ts'] : [],
+    // `npm run coverage`. There is no threshold, because the other suites cover what needs a real server.
+    coverage: { include: ['src/**/*.{ts,tsx}'], exclude: ['**/*.d.ts'], reporter: ['text-summary', 'html'] },
     sequence: { sequencer: Sequencer },
     // Much of what is tested waits: a second worker uses the time on a machine with two cores.
     maxWorkers: 2,

@@ -3,7 +3,7 @@
 
 # Prints the lines of the logs that start with this prefix.
 lines_of() {
-  grep -ah "^$1: " "$LOGS"/*.log
+  grep -ah "^$1: " "$CI_LOGS"/*.log
 }
 
 # Adds up one column of the reporter's lines in these logs. Each run of vitest prints one such line.
@@ -33,13 +33,13 @@ print_times() {
 
 print_result() {
   local failed
-  failed=$(sum 3 "$LOGS"/*.log)
+  failed=$(sum 3 "$CI_LOGS"/*.log)
   # A retry does not fail the run, but it must not go unnoticed.
   lines_of retry | head -n 80
   # Repeat why tests failed: the end of a long log may be all that is kept.
   lines_of failure | head -n 80
   # A step that failed without a failing test (a build, the demo) must not look like success.
   if lines_of ci-failed && [ "$failed" -eq 0 ]; then failed=1; fi
-  printf '%s passed, %s failed\n' "$(sum 1 "$LOGS"/*.log)" "$failed"
+  printf '%s passed, %s failed\n' "$(sum 1 "$CI_LOGS"/*.log)" "$failed"
   [ "$failed" -eq 0 ]
 }

@@ -27,10 +27,18 @@ on:
 permissions:
   contents: read
 
+# A new commit cancels the run of its pull request.
+concurrency:
+  group: test-${{ github.event.pull_request.number || github.run_id }}
+  cancel-in-progress: true
+
 defaults:
   run:
     # A login shell has the programs of tools.yaml on its PATH.
     shell: bash -leo pipefail {0}
+
+env:
+  SIZE: ${{ github.event_name == 'schedule' && 'full' || inputs.size || 'usual' }}
 
 jobs:
   audit:
@@ -44,30 +52,100 @@ jobs:
       # The bundled libraries are devDependencies.
       - run: npm audit --package-lock-only --include=dev --audit-level=high
 
-  test:
+  list-jobs:
     runs-on: ubuntu-24.04
-    timeout-minutes: 360
+    timeout-minutes: 5
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - id: list
+        run: echo "names=$(grep -o '^[a-z][^ ]*' ".ci/jobs/$SIZE" | jq -cnR '[inputs] | unique')" >>"$GITHUB_OUTPUT"
+
+  test:
+    name: ${{ matrix.job }}
+    needs: list-jobs
+    strategy:
+      fail-fast: false
+      matrix:
+        job: ${{ fromJSON(needs.list-jobs.outputs.names) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${{ inputs.soak && 360 || 90 }}
     # The tests install Debian 12's packages, and the test node needs root with its own namespaces and cgroups.
     container:
       image: docker.io/library/node:24-bookworm
       options: --privileged --cgroupns=host --shm-size=8g --init
     env:
-      SIZE: ${{ github.event_name == 'schedule' && 'full' || inputs.size || 'usual' }}
+      JOB: ${{ matrix.job }}
       SOAK: ${{ inputs.soak && '1' || '' }}
-      # The modules under test may ask for a newer Go than conda-forge has.
-      GOTOOLCHAIN: auto
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
           # The tests build the released commits.
           fetch-depth: 0
+      - name: Cache npm packages
+        uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+        with:
+          path: ~/.npm
+          key: npm-${{ hashFiles('package-lock.json') }}
+          restore-keys: npm-
+      # Only what takes minutes to build. The downloads of all jobs would exceed the repository's cache limit.
+      - name: Cache compiled programs and released builds
+        uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+        with:
+          path: |
+            ~/.cache/mintonce/go-*
+            ~/.cache/mintonce/release-*
+          key: builds-${{ env.SIZE }}-${{ matrix.job }}-${{ hashFiles('test/support/tools/go/**', 'test/support/tools/releases.ts') }}
+          restore-keys: builds-${{ env.SIZE }}-${{ matrix.job }}-
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:
           environment-file: .github/tools.yaml
           # The tests look for it on the PATH.
           micromamba-binary-path: /usr/local/bin/micromamba
-      - run: apt-get update && apt-get install --yes --no-install-recommends python3-venv
+      - run: apt-get update && apt-get install --yes --no-install-recommends jq python3-venv
       # The checkout belongs to the runner's user, and the container runs as root.
       - run: git config --system --add safe.directory '*'
-      - run: .ci/run "$SIZE"
+      - run: npm ci
+      - run: .ci/run "$SIZE" "$JOB"
+      - name: Upload the logs
+        if: failure() || cancelled()
+        uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: logs-${{ matrix.job }}
+          path: ci-logs
+          retention-days: 14
+
+  # The only job with Docker, kind and the public images. The runner has every program that the README asks for.
+  quick-start:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - run: npm ci
+      - name: Run the commands of the README's quick start
+        run: |
+          awk '/^## / { section = $0 } /^```/ { isCommand = /sh$/; next } isCommand && section == "## Quick start"' README.md >"$RUNNER_TEMP/quick-start.sh"
+          bash -euxo pipefail "$RUNNER_TEMP/quick-start.sh" | tee "$RUNNER_TEMP/output"
+      - name: Check the users of the application and of the person
+        run: |
+          grep -Fx 'web-a|app_owner' "$RUNNER_TEMP/output"
+          grep -Fx 'web-b|app_owner' "$RUNNER_TEMP/output"
+          tail -n 1 "$RUNNER_TEMP/output" | grep _analysts_
+      - name: Collect the logs
+        if: failure()
+        run: |
+          kind export logs "$RUNNER_TEMP/logs"
+          bin/mintonce doctor
+      - name: Upload the logs
+        if: failure()
+        uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: logs-quick-start
+          path: ${{ runner.temp }}/logs
+          retention-days: 14

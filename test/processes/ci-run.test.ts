@@ -1,35 +1,55 @@
-/** The sizes and the summary of `.ci/run`. A script stands in for npm, so that no suite runs. */
-import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises'
+/** The jobs, the record and the summary of `.ci/run`. A script stands in for npm, so that no suite runs. */
+import { cp, mkdir, mkdtempDisposable, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
-import { expect, test } from 'vitest'
-import { command } from '../support/processes/command.ts'
+import { describe, expect, test } from 'vitest'
+import { jobsOf } from '../support/pages/ci-steps.ts'
+import { command, succeed } from '../support/processes/command.ts'
 import { ROOT } from '../support/root.ts'
 
-/**
- * In this run, `npm test` passes two tests, and `script` is what `npm run test:<suite>` does.
- * The file `$OUTPUT` holds what the run has shown so far.
- */
-async function runCi(suite: string, script: string, commandLine = '.ci/run full') {
-  await using bin = await mkdtempDisposable(join(tmpdir(), 'mintonce-ci.'))
-  const standIn = `#!/bin/sh
-    case "$*" in
-      test) echo '2 passed, 0 failed'; seq 1 30 | sed 's/.*/7 & file-&/' >> "$TEST_TIMES" ;;
-      'run node -- '*) shift 3; exec "$@" ;;
-      'run test:${suite}') ${script} ;;
-    esac`
-  for (const name of ['npm', 'npx', 'node', 'openssl', 'curl', 'jq'])
-    await writeFile(join(bin.path, name), standIn, { mode: 0o755 })
-  const times = join(bin.path, 'times')
-  const env = { PATH: [bin.path, process.env.PATH].join(delimiter), SOAK: '', CI_TIMES_FILE: times }
-  const output = join(bin.path, 'output')
-  const { code } = await command('bash', ['-c', `${commandLine} > "$OUTPUT" 2>&1`], {
-    cwd: ROOT,
-    env: { ...env, OUTPUT: output },
-  })
-  const stdout = await readFile(output, 'utf8')
-  const allFiles = await readFile(times, 'utf8').catch(() => '')
-  return { code, stdout, allFiles, lastLine: stdout.trim().split('\n').at(-1) }
+/** The tests leave these out, to save time. */
+const OTHER_JOBS = /^(?!readme|browser|engines|node-install|platform-1)[a-z].*$/gm
+
+/** A repository with only `.ci`. */
+async function makeRepository() {
+  const folder = await mkdtempDisposable(join(tmpdir(), 'mintonce-ci.'))
+  const [bin, cwd, output] = [
+    join(folder.path, 'bin'),
+    join(folder.path, 'clone'),
+    join(folder.path, 'output'),
+  ]
+  await mkdir(bin)
+  for (const name of ['.ci', '.gitignore']) await cp(join(ROOT, name), join(cwd, name), { recursive: true })
+  const jobs = join(cwd, '.ci/jobs/full')
+  await writeFile(jobs, (await readFile(jobs, 'utf8')).replace(OTHER_JOBS, ''))
+  const env = { PATH: [bin, process.env.PATH].join(delimiter), SOAK: '', CI_LOGS: '', OUTPUT: output }
+  const git = 'git -c user.name=test -c user.email=test@example.org'
+  await succeed('sh', ['-c', `git init -q && git add . && ${git} commit -qm test`], { cwd })
+
+  /**
+   * `npm test` passes two tests, and `script` is what `npm run test:<suite>` does.
+   * The file `$OUTPUT` holds what the run has shown so far.
+   */
+  async function run(suite: string, script: string, commandLine = '.ci/run full') {
+    const standIn = `#!/bin/sh
+      case "$*" in
+        test) echo '2 passed, 0 failed'; seq 1 30 | sed 's/.*/7 & file-&/' >> "$TEST_TIMES" ;;
+        'run test:${suite}'*) ${script} ;;
+      esac`
+    for (const name of ['npm', 'npx', 'openssl', 'curl', 'jq'])
+      await writeFile(join(bin, name), standIn, { mode: 0o755 })
+    const { code } = await command('bash', ['-c', `${commandLine} > "$OUTPUT" 2>&1`], { cwd, env })
+    const stdout = await readFile(output, 'utf8')
+    const allFiles = await readFile(join(cwd, 'ci-logs/times'), 'utf8').catch(() => '')
+    const steps = [...stdout.matchAll(/^=== ((?:\w+=\S+ )?np[mx] .*)$/gm)].map(([, step]) => step)
+    return { code, stdout, allFiles, steps, lastLine: stdout.trim().split('\n').at(-1) }
+  }
+  return { run, [Symbol.asyncDispose]: folder.remove }
+}
+
+async function runCi(suite: string, script: string, commandLine?: string) {
+  await using repository = await makeRepository()
+  return await repository.run(suite, script, commandLine)
 }
 
 const USE_A_SECOND = 'while (process.cpuUsage().user + process.cpuUsage().system < 1.05e6);'
@@ -42,21 +62,25 @@ function vitestIn(folder: string): string {
 }
 
 test('it adds up the tests, and shows the time of each step and the twenty costliest files', async () => {
-  const { code, stdout, allFiles, lastLine } = await runCi('plain-node', "echo '3 passed, 0 failed'")
+  const { code, stdout, allFiles, lastLine } = await runCi('browser', "echo '3 passed, 0 failed'")
   expect([code, lastLine]).toEqual([0, '5 passed, 0 failed'])
-  expect(stdout).toMatch(/^ +\d+ +\d+ +npm run test:plain-node$/m)
+  expect(stdout).toMatch(/^ +\d+ +\d+ +npm run test:browser$/m)
   expect(stdout.match(/file-\d+/g)).toEqual(Array.from({ length: 20 }, (_, index) => `file-${30 - index}`))
-  expect(allFiles.match(/^ +7 +(\d+) +file-\1$/gm)).toHaveLength(30)
+  expect(allFiles.match(/^7 (\d+) file-\1$/gm)).toHaveLength(30)
 })
 
 test('the summary repeats each retry, which does not fail the run', async () => {
-  const { code, stdout } = await runCi('engines', "echo 'retry: kettle.test.ts: no water'", '.ci/run engines')
+  const { code, stdout } = await runCi(
+    'engines',
+    "echo 'retry: kettle.test.ts: no water'",
+    '.ci/run engines-1',
+  )
   expect(code).toBe(0)
   expect(stdout).toMatch(/\nretry: kettle\.test\.ts: no water\n0 passed, 0 failed\n$/)
 })
 
 test('the CPU time of the whole run includes what its steps have used', async () => {
-  const { stdout } = await runCi('engines', `'${process.execPath}' -e '${USE_A_SECOND}'`, '.ci/run engines')
+  const { stdout } = await runCi('engines', `'${process.execPath}' -e '${USE_A_SECOND}'`, '.ci/run engines-1')
   expect(stdout).toMatch(/, and [1-9]\d* s of CPU time$/m)
 })
 
@@ -64,31 +88,81 @@ test.each([
   { commandLine: '.ci/run', size: 'usual', runsOthers: true, runsPlatform: false },
   { commandLine: '.ci/run full', size: 'full', runsOthers: true, runsPlatform: true },
   { commandLine: 'SOAK=1 .ci/run', size: 'full', runsOthers: true, runsPlatform: true },
-  { commandLine: '.ci/run plain_node', size: 'full', runsOthers: false, runsPlatform: false },
-  { commandLine: '.ci/run usual plain_node', size: 'usual', runsOthers: false, runsPlatform: false },
+  { commandLine: '.ci/run node-install', size: 'full', runsOthers: false, runsPlatform: false },
+  { commandLine: '.ci/run usual node', size: 'usual', runsOthers: false, runsPlatform: false },
 ])('$commandLine runs the $size size', async ({ commandLine, size, runsOthers, runsPlatform }) => {
   const { code, stdout } = await runCi('plain-node', 'echo "size: $TEST_SIZE"', commandLine)
   expect(code).toBe(0)
   expect(stdout).toContain(`size: ${size}\n`)
   expect(stdout.includes('=== npm test\n')).toBe(runsOthers)
-  expect(stdout.includes('=== npm run test:platform-node\n')).toBe(runsPlatform)
-  expect(stdout.includes('bench')).toBe(size === 'full')
+  expect(stdout.includes('npm run test:platform-node')).toBe(runsPlatform)
 })
 
-test.each(['ful', 'usual platform_node', 'engines browser'])('.ci/run %s is rejected', async (words) => {
+test('a name selects all shards of its job, and only they are prepared', async () => {
+  const shards = jobsOf('full').filter((job) => job.startsWith('engines-'))
+  const { steps } = await runCi('engines', 'true', '.ci/run engines')
+  expect(steps).toEqual([
+    ...shards.map((_, index) => `npm run test:engines -- --shard ${index + 1}/${shards.length}`),
+    `npm run test:prepare -- ${shards.join(' ')}`,
+  ])
+})
+
+test.each(['ful', 'usual platform', 'engines brwoser', 'engine'])('.ci/run %s is rejected', async (words) => {
   const { code, stdout } = await runCi('engines', 'true', `.ci/run ${words}`)
   expect(code).toBe(2)
-  expect(stdout).toMatch(/^usage: .* plain_node /)
+  expect(stdout).toMatch(new RegExp(`^usage: .*"${words.split(' ').at(-1)}" is not a job .* browser`))
 })
 
 test.each([
-  ['a test fails', 'engines', "echo '1 passed, 2 failed'; exit 1", '3 passed, 2 failed'],
-  ['a step fails before any test', 'engines', 'exit 1', '2 passed, 1 failed'],
-  ['a step on a node fails', 'platform-node', 'exit 1', '2 passed, 1 failed'],
-  ['a job is killed', 'engines', 'kill -KILL $PPID', '2 passed, 1 failed'],
-  ['a job on a node is killed', 'plain-node', 'kill -KILL $PPID', '2 passed, 1 failed'],
+  ['a test fails', 'browser', "echo '1 passed, 2 failed'; exit 1", '3 passed, 2 failed'],
+  ['a step fails before any test', 'browser', 'exit 1', '2 passed, 1 failed'],
+  ['the preparation fails', 'prepare', 'exit 1', '2 passed, 1 failed'],
+  ['a job is killed', 'browser', 'kill -KILL $PPID', '2 passed, 1 failed'],
 ])('it fails if %s', async (_, suite, script, lastLine) => {
   expect(await runCi(suite, script)).toMatchObject({ code: 1, lastLine })
+})
+
+describe('the full run', () => {
+  const PASS = "echo '3 passed, 0 failed'"
+  const BROWSER = 'npm run test:browser'
+
+  test('resumes with the jobs that have not passed, and counts the tests of all', async () => {
+    await using repository = await makeRepository()
+    expect(await repository.run('browser', 'exit 1')).toMatchObject({ code: 1 })
+    const second = await repository.run('browser', PASS)
+    expect(second.steps).toEqual([BROWSER, 'npm ci', 'npm run test:prepare -- browser'])
+    expect(second).toMatchObject({ code: 0, lastLine: '5 passed, 0 failed' })
+    expect(second.stdout).toMatch(/^readme, in \d+ s, earlier on [0-9a-f]{7,}$/m)
+    expect(await repository.run('browser', 'exit 1')).toMatchObject({
+      steps: [],
+      lastLine: '5 passed, 0 failed',
+    })
+  })
+
+  test.each([
+    ['a file has changed', '.ci/run browser', 'echo "# edit" >> .gitignore; .ci/run full'],
+    ['a file is new', '.ci/run browser', 'touch new.ts; .ci/run full'],
+    ['it passed without SOAK=1', '.ci/run browser', 'SOAK=1 .ci/run full'],
+    ['only its usual files passed', '.ci/run usual browser', '.ci/run full'],
+  ])('repeats a job if %s', async (_, first, second) => {
+    await using repository = await makeRepository()
+    expect(await repository.run('browser', PASS, first)).toMatchObject({ code: 0 })
+    expect((await repository.run('browser', PASS, second)).steps).toContain(BROWSER)
+  })
+
+  test('repeats a job that failed after it had passed', async () => {
+    await using repository = await makeRepository()
+    await repository.run('browser', PASS, '.ci/run browser')
+    expect(await repository.run('browser', 'exit 1', '.ci/run browser')).toMatchObject({ code: 1 })
+    expect((await repository.run('browser', PASS)).steps).toContain(BROWSER)
+  })
+
+  test('does not record a job during which a file changed', async () => {
+    await using repository = await makeRepository()
+    const { stdout } = await repository.run('browser', 'touch new.ts', '.ci/run browser')
+    expect(stdout).toContain('browser has passed, but is not recorded')
+    expect((await repository.run('browser', PASS, 'rm new.ts; .ci/run full')).steps).toContain(BROWSER)
+  })
 })
 
 test('it shows a failed test while its file is still running, and counts each failure once', async () => {
@@ -109,7 +183,7 @@ test('it shows a failed test while its file is still running, and counts each fa
       await expectShown('failure:   no gas')
     })`
   await writeFile(join(project.path, 'kitchen.test.js'), tests)
-  expect(await runCi('engines', vitestIn(project.path))).toMatchObject({
+  expect(await runCi('browser', vitestIn(project.path))).toMatchObject({
     code: 1,
     lastLine: '3 passed, 2 failed',
   })
@@ -129,8 +203,8 @@ test("a file's CPU time includes the programs that it has started, also those th
     join(project.path, 'vitest.config.mjs'),
     `export default ${JSON.stringify({ test: options })}`,
   )
-  const { allFiles } = await runCi('engines', vitestIn(project.path), '.ci/run engines')
-  expect(allFiles).toMatch(/ [2-9] +burn\.test\.js$/m)
+  const { allFiles } = await runCi('engines', vitestIn(project.path), '.ci/run engines-1')
+  expect(allFiles).toMatch(/ [2-9] burn\.test\.js$/m)
 })
 
 test('the reporter lists each retry, whether vitest or the test makes it', async () => {

@@ -284,5 +284,7 @@ test('the image builds, and its SBOM names Node, libc and the bundled libraries'
 })
 
 test('the workflows and the script pass their linters', async () => {
-  expect(await sh('actionlint >&2 && shellcheck dev/release/image.sh >&2')).toBe('')
+  expect(await sh('actionlint >&2 && shellcheck --external-sources dev/release/image.sh .ci/run >&2')).toBe(
+    '',
+  )
 })

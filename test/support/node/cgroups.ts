@@ -17,9 +17,23 @@ const CPU_WEIGHT = { 'cpu.shares': 4096, 'cpu.weight': 400 }
 const hierarchies = async (): Promise<readonly string[]> =>
   (await readFile('/proc/mounts', 'utf8')).match(/\S+(?= cgroup2? rw)/g) ?? []
 
+const UNIFIED_ROOT = '/sys/fs/cgroup'
+
+/** With cgroups v2, a kubelet does not start unless its cgroup has these. systemd does not enable `hugetlb`. */
+const KUBELET_CONTROLLERS = ['cpu', 'cpuset', 'hugetlb', 'memory', 'pids']
+
+async function enableControllers(): Promise<void> {
+  const list = join(UNIFIED_ROOT, 'cgroup.controllers')
+  if (!existsSync(list)) return
+  const available = (await readFile(list, 'utf8')).split(/\s+/)
+  for (const name of KUBELET_CONTROLLERS.filter((each) => available.includes(each)))
+    await writeFile(join(UNIFIED_ROOT, 'cgroup.subtree_control'), `+${name}`)
+}
+
 /** A kubelet kills the pods that it does not know under its cgroup, so each node gets a separate one. */
 export async function createCgroup(): Promise<string> {
   await removeCgroups()
+  await enableControllers()
   const name = `/${PREFIX}${process.pid}`
   for (const root of await hierarchies()) {
     await mkdir(join(root, name), { recursive: true })

@@ -2,8 +2,8 @@
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { writeFile } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { cp, glob, writeFile } from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
 import { NODE_ADMISSION, writeAdmissionConfig } from '../control-plane/admission-by-url.ts'
 import { startControlPlane, until } from '../control-plane/start.ts'
 import { succeed } from '../processes/command.ts'
@@ -76,6 +76,12 @@ async function startContainerd(): Promise<void> {
     await images('import', archive)
     if (names.length > 1) await images('tag', ...names)
   }
+}
+
+async function saveLogs(destination: string): Promise<void> {
+  for await (const log of glob([join(FOLDER, '*.log'), join(plane.folder, '*.log')]))
+    await cp(log, join(destination, basename(log)))
+  await cp('/var/log/pods', join(destination, 'pods'), { recursive: true })
 }
 
 const [plane] = await Promise.all([
@@ -163,4 +169,6 @@ const env = {
   ].join(':'),
 }
 const [code] = await once(spawn(name, args, { stdio: 'inherit', env }), 'exit')
+// The node's folders disappear with it.
+if (code !== 0 && process.env.CI_LOGS) await saveLogs(join(process.env.CI_LOGS, basename(cgroup)))
 process.exit(code ?? 1)

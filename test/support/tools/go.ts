@@ -47,10 +47,9 @@ export async function go(
   cwd: string,
   env: Readonly<Record<string, string>> = {},
 ): Promise<string> {
-  if (await hasRecentGo()) return succeed('go', args, { cwd, env })
-  const bin = await fromCondaForge(`go-nocgo=1.${NEEDED_MINOR}`)
-  // A module may require a newer patch release than conda-forge has.
-  return succeed(join(bin, 'go'), args, { cwd, env: { GOTOOLCHAIN: 'auto', ...env } })
+  const path = (await hasRecentGo()) ? 'go' : join(await fromCondaForge(`go-nocgo=1.${NEEDED_MINOR}`), 'go')
+  // A module may require a newer patch release, and an activated conda environment sets this variable to `local`.
+  return succeed(path, args, { cwd, env: { GOTOOLCHAIN: 'auto', ...env } })
 }
 
 async function hasRecentGo(): Promise<boolean> {

@@ -6,7 +6,7 @@ import { LONGEST_FILES, SAMPLED_FILES, USUAL_FILES, usualFilesOf } from '../../s
 import { includesCommand, runByCi } from '../../support/pages/ci-steps.ts'
 import { readText } from '../../support/pages/page.ts'
 import { ROOT } from '../../support/root.ts'
-import { longestFirst } from '../../support/vitest/sequencer.ts'
+import { longestFirst, shardOf } from '../../support/vitest/sequencer.ts'
 
 const { scripts } = JSON.parse(await readText('package.json'))
 
@@ -41,6 +41,33 @@ test('the longest files start first, and the others keep their order', () => {
     moduleId: `/clone/test/engines/account-sets/${name}.test.ts`,
   }))
   expect(longestFirst(files).map(({ name }) => name)).toEqual(['servers', 'model', 'b', 'a'])
+})
+
+const argumentsOf = (suite: string): readonly string[] =>
+  runByCi().flatMap((command) => command.split(`npm run test:${suite} -- `).slice(1))
+
+test.each(['control-plane', 'engines', 'platform-node'])('the full run has every shard of %s', (suite) => {
+  const shards = argumentsOf(suite)
+  expect(shards.length).toBeGreaterThan(1)
+  expect(shards).toEqual(shards.map((_, index) => `--shard ${index + 1}/${shards.length}`))
+})
+
+test('each file on the plain node belongs to one job', () => {
+  const folders = argumentsOf('plain-node').flatMap((each) => each.split(' '))
+  const selected = folders.flatMap((folder) => find([`test/plain-node/${folder}*.test.ts`]))
+  expect(selected.toSorted()).toEqual(find(['test/plain-node/**/*.test.ts']).toSorted())
+})
+
+test('the shards have each file once, and divide the longest files among them', () => {
+  const files = ['c', 'b', 'model', 'a', 'servers'].map((name) => ({
+    name,
+    moduleId: `/clone/test/engines/account-sets/${name}.test.ts`,
+  }))
+  const shards = [1, 2].map((index) => shardOf(files, { index, count: 2 }).map(({ name }) => name))
+  expect(shards).toEqual([
+    ['servers', 'a', 'c'],
+    ['model', 'b'],
+  ])
 })
 
 describe('the usual run', () => {
