@@ -27,6 +27,7 @@ const LOCAL_FILES = {
     'logins-process',
     'operations',
     'operator-install',
+    'roles',
     'worker-admission',
   ],
 } as const
@@ -40,6 +41,8 @@ export const USUAL_FILES: Readonly<Record<string, readonly string[]>> = {
   'control-plane': [
     ...LOCAL_FILES['control-plane'],
     'availability/outcomes/single-events',
+    'availability/restore',
+    'leak',
     'operator-process',
   ],
   engines: [...LOCAL_FILES.engines, 'kubectl-clients', 'minted'],
@@ -54,7 +57,8 @@ export const usualFilesOf = (suite: string): string[] =>
 
 /**
  * These files start first, in this order, so that none of them keeps its suite running after the other files have ended.
- * In a fresh clone, vitest has no earlier durations and sorts by file size instead. `ci-times.log` has the durations.
+ * The shards of a suite take turns to get them.
+ * In a fresh clone, vitest has no earlier durations and sorts by file size instead. `ci-logs/times` has the durations.
  */
 export const LONGEST_FILES: readonly string[] = [
   'engines/account-sets/servers',
