@@ -14,7 +14,7 @@ import { error, fine, MAX_TEXT_BYTES, orOk, PATIENCE_MS, type Remark, warning } 
 import { type Installation, KUBECTL, servedNamespaces, servesNamespace, upgrade } from './installation.ts'
 import type { Live } from './live.ts'
 import { toRemarks } from './remarks.ts'
-import { fitWarning } from './unequal-users.ts'
+import { fitWarning } from './shared-reports.ts'
 
 /** `installation` is undefined if the user may not see it. */
 export function checkAccountSets(

@@ -20,7 +20,7 @@ import { type Installation, KUBECTL, servedNamespaces, servesNamespace, upgrade 
 import type { Live } from './live.ts'
 import { toRemark } from './remarks.ts'
 import { SERVING } from './serving.ts'
-import { isReportedByAccountSet } from './unequal-users.ts'
+import { isReportedByAccountSet } from './shared-reports.ts'
 
 /** `installation` is undefined if the user may not see it. */
 export function checkLogins(live: Live, installation: Installation | undefined): readonly Remark[] {

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import { describe, expect, test, vi } from 'vitest'
 import { parse } from 'yaml'
-import { isReportedByAccountSet } from '../../../src/cli/doctor/unequal-users.ts'
+import { isReportedByAccountSet } from '../../../src/cli/doctor/shared-reports.ts'
 import { readAppliedPatches, withAnnotation } from '../../../src/cli/import/helm/applied-patches.ts'
 import { readRelease } from '../../../src/cli/import/helm/releases.ts'
 import { readRecord } from '../../../src/cli/import/verify/folder.ts'
