@@ -1,4 +1,4 @@
-/** CloudNativePG 1.30, and the `password` block that is proposed for the DatabaseRole of 1.31. */
+/** CloudNativePG 1.30, and the `password` block of a DatabaseRole that has one. */
 import { own, parseJson, textsOf } from '../core/json.ts'
 import { NAMED, read } from '../core/shape.ts'
 import {

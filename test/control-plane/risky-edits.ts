@@ -3,6 +3,10 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { beforeAll, expect, test, vi } from 'vitest'
 import { PROTECTED_LABEL } from '../../src/core/labels.ts'
+import type { Comparison } from '../../src/databases/comparison.ts'
+import type { AdminUser } from '../../src/databases/postgresql/admin-user.ts'
+import type { ObjectRow } from '../../src/databases/postgresql/differences/objects.ts'
+import { adviseOnOwnership } from '../../src/databases/postgresql/differences/ownership.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../src/k8s/crds/account-set.ts'
 import { setsIn } from '../support/control-plane/account-set-place.ts'
 import type { ControlPlane } from '../support/control-plane/start.ts'
@@ -18,6 +22,20 @@ const WEB = { name: 'web', access: 'write', deliverTo: 'shop/orders' }
 const JANE = { name: 'jane', access: 'owner' }
 const SPEC = { server: { ...SERVER, clientTLS: { mode: 'require' } }, accounts: [WEB, JANE] }
 const TYPO = { server: { host: 'ordrs' } }
+
+const ADMIN_USER = { name: 'mintonce' } as AdminUser
+const LARGE_OBJECT = { holder: 'web-a', isOwnership: true, catalog: 'pg_largeobject' } as ObjectRow
+const WEB_USERS: Comparison = {
+  holder: 'web-a',
+  other: 'web-b',
+  otherPrivileges: [{ memberOf: 'app_write' }],
+  extraPrivileges: [],
+  actsAsRole: false,
+  role: undefined,
+  levelRole: 'app_write',
+  levelSettings: [],
+  passwordId: undefined,
+}
 
 const labeled = (value: string | null) => ({ labels: { [PROTECTED_LABEL]: value } })
 const accountSet = (metadata: object, spec: object) => ({
@@ -123,6 +141,20 @@ export function testRiskyEdits(plane: () => ControlPlane): void {
   ])('only gets a warning if it also %s', async (_, name, value) => {
     expect(await sets.dryRun(name, { metadata: labeled(value), spec: TYPO })).toEqual(warned('host'))
     expect(await sets.dryRun(name, { metadata: labeled(value) })).toEqual(ACCEPTED)
+  })
+
+  test("can replace access with a role by following the operator's advice on large objects", async () => {
+    const { manualStep = '' } = adviseOnOwnership(ADMIN_USER, WEB_USERS, LARGE_OBJECT, [LARGE_OBJECT])
+    const [, role] = /set role: "(\w+)" in the entry in place of access/.exec(manualStep) ?? []
+    const [, label = ''] = /the label (\S+), remove it in the same edit/.exec(manualStep) ?? []
+    const spec = { accounts: [{ ...WEB, access: undefined, role }] }
+    await sets.commit('photos', { metadata: labeled('true'), spec: SPEC })
+    expect(await sets.dryRun('photos', { spec })).toEqual(denied(LOWERING))
+
+    await sets.commit('photos', { metadata: { labels: { [label]: null } }, spec })
+    await sets.commit('photos', { metadata: { labels: { [label]: 'true' } } })
+    expect((await sets.get('photos')).spec.accounts).toMatchObject([{ role: 'app_write' }])
+    expect(await sets.dryRun('photos', { spec: TYPO })).toEqual(denied('host'))
   })
 
   test('is accepted after the command in the denial has removed a label that has no owner', async () => {

@@ -1,8 +1,9 @@
 /** The SQL that the operator prints, on real servers. `account-sets/remedy-list.test.ts` checks that none is missing. */
-import { afterAll, beforeAll, describe, test } from 'vitest'
+import { afterAll, beforeAll, describe, onTestFinished, test } from 'vitest'
 import { FIELD_SERVERS } from '../support/databases/field.ts'
 import type { DatabaseServer } from '../support/databases/server.ts'
 import { createKit } from './account-sets/kit.ts'
+import { HOST_CACHE_REMEDIES, startWithHostCache } from './remedies/host-cache.ts'
 import { testManual } from './remedies/manual.ts'
 import { MYSQL_REMEDIES } from './remedies/mysql.ts'
 import { ADMIN_USER_REMEDIES } from './remedies/postgresql-admin-user.ts'
@@ -28,3 +29,13 @@ describe.each(FIELD_SERVERS.map((each) => [each.name, each] as const))('%s', (_,
     })
   testManual(kit)
 })
+
+for (const remedy of HOST_CACHE_REMEDIES)
+  test(`on ${remedy.only}, the printed SQL is a lasting fix when ${remedy.title}`, async () => {
+    const server = await startWithHostCache(remedy.only)
+    onTestFinished(server.stop)
+    await followRemedy(
+      createKit(remedy.only, () => server),
+      remedy,
+    )
+  })

@@ -109,6 +109,31 @@ test('on PostgreSQL, an owner restores a dump, which shows a hidden table again'
   expect(await whoReads()).toEqual([true, true])
 })
 
+test('pg_dump needs an entry with the role that owns the large objects', async () => {
+  const pgDump = [join(dirname((await installEngines()).postgres), 'pg_dump'), 'app']
+  const { shop, levels, sessions, runAs } = await openShop(await startPostgresql('debian'))
+  const error = 'permission denied for large object'
+  const store = (text: string) => `SELECT lo_from_bytea(0, '${text}')`
+  const dumped = (text: string) => ({
+    code: 0,
+    stdout: expect.stringContaining(Buffer.from(text).toString('hex')),
+  })
+  expect((await readAdvice(error)).codes).toEqual(expect.arrayContaining(['pg_dump', 'access: owner']))
+
+  await sessions.owner.query(store('a logo'))
+  expect(await runAs(levels.read, pgDump)).toMatchObject({ code: 1, stderr: expect.stringContaining(error) })
+  expect(await runAs(await shop.add({ access: 'owner' }), pgDump)).toMatchObject(dumped('a logo'))
+
+  await sessions.owner.query(
+    'SELECT lo_unlink(oid) FROM pg_largeobject_metadata; CREATE TABLE photos (id oid)',
+  )
+  const [web, backup] = [await shop.add({ role: 'app_write' }), await shop.add({ role: 'app_write' })]
+  await shop.apply()
+  await (await shop.enter(web)).query(store('a photo'))
+  expect(await runAs(backup, pgDump)).toMatchObject(dumped('a photo'))
+  expect(await shop.warnings()).toEqual([])
+})
+
 test('with pgvector, an administrator creates the extension, and an owner migrates and restores', async () => {
   const extensions = ['pgvector=0.8.1']
   const { bin } = await installPostgresql('conda-forge', extensions)

@@ -3,7 +3,7 @@
 import { withOthers } from '../../core/lists.ts'
 import { identifier } from './client.ts'
 import { type DatabaseContext, type Level, levelsOf, whereIs, whereToRun } from './database-context.ts'
-import { countObjects, findObjects, ownedBy, RECOMMEND_HANDOVER } from './findings.ts'
+import { countObjects, findObjects, LASTING_WARNINGS, ownedBy, RECOMMEND_HANDOVER } from './findings.ts'
 import { type Granted, isPromoted, jobForWithheld } from './level-grants.ts'
 import { isWithheld } from './level-privileges.ts'
 import { isGranted, roleId } from './objects.ts'
@@ -80,8 +80,6 @@ async function warnOfWritableAdminTables(
   return [`${fact} A session may already be able to run its own code that way. To prevent that, ${remedy}`]
 }
 
-const LASTING_WARNING = "The status has a warning for as long as that role can modify an admin's tables."
-
 async function warnOfWithheldTables(
   context: DatabaseContext,
   { sources, policy }: Granted,
@@ -99,7 +97,7 @@ async function warnOfWithheldTables(
   if (policy.writeRisks.length > 0) {
     const danger = "Otherwise a session could make an admin's trigger run its own code."
     return [
-      `${harm} ${danger} ${LASTING_WARNING} To let it write anyway, ${describeRemedies(context, policy.writeRisks)}`,
+      `${harm} ${danger} ${LASTING_WARNINGS} To let it write anyway, ${describeRemedies(context, policy.writeRisks)}`,
     ]
   }
   return admins
@@ -108,7 +106,7 @@ async function warnOfWithheldTables(
     )
     .map((source) => {
       const sql = toJobScript(context, jobForWithheld(context, source))
-      return `${harm} The admin user cannot grant privileges on them. ${LASTING_WARNING} To let it write anyway, run ${whereToRun(context, identifier(source.name))}: ${sql}`
+      return `${harm} The admin user cannot grant privileges on them. ${LASTING_WARNINGS} To let it write anyway, run ${whereToRun(context, identifier(source.name))}: ${sql}`
     })
 }
 
@@ -148,7 +146,7 @@ async function warnOfAdminViews(context: DatabaseContext, level: Level): Promise
   if (unsafe.length === 0) return []
   const danger = `The role ${identifier(name)} can use ${countObjects(unsafe)}${whereIs(context)}. ${WHY_UNSAFE}`
   return [
-    `${danger} Unless that is intended, run ${whereToRun(context)}: ${toRevokeOnRelations(name, "'ALL'", condition)}`,
+    `${danger} Unless that is intended, revoke the privileges. The status then reports that the role cannot use these objects, until you drop them or move them to another database. Run ${whereToRun(context)}: ${toRevokeOnRelations(name, "'ALL'", condition)}`,
   ]
 }
 
@@ -205,7 +203,7 @@ function describePrivilegedFunctions(
     return `${danger} run ${whereToRun(context)}: ${printSql([`REVOKE USAGE ON SCHEMA ${schema} FROM ${levels.join(', ')}`])}`
   }
   const sql = toRevokeFromPublic(context, `EXECUTE ON ROUTINE ${names.join(', ')}`, `SELECT ${roleId(owner)}`)
-  return `${danger} run this ${whereToRun(context)}. It revokes EXECUTE from read, write and later roles only: ${sql}`
+  return `${danger} run this ${whereToRun(context)}. It revokes EXECUTE from read, write and later roles only, so a warning remains if owner can still make that call: ${sql}`
 }
 
 async function warnOfSearchPath(context: DatabaseContext, level: Level): Promise<readonly string[]> {

@@ -3,11 +3,10 @@
 import { identifier } from './client.ts'
 import { type DatabaseContext, type Level, type Source, whereIs, whereToRun } from './database-context.ts'
 import { WHY_UNSAFE } from './escalations.ts'
-import { countObjects, findObjects, type Group, ownedBy } from './findings.ts'
-import { type Granted, isPromoted, jobForNew } from './level-grants.ts'
+import { countObjects, findObjects, type Group, LASTING_WARNINGS, ownedBy } from './findings.ts'
+import { type Granted, jobForNew } from './level-grants.ts'
 import { grantsForNew, isWithheld } from './level-privileges.ts'
 import { isOurUser, RELATIONS, roleId, SCHEMAS } from './objects.ts'
-import { adviseOwners } from './other-databases.ts'
 import { printSql } from './printed-sql.ts'
 import { toGrantSql, toJobScript } from './scripts.ts'
 import { mayActAs } from './set-role.ts'
@@ -16,7 +15,7 @@ import { isOutOfReach } from './sources.ts'
 import { IS_HARMLESS, isGrantableOf, isGrantableSchema, mayWriteTablesOf } from './unsafe-grants.ts'
 
 /** A condition on the relation `c`: the access level lacks a privilege on it, or on its schema. */
-function lacksPrivilege(context: DatabaseContext, level: Level): string {
+export function lacksPrivilege(context: DatabaseContext, level: Level): string {
   const role = roleId(context.catalog.roles[level].name)
   const mayRead = `has_schema_privilege(${role}, n.oid, 'USAGE') AND has_table_privilege(${role}, c.oid, 'SELECT')`
   if (level === 'read') return `NOT (${mayRead})`
@@ -41,6 +40,7 @@ export async function describeMissingPrivileges(
   ]
 }
 
+/** Only on the objects of sources. `other-owners.ts` reports the rest. */
 export async function warnOfMissingPrivileges(
   context: DatabaseContext,
   level: Level,
@@ -53,16 +53,6 @@ export async function warnOfMissingPrivileges(
   const cannotUse = (found: readonly Group[]) =>
     `The role ${role} cannot ${level} ${countObjects(found)}${whereIs(context)}.`
   const warnings: string[] = []
-
-  // What one of our users has left in an open schema is not the application's.
-  const ofOtherOwners = groups.filter(
-    (group) => !sourceOf(group) && !group.isOfOurUser && !isPromoted(granted, group.owner),
-  )
-  // The text is the same for both access levels, so that it is reported once.
-  if (ofOtherOwners.length > 0)
-    warnings.push(
-      `The access level lacks privileges on ${countObjects(ofOtherOwners)}${whereIs(context)}. Ignore this if they are not the application's. ${await adviseOwners(context, ofOtherOwners)}`,
-    )
 
   // Until the operator has finished, the rest would look hidden.
   if (granted.busy.length > 0 || groups.every((group) => !sourceOf(group))) return warnings
@@ -123,7 +113,7 @@ function listCauses(
   const ungranted: Cause = {
     condition: `${isGrantable} AND ${isUngranted}`,
     advice: () =>
-      `The admin user cannot grant privileges on them. Run ${whereToRun(context, identifier(source.name))}: ${toJobScript(context, due)}`,
+      `The admin user cannot grant privileges on them. ${LASTING_WARNINGS} Run ${whereToRun(context, identifier(source.name))}: ${toJobScript(context, due)}`,
   }
   return [unsafe, ungranted, hidden(`NOT (${isUngranted})`)]
 }
@@ -167,6 +157,6 @@ export async function warnOfPrivilegesBeyondLevel(
 ): Promise<ReadonlyMap<string, string>> {
   const rows = await context.query<{ username: string; example: string }>(BEYOND_LEVEL)
   const warn = (example: string) =>
-    `Apart from its access level, the user owns or has a privilege on the ${example}${whereIs(context)}. Unless that is intended, give that object another owner, or revoke the privilege.`
+    `Apart from its access level, the user owns or has a privilege on the ${example}${whereIs(context)}. Give that object another owner, or revoke the privilege. If the user needs it, first grant it to a role in memberOf.`
   return new Map(rows.map(({ username, example }) => [username, warn(example)]))
 }

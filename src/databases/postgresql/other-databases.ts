@@ -30,7 +30,7 @@ export const describeOtherDatabase = ({ role, name, isOwner }: OtherDatabase): s
   `The role ${identifier(role)} also owns ${isOwner ? '' : 'objects in '}the database ${identifier(name)}, which this AccountSet does not list.`
 
 export const ADVISE_ON_OTHER_DATABASE =
-  'If one is a copy of the other, as staging is of production, give the objects in the copy their own owner with ALTER … OWNER TO. Do not use REASSIGN OWNED, which also moves whole databases. Add that database to server.additionalDatabases only if these accounts are meant to use it.'
+  'If one is a copy of the other, as staging is of production, give the copy and its objects their own owner with ALTER … OWNER TO. Do not use REASSIGN OWNED, which also moves whole databases. Add that database to server.additionalDatabases only if these accounts are meant to use it.'
 
 /** The line that makes these owners sources. `owner` could come to act as one, so it leaves out another database's roles. */
 export async function adviseOwners(

@@ -40,7 +40,7 @@ const mayAlter = (role: string): string => `pg_has_role(${roleId(role)}, relowne
 /**
  * Omits what one of our users has left behind. With another owner, its rules would run with that owner's privileges.
  */
-async function findForeign(
+export async function findForeign(
   context: DatabaseContext,
   role: string,
   condition = 'TRUE',
@@ -48,9 +48,6 @@ async function findForeign(
   const groups = await findObjects(context, `NOT ${mayAlter(role)} AND ${condition}`)
   return groups.filter((group) => !group.isOfOurUser)
 }
-
-const isUnreadable = (role: string): string =>
-  `NOT (has_schema_privilege(${roleId(role)}, n.oid, 'USAGE') AND has_table_privilege(${roleId(role)}, c.oid, 'SELECT'))`
 
 /**
  * Why accounts must not start to act as this role: all the tables belong to somebody else, and the AccountSet does not
@@ -67,26 +64,4 @@ export async function findWrongChoice(context: DatabaseContext, role: string): P
   return foreign.every((group) => group.isAdministrative)
     ? `${harm} ${RECOMMEND_HANDOVER} ${advice}`
     : `${harm} ${advice}`
-}
-
-/** No SQL, because a change of the owner would lock out whatever uses those tables now. */
-export async function warnOfForeignObjects(
-  context: DatabaseContext,
-  role: string,
-): Promise<readonly string[]> {
-  const foreign = await findForeign(context, role)
-  if (foreign.length === 0) return []
-  const name = identifier(role)
-  const harm = `The user acts as ${name}, which cannot alter ${countObjects(foreign)}${whereIs(context)}.`
-  const unreadable = await findForeign(context, role, isUnreadable(role))
-  const relevance =
-    unreadable.length > 0
-      ? `It cannot even read ${countObjects(unreadable)}, so the application fails if it uses them. This also happens after the role was dropped and created again.`
-      : 'That matters only if a migration must change them.'
-  const transfer = `If they are the application's, an administrator can make ${name} their owner, which resolves this for every access level.`
-  // An entry cannot act as an administrator.
-  const alternative = foreign.some((group) => group.isAdministrative)
-    ? ''
-    : ' If their present owner still needs them, add another entry with that owner as its role instead.'
-  return [`${harm} ${relevance} ${transfer}${alternative}`]
 }

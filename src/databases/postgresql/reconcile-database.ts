@@ -23,7 +23,8 @@ import {
 import { type Granted, grantLevels } from './level-grants.ts'
 import { type Catalog, readCatalog } from './level-roles.ts'
 import { warnOfLeftDatabase, warnOfOwnedDatabase } from './other-databases.ts'
-import { warnOfAdminCode, warnOfCallableCode, warnOfForeignObjects } from './owner-checks.ts'
+import { type GrantedLevels, warnOfOtherOwners } from './other-owners.ts'
+import { warnOfAdminCode, warnOfCallableCode } from './owner-checks.ts'
 import { describeMissingOwner, grantOwner, type Owner } from './owner-role.ts'
 import { printSql } from './printed-sql.ts'
 import { warnOfPromotedRole } from './promoted-roles.ts'
@@ -36,44 +37,57 @@ export const listBegun = ({ roles }: Catalog): readonly Level[] =>
   LEVELS.filter((level) => roles[level].marker?.grants === 'begun')
 
 export async function reconcileDatabase(context: DatabaseContext, owner: Owner): Promise<LevelReports> {
-  return { owner: await reconcileOwner(context, owner), ...(await reconcileLevels(context)) }
+  const role = owner.isRecorded && context.desiredAccess.levels.includes('owner') ? owner.role : undefined
+  const ofOwner = role === undefined ? [] : await reconcileOwner(context, role)
+  const grantedLevels = await grantDesiredLevels(context)
+  const ofOtherOwners = await warnOfOtherOwners(context, role, grantedLevels)
+  return {
+    // Once `owner` has its role, a finding is only a warning. Otherwise one stray table would stop every rotation.
+    owner:
+      role === undefined
+        ? { failure: owner.failure, warnings: [] }
+        : { warnings: [...ofOwner, ...(ofOtherOwners.get('owner') ?? [])] },
+    ...(grantedLevels && (await reportOnLevels(context, grantedLevels, ofOtherOwners))),
+  }
 }
 
-/** Once `owner` has its role, a finding is only a warning. Otherwise one stray table would stop every rotation. */
-async function reconcileOwner(
-  context: DatabaseContext,
-  { role, isRecorded, failure }: Owner,
-): Promise<LevelReport> {
-  if (role === undefined || !isRecorded || !context.desiredAccess.levels.includes('owner'))
-    return { failure, warnings: [] }
+/** Resolves to the warnings. */
+async function reconcileOwner(context: DatabaseContext, role: string): Promise<readonly string[]> {
   const { problem, withheld, hasGranted } = await grantOwner(context, role)
   // An additional database may be new to the list.
   if (hasGranted && isMainDatabase(context)) context.onRepair({ username: role, change: 'Privileges' })
-  const warnings = [
+  return [
     ...warnOfConnectionLimit(context),
     ...[problem, withheld].filter((warning) => warning !== undefined),
     ...(await warnOfAdminCode(context, role)),
     ...(await warnOfCallableCode(context, role)),
     ...(isMainDatabase(context) ? await warnOfOwnedDatabase(context, role) : []),
-    ...(await warnOfForeignObjects(context, role)),
   ]
-  return { warnings }
 }
 
-async function reconcileLevels(context: DatabaseContext): Promise<LevelReports> {
-  const { query, desiredAccess, catalog } = context
+/** Undefined if `read` and `write` have no roles. */
+async function grantDesiredLevels(context: DatabaseContext): Promise<GrantedLevels | undefined> {
+  const { desiredAccess, catalog } = context
   if (levelsOf(context).length === 0 || !(catalog.roles.notes.marker || catalog.roles.notes.rejection))
-    return {}
+    return undefined
   const granted = await grantLevels(context)
-  const { problem, busy } = granted
-  const desired = levelsOf(context).filter((level) => desiredAccess.levels.includes(level))
-  if (busy.length > 0 && listBegun(catalog).length > 0) throw new Blocked('Pending', 'Some objects are busy.')
+  if (granted.busy.length > 0 && listBegun(catalog).length > 0)
+    throw new Blocked('Pending', 'Some objects are busy.')
+  return { granted, levels: levelsOf(context).filter((level) => desiredAccess.levels.includes(level)) }
+}
 
+async function reportOnLevels(
+  context: DatabaseContext,
+  { granted, levels }: GrantedLevels,
+  ofOtherOwners: ReadonlyMap<Access, readonly string[]>,
+): Promise<LevelReports> {
+  const { query, catalog } = context
+  const { problem, busy } = granted
   const after = await readCatalog(query, catalog.name, catalog.databaseName)
-  const warningsOfUsers = desired.length > 0 ? await warnOfPrivilegesBeyondLevel(context) : undefined
+  const warningsOfUsers = levels.length > 0 ? await warnOfPrivilegesBeyondLevel(context) : undefined
   const reports: { [level in Access]?: LevelReport } = {}
-  for (const level of desired) {
-    const warnings = await findWarnings(context, level, granted)
+  for (const level of levels) {
+    const warnings = [...(await findWarnings(context, level, granted)), ...(ofOtherOwners.get(level) ?? [])]
     const { hasDefaults, marker } = after.roles[level]
     // With privileges on the objects of one source, the access level is already usable.
     const isOfUse = hasDefaults || marker?.grants === 'done'

@@ -1,5 +1,6 @@
 /** An AccountSet with `access` or `createDatabase`, for a database that no other test uses. */
 import { expect } from 'vitest'
+import type { Pool } from '../../../src/controllers/operator/connections/pool.ts'
 import type { Converged, Database, Endpoint, ReconcileOptions } from '../../../src/databases/database.ts'
 import { type Client, type Login, newPassword } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
@@ -77,7 +78,8 @@ export async function createShop(kit: Kit, changes: Partial<Endpoint> = {}) {
   const clock = { now: 0 }
   // Each pass waits for its preparation, however slow the machine is.
   const timing = { now: () => clock.now, waitMs: 300_000 }
-  const open = (more: Partial<Endpoint> = {}) => kit.open({ ...changes, database: name, ...more }, { timing })
+  const open = (more: Partial<Endpoint> = {}, pool?: Pool) =>
+    kit.open({ ...changes, database: name, ...more }, { timing, ...(pool && { pool }) })
   const passwords = new Map<Account, string>()
   const operator = open()
   const accounts: Account[] = []

@@ -46,8 +46,7 @@ function testOwners(kit: Kit): void {
     await shop.asAdmin('CREATE TABLE scratch (a INT)')
     const { owner } = await addLevels(shop)
     expect(await shop.warnings()).toEqual([
-      expect.stringContaining('cannot alter 1 table'),
-      expect.stringMatching(/lacks privileges on 1 table .* owners: \[/),
+      expect.stringMatching(/cannot alter 1 table .* lacks privileges on 1 table .* owners: \[/),
     ])
     expect(await missingPrivilegesIn(shop)).toEqual([
       undefined,

@@ -4,7 +4,7 @@ import { onTestFinished } from 'vitest'
 import { HOST } from '../../support/databases/server.ts'
 
 /** A TCP proxy to a server of the test. It can hold back or cut off what clients send, counted in messages. */
-export async function startProxy(target: number) {
+export async function startProxy(target: number, localAddress = HOST) {
   const sockets = new Set<Socket>()
   const held: (() => void)[] = []
   const proxy = {
@@ -32,7 +32,7 @@ export async function startProxy(target: number) {
   }
   const server = createServer({ noDelay: true }, (client) => {
     proxy.connections++
-    const upstream = connect({ host: HOST, port: proxy.target, noDelay: true })
+    const upstream = connect({ host: HOST, port: proxy.target, localAddress, noDelay: true })
     sockets.add(upstream)
     upstream.pipe(client)
     client.on('data', (data) => {

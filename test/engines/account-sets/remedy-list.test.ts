@@ -3,6 +3,7 @@ import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { ROOT } from '../../support/root.ts'
+import { HOST_CACHE_REMEDIES } from '../remedies/host-cache.ts'
 import { MYSQL_REMEDIES } from '../remedies/mysql.ts'
 import { ADMIN_USER_REMEDIES } from '../remedies/postgresql-admin-user.ts'
 import { LEVEL_REMEDIES } from '../remedies/postgresql-levels.ts'
@@ -14,7 +15,7 @@ const INTRODUCTION = /\b[Rr]un(:| as | in psql| there| this \$\{| \$\{)| as an a
 const DECLARATION = /^(?:export )?(?:async )?(?:function|const) (\w+)/
 const COMMENT = /^\s*(\/\/|\/?\*)/
 
-/** The SQL that has no row, each with the reason. */
+/** The SQL that another test runs. */
 const WITHOUT_ROW: readonly (readonly [Remedy['printedBy'], string])[] = [
   ['converge/plan.ts withLockAdvice', 'repairs.ts runs it. It locks a user that no application has'],
   ['reconcile/strays.ts describeForeign', 'unlisted-users.ts runs it, for a removed user'],
@@ -23,12 +24,6 @@ const WITHOUT_ROW: readonly (readonly [Remedy['printedBy'], string])[] = [
     'mysql/read-users.ts readPasswords',
     'dual-password.ts runs it. The administrator must fill in a password',
   ],
-  ['mysql/errors.ts CAUSES', 'Not run. A server never blocks a loopback address'],
-  [
-    'mysql/sessions.ts terminateSessions',
-    'Not run. It needs a session that the admin user may not terminate',
-  ],
-  ['mysql/alter-user.ts applyChange', 'Not run. The check of the admin user prints the same GRANT'],
 ]
 
 function listPlaces(file: string): readonly string[] {
@@ -44,7 +39,7 @@ function listPlaces(file: string): readonly string[] {
 
 const places = globSync('src/{databases,controllers/operator}/**/*.ts', { cwd: ROOT }).flatMap(listPlaces)
 const listed: readonly string[] = [
-  ...[ADMIN_USER_REMEDIES, LEVEL_REMEDIES, USER_REMEDIES, MYSQL_REMEDIES]
+  ...[ADMIN_USER_REMEDIES, LEVEL_REMEDIES, USER_REMEDIES, MYSQL_REMEDIES, HOST_CACHE_REMEDIES]
     .flat()
     .map(({ printedBy }) => printedBy),
   ...WITHOUT_ROW.map(([printedBy]) => printedBy),

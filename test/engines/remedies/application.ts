@@ -1,5 +1,6 @@
 /** An application with an entry of two users for each access level, in a database and with an admin user of its own. */
 import { expect } from 'vitest'
+import type { Pool } from '../../../src/controllers/operator/connections/pool.ts'
 import { visible } from '../../../src/core/text.ts'
 import type { Endpoint } from '../../../src/databases/database.ts'
 import type { Access } from '../../../src/k8s/crds/account-set.ts'
@@ -116,10 +117,10 @@ export async function createApplication(kit: Kit) {
     /** As a superuser, before that database exists. */
     serverSql: (sql: string) => kit.asAdmin(fill(sql)),
     /** Edits `spec.server`. The operator then forgets what it has cached. */
-    async editServer(changes: Partial<Endpoint> = {}): Promise<void> {
+    async editServer(changes: Partial<Endpoint> = {}, pool?: Pool): Promise<void> {
       server = { ...server, ...changes }
       await shop.operator.close()
-      shop.operator = shop.open(server)
+      shop.operator = shop.open(server, pool)
     },
     /** Migrates, and then writes and reads the new table and all earlier ones. */
     async work(): Promise<void> {

@@ -33,6 +33,12 @@ async function fix(application: Application, error: string, attempt: () => Promi
   )
 }
 
+/** The entry that the row describes. */
+async function readMemberOf({ name }: Application, error: string) {
+  expect((await readAdvice(error)).codes).toContain('memberOf: [app_read]')
+  return { memberOf: [`${name}_read`] }
+}
+
 export function testManual(kit: Kit): void {
   if (kit.isPostgresql) testPostgresql(kit)
   if (kit.engine === 'mysql') testMysql(kit)
@@ -56,18 +62,50 @@ function testPostgresql(kit: Kit): void {
     })
   })
 
-  test('a table of another owner works for every access level once the owner role has it', async () => {
+  test('a database that the owner role creates causes no warning once the AccountSet lists it', async () => {
     const application = await startApplication(kit)
-    const { owner, write, sql, findings } = application
-    await application.work()
-    await sql('CREATE TABLE legacy (id serial, note text)')
-    expect(await findings()).toContainEqual(expect.stringMatching(/cannot alter .*an administrator can make/))
-    const migrate = () => owner.query('ALTER TABLE legacy ALTER note SET NOT NULL')
-    await fix(application, 'must be owner of table', migrate)
+    const { owner, read, name, findings, editServer } = application
+    const [error, database] = ['permission denied to create database', `${name}_test`]
+    const create = () => owner.query(`CREATE DATABASE ${database}`)
+    await fix(application, error, create)
+    await create()
+    expect(await findings()).toEqual([expect.stringContaining(`also owns the database "${database}"`)])
+
+    expect((await readAdvice(error)).codes).toContain('additionalDatabases')
+    await editServer({ additionalDatabases: [database] })
     await expectLastingFix(application, {
-      uses: () => migrate().then(() => write.query("INSERT INTO legacy (note) VALUES ('new')")),
+      async uses() {
+        await owner.query('DROP TABLE IF EXISTS fixtures; CREATE TABLE fixtures ()', database)
+        await read.query('TABLE fixtures', database)
+      },
     })
   })
+
+  test('the owner role can turn off triggers once it may set session_replication_role', async ({ skip }) => {
+    skip((await versionOf(kit)) < 15)
+    const application = await startApplication(kit)
+    const load = () => application.owner.query('SET session_replication_role = replica')
+    await fix(application, 'permission denied to set parameter "session_replication_role"', load)
+    await expectLastingFix(application, { uses: load })
+  })
+
+  test('a publication that an administrator has created includes the tables of later migrations', async () => {
+    const application = await startApplication(kit)
+    const { owner } = application
+    await fix(application, 'must be superuser to create FOR ALL TABLES publication', () =>
+      owner.query('CREATE PUBLICATION cdc FOR ALL TABLES'),
+    )
+    await expectLastingFix(application, {
+      async uses() {
+        const list = (view: string) =>
+          owner.query(`SELECT tablename FROM ${view} WHERE schemaname = 'public' ORDER BY 1`)
+        expect(await list('pg_publication_tables')).toEqual(await list('pg_tables'))
+      },
+    })
+    await expect(owner.query('DELETE FROM orders1')).rejects.toThrow('does not have a replica identity')
+  })
+
+  testOtherOwner(kit)
 
   test('large objects survive rotations once the entry has the role of its access level', async () => {
     const application = await startApplication(kit)
@@ -93,20 +131,32 @@ function testPostgresql(kit: Kit): void {
     await application.owner.query(
       'CREATE TABLE notes AS SELECT 1; ALTER TABLE notes ENABLE ROW LEVEL SECURITY',
     )
-    const backup = await application.addUser('backup', { access: 'read' })
-    const dump = () => backup.query('SET row_security = off; TABLE notes')
-    await fix(application, 'query would be affected by row-level security policy', dump)
-    await expectLastingFix(application, { uses: dump, leaves: ['The user has BYPASSRLS'] })
+    const error = 'query would be affected by row-level security policy'
+    const backup = await application.addUser('backup', await readMemberOf(application, error))
+    const dump = () => backup.query('SET row_security = off; TABLE notes; TABLE orders1')
+    await application.work()
+    await fix(application, error, dump)
+    await expectLastingFix(application, { uses: dump })
   })
 
   test('both users of an entry with REPLICATION can start a WAL sender', async () => {
     const application = await startApplication(kit)
     if ((await versionOf(kit)) < 16) await application.editServer(await superuserOf(kit))
-    const cdc = await application.addEntry('cdc', { access: 'owner' })
+    const error = 'permission denied to start WAL sender'
+    const cdc = await application.addEntry('cdc', await readMemberOf(application, error))
     await application.findings()
     const stream = () => startWalSender(application, cdc)
-    await fix(application, 'permission denied to start WAL sender', stream)
-    await expectLastingFix(application, { uses: stream })
+    await fix(application, error, stream)
+    await expectLastingFix(application, { uses: () => stream().then(() => cdc.query('TABLE orders1')) })
+  })
+
+  test('users keep an attribute without a warning once memberOf has replaced access, as the warning advises', async () => {
+    const application = await startApplication(kit)
+    const { read, name, sql, findings } = application
+    await sql(read.forBoth('ALTER ROLE $USER BYPASSRLS'))
+    expect(await findings()).toEqual([expect.stringMatching(/an entry without access, .* in its memberOf/)])
+    read.edit({ memberOf: [`${name}_read`] })
+    await expectLastingFix(application)
   })
 
   test('a predefined role in memberOf works in a separate entry, as the warning advises', async () => {
@@ -126,6 +176,46 @@ function testPostgresql(kit: Kit): void {
     await expectLastingFix(application, {
       uses: async () => expect(await monitor.query(othersQueries)).not.toEqual([]),
     })
+  })
+}
+
+/** One warning has three remedies. */
+function testOtherOwner(kit: Kit): void {
+  const MIGRATE = 'ALTER TABLE legacy ALTER note SET NOT NULL'
+  const insert = ({ write }: Application) => write.query("INSERT INTO legacy (note) VALUES ('new')")
+
+  async function startWithLegacyTable(advice: string): Promise<Application> {
+    const application = await startApplication(kit)
+    await application.work()
+    await application.sql(`CREATE ROLE $DB_legacy ADMIN $ADMIN;
+      CREATE TABLE legacy (id serial, note text); ALTER TABLE legacy OWNER TO $DB_legacy`)
+    const findings = await application.findings()
+    expect(findings).toEqual([expect.stringMatching(/cannot alter .* read or write access lacks privileges/)])
+    expect(findings.join()).toContain(application.fill(advice))
+    return application
+  }
+
+  test('a table of another owner works for every access level once the owner role has it', async () => {
+    const application = await startWithLegacyTable('an administrator can make "$DB_owner" their owner')
+    const migrate = () => application.owner.query(MIGRATE)
+    await fix(application, 'must be owner of table', migrate)
+    await expectLastingFix(application, { uses: () => migrate().then(() => insert(application)) })
+  })
+
+  test('a table of another owner causes no warning once an entry acts as that owner', async () => {
+    const application = await startWithLegacyTable('add another entry with that owner as its role')
+    const legacy = await application.addEntry('legacy', { role: `${application.name}_legacy` })
+    await runRemedy(application, 'not allowed to connect')
+    await expectLastingFix(application, { uses: () => legacy.query(MIGRATE).then(() => insert(application)) })
+  })
+
+  test('a table of another owner leaves only the announced warning once server.owners lists that owner', async () => {
+    const application = await startWithLegacyTable(
+      'leaves a warning for owner. Add this line to spec.server: owners: ["$DB_legacy"]',
+    )
+    await application.editServer({ owners: [`${application.name}_legacy`] })
+    await expectLastingFix(application, { uses: insert, warnings: ['which cannot alter'] })
+    expect((await application.findings()).join()).not.toContain('lacks privileges')
   })
 }
 

@@ -1,5 +1,6 @@
 /** The SQL that the operator prints on MySQL and MariaDB. */
 import { expect, onTestFinished } from 'vitest'
+import { poolWith } from '../account-sets/kit.ts'
 import type { Application } from './application.ts'
 import type { Remedy } from './remedy.ts'
 
@@ -20,6 +21,38 @@ export const MYSQL_REMEDIES: readonly Remedy[] = [
     says: 'cannot terminate sessions',
     before: ({ kit, serverSql }) =>
       serverSql(revokeFromAdmin(`CONNECTION${kit.engine === 'mysql' ? '_' : ' '}ADMIN ON *.*`)),
+  },
+  {
+    title: 'the admin user loses CREATE USER just after the operator has checked it',
+    printedBy: 'mysql/alter-user.ts applyChange',
+    says: 'Otherwise run',
+    // An open session of MariaDB keeps its global privileges.
+    only: 'mysql',
+    async cause({ sql, write, editServer }) {
+      let revocation: Promise<unknown> | undefined
+      const pool = poolWith((connection) => ({
+        async change(username, change) {
+          revocation ??= sql(revokeFromAdmin('CREATE USER ON *.*'))
+          await revocation
+          await connection.change(username, change)
+        },
+      }))
+      await editServer({}, pool)
+      await write.mint()
+    },
+  },
+  {
+    title: 'the admin user may not terminate a session that began with SYSTEM_USER',
+    printedBy: 'mysql/sessions.ts terminateSessions',
+    says: 'could not be terminated',
+    only: 'mysql',
+    async cause({ sql, write }) {
+      await sql(`GRANT SYSTEM_USER ON *.* TO ${write.active.sql}`)
+      await write.connect()
+      await sql(`REVOKE SYSTEM_USER ON *.* FROM ${write.active.sql}`)
+      await write.mint()
+      write.idle.revoke()
+    },
   },
   {
     title: 'the admin user has no active role',
@@ -121,8 +154,24 @@ export const MYSQL_REMEDIES: readonly Remedy[] = [
   {
     ...UNEQUAL,
     title: 'one user has a grant on another database',
-    cause: ({ sql, read }) => sql(`GRANT SELECT ON reports.* TO ${read.a.sql}`),
-    leaves: ['also has SELECT on reports'],
+    cause: ({ sql, read }) =>
+      sql(
+        `CREATE DATABASE $DBlog; CREATE TABLE $DBlog.visits (id INT); GRANT SELECT ON $DBlog.* TO ${read.a.sql}`,
+      ),
+    async follow({ kit, sql, read, name, findings, editServer }, message) {
+      expect(message).toMatch(/server\.additionalDatabases\. On MySQL, .* a role in memberOf/)
+      if (kit.engine === 'mariadb') {
+        await sql('GRANT ALL ON $DBlog.* TO $ADMIN WITH GRANT OPTION')
+        return editServer({ additionalDatabases: [`${name}log`] })
+      }
+      await sql(
+        'CREATE ROLE $DB_log; GRANT SELECT ON $DBlog.* TO $DB_log; GRANT $DB_log TO $ADMIN WITH ADMIN OPTION',
+      )
+      read.edit({ access: 'read', memberOf: [`${name}_log`] })
+      await findings()
+      await sql(read.forBoth('REVOKE SELECT ON $DBlog.* FROM $USER'))
+    },
+    uses: ({ read, name }) => read.query(`SELECT id FROM ${name}log.visits`),
   },
   {
     ...UNEQUAL,

@@ -1,13 +1,17 @@
 /** The SQL for an access level on PostgreSQL that has too few privileges, or too many. */
 import { expect } from 'vitest'
 import { superuserOf } from '../account-sets/access-kit.ts'
+import { paste } from '../account-sets/printed-sql.ts'
 import type { Application } from './application.ts'
 import type { Remedy } from './remedy.ts'
 
 const CREATE_TABLES = `CREATE SCHEMA sales; ${[1, 2, 3, 4].map((n) => `CREATE TABLE sales.t${n} (id SERIAL);`).join(' ')}`
 const ADMIN_FUNCTION = `SET ROLE postgres; CREATE SCHEMA vault;
   CREATE FUNCTION vault.secret() RETURNS int SECURITY DEFINER SET search_path = pg_catalog, pg_temp RETURN 1;`
-const OF_ADMIN_TABLES = ['cannot guarantee that this is safe', 'which cannot alter']
+const OF_ADMIN_TABLES = {
+  warnings: ['which cannot alter', 'cannot guarantee that this is safe'],
+  announcedBy: "keeps warning about an admin's tables",
+}
 
 const usesSales = async ({ read, write }: Application) => {
   await write.query('INSERT INTO sales.t4 DEFAULT VALUES')
@@ -61,11 +65,18 @@ export const LEVEL_REMEDIES: readonly Remedy[] = [
     printedBy: 'postgresql/other-databases.ts warnOfLeftDatabase',
     says: 'still has privileges',
     before: addDatabase,
-    async cause({ owner, name, editServer }) {
+    async cause({ owner, name, editServer, findings }) {
       await owner.query(CREATE_TABLES, `${name}_queue`)
       await editServer({ additionalDatabases: [] })
+      expect(await findings()).toContainEqual(expect.stringMatching(/also owns the database .* OWNER TO/))
     },
-    leaves: ['also owns the database'],
+    // Follows the warning about the role that owner acts as.
+    async follow({ sql, name, kit }) {
+      await sql('ALTER DATABASE $DB_queue OWNER TO postgres')
+      const objects = ['SCHEMA sales', ...[1, 2, 3, 4].map((n) => `TABLE sales.t${n}`)]
+      const statements = objects.map((object) => `ALTER ${object} OWNER TO postgres;`)
+      await paste(kit, `${name}_queue`, `: ${statements.join(' ')}`)
+    },
   },
   {
     title: 'a table is hidden',
@@ -127,7 +138,11 @@ export const LEVEL_REMEDIES: readonly Remedy[] = [
     printedBy: 'postgresql/escalations.ts warnOfAdminViews',
     says: 'can use 1 object',
     cause: 'CREATE VIEW roles AS TABLE pg_authid; GRANT SELECT ON roles TO $DB_read',
-    leaves: ['public.roles'],
+    async follow({ sql, read }, message) {
+      await expect(read.query('TABLE roles')).rejects.toThrow('permission denied')
+      expect(message).toContain('until you drop them')
+      await sql('DROP VIEW IF EXISTS roles')
+    },
   },
   {
     title: "an access level can call an administrator's function in a schema that it does not need",
@@ -141,7 +156,22 @@ export const LEVEL_REMEDIES: readonly Remedy[] = [
     says: '_read" can call vault.secret()',
     cause: `${ADMIN_FUNCTION} GRANT USAGE ON SCHEMA vault TO PUBLIC`,
     uses: ({ owner }) => owner.query('SELECT vault.secret()'),
-    leaves: ['_owner", which can call vault.secret()'],
+    leaves: {
+      warnings: ['_owner", which can call vault.secret()'],
+      announcedBy: 'a warning remains if owner can still make that call',
+    },
+  },
+  {
+    title: "no access level needs an administrator's function in an open schema",
+    printedBy: 'postgresql/escalations.ts describePrivilegedFunctions',
+    says: '_read" can call vault.secret()',
+    cause: `${ADMIN_FUNCTION} GRANT USAGE ON SCHEMA vault TO PUBLIC`,
+    async follow({ sql, findings }) {
+      expect(await findings()).toEqual([
+        expect.stringContaining('revoke EXECUTE on it from PUBLIC and from that role'),
+      ])
+      await sql('REVOKE EXECUTE ON FUNCTION vault.secret FROM PUBLIC, $DB_owner')
+    },
   },
   {
     title: 'the role that owner acts as has become an administrator',

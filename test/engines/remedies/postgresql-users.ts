@@ -1,6 +1,7 @@
 /** The SQL for the settings, attributes and objects of users on PostgreSQL. */
 import { expect } from 'vitest'
 import { idOf } from '../../../src/controllers/operator/converge/settings.ts'
+import { PROTECTED_LABEL } from '../../../src/core/labels.ts'
 import { readMarker, writeMarker } from '../../../src/databases/ownership-marker.ts'
 import { OWNER } from '../account-sets/kit.ts'
 import type { Application, Entry } from './application.ts'
@@ -135,8 +136,15 @@ export const USER_REMEDIES: readonly Remedy[] = [
     ...UNEQUAL,
     title: 'one user has a grant on a table',
     cause: ({ sql, read }) => sql(`GRANT INSERT ON orders1 TO ${read.a.sql}`),
+    async follow({ sql, read, name, findings }, message) {
+      expect(message).toContain('afterward grant them to a role in memberOf, and revoke them from both users')
+      expect(await findings()).toEqual([expect.stringContaining('Apart from its access level')])
+      await sql('CREATE ROLE $DB_clerks ADMIN $ADMIN; GRANT INSERT ON orders1 TO $DB_clerks')
+      read.edit({ access: 'read', memberOf: [`${name}_clerks`] })
+      await findings()
+      await sql(read.forBoth('REVOKE INSERT ON orders1 FROM $USER'))
+    },
     uses: ({ read }) => read.query('BEGIN; INSERT INTO orders1 (id) VALUES (0); ROLLBACK'),
-    leaves: ['Apart from its access level'],
   },
   {
     ...UNEQUAL,
@@ -173,7 +181,11 @@ export const USER_REMEDIES: readonly Remedy[] = [
       )
       await write.query(STORE_LARGE_OBJECT)
     },
-    follow: async ({ write }, message) => setRole(write, message),
+    async follow({ write }, message) {
+      // `test/control-plane/risky-edits.ts` follows this step.
+      expect(message).toContain(`${PROTECTED_LABEL}, remove it in the same edit, and add it back afterward.`)
+      setRole(write, message)
+    },
     uses: useLargeObjects,
   },
   {
@@ -196,7 +208,6 @@ export const USER_REMEDIES: readonly Remedy[] = [
     },
     follow: async ({ write }, message) => setRole(write, message),
     uses: migrateJobs,
-    leaves: ['which cannot alter'],
   },
   {
     ...UNEQUAL,
@@ -210,7 +221,6 @@ export const USER_REMEDIES: readonly Remedy[] = [
     },
     follow: async ({ write }, message) => setRole(write, message),
     uses: migrateJobs,
-    leaves: ['which cannot alter'],
   },
   {
     ...UNEQUAL,

@@ -24,8 +24,8 @@ export interface Remedy {
   readonly script?: number
   /** The steps that the message describes in words. */
   readonly follow?: (application: Application, message: string) => Promise<unknown>
-  /** The warnings that stay, because they describe a state that the administrator has chosen. */
-  readonly leaves?: readonly string[]
+  /** The warnings that must stay, because they describe a lasting risk or gap. The message has to announce them. */
+  readonly leaves?: { readonly warnings: readonly string[]; readonly announcedBy: string }
   /** What the application does apart from its usual work, after the fix and after each rotation. */
   readonly uses?: (application: Application) => Promise<unknown>
 }
@@ -58,19 +58,19 @@ export async function runRemedy(application: Application, text: string, script?:
   return messages
 }
 
-/** The application creates objects and works, before and after each of two rotations, and the status stays clean. */
+/** The application creates objects and works, before and after each of two rotations. The status has exactly `warnings`. */
 export async function expectLastingFix(
   application: Application,
-  { uses, leaves = [] }: Pick<Remedy, 'uses' | 'leaves'> = {},
+  { uses, warnings = [] }: { uses?: Remedy['uses']; warnings?: readonly string[] | undefined } = {},
 ): Promise<void> {
   await application.findings()
   for (const rotations of [0, 1, 2]) {
     if (rotations > 0) await application.rotate()
     await application.work()
     await uses?.(application)
-    const findings = await application.findings()
-    const unexpected = findings.filter((message) => !leaves.some((text) => message.includes(text)))
-    expect(unexpected, `after ${rotations} rotations`).toEqual([])
+    expect(await application.findings(), `after ${rotations} rotations`).toEqual(
+      warnings.map((text) => expect.stringContaining(text)),
+    )
   }
 }
 
@@ -84,12 +84,15 @@ export async function startApplication(kit: Kit, before?: Action): Promise<Appli
 }
 
 export async function followRemedy(kit: Kit, remedy: Remedy): Promise<void> {
-  const { before, cause, says, script, follow } = remedy
+  const { before, cause, says, script, follow, leaves, uses } = remedy
   const application = await startApplication(kit, before)
   if (cause !== undefined) {
     await application.work()
     await (typeof cause === 'string' ? application.sql(cause) : cause(application))
   }
-  for (const message of await runRemedy(application, says, script)) await follow?.(application, message)
-  await expectLastingFix(application, remedy)
+  for (const message of await runRemedy(application, says, script)) {
+    if (leaves) expect(message).toContain(leaves.announcedBy)
+    await follow?.(application, message)
+  }
+  await expectLastingFix(application, { uses, warnings: leaves?.warnings })
 }

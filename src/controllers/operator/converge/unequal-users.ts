@@ -21,6 +21,7 @@ const MAX_WARNING_BYTES = 8000
 const MAX_SUMMARY_BYTES = 800
 const NAMED_DIFFERENCES = 3
 const MAX_NAME_BYTES = 160
+const MAX_STEP_BYTES = 600
 
 /** `onServer` may be about other entries too. Both directions of a pair give the same result. */
 export function describeInequality(
@@ -114,7 +115,7 @@ function withRemedy(server: Target, finding: string, differences: readonly Diffe
   const advice = [
     finding,
     'Remove what the application does not need or you did not set up, and give the rest to both users.',
-    ...steps.slice(0, NAMED_DIFFERENCES).map((step) => cutBytes(step, 2 * MAX_NAME_BYTES)),
+    ...steps.slice(0, NAMED_DIFFERENCES).map((step) => cutBytes(step, MAX_STEP_BYTES)),
   ]
   const toMessage = (printed: readonly Difference[], notice: readonly string[]) =>
     [...advice, ...notice, ...printScripts(server, printed)].join(' ')

@@ -37,7 +37,7 @@ export function findDifferences(
   const byTarget = Map.groupBy(lacking, (grant) => JSON.stringify({ ...grant, privilege: undefined }))
   return [
     ...rolesAmong(extraPrivileges).map((role) => toRoleDifference(comparison, role)),
-    ...[...byTarget.values()].flatMap((group) => toDifference(comparison, group)),
+    ...[...byTarget.values()].flatMap((group) => toDifference(server, comparison, group)),
   ].map(withPrintableSql)
 }
 
@@ -94,7 +94,11 @@ const toRoleDifference = ({ holder, other }: Comparison, role: string): Differen
 })
 
 /** The grants differ only in their privilege. */
-function toDifference({ holder, other }: Comparison, grants: readonly Grant[]): readonly Difference[] {
+function toDifference(
+  server: Naming,
+  { holder, other }: Comparison,
+  grants: readonly Grant[],
+): readonly Difference[] {
   const [first] = grants
   if (first === undefined) return []
   const account = accountOf(other)
@@ -107,8 +111,13 @@ function toDifference({ holder, other }: Comparison, grants: readonly Grant[]): 
   const privileges = grants.map(({ privilege }) => `${privilege}${column}`).join(', ')
   const target = targetOf(first)
   const statements = [`GRANT ${privileges} ON ${target} TO ${account}`]
-  return [{ holder, what: `${privileges} on ${target}`, statements }]
+  const manualStep = isOnOneDatabase(server, first) ? LIST_GRANT : undefined
+  return [{ holder, what: `${privileges} on ${target}`, statements, manualStep }]
 }
+
+/** See `planGrants`. */
+const LIST_GRANT =
+  'The status warns about a grant on a database until the entry covers it, with access, privileges or server.additionalDatabases. On MySQL, you can also move the grant to a role in memberOf.'
 
 function targetOf({ level, database, object }: Grant): string {
   if (level === 'GLOBAL') return '*.*'

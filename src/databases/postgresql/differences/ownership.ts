@@ -1,4 +1,5 @@
 /** The remedy for the objects that only one user of an entry owns. It lasts only if both users then act as the new owner. */
+import { PROTECTED_LABEL } from '../../../core/labels.ts'
 import type { Comparison, Difference } from '../../comparison.ts'
 import { rolesAmong } from '../../privilege.ts'
 import type { AdminUser } from '../admin-user.ts'
@@ -38,8 +39,12 @@ export function adviseOnOwnership(
     rolesAmong(comparison.otherPrivileges).some((role) => role !== owner)
   const first = lacksRoles ? 'run the SQL and grant their other roles to the new owner' : 'run the SQL first'
   const manualStep = `So that new objects belong to both users, ${first}, then set role: ${JSON.stringify(owner)} in the entry in place of access and memberOf, and restart the application. The users' own grants then have no effect, so first give them to that role.`
-  return { statements, manualStep }
+  const hasAccess = comparison.levelRole !== undefined
+  return { statements, manualStep: hasAccess ? `${manualStep} ${CONFIRM_EDIT}` : manualStep }
 }
+
+/** The admission policy cannot tell that the role has the privileges of the access level. */
+const CONFIRM_EDIT = `If the AccountSet has the label ${PROTECTED_LABEL}, remove it in the same edit, and add it back afterward.`
 
 /** Large objects are only data, which the users of an access level may share. The entry must not lose another role. */
 function findLevelOwner({ levelRole, otherPrivileges }: Comparison, ofEntry: readonly ObjectRow[]) {

@@ -47,6 +47,14 @@ function withLargeObjectsCombined(rows: readonly ObjectRow[]): readonly ObjectRo
   return [...rows.filter((row) => !isLargeObject(row)), ...combined]
 }
 
+/** See `warnOfPrivilegesBeyondLevel`, which reports a user's own grant on an object in these catalogs. */
+const CATALOGS_OF_LEVELS = ['pg_class', 'pg_namespace', 'pg_proc']
+
+const adviseOnGrant = ({ levelRole, actsAsRole }: Comparison, { catalog }: ObjectRow): string | undefined =>
+  levelRole !== undefined && !actsAsRole && CATALOGS_OF_LEVELS.includes(catalog)
+    ? 'The status warns about grants beyond the access level, so afterward grant them to a role in memberOf, and revoke them from both users.'
+    : undefined
+
 /** `database` is the one in which the query has run. */
 export function toObjectDifferences(
   adminUser: AdminUser,
@@ -67,7 +75,7 @@ export function toObjectDifferences(
       const remedy =
         statement === null
           ? adviseOnOwnership(adminUser, comparison, row, owned)
-          : { statements: [statement] }
+          : { statements: [statement], manualStep: adviseOnGrant(comparison, row) }
       return { holder, ...place, ...remedy, statements: remedy.statements.map(toAscii) }
     })
   })

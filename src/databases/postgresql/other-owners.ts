@@ -1,0 +1,97 @@
+/** One warning for the objects of other owners, with the same text for every access level, so that it is reported once. */
+import type { Access } from '../../k8s/crds/account-set.ts'
+import { identifier } from './client.ts'
+import { type DatabaseContext, type Level, whereIs } from './database-context.ts'
+import { countObjects, findObjects, type Group, ownedBy } from './findings.ts'
+import { lacksPrivilege } from './level-checks.ts'
+import { type Granted, isPromoted } from './level-grants.ts'
+import { roleId } from './objects.ts'
+import { adviseOwners } from './other-databases.ts'
+import { findForeign } from './owner-checks.ts'
+
+/** The desired ones of `read` and `write`, after their grants. */
+export interface GrantedLevels {
+  readonly levels: readonly Level[]
+  readonly granted: Granted
+}
+
+/**
+ * For each access level that is affected. `ownerRole` is the role that `owner` acts as, if an entry has that level.
+ * There is no SQL, because a change of the owner would lock out whatever uses those tables now.
+ */
+export async function warnOfOtherOwners(
+  context: DatabaseContext,
+  ownerRole: string | undefined,
+  grantedLevels: GrantedLevels | undefined,
+): Promise<ReadonlyMap<Access, readonly string[]>> {
+  const ofOwner = ownerRole === undefined ? undefined : await checkOwner(context, ownerRole)
+  const ofLevels = grantedLevels && (await checkLevels(context, grantedLevels))
+  const findings = [ofOwner, ofLevels].filter((finding) => finding !== undefined)
+  const groups = findings.flatMap((finding) => finding.groups)
+  const sentences = [
+    ...findings.map(({ harm }) => harm),
+    "Ignore this if they are not the application's.",
+    ...(ownerRole === undefined ? [] : adviseOnOwner(ownerRole, groups)),
+    ...(ofOwner && ofLevels ? [OWNERS_FIXES_ONLY_LEVELS] : []),
+    ...(ofLevels ? [await adviseOwners(context, ofLevels.groups)] : []),
+  ]
+  return new Map(findings.flatMap(({ levels }) => levels).map((level) => [level, [sentences.join(' ')]]))
+}
+
+const OWNERS_FIXES_ONLY_LEVELS =
+  'Listing their owner in server.owners helps only read and write, and so leaves a warning for owner.'
+
+interface Finding {
+  readonly levels: readonly Access[]
+  readonly groups: readonly Group[]
+  readonly harm: string
+}
+
+const isUnreadable = (role: string): string =>
+  `NOT (has_schema_privilege(${roleId(role)}, n.oid, 'USAGE') AND has_table_privilege(${roleId(role)}, c.oid, 'SELECT'))`
+
+/** An entry that acts as another owner can migrate the objects of that owner, so those are left out. */
+async function checkOwner(context: DatabaseContext, role: string): Promise<Finding | undefined> {
+  const hasNoEntry = ({ owner }: Group) => !context.desiredAccess.roles.includes(owner)
+  const groups = (await findForeign(context, role)).filter(hasNoEntry)
+  if (groups.length === 0) return undefined
+  const unreadable = (await findForeign(context, role, isUnreadable(role))).filter(hasNoEntry)
+  const relevance =
+    unreadable.length > 0
+      ? `It cannot even read ${countObjects(unreadable)}, so the application fails if it uses them. This also happens after the role was dropped and created again.`
+      : 'That matters only if a migration must change them.'
+  const harm = `A user with owner access acts as ${identifier(role)}, which cannot alter ${countObjects(groups)}${whereIs(context)}. ${relevance}`
+  return { levels: ['owner'], groups, harm }
+}
+
+async function checkLevels(
+  context: DatabaseContext,
+  { levels, granted }: GrantedLevels,
+): Promise<Finding | undefined> {
+  const sources = granted.sources.map(({ name }) => name)
+  const isOfOtherOwner = sources.length > 0 ? `NOT ${ownedBy(sources)}` : 'TRUE'
+  // What one of our users has left in an open schema is not the application's.
+  const isRelevant = ({ owner, isOfOurUser }: Group) => !isOfOurUser && !isPromoted(granted, owner)
+  async function findLacking(any: readonly Level[]): Promise<readonly Group[]> {
+    const lacks = any.map((level) => lacksPrivilege(context, level)).join(' OR ')
+    return (await findObjects(context, `${isOfOtherOwner} AND (${lacks})`)).filter(isRelevant)
+  }
+
+  const groups = levels.length > 0 ? await findLacking(levels) : []
+  if (groups.length === 0) return undefined
+  const affected: Level[] = []
+  for (const level of levels) if ((await findLacking([level])).length > 0) affected.push(level)
+  const harm = `A user with ${affected.join(' or ')} access lacks privileges on ${countObjects(groups)}${whereIs(context)}.`
+  return { levels: affected, groups, harm }
+}
+
+function adviseOnOwner(role: string, groups: readonly Group[]): readonly string[] {
+  const transfer = `Otherwise, an administrator can make ${identifier(role)} their owner, which resolves this for every access level.`
+  // An entry cannot act as an administrator.
+  return groups.some((group) => group.isAdministrative)
+    ? [transfer]
+    : [
+        transfer,
+        'If their present owner still needs them, add another entry with that owner as its role instead.',
+      ]
+}
