@@ -1,19 +1,23 @@
-/** Every shape of Login that rotates without harm in the last release still does, with the same exit code. */
+/**
+ * Every shape of Login that rotates without harm in the last release still does, with the same exit code. The results of
+ * that release cannot change, so it runs only with `SOAK=1`.
+ */
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { sized } from '../../../support/soak.ts'
 import { pathOf } from '../manifests.ts'
 import { type Application, deployApplication, until } from './application.ts'
 import { trackPasswords } from './checker/passwords.ts'
-import { type Cluster, type Stops, startCluster, stopAll } from './cluster.ts'
+import { type Cluster, type Stops, startCluster, stopAll, type Version } from './cluster.ts'
 import { createJob, DEFAULT_SHAPE, LOGIN, type Shape, WORKLOAD } from './shape.ts'
 
 vi.setConfig({ testTimeout: 900_000, maxConcurrency: 8 })
 
-let released: Cluster
-let current: Cluster
+const VERSIONS = sized<readonly Version[]>({ usual: ['current'], soak: ['last-release', 'current'] })
+
+const clusters = new Map<Version, Cluster>()
 const stops: Stops = []
 beforeAll(async () => {
-  released = await startCluster(stops, 'last-release')
-  current = await startCluster(stops, 'current')
+  for (const version of VERSIONS) clusters.set(version, await startCluster(stops, version))
 })
 afterAll(() => stopAll(stops))
 
@@ -82,7 +86,12 @@ async function rotateIn(cluster: Cluster, { shape, prepare }: Case) {
 }
 
 test.concurrent.for(Object.entries(CASES))('rotates with %s', async ([, each]) => {
-  const [before, now] = await Promise.all([rotateIn(released, each), rotateIn(current, each)])
-  expect(before).toEqual({ code: 0, oldPasswordWorks: false, newPasswordWorks: true })
-  expect(now).toEqual(before)
+  const checks = [...clusters].map(async ([version, cluster]) =>
+    expect(await rotateIn(cluster, each), version).toEqual({
+      code: 0,
+      oldPasswordWorks: false,
+      newPasswordWorks: true,
+    }),
+  )
+  await Promise.all(checks)
 })

@@ -1,6 +1,7 @@
 /** A second event happens while the causes and the damage of the first are still there. */
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { pick, seeded } from '../../../support/fuzz/http.ts'
+import { sized } from '../../../support/soak.ts'
 import { type Cluster, type Stops, startCluster, stopAll } from './cluster.ts'
 import { CORE_EVENTS } from './events/core-events.ts'
 import type { TeamEvent } from './events/event.ts'
@@ -12,7 +13,7 @@ vi.setConfig({ testTimeout: 1_800_000, maxConcurrency: 16 })
 
 const SEEDS =
   process.env.MINTONCE_FUZZ_SEED?.split(',').map(Number) ??
-  Array.from({ length: 100 }, (_, index) => index + 1)
+  Array.from({ length: sized({ usual: 16, soak: 100 }) }, (_, index) => index + 1)
 const EVENTS = [...CORE_EVENTS, ...MORE_EVENTS].filter(({ isSingle }) => !isSingle) as [
   TeamEvent,
   ...TeamEvent[],

@@ -2,9 +2,10 @@
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { IS_USUAL_RUN } from '../../../sizes.ts'
 import { codesIn, readPage, rowsOf } from '../../../support/pages/page.ts'
+import { sized } from '../../../support/soak.ts'
 import { type Cluster, type Stops, startCluster, stopAll } from './cluster.ts'
 import { CORE_EVENTS } from './events/core-events.ts'
-import type { TeamEvent } from './events/event.ts'
+import type { TeamEvent, Variant } from './events/event.ts'
 import { MORE_EVENTS } from './events/more-events.ts'
 import { describeOutcome, play } from './scenario.ts'
 import { DEFAULT_SHAPE, type Shape } from './shape.ts'
@@ -24,23 +25,24 @@ beforeAll(async () => {
 })
 afterAll(() => stopAll(stops))
 
-function listShapes({ shape, onMariadb }: TeamEvent): readonly Shape[] {
-  const variants: readonly Partial<Shape>[] = [
-    { probe: 'http' },
-    { probe: 'database' },
-    ...(onMariadb ? [{ engine: 'mariadb' } as const] : []),
-  ]
-  const shapes = variants.map((variant) => ({ ...DEFAULT_SHAPE, ...variant, ...shape }))
+const VARIANTS: Readonly<Record<Variant, Partial<Shape>>> = {
+  http: { probe: 'http' },
+  database: { probe: 'database' },
+  mariadb: { engine: 'mariadb' },
+}
+
+function listShapes(event: TeamEvent): readonly Shape[] {
+  const { shape, causesOutage, onMariadb, variant = causesOutage ? 'http' : 'database' } = event
+  const variants = sized<readonly Variant[]>({
+    usual: [variant],
+    soak: [variant, 'http', 'database', ...(onMariadb ? (['mariadb'] as const) : [])],
+  })
+  const shapes = variants.map((name) => ({ ...DEFAULT_SHAPE, ...VARIANTS[name], ...shape }))
   return [...new Map(shapes.map((each) => [`${each.engine} ${each.probe}`, each])).values()]
 }
 
-/** The usual run takes one shape of each core event. Those that always cause an outage alternate between the probes. */
-const CASES = IS_USUAL_RUN
-  ? CORE_EVENTS.map((event, index) => ({
-      event,
-      shape: listShapes(event)[event.causesOutage === true ? index % 2 : 0] as Shape,
-    }))
-  : [...CORE_EVENTS, ...MORE_EVENTS].flatMap((event) => listShapes(event).map((shape) => ({ event, shape })))
+const EVENTS = IS_USUAL_RUN ? CORE_EVENTS : [...CORE_EVENTS, ...MORE_EVENTS]
+const CASES = EVENTS.flatMap((event) => listShapes(event).map((shape) => ({ event, shape })))
 
 test('the manual lists only exceptions that are tested, and no core event', () => {
   expect(MORE_EVENTS.map(({ id }) => id)).toEqual(expect.arrayContaining([...EXCEPTIONS.keys()]))

@@ -9,13 +9,21 @@ export interface Stage extends Scene {
 /** One step of an event. */
 export type Action = (stage: Stage) => unknown
 
+/** PostgreSQL with one of the probes, or MariaDB with the `http` probe. The shape of an event takes precedence. */
+export type Variant = Shape['probe'] | 'mariadb'
+
 export interface TeamEvent {
   /** Names the event in test titles and in the manual's table of exceptions. */
   readonly id: string
   /** What it requires of the application. Two events can be paired if they agree on every field that both set. */
   readonly shape?: Partial<Shape>
   readonly actions: readonly Action[]
-  /** It also runs on MariaDB. */
+  /**
+   * Without `SOAK=1`, only this variant runs. For an outage, the default is `http`, because the pods then stay ready and
+   * give no sign of a lockout. Otherwise, it is `database`, because briefly unready pods can cause a false alarm.
+   */
+  readonly variant?: Variant
+  /** With `SOAK=1`, it also runs on MariaDB. */
   readonly onMariadb?: boolean
   /** Why it cannot be part of a pair. */
   readonly isSingle?: string
