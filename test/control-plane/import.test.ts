@@ -7,7 +7,7 @@ import { IS_USUAL_RUN } from '../sizes.ts'
 import { type Client, type Login, runOnce } from '../support/databases/server.ts'
 import type { Anything } from '../support/kube.ts'
 import { stepsIn } from '../support/pages/import-steps.ts'
-import { timeFor } from '../support/soak.ts'
+import { IS_SOAK, timeFor } from '../support/soak.ts'
 import { type Application, deploy, keepWorking } from './import-application.ts'
 import { enter, type Family, type Host, type Layout, type Workload } from './import-layout.ts'
 import { MYSQL, startMysqlHost } from './import-mysql.ts'
@@ -31,9 +31,15 @@ interface Server {
   readonly name: string
   readonly family: Family
   readonly start: () => Promise<Host>
+  /** Without `SOAK=1`, it takes only these layouts. The default is all of them. */
+  readonly layouts?: readonly string[]
   /** The one layout that the usual run of CI takes. */
   readonly usual?: string
 }
+
+const OWNER = 'one role that owns the database'
+/** This layout runs `handover.sql`, which depends on the version and on the kind of admin user. */
+const ADMINISTRATOR = 'an administrator as whom the application logs in'
 
 /** There is no master on 14, because only a superuser can close the schema `public` there. */
 const SERVERS: readonly Server[] = [
@@ -41,17 +47,33 @@ const SERVERS: readonly Server[] = [
     name: 'postgresql-15',
     family: POSTGRESQL,
     start: () => startPostgresqlHost('debian'),
-    usual: 'one role that owns the database',
+    layouts: [OWNER, 'several roles', ADMINISTRATOR],
+    usual: OWNER,
   },
-  { name: 'master-15', family: POSTGRESQL, start: () => startPostgresqlHost('debian', true) },
-  { name: 'postgresql-18', family: POSTGRESQL, start: () => startPostgresqlHost('conda-forge') },
+  {
+    name: 'master-15',
+    family: POSTGRESQL,
+    start: () => startPostgresqlHost('debian', true),
+    layouts: [ADMINISTRATOR],
+  },
+  {
+    name: 'postgresql-18',
+    family: POSTGRESQL,
+    start: () => startPostgresqlHost('conda-forge'),
+    layouts: [ADMINISTRATOR],
+  },
   {
     name: 'master-18',
     family: POSTGRESQL,
     start: () => startPostgresqlHost('conda-forge', true),
-    usual: 'an administrator as whom the application logs in',
+    usual: ADMINISTRATOR,
   },
-  { name: 'postgresql-14', family: POSTGRESQL, start: () => startPostgresqlHost('conda-forge-14') },
+  {
+    name: 'postgresql-14',
+    family: POSTGRESQL,
+    start: () => startPostgresqlHost('conda-forge-14'),
+    layouts: [OWNER, ADMINISTRATOR],
+  },
   {
     name: 'mariadb',
     family: MYSQL,
@@ -235,7 +257,7 @@ async function takeOver(shop: Shop, layout: Layout): Promise<void> {
 
 // One layout at a time: its applications keep a core busy, and its users are the next layout's other users.
 describe.each(SERVERS.filter(({ usual }) => usual || !IS_USUAL_RUN))('$name', (server) => {
-  const { family, usual } = server
+  const { family, layouts, usual } = server
   let host: Host
   beforeAll(async () => {
     host = await server.start()
@@ -244,6 +266,7 @@ describe.each(SERVERS.filter(({ usual }) => usual || !IS_USUAL_RUN))('$name', (s
 
   for (const [index, layout] of family.layouts.entries()) {
     if (IS_USUAL_RUN && layout.name !== usual) continue
+    if (!IS_SOAK && layouts?.includes(layout.name) === false) continue
     const name = `${server.name}-${index}`
     test(layout.name, { timeout: timeFor(600_000) }, () =>
       takeOver({ cluster, host, family, name, database: name.replaceAll('-', '_') }, layout),

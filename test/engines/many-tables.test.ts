@@ -3,6 +3,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { createManyTables, DEFAULT_SETTINGS } from '../support/databases/many-tables.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'
 import type { Client } from '../support/databases/server.ts'
+import { sized } from '../support/soak.ts'
 import { addLevels, createShop } from './account-sets/access-kit.ts'
 import { createKit } from './account-sets/kit.ts'
 
@@ -36,10 +37,12 @@ const COUNT_USABLE = `
     count(*) FILTER (WHERE has_table_privilege('shop_write', oid, 'SELECT'))::int AS write
   FROM pg_class WHERE relnamespace = 'public'::regnamespace`
 
-test.for([
+const SERVERS = [
   [15, 'debian'],
   [18, 'conda-forge'],
-] as const)(
+] as const
+
+test.for(sized({ usual: SERVERS.slice(0, 1), soak: [...SERVERS] }))(
   'grants on many tables on PostgreSQL %s without causing errors in other sessions',
   { timeout: LIMIT_MS },
   async ([version, source], { annotate }) => {

@@ -4,9 +4,11 @@
  */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { IS_USUAL_RUN } from '../../sizes.ts'
 import { startPostgresql } from '../../support/databases/postgresql.ts'
 import { type Client, type DatabaseServer, newPassword } from '../../support/databases/server.ts'
 import { codeOf } from '../../support/pages/code.ts'
+import { IS_SOAK } from '../../support/soak.ts'
 import { addLevels, allowedOf, createShop, may, type Shop, superuserOf } from './access-kit.ts'
 import { actsAs, existingShop } from './access-postgresql.ts'
 import { createKit, type Kit } from './kit.ts'
@@ -14,10 +16,12 @@ import { followAllAdvice, paste, warningWith } from './printed-sql.ts'
 import { testPrivilegeDrift } from './privilege-drift.ts'
 import { testThreatModel } from './threat-model.ts'
 
-describe.each([
-  ['PostgreSQL 15', 'debian'],
+const SERVERS = [
   ['PostgreSQL 18', 'conda-forge'],
-] as const)('%s', (_, source) => {
+  ['PostgreSQL 15', 'debian'],
+] as const
+
+describe.each(IS_USUAL_RUN ? SERVERS.slice(0, 1) : SERVERS)('%s', (_, source) => {
   let server: DatabaseServer
   beforeAll(async () => {
     server = await startPostgresql(source)
@@ -26,9 +30,12 @@ describe.each([
   const kit = createKit('postgresql', () => server)
 
   testPrintedSql(kit)
-  testAdminTables(kit)
-  testAdminFunctions(kit)
-  testOtherDatabases(kit)
+  // The other groups depend on how roles are granted, which changed in version 16.
+  if (source === 'conda-forge' || IS_SOAK) {
+    testAdminTables(kit)
+    testAdminFunctions(kit)
+    testOtherDatabases(kit)
+  }
   testMasterUser(kit)
   testPrivilegeDrift(kit)
   testThreatModel(kit)

@@ -4,6 +4,7 @@
  * `model/promise.ts` the rules.
  */
 import { afterAll, beforeAll, describe, onTestFinished, test } from 'vitest'
+import { IS_USUAL_RUN } from '../../sizes.ts'
 import { startMariadb } from '../../support/databases/mysql.ts'
 import { startPostgresql } from '../../support/databases/postgresql.ts'
 import type { DatabaseServer, Replica } from '../../support/databases/server.ts'
@@ -14,10 +15,10 @@ import { describeStep } from './model/history.ts'
 import { openPlay } from './model/play.ts'
 import { takeAndCheck } from './model/promise.ts'
 
-const HISTORIES = sized({ usual: 4, soak: 60 })
+const HISTORIES = sized({ usual: IS_USUAL_RUN ? 2 : 4, soak: 60 })
 const STEPS = 30
 /** Each revocation waits a few seconds for a paused replica. */
-const WITH_REPLICA = { histories: sized({ usual: 2, soak: 20 }), steps: 16 }
+const WITH_REPLICA = { histories: sized({ usual: IS_USUAL_RUN ? 1 : 2, soak: 20 }), steps: 16 }
 
 const REPLAYED = process.env.MINTONCE_FUZZ_SEED
 const seedsFor = (length: number) =>

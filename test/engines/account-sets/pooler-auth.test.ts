@@ -2,12 +2,12 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import type { Endpoint } from '../../../src/databases/database.ts'
 import type { AccountSpec } from '../../../src/k8s/crds/account-set.ts'
-import { IS_USUAL_RUN } from '../../sizes.ts'
 import { asAdministrator, createLookupUser } from '../../support/databases/pgbouncer.ts'
 import { startPostgresql } from '../../support/databases/postgresql.ts'
 import { type DatabaseServer, type Login, newPassword } from '../../support/databases/server.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import { accepts } from '../../support/passwords/verify.ts'
+import { IS_SOAK } from '../../support/soak.ts'
 import { may, superuserOf } from './access-kit.ts'
 import { createKit, isAlive, sqlIn } from './kit.ts'
 import { createSet } from './whole-reconciliation.ts'
@@ -64,7 +64,7 @@ async function createPooledSet(...args: Parameters<typeof createPlainSet>) {
   return set
 }
 
-describe.each(SERVERS.slice(0, IS_USUAL_RUN ? 1 : undefined))('%s', (_, start) => {
+describe.each(IS_SOAK ? SERVERS : SERVERS.slice(0, 1))('%s', (_, start) => {
   beforeAll(async () => {
     server = await start()
     pgbouncer = await createLookupUser(server)

@@ -1,6 +1,7 @@
 /** What the operator does to a database, on real servers that differ as its users' do, with the least login from the manual. */
 import { afterAll, beforeAll, describe } from 'vitest'
-import { FIELD_SERVERS } from '../../support/databases/field.ts'
+import { IS_USUAL_RUN } from '../../sizes.ts'
+import { FIELD_SERVERS, MAIN_SERVERS } from '../../support/databases/field.ts'
 import type { DatabaseServer } from '../../support/databases/server.ts'
 import { testAccess } from './access.ts'
 import { testAdminSecret } from './admin-secret.ts'
@@ -9,7 +10,7 @@ import { testConnections } from './connections.ts'
 import { testCopies } from './copies.ts'
 import { testDualPassword } from './dual-password.ts'
 import { testGrantees } from './grantees.ts'
-import { createKit } from './kit.ts'
+import { createKit, type Kit } from './kit.ts'
 import { testLockFirst } from './lock-first.ts'
 import { testMint } from './mint.ts'
 import { testMysql } from './mysql.ts'
@@ -27,38 +28,43 @@ import { testUnlistedUsers } from './unlisted-users.ts'
 import { testUsers } from './users.ts'
 import { testWarnings } from './warnings.ts'
 
-describe.each(FIELD_SERVERS.map((each) => [each.name, each] as const))(
-  '%s',
-  (_, { engine, isImitation, start }) => {
-    let server: DatabaseServer
-    beforeAll(async () => {
-      server = await start()
-    })
-    afterAll(() => server?.stop())
-    const kit = createKit(engine, () => server)
+const SERVERS = IS_USUAL_RUN ? MAIN_SERVERS : FIELD_SERVERS
 
-    testCopies(kit, start)
-    testUsers(kit)
-    testMint(kit)
-    testRevokes(kit)
-    testLockFirst(kit)
-    testReadBack(kit)
-    testStoredCode(kit)
-    testConnections(kit)
-    testSharing(kit)
-    testAdminUser(kit, isImitation)
-    testWarnings(kit)
-    testAdminSecret(kit)
-    testReplacedCa(kit)
-    if (engine === 'postgresql') testPostgresql(kit)
-    else testMysql(kit)
-    if (engine !== 'postgresql') testDualPassword(kit)
-    if (engine !== 'postgresql') testGrantees(kit)
-    testAccess(kit, isImitation)
-    testTeams(kit, isImitation)
-    testRepairs(kit)
-    testUnlistedUsers(kit)
-    testScans(kit)
-    testUnequalUsers(kit)
-  },
-)
+describe.each(SERVERS.map((each) => [each.name, each] as const))('%s', (_, fieldServer) => {
+  const { engine, isImitation, start } = fieldServer
+  let server: DatabaseServer
+  beforeAll(async () => {
+    server = await start()
+  })
+  afterAll(() => server?.stop())
+  const kit = createKit(engine, () => server)
+
+  /** For a group that does not depend on the privileges, catalogs or dumps of a version. */
+  function onMainServer(addTests: (kit: Kit) => void): void {
+    if (MAIN_SERVERS.includes(fieldServer)) addTests(kit)
+  }
+
+  testCopies(kit, start)
+  testUsers(kit)
+  onMainServer(testMint)
+  testRevokes(kit)
+  onMainServer(testLockFirst)
+  testReadBack(kit)
+  testStoredCode(kit)
+  onMainServer(testConnections)
+  onMainServer(testSharing)
+  testAdminUser(kit, isImitation)
+  testWarnings(kit)
+  onMainServer(testAdminSecret)
+  onMainServer(testReplacedCa)
+  if (engine === 'postgresql') testPostgresql(kit)
+  else testMysql(kit)
+  if (engine !== 'postgresql') testDualPassword(kit)
+  if (engine !== 'postgresql') testGrantees(kit)
+  testAccess(kit, isImitation)
+  testTeams(kit, isImitation)
+  onMainServer(testRepairs)
+  onMainServer(testUnlistedUsers)
+  onMainServer(testScans)
+  testUnequalUsers(kit)
+})

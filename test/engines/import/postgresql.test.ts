@@ -14,7 +14,7 @@ import {
   testHandoverViews,
 } from './handover.ts'
 import { HOST, runImport, tryImport, userOf } from './kit.ts'
-import { SERVERS, type Setting, setUp, web } from './postgresql-setting.ts'
+import { SERVERS, SERVERS_OF_RUN, type Setting, setUp, web } from './postgresql-setting.ts'
 
 const OF_ADMINISTRATOR = `
   SELECT identity FROM (SELECT tableoid, oid, relowner FROM pg_class UNION ALL SELECT tableoid, oid, proowner FROM pg_proc
@@ -257,11 +257,13 @@ describe.each(SERVERS)('$name', (server) => {
   const setting = setUp(server)
   testHandover(setting)
   testHandoverCases(setting)
-  testHandoverViews(setting)
-  testHandoverChecks(setting)
-  testHandoverSubscriptions(setting)
-  testHandoverPrivileges(setting)
-  testHandoverTarget(setting)
+  if (SERVERS_OF_RUN.includes(server)) {
+    testHandoverViews(setting)
+    testHandoverChecks(setting)
+    testHandoverSubscriptions(setting)
+    testHandoverPrivileges(setting)
+  }
+  if (server.source === 'debian') testHandoverTarget(setting)
   testOrdinaryOwner(setting)
   if (server.source === 'debian') testMistakes(setting)
 })

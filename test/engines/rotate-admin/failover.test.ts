@@ -4,7 +4,7 @@ import { indexInput } from '../../../src/cli/check/input.ts'
 import { checkAccountSets } from '../../../src/cli/doctor/account-sets.ts'
 import { formatTable } from '../../../src/cli/doctor/finding.ts'
 import type { AccountSet } from '../../../src/k8s/crds/account-set.ts'
-import { FIELD_SERVERS } from '../../support/databases/field.ts'
+import { MAIN_SERVERS } from '../../support/databases/field.ts'
 import type { DatabaseServer, Replica } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
 import { createKit } from '../account-sets/kit.ts'
@@ -30,7 +30,7 @@ function diagnose(set: AccountSet): string {
   return formatTable(checkAccountSets(live, undefined).map((each) => ({ ...each, check: 'account-sets' })))
 }
 
-test.each(FIELD_SERVERS)(
+test.each(MAIN_SERVERS)(
   '$name: the status and doctor suggest a rotation, which restores access',
   async ({ engine, start }) => {
     const primary = await start()

@@ -1,6 +1,6 @@
 /** `mintonce rotate-admin` on real servers. test/plain-node/2-use/admin-password.test.ts runs the program and its CronJob. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { FIELD_SERVERS } from '../../support/databases/field.ts'
+import { FIELD_SERVERS, MAIN_SERVERS } from '../../support/databases/field.ts'
 import { type DatabaseServer, HOST, newPassword } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
 import { RESYNC_MS } from '../../support/in-memory/operator-world.ts'
@@ -8,7 +8,8 @@ import { createKit, type Kit, OWNER } from '../account-sets/kit.ts'
 import { testInterruptions } from './interruptions.ts'
 import { createPlace } from './place.ts'
 
-describe.each(FIELD_SERVERS.map((each) => [each.name, each] as const))('%s', (_, { engine, start }) => {
+describe.each(FIELD_SERVERS.map((each) => [each.name, each] as const))('%s', (_, fieldServer) => {
+  const { engine, start } = fieldServer
   let server: DatabaseServer
   beforeAll(async () => {
     server = await start()
@@ -16,8 +17,10 @@ describe.each(FIELD_SERVERS.map((each) => [each.name, each] as const))('%s', (_,
   afterAll(() => server?.stop())
   const kit = createKit(engine, () => server)
 
-  testCopies(kit)
-  testInterruptions(kit)
+  if (MAIN_SERVERS.includes(fieldServer)) {
+    testCopies(kit)
+    testInterruptions(kit)
+  }
   testAdminUsers(kit)
   if (engine !== 'postgresql') testMysqlAccounts(kit)
 })

@@ -13,6 +13,8 @@ interface FieldServer {
   readonly engine: Endpoint['engine']
   /** It imitates RDS, and has a `master`. On MySQL, the least login then ends sessions only with `mysql.rds_kill`. */
   readonly isImitation: boolean
+  /** Another server stands for its engine. */
+  readonly isSecondVersion?: true
   readonly install: () => Promise<unknown>
   readonly start: () => Promise<DatabaseServer>
 }
@@ -22,6 +24,7 @@ const USUAL: readonly FieldServer[] = [
     name: IS_ROOT_ON_DEBIAN ? 'PostgreSQL as Debian packages it' : 'PostgreSQL 15',
     engine: 'postgresql',
     isImitation: false,
+    isSecondVersion: true,
     install: () => installPostgresql('debian'),
     start: () => startPostgresql('debian', { isPackaged: IS_ROOT_ON_DEBIAN }),
   },
@@ -57,6 +60,7 @@ const FULL: readonly FieldServer[] = [
     name: 'MariaDB 11.8 as Debian 13 packages it',
     engine: 'mariadb',
     isImitation: false,
+    isSecondVersion: true,
     install: () => installMariadb('11.8'),
     start: () => startMariadb({ version: '11.8', isPackaged: true }),
   },
@@ -85,6 +89,9 @@ export const FIELD_SERVERS: readonly FieldServer[] = [
   ...(IS_USUAL_RUN ? [] : FULL),
   ...(IS_SOAK ? OTHER_VERSIONS : []),
 ]
+
+/** For the cases in which the versions of an engine do not differ: one server of each engine, or all with `SOAK=1`. */
+export const MAIN_SERVERS = FIELD_SERVERS.filter(({ isSecondVersion }) => IS_SOAK || !isSecondVersion)
 
 export async function installFieldServers(): Promise<void> {
   for (const { install } of FIELD_SERVERS) await install()
