@@ -51,12 +51,17 @@ export function runDeployments(plane: ControlPlane, port: number) {
     })
   }
 
+  /** It stays down until the next `restart`. */
+  async function stopOne(name: string): Promise<void> {
+    await running.get(name)?.stop()
+    running.delete(name)
+  }
+
   /** Replaces the process of a Deployment, and returns the version that runs now. */
   async function replace({ metadata: { name }, spec }: Anything): Promise<Version> {
     const pod = spec.template.spec
     const version = versionIn(pod.containers[0].image)
-    await running.get(name)?.stop()
-    running.delete(name)
+    await stopOne(name)
     const starting = name === 'mintonce-apiserver' ? startFunction(version) : startController(version, pod)
     running.set(name, await starting)
     return version
@@ -70,5 +75,5 @@ export function runDeployments(plane: ControlPlane, port: number) {
     return versions
   }
 
-  return { restart, stop: () => Promise.all([...running.values()].map(({ stop }) => stop())) }
+  return { restart, stopOne, stop: () => Promise.all([...running.values()].map(({ stop }) => stop())) }
 }

@@ -68,5 +68,6 @@ export async function startCluster(release: Release) {
     await plane.stop()
     await Promise.all([newClone.remove(), oldClone.remove()])
   }
-  return { plane, admin, newClone, oldClone, installRelease, switchTo, run, stop }
+  const stopOperator = () => deployments.stopOne('mintonce-operator')
+  return { plane, admin, newClone, oldClone, installRelease, switchTo, run, stopOperator, stop }
 }

@@ -9,19 +9,22 @@ import type { Cluster } from './cluster.ts'
 
 const API_VERSION = 'delivery.credentials.cozystack.io/v1alpha1'
 
-/** One server, with the AccountSet and the Login of this name. */
-export interface Site {
+/** The Login of this name, and the server of its users. */
+export interface Application {
   readonly cluster: Cluster
   readonly name: string
   readonly server: StoredServer
 }
+
+/** The first application on a server. The AccountSet has the same name. */
+export type Site = Application
 
 /** The current credentials of a member of each site's team. */
 const members = new Map<Site, Login>()
 const memberOf = (site: Site) => members.get(site) as Login
 
 const pathOf = ({ name }: Site) => `${setsIn('db')}/${name}`
-export const loginPathOf = ({ name }: Site) => `/apis/${API_VERSION}/namespaces/shop/logins/${name}`
+export const loginPathOf = ({ name }: Application) => `/apis/${API_VERSION}/namespaces/shop/logins/${name}`
 export const readStatus = async (site: Site) => (await site.cluster.admin.get(pathOf(site))).status
 
 /** The `Ready` condition, if it describes the current spec. */
@@ -30,7 +33,14 @@ async function readReady({ cluster }: Site, path: string) {
   return status?.observedGeneration === metadata.generation ? status.conditions[0] : undefined
 }
 
-const readLoginReady = (site: Site) => readReady(site, loginPathOf(site))
+export const readLoginReady = (application: Application) => readReady(application, loginPathOf(application))
+
+const createLogin = (name: string, account: string) => ({
+  apiVersion: API_VERSION,
+  kind: 'Login',
+  metadata: { name, namespace: 'shop' },
+  spec: { credentials: { namespace: 'db', names: [`${account}-a`, `${account}-b`] } },
+})
 
 /** Creates the AccountSet, the Login and a table, and mints a password for a team member. */
 export async function deploy(site: Site): Promise<void> {
@@ -49,19 +59,22 @@ export async function deploy(site: Site): Promise<void> {
       teams: [{ name: 'analysts', access: 'read', maxTTL: '8h' }],
     },
   }
-  const credentials = { namespace: 'db', names: [`${name}.web-a`, `${name}.web-b`] }
-  const login = {
-    apiVersion: API_VERSION,
-    kind: 'Login',
-    metadata: { name, namespace: 'shop' },
-    spec: { credentials },
-  }
   await createAdminSecret(cluster.admin, accountSet, server)
-  await cluster.plane.apply([accountSet, login])
+  await cluster.plane.apply([accountSet, createLogin(name, `${name}.web`)])
 
   await query(site, await delivered(site), 'my_app', 'CREATE TABLE orders (id int)')
   members.set(site, await mint(site, 'analysts'))
   expect(await canRead(site, 'my_app', 'orders'), name).toBe(true)
+}
+
+/** Adds an entry and a Login for each name, and waits for their passwords. */
+export async function addApplications<Name extends string>(site: Site, names: readonly Name[]) {
+  const entries = names.map((name) => ({ name, access: 'owner', deliverTo: `shop/${name}` }))
+  await changeSpec(site, ({ accounts }) => accounts.push(...entries))
+  await site.cluster.plane.apply(names.map((name) => createLogin(name, `${site.name}.${name}`)))
+  const applications = names.map((name) => [name, { ...site, name }] as const)
+  for (const [, application] of applications) await delivered(application)
+  return Object.fromEntries(applications) as Record<Name, Application>
 }
 
 export async function changeSpec(site: Site, change: (spec: Anything) => void): Promise<void> {
@@ -73,15 +86,15 @@ export async function mint({ cluster, name }: Site, entry: string): Promise<Logi
   return JSON.parse(await cluster.run(`kubectl mint -n db ${name}.${entry} --wait -o json`)).status
 }
 
-async function readLoginSecret({ cluster, name }: Site): Promise<Login> {
+export async function readLoginSecret({ cluster, name }: Application): Promise<Login> {
   const { data } = await cluster.admin.get(`/api/v1/namespaces/shop/secrets/${name}`)
   return { username: decode(data.username), password: decode(data.password) }
 }
 
 /** The credentials of the application, once its Login is ready. */
-export async function delivered(site: Site): Promise<Login> {
-  await expect.poll(() => readLoginReady(site), SOON).toMatchObject({ status: 'True' })
-  return readLoginSecret(site)
+export async function delivered(application: Application): Promise<Login> {
+  await expect.poll(() => readLoginReady(application), SOON).toMatchObject({ status: 'True' })
+  return readLoginSecret(application)
 }
 
 export const admits = ({ server }: Site, { username, password }: Login) => server.admits(username, password)
@@ -122,19 +135,19 @@ export async function revokeAndMint(site: Site): Promise<void> {
   expect(await canRead(site, 'my_app', 'orders'), site.name).toBe(true)
 }
 
-async function requestRotation(site: Site): Promise<void> {
-  await site.cluster.admin.change(loginPathOf(site), ({ spec }) => {
-    spec.rotation = { request: crypto.randomUUID() }
+export async function requestRotation(application: Application, request: string = crypto.randomUUID()) {
+  await application.cluster.admin.change(loginPathOf(application), ({ spec }) => {
+    spec.rotation = { request }
   })
 }
 
-async function expectRotated(site: Site, old: Login): Promise<void> {
-  await query(site, await delivered(site), 'my_app', 'DELETE FROM orders')
-  await expect.poll(() => admits(site, old), SOON).toBe(false)
+export async function expectRotated(application: Application, old: Login): Promise<void> {
+  await query(application, await delivered(application), 'my_app', 'DELETE FROM orders')
+  await expect.poll(() => admits(application, old), SOON).toBe(false)
 }
 
-export async function rotate(site: Site): Promise<void> {
-  const old = await delivered(site)
-  await requestRotation(site)
-  await expectRotated(site, old)
+export async function rotate(application: Application): Promise<void> {
+  const old = await delivered(application)
+  await requestRotation(application)
+  await expectRotated(application, old)
 }
