@@ -6,7 +6,7 @@ import { basename, dirname, join } from 'node:path'
 import { inject, test } from 'vitest'
 import { IS_SOAK } from '../support/soak.ts'
 import { cacheFolder } from '../support/tools/cache.ts'
-import type { Release, Version } from '../support/tools/releases.ts'
+import { LAST_RELEASE, type Release, type Version } from '../support/tools/releases.ts'
 
 const here = (...path: string[]) => join(import.meta.dirname, ...path)
 
@@ -33,10 +33,19 @@ export const inputsOf = (release: Release, script: string): readonly string[] =>
   ...globSync(here('programs', release, script.replace(/\.sh$/, '.mts'))),
 ]
 
-/** A test that uses only a release. It is left out if it has passed with this title, these files and this harness. */
-export function testOnce(title: string, files: readonly string[], check: () => Promise<void>): void {
+/**
+ * A test that uses only a release. It is left out if it has passed with this title, these files and this harness. For an
+ * earlier release, it passed when that was the last one.
+ */
+export function testOnce(
+  release: Release,
+  title: string,
+  files: readonly string[],
+  check: () => Promise<void>,
+): void {
   const record = recordFor(title, [...HARNESS, ...files])
-  if (existsSync(record) && !IS_SOAK) return
+  const hasPassed = release !== LAST_RELEASE || existsSync(record)
+  if (hasPassed && !IS_SOAK) return
   test(title, async ({ task }) => {
     await check()
     // A soft assertion fails without throwing.

@@ -38,13 +38,12 @@ interface Options {
 
 export type Operator = Awaited<ReturnType<typeof startOperator>>
 
-/** Operators before 0.5.0 do not know `otherUsers` or `removed`, and drop them from a status that has them. */
 async function changesStatus(admin: Admin, request: Request): Promise<boolean> {
   const { pathname } = new URL(request.url)
   if (request.method !== 'PUT' || !pathname.endsWith('/status')) return false
-  const [before, after] = [await admin.get(pathname).catch(() => ({})), await request.clone().json()]
-  const comparable = ({ status }: Anything) => ({ ...status, otherUsers: undefined, removed: undefined })
-  return !isDeepStrictEqual(comparable(before), comparable(after))
+  const before: Anything = await admin.get(pathname).catch(() => ({}))
+  const after: Anything = await request.clone().json()
+  return !isDeepStrictEqual(before.status, after.status)
 }
 
 /** With the rights that are installed. A proxy notes its calls to Kubernetes. */
@@ -78,7 +77,7 @@ export async function startOperator(cluster: RealCluster, version: Version, opti
   return {
     passes,
     writes: () => proxy.calls().filter((call) => !call.startsWith('GET ')),
-    /** The paths of the writes that would change more of a status than today's new fields. */
+    /** The paths of the writes that would change a status. */
     statusChanges: () => [...statusChanges],
     stop: (signal?: NodeJS.Signals) => program.stop(signal).finally(proxy.stop),
   }

@@ -211,9 +211,8 @@ function checkBeside(release: Release): void {
     )
 
   /**
-   * In `shop`, a Login waits for sessions, so each pass reports when it has counted them. On PostgreSQL, d0388ec does
-   * not warn of `memberOf: [app]`, so the two operators take turns at adding and removing that warning. They do the
-   * same with the error in `legacy`, which names a page of their own manual.
+   * In `shop`, a Login waits for sessions, so each pass reports when it has counted them. The two versions may word the
+   * warnings on PostgreSQL and the error in `legacy` differently, and then take turns at replacing them.
    */
   const statusWritesOf = ({ statusChanges }: Operator) =>
     statusChanges().filter((path) =>

@@ -19,6 +19,7 @@ export function checkPrograms(release: Release): void {
     }
 
     testOnce(
+      release,
       `runs on ${release}`,
       [import.meta.filename, ...inputsOf(release, name)],
       run({ tools: release, server: release }),
@@ -45,7 +46,7 @@ export function checkClusterPrograms(release: Release, getCluster: OnDemand<Real
   }
   for (const script of scripts) {
     const inputs = [...inputsOf(release, script), join(import.meta.dirname, '../control-plane.ts')]
-    testOnce(`${script} runs on ${release}`, inputs, run(script, release))
+    testOnce(release, `${script} runs on ${release}`, inputs, run(script, release))
   }
   for (const script of scripts) test(`${script} runs today`, run(script, 'today'))
 }

@@ -29,8 +29,7 @@ async function takeTurns(release: Release): Promise<void> {
     return body.status
   }
 
-  // The first release knows only the accounts of definitions.
-  const known = release === '0fe9416' ? /definition/ : /\.(minted|renamed)$/
+  const known = /\.(minted|renamed)$/
   expect.hasAssertions()
   for (const { credential, key, object } of accounts.filter((each) => known.test(each.credential))) {
     await load(object)
@@ -54,10 +53,8 @@ async function takeTurns(release: Release): Promise<void> {
 
 async function mintOverDeadline(release: Release): Promise<void> {
   const { admin, serve } = await startCluster(release)
-  const hasExpiry = !['0fe9416', 'd68a1e7'].includes(release)
   // Only today's server may end passwords here.
-  const settings = hasExpiry ? { MINTONCE_EXPIRY: 'tick' } : {}
-  const [today, released] = [await serve('today'), await serve(release, settings)]
+  const [today, released] = [await serve('today'), await serve(release, { MINTONCE_EXPIRY: 'tick' })]
   const secret = (name: string) => `/api/v1/namespaces/tenant-acme/secrets/${name}.account`
   async function mint({ port }: typeof today, name: string, spec = {}): Promise<string> {
     const api = `http://127.0.0.1:${port}/apis/core.cozystack.io/v1alpha1/namespaces/tenant-acme`
@@ -71,9 +68,8 @@ async function mintOverDeadline(release: Release): Promise<void> {
   const [web, control] = ['postgres-orders.web', 'postgres-orders.report']
   await mint(today, web, { expirationSeconds: 3600 })
   const password = await mint(released, web)
-  // A release without expiry leaves the label behind.
   const { labels } = (await backdate(admin, secret(web))).metadata
-  expect('credentials.cozystack.io/expires' in labels).toBe(!hasExpiry)
+  expect('credentials.cozystack.io/expires' in labels).toBe(false)
 
   // After a second expiry, a whole look has ended.
   for (const count of [1, 2]) {

@@ -85,7 +85,8 @@ async function startMachine(release: Release) {
   return { start, readOperations, listFiles }
 }
 
-export function checkSharing(release: Release): void {
+/** The release only sets up the clusters. */
+export function checkClustersBehindOneUrl(release: Release): void {
   test.each([
     ['a member', []],
     ['a member who uses --ttl', ['--ttl=1h']],
@@ -101,7 +102,9 @@ export function checkSharing(release: Release): void {
     expect(await readOperations('staging')).toEqual(['Mint', 'Revoke'])
     expect(await listFiles()).toEqual([])
   })
+}
 
+export function checkSharing(release: Release): void {
   const orders = [
     [release, 'today'],
     ['today', release],

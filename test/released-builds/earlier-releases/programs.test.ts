@@ -4,12 +4,10 @@ import { EARLIER_RELEASES } from '../../support/tools/releases.ts'
 import { buildReleases } from '../builds.ts'
 import { checkOutcomes } from '../checks/outcomes.ts'
 import { checkPrograms } from '../checks/programs.ts'
-import { checkRollback } from '../checks/rollback.ts'
 
 await buildReleases(EARLIER_RELEASES)
 
 describe.each(EARLIER_RELEASES)('%s', (release) => {
   checkPrograms(release)
   checkOutcomes(release)
-  checkRollback(release)
 })

@@ -1,7 +1,8 @@
 import { LAST_RELEASE } from '../../support/tools/releases.ts'
 import { buildReleases } from '../builds.ts'
-import { checkSharing } from '../checks/sharing.ts'
+import { checkClustersBehindOneUrl, checkSharing } from '../checks/sharing.ts'
 
 await buildReleases([LAST_RELEASE])
 
+checkClustersBehindOneUrl(LAST_RELEASE)
 checkSharing(LAST_RELEASE)

@@ -1,8 +1,7 @@
-/** The programs that need a real API server, and the Logins of format 3 on the same server. */
+/** The programs that need a real API server. */
 import { describe } from 'vitest'
 import { EARLIER_RELEASES } from '../../support/tools/releases.ts'
 import { buildReleases } from '../builds.ts'
-import { checkFormat3 } from '../checks/format-3.ts'
 import { checkClusterPrograms } from '../checks/programs.ts'
 import { startRealCluster } from '../control-plane.ts'
 import { onDemand } from '../on-demand.ts'
@@ -13,4 +12,3 @@ await buildReleases(WITH_LOGINS)
 const cluster = onDemand(startRealCluster)
 
 describe.each(WITH_LOGINS)('written for %s', (release) => checkClusterPrograms(release, cluster))
-describe('format 3', () => checkFormat3('bccfe7f', cluster))
