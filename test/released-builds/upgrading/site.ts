@@ -72,7 +72,7 @@ export async function addApplications<Name extends string>(site: Site, names: re
   const entries = names.map((name) => ({ name, access: 'owner', deliverTo: `shop/${name}` }))
   await changeSpec(site, ({ accounts }) => accounts.push(...entries))
   await site.cluster.plane.apply(names.map((name) => createLogin(name, `${site.name}.${name}`)))
-  const applications = names.map((name) => [name, { ...site, name }] as const)
+  const applications = names.map((name): [Name, Application] => [name, { ...site, name }])
   for (const [, application] of applications) await delivered(application)
   return Object.fromEntries(applications) as Record<Name, Application>
 }
