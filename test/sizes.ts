@@ -37,7 +37,7 @@ export const USUAL_FILES: Readonly<Record<string, readonly string[]>> = {
   unit: ['**/*'],
   sandbox: ['**/*'],
   processes: ['**/*'],
-  'released-builds': ['last-release/*'],
+  'released-builds': ['last-release/*', 'upgrading/from-0.8.0'],
   'control-plane': [
     ...LOCAL_FILES['control-plane'],
     'availability/outcomes/single-events',
@@ -65,9 +65,15 @@ export const LONGEST_FILES: readonly string[] = [
   'engines/account-sets/model',
   'engines/account-sets/escalation',
   'engines/import/clients',
+  'engines/remedies',
   'released-builds/last-release/account-sets',
+  'released-builds/upgrading/from-0.8.0',
   'control-plane/contract-bundle',
   'control-plane/availability/outcomes/single-events',
+  'control-plane/availability/outcomes/pairs',
+  'control-plane/availability/restore',
+  'control-plane/leak',
+  'control-plane/unavailable-replica',
   'processes/client-package',
 ].map((name) => `test/${name}.test.ts`)
 
