@@ -90,7 +90,7 @@ test('the built-in admin role can mint, while edit can write Secrets but cannot 
   expect(await kubectl('get credentials --as=view')).toContain('orders.web')
   await kubectl('create secret generic other.account --from-literal=username=web --as=edit')
   await expect(mint('orders.web', '--as=edit')).rejects.toThrow('cannot create resource')
-  await expect(mint('other', '--as=admin')).rejects.toThrow('in a Secret "other.account" with the label')
+  await expect(mint('other', '--as=admin')).rejects.toThrow('no Secret "other.account" with the label')
   expect(await mint('orders.web', '--as=admin')).toHaveLength(32)
 })
 
