@@ -3,6 +3,7 @@ import { at } from '../../core/json.ts'
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import { warnOfDatabaseName } from '../../databases/access.ts'
 import { warnOfBroadRole } from '../../databases/broad-roles.ts'
+import { roleNameOf } from '../../databases/level-role-names.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import { hasTwoUsers } from '../../k8s/crds/account-set.ts'
 import { mayEqual } from '../shared/manifests/placeholder.ts'
@@ -30,7 +31,8 @@ export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome 
   if (problems.length > 0) return failed(problems)
 
   const withoutRole = accounts.filter(
-    (account) => server.engine === 'postgresql' && hasTwoUsers(account) && ownsItsTables(account),
+    (account) =>
+      server.engine === 'postgresql' && hasTwoUsers(account) && ownsItsTables(account, server.database),
   )
   return {
     problems: [],
@@ -70,8 +72,12 @@ function summarize({ spec, credentials, teams }: AccountSetManifest): string {
   return `${spec.server.engine}, credentials ${all.join(', ') || 'none'}`
 }
 
-/** With `access`, a user acts as the owner's role, or may not create tables. */
-const ownsItsTables = ({ role, access }: DeclaredUser['account']): boolean => role === '' && access === ''
+/** With `access`, a user acts as the owner's role, or may not create tables. Nor do the roles of `read` and `write` allow that. */
+function ownsItsTables({ role, access, memberOf }: DeclaredUser['account'], database: string): boolean {
+  const levelRoles = [roleNameOf(database, 'read'), roleNameOf(database, 'write')]
+  const hasOnlyLevelRoles = memberOf.length > 0 && memberOf.every((name) => levelRoles.includes(name))
+  return role === '' && access === '' && !hasOnlyLevelRoles
+}
 
 type Team = AccountSetManifest['spec']['teams'][number]
 

@@ -9,18 +9,12 @@ import {
   withClient,
 } from '../access.ts'
 import { Rejection } from '../errors.ts'
+import { MAX_NAME_BYTES } from '../level-role-names.ts'
 import type { AdminUser } from './admin-user.ts'
 import { type Client, identifier, type Query } from './client.ts'
 import { closePublicSchema, createDatabase, joinOwnRole } from './create-database.ts'
 import { type DatabaseContext, isMainDatabase, LEVELS, type Level } from './database-context.ts'
-import {
-  type Catalog,
-  MAX_NAME_BYTES,
-  readCatalog,
-  runInTransaction,
-  toEnsureRole,
-  toFoundAccess,
-} from './level-roles.ts'
+import { type Catalog, readCatalog, runInTransaction, toEnsureRole, toFoundAccess } from './level-roles.ts'
 import { findWrongChoice } from './owner-checks.ts'
 import { chooseOwner, grantOwner, type Owner } from './owner-role.ts'
 import { printSql } from './printed-sql.ts'

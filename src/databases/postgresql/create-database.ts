@@ -2,9 +2,10 @@
 
 import type { DesiredAccess } from '../access.ts'
 import { Denied, Rejection, rejectionOf } from '../errors.ts'
+import { roleNameOf } from '../level-role-names.ts'
 import type { AdminUser } from './admin-user.ts'
 import { identifier, type Query } from './client.ts'
-import { type Catalog, readCatalog, roleNameOf, runInTransaction, toEnsureRole } from './level-roles.ts'
+import { type Catalog, readCatalog, runInTransaction, toEnsureRole } from './level-roles.ts'
 import { printSql } from './printed-sql.ts'
 import { type Actor, adviseSet, findActors, runAs, toJoin } from './set-role.ts'
 

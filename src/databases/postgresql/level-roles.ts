@@ -1,30 +1,8 @@
 /** The roles that the operator keeps for a database. All databases share the catalogs that this file reads. */
-import { cutBytes, utf8 } from '../../core/text.ts'
-import { shortDigest } from '../../credentials/secret/value-location.ts'
 import type { FoundAccess, FoundLevel } from '../access.ts'
+import { type Kind, roleNameOf, SUFFIXES } from '../level-role-names.ts'
 import { type DatabaseMarker, readDatabaseMarker, writeDatabaseMarker } from '../ownership-marker.ts'
 import { identifier, literal, type Query } from './client.ts'
-
-export const MAX_NAME_BYTES = 63
-
-/**
- * The marker role, of the kind `notes`, has no users. Its comment outlives the database, and a grant to it marks an
- * object.
- */
-type Kind = DatabaseMarker['is']
-const SUFFIXES: Readonly<Record<Kind, string>> = {
-  read: '_read',
-  write: '_write',
-  owner: '_owner',
-  notes: '_mintonce',
-}
-
-export function roleNameOf(database: string, kind: Kind): string {
-  const whole = `${database}${SUFFIXES[kind]}`
-  if (utf8(whole).length <= MAX_NAME_BYTES) return whole
-  const end = `_${shortDigest('database', database)}${SUFFIXES[kind]}`
-  return `${cutBytes(database, MAX_NAME_BYTES - end.length)}${end}`
-}
 
 interface RoleRow {
   readonly name: string

@@ -32,11 +32,15 @@ export async function warnOfOtherOwners(
     ...findings.map(({ harm }) => harm),
     "Ignore this if they are not the application's.",
     ...(ownerRole === undefined ? [] : adviseOnOwner(ownerRole, groups)),
+    ...(ofLevels?.groups.some((group) => group.isAdministrative) ? [LISTING_AN_ADMIN] : []),
     ...(ofOwner && ofLevels ? [OWNERS_FIXES_ONLY_LEVELS] : []),
     ...(ofLevels ? [await adviseOwners(context, ofLevels.groups)] : []),
   ]
   return new Map(findings.flatMap(({ levels }) => levels).map((level) => [level, [sentences.join(' ')]]))
 }
+
+const LISTING_AN_ADMIN =
+  "Prefer a new owner for an admin's objects. With an admin in server.owners, write must give up temporary tables before it can modify them, and further warnings remain."
 
 const OWNERS_FIXES_ONLY_LEVELS =
   'Listing their owner in server.owners helps only read and write, and so leaves a warning for owner.'
@@ -86,12 +90,12 @@ async function checkLevels(
 }
 
 function adviseOnOwner(role: string, groups: readonly Group[]): readonly string[] {
-  const transfer = `Otherwise, an administrator can make ${identifier(role)} their owner, which resolves this for every access level.`
+  const transfer = `Otherwise, an administrator can make ${identifier(role)} their owner with ALTER … OWNER TO, which resolves this for every access level.`
   // An entry cannot act as an administrator.
   return groups.some((group) => group.isAdministrative)
     ? [transfer]
     : [
         transfer,
-        'If their present owner still needs them, add another entry with that owner as its role instead.',
+        'If their present owner still needs them, add another entry with that owner as its role instead. If that entry cannot connect, the status then shows a GRANT for it.',
       ]
 }

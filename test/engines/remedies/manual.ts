@@ -139,6 +139,22 @@ function testPostgresql(kit: Kit): void {
     await expectLastingFix(application, { uses: dump })
   })
 
+  test('such a backup user also reads large objects if it is a member of the role that owns them', async () => {
+    const application = await startApplication(kit)
+    const { owner, write, name } = application
+    await owner.query('CREATE TABLE notes AS SELECT 1; ALTER TABLE notes ENABLE ROW LEVEL SECURITY')
+    write.edit({ role: `${name}_write` })
+    const error = 'query would be affected by row-level security policy'
+    expect((await readAdvice(error)).codes).toContain('app_write')
+    const backup = await application.addUser('backup', { memberOf: [`${name}_write`] })
+    await application.work()
+    await write.query("SELECT lo_from_bytea(0, 'a photo')")
+    const dump = () =>
+      backup.query('SET row_security = off; TABLE notes; SELECT lo_get(oid) FROM pg_largeobject_metadata')
+    await fix(application, error, dump)
+    await expectLastingFix(application, { uses: dump })
+  })
+
   test('both users of an entry with REPLICATION can start a WAL sender', async () => {
     const application = await startApplication(kit)
     if ((await versionOf(kit)) < 16) await application.editServer(await superuserOf(kit))
@@ -203,10 +219,20 @@ function testOtherOwner(kit: Kit): void {
   })
 
   test('a table of another owner causes no warning once an entry acts as that owner', async () => {
-    const application = await startWithLegacyTable('add another entry with that owner as its role')
+    const application = await startWithLegacyTable('as its role instead. If that entry cannot connect')
     const legacy = await application.addEntry('legacy', { role: `${application.name}_legacy` })
     await runRemedy(application, 'not allowed to connect')
     await expectLastingFix(application, { uses: () => legacy.query(MIGRATE).then(() => insert(application)) })
+  })
+
+  test("the warning about an admin's table announces what listing that admin costs", async () => {
+    const application = await startApplication(kit)
+    await application.work()
+    await application.sql('CREATE TABLE legacy (id serial, note text)')
+    expect(await application.findings()).toEqual([expect.stringContaining('give up temporary tables')])
+    const migrate = () => application.owner.query(MIGRATE)
+    await fix(application, 'must be owner of table', migrate)
+    await expectLastingFix(application, { uses: () => migrate().then(() => insert(application)) })
   })
 
   test('a table of another owner leaves only the announced warning once server.owners lists that owner', async () => {

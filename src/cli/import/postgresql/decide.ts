@@ -1,7 +1,7 @@
 /** Chooses the owners and the entries for a PostgreSQL database. New users act as the role of the old user. */
 
+import { roleNameOf } from '../../../databases/level-role-names.ts'
 import { readDatabaseMarker } from '../../../databases/ownership-marker.ts'
-import { roleNameOf } from '../../../databases/postgresql/level-roles.ts'
 import type { PrivilegeSpec } from '../../../k8s/crds/account-set.ts'
 import { ImportError } from '../findings.ts'
 import { createNamer, groupClients, type Namer, toLabel } from '../names.ts'

@@ -1,6 +1,7 @@
 /** Fills in the psql variables of `handover.sql`, so that the copy in an import folder is complete. */
+
+import { roleNameOf } from '../../../databases/level-role-names.ts'
 import { writeDatabaseMarker } from '../../../databases/ownership-marker.ts'
-import { roleNameOf } from '../../../databases/postgresql/level-roles.ts'
 import { HANDOVER_TEMPLATE } from './handover-template.ts'
 import { quoteText } from './quote.ts'
 

@@ -1,9 +1,9 @@
 /** Reads object ownership and the roles that can log in from PostgreSQL. It runs a few queries, plus five per database. */
 import { countOf } from '../../../core/text.ts'
+import { roleNameOf } from '../../../databases/level-role-names.ts'
 import { readMarker } from '../../../databases/ownership-marker.ts'
 import type { Query } from '../../../databases/postgresql/client.ts'
 import { PUBLIC_PRIVILEGES } from '../../../databases/postgresql/escalations.ts'
-import { roleNameOf } from '../../../databases/postgresql/level-roles.ts'
 import { isAdministrative, RELATIONS, SCHEMAS } from '../../../databases/postgresql/objects.ts'
 import { printSql } from '../../../databases/postgresql/printed-sql.ts'
 import { DEFINER_CODE, openFunctionsFor } from '../../../databases/postgresql/privileged-code.ts'

@@ -1,7 +1,7 @@
 /** Decides which clients belong to this database, and which of them must remain unchanged. */
 
 import { findUsernameProblem } from '../../../databases/index.ts'
-import { roleNameOf } from '../../../databases/postgresql/level-roles.ts'
+import { roleNameOf } from '../../../databases/level-role-names.ts'
 import { isAdminTool } from '../evidence/admin-tools.ts'
 import type { Client } from '../evidence/clients.ts'
 import { ImportError } from '../findings.ts'

@@ -198,6 +198,12 @@ describe('check', () => {
     [{ additionalDatabases: ['shop%'] }, { teams: [TEAM] }, 'additionalDatabases takes "shop%"'],
     [{}, { accounts: [{ name: 'jane' }] }, 'account jane has no privileges'],
     [{}, { accounts: [{ name: 'jane', adopt: true }] }],
+    [{ database: 'app' }, { accounts: [{ name: 'cdc', users: 2, memberOf: ['app_read'] }] }],
+    [
+      { database: 'app' },
+      { accounts: [{ name: 'cdc', users: 2, memberOf: ['app_read', 'migrations'] }] },
+      'account cdc has two users and no role',
+    ],
     [{ owners: ['app'] }, { teams: [TEAM] }],
     [{ host: RDS, clientHost: 'pgbouncer.db.svc' }, {}, 'set spec.server.poolerAuth'],
     [{ host: RDS, ...POOLED }, {}],

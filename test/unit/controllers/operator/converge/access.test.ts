@@ -10,8 +10,8 @@ import type {
   ReconcileOptions,
 } from '../../../../../src/databases/database.ts'
 import { Outage, Rejection } from '../../../../../src/databases/errors.ts'
+import { roleNameOf } from '../../../../../src/databases/level-role-names.ts'
 import { readMarker, writeDatabaseMarker } from '../../../../../src/databases/ownership-marker.ts'
-import { roleNameOf } from '../../../../../src/databases/postgresql/level-roles.ts'
 import { readText } from '../../../../support/pages/page.ts'
 import { OWNER, poolOf, serverInMemory } from '../server.ts'
 
