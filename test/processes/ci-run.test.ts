@@ -217,7 +217,7 @@ test('the reporter lists each retry, whether vitest or the test makes it', async
     test('passes at once', { retry: 5 }, () => console.warn('not a retry'))
     test('repeats a step', () => reportRetry('no water\\nsecond line'))`
   await writeFile(join(project.path, 'kitchen.test.js'), tests)
-  const { code, stdout } = await command('sh', ['-c', vitestIn(project.path)])
+  const { code, stdout } = await command('sh', ['-c', vitestIn(project.path)], { env: { TEST_TIMES: '' } })
   expect(code).toBe(0)
   expect(stdout.match(/^retry: .*/gm)).toEqual([
     'retry: kitchen.test.js: no gas',

@@ -3,6 +3,7 @@ import { mkdtemp } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, type TestContext, test, vi } from 'vitest'
+import { IS_USUAL_RUN } from '../../sizes.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import { succeed } from '../../support/processes/command.ts'
 import { repeat } from '../import-application.ts'
@@ -126,11 +127,12 @@ async function expectRecovery(shop: Shop, old: readonly string[]): Promise<void>
   await shop.logIn(await shop.readUri())
 }
 
-const SHAPES = [
+const ALL_SHAPES = [
   ['two users on PostgreSQL', 'postgresql', false],
   ['two users on MariaDB', 'mariadb', false],
   ['dualPassword on MariaDB', 'mariadb', true],
 ] as const
+const SHAPES = IS_USUAL_RUN ? ALL_SHAPES.slice(0, 1) : ALL_SHAPES
 
 const RESTORES = SHAPES.flatMap(([name, ...shape]) => [
   [`${name}, over the live Secrets`, ...shape, false] as const,
