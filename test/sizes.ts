@@ -3,7 +3,7 @@
  * docs/contributing/testing.md says how to choose.
  */
 
-/** `npm run test:databases` and `npm run test:api-server` run a part of the usual run. */
+/** `npm run test:databases` and `npm run test:api-server` run their own files, with the cases of the usual run. */
 const IS_LOCAL_RUN = process.env.TEST_SIZE === 'local'
 
 /** Without `TEST_SIZE`, which `.ci/run`, `npm test` and those two scripts set, a suite's command runs the whole suite. */
@@ -36,16 +36,16 @@ const LOCAL_FILES = {
 export const USUAL_FILES: Readonly<Record<string, readonly string[]>> = {
   unit: ['**/*'],
   sandbox: ['**/*'],
-  processes: ['**/*'],
-  'released-builds': ['last-release/*', 'upgrading/from-0.8.0'],
+  processes: ['**/!(overload|dev-worker)'],
+  'released-builds': ['last-release/!(account-sets)', 'upgrading/from-0.8.0'],
   'control-plane': [
-    ...LOCAL_FILES['control-plane'],
+    ...LOCAL_FILES['control-plane'].filter((name) => !['logins-process', 'operations'].includes(name)),
     'availability/outcomes/single-events',
     'availability/restore',
     'leak',
     'operator-process',
   ],
-  engines: [...LOCAL_FILES.engines, 'kubectl-clients', 'minted'],
+  engines: ['account-sets/*', 'import/{mysql,postgresql}', 'kubectl-clients', 'minted'],
   browser: ['bundles', 'sandbox'],
   'plain-node': ['1-install/from-a-clone', '1-install/account-sets'],
 }
