@@ -6,6 +6,11 @@ lines_of() {
   grep -ah "^$1: " "$CI_LOGS"/*.log
 }
 
+# Prints what the summary needs from the log of a job that has passed.
+summary_lines() {
+  grep -aE '^(ci-time|retry): |^[0-9]+ passed, [0-9]+ failed$' "$1"
+}
+
 # Adds up one column of the reporter's lines in these logs. Each run of vitest prints one such line.
 sum() {
   grep -ahoE '^[0-9]+ passed, [0-9]+ failed$' "${@:2}" | awk -v field="$1" '{ total += $field } END { print total + 0 }'
@@ -21,8 +26,9 @@ print_times() {
   lines_of ci-time | while read -r _ wall user system command; do
     printf '%6s %6s  %s\n' "$wall" "$((user + system))" "$command"
   done
-  printf '\n=== The twenty files with the most CPU time, in seconds. %s has all files.\n%6s %6s\n' "$TEST_TIMES" wall CPU
-  sort -rn -k 2 "$TEST_TIMES" | awk 'NR <= 20 { printf "%6s %6s  %s\n", $1, $2, $3 }'
+  printf '\n=== The twenty files with the most CPU time, in seconds. %s has all files.\n%6s %6s\n' "$CI_LOGS/times" wall CPU
+  find "$CI_LOGS" -maxdepth 1 -name '*.times' -exec cat {} + | sort -rn -k 2 >"$CI_LOGS/times"
+  awk 'NR <= 20 { printf "%6s %6s  %s\n", $1, $2, $3 }' "$CI_LOGS/times"
   printf '\n=== Jobs that have passed\n'
   lines_of ci-passed | cut -d ' ' -f 2-
   printf '\n=== All of it took %s min %s s, and %s s of CPU time\n' "$((SECONDS / 60))" "$((SECONDS % 60))" "$(cpu_seconds)"

@@ -62,7 +62,7 @@ jobs:
         with:
           persist-credentials: false
       - id: list
-        run: echo "names=$(grep -o '^[a-z][^ ]*' ".ci/jobs/$SIZE" | jq -cnR '[inputs] | unique')" >>"$GITHUB_OUTPUT"
+        run: echo "names=$(grep -o '^[a-z]\S*' ".ci/jobs/$SIZE" | jq -cnR '[inputs] | unique')" >>"$GITHUB_OUTPUT"
 
   test:
     name: ${{ matrix.job }}
@@ -138,12 +138,12 @@ jobs:
           grep -Fx 'web-b|app_owner' "$RUNNER_TEMP/output"
           tail -n 1 "$RUNNER_TEMP/output" | grep _analysts_
       - name: Collect the logs
-        if: failure()
+        if: failure() || cancelled()
         run: |
           kind export logs "$RUNNER_TEMP/logs"
           bin/mintonce doctor
       - name: Upload the logs
-        if: failure()
+        if: failure() || cancelled()
         uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: logs-quick-start

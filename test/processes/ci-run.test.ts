@@ -98,9 +98,9 @@ test.each([
   expect(stdout.includes('npm run test:platform-node')).toBe(runsPlatform)
 })
 
-test('a name selects all shards of its job, and only they are prepared', async () => {
+test('a name selects each shard of its job once, and only they are prepared', async () => {
   const shards = jobsOf('full').filter((job) => job.startsWith('engines-'))
-  const { steps } = await runCi('engines', 'true', '.ci/run engines')
+  const { steps } = await runCi('engines', 'true', '.ci/run engines engines-1')
   expect(steps).toEqual([
     ...shards.map((_, index) => `npm run test:engines -- --shard ${index + 1}/${shards.length}`),
     `npm run test:prepare -- ${shards.join(' ')}`,
@@ -122,6 +122,24 @@ test.each([
   expect(await runCi(suite, script)).toMatchObject({ code: 1, lastLine })
 })
 
+test.each([
+  ['no final newline', 'a true\\na false'],
+  ['a tab after the name', 'a\\tfalse\\n'],
+  ['a name without a step', 'a\\n'],
+])('no step is skipped in a list of jobs with %s', async (_, jobs) => {
+  const commandLine = `printf '${jobs}' >.ci/jobs/full; .ci/run full`
+  expect(await runCi('browser', 'true', commandLine)).toMatchObject({
+    code: 1,
+    lastLine: '0 passed, 1 failed',
+  })
+})
+
+test('a second run does not delete the logs of one that is running', async () => {
+  const { code, stdout } = await runCi('browser', '.ci/run readme; echo "second: $?"', '.ci/run browser')
+  expect(code).toBe(0)
+  expect(stdout).toMatch(/^Another run .* set CI_LOGS .*\nsecond: 2$/m)
+})
+
 describe('the full run', () => {
   const PASS = "echo '3 passed, 0 failed'"
   const BROWSER = 'npm run test:browser'
@@ -137,6 +155,15 @@ describe('the full run', () => {
       steps: [],
       lastLine: '5 passed, 0 failed',
     })
+  })
+
+  test('keeps the times and retries of the jobs that it skips', async () => {
+    await using repository = await makeRepository()
+    await repository.run('browser', "echo 'retry: no water'")
+    const { steps, stdout, allFiles } = await repository.run('browser', PASS, 'SOAK=0 .ci/run full')
+    expect(steps).toEqual([])
+    expect(stdout).toMatch(/\nretry: no water\n2 passed, 0 failed\n$/)
+    expect(allFiles.match(/file-/g)).toHaveLength(30)
   })
 
   test.each([
@@ -160,7 +187,7 @@ describe('the full run', () => {
   test('does not record a job during which a file changed', async () => {
     await using repository = await makeRepository()
     const { stdout } = await repository.run('browser', 'touch new.ts', '.ci/run browser')
-    expect(stdout).toContain('browser has passed, but is not recorded')
+    expect(stdout).toMatch(/=== Jobs that have passed\nbrowser, in \d+ s, but not recorded/)
     expect((await repository.run('browser', PASS, 'rm new.ts; .ci/run full')).steps).toContain(BROWSER)
   })
 })

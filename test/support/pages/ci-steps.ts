@@ -6,7 +6,7 @@ import { ROOT } from '../root.ts'
 type Size = 'usual' | 'full'
 
 function stepsOf(size: Size) {
-  const lines = readFileSync(join(ROOT, '.ci/jobs', size), 'utf8').matchAll(/^([a-z]\S*) +(.*)$/gm)
+  const lines = readFileSync(join(ROOT, '.ci/jobs', size), 'utf8').matchAll(/^([a-z]\S*)[ \t]+(.*)$/gm)
   return [...lines].map(([, job = '', step = '']) => ({ job, step }))
 }
 

@@ -68,8 +68,17 @@ function stepsOf(job: string): readonly Step[] {
   }
 }
 
-const jobs = process.argv.length > 2 ? process.argv.slice(2) : jobsOf(IS_USUAL_RUN ? 'usual' : 'full')
-const steps = new Set(jobs.flatMap((job) => stepsOf(job.replace(/-\d+$/, '')))).values()
+const withoutShard = (job: string): string => job.replace(/-\d+$/, '')
+const known = new Set(jobsOf(IS_USUAL_RUN ? 'usual' : 'full').map(withoutShard))
+const jobs = process.argv.length > 2 ? process.argv.slice(2).map(withoutShard) : [...known]
+
+const unknown = jobs.find((job) => !known.has(job))
+if (unknown !== undefined) {
+  console.error(`error: "${unknown}" is not a job. Choose from: ${[...known].join(', ')}`)
+  process.exit(2)
+}
+
+const steps = new Set(jobs.flatMap(stepsOf)).values()
 
 // Two at once, so that one compiles while the other downloads. They take their steps from the same iterator.
 await Promise.all(
