@@ -11,9 +11,9 @@ summary_lines() {
   grep -aE '^(ci-time|retry): |^[0-9]+ passed, [0-9]+ failed$' "$1"
 }
 
-# Adds up one column of the reporter's lines in these logs. Each run of vitest prints one such line.
+# Adds up one column of the reporter's lines in the logs. Each run of vitest prints one such line.
 sum() {
-  grep -ahoE '^[0-9]+ passed, [0-9]+ failed$' "${@:2}" | awk -v field="$1" '{ total += $field } END { print total + 0 }'
+  grep -ahoE '^[0-9]+ passed, [0-9]+ failed$' "$CI_LOGS"/*.log | awk -v field="$1" '{ total += $field } END { print total + 0 }'
 }
 
 # The CPU time of all processes that this script has started and that have ended. See proc_pid_stat(5).
@@ -39,13 +39,13 @@ print_times() {
 
 print_result() {
   local failed
-  failed=$(sum 3 "$CI_LOGS"/*.log)
+  failed=$(sum 3)
   # A retry does not fail the run, but it must not go unnoticed.
   lines_of retry | head -n 80
   # Repeat why tests failed: the end of a long log may be all that is kept.
   lines_of failure | head -n 80
   # A step that failed without a failing test (a build, the demo) must not look like success.
   if lines_of ci-failed && [ "$failed" -eq 0 ]; then failed=1; fi
-  printf '%s passed, %s failed\n' "$(sum 1 "$CI_LOGS"/*.log)" "$failed"
+  printf '%s passed, %s failed\n' "$(sum 1)" "$failed"
   [ "$failed" -eq 0 ]
 }
