@@ -212,6 +212,6 @@ test('a rotation returns to the first account, and --once reports the same state
   const guide = await openAfterReadme('docs/applications/gitops-and-helm-hooks.md')
   onTestFinished(guide.remove)
   expect(await guide.run('#logins-once')).toMatch(/^shop\/orders +Delivered/m)
-  expect(guide.left()).toEqual([])
+  expect(guide.left('logins')).toEqual([])
   expect(page.left()).toEqual([])
 })
