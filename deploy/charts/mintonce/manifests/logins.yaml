@@ -678,7 +678,7 @@ spec:
         - node
         - dist/cli.js
         - deliver
-        image: ghcr.io/mintonce/mintonce:0.8.0
+        image: ghcr.io/mintonce/mintonce:0.9.0
         livenessProbe:
           failureThreshold: 3
           httpGet:
