@@ -6,10 +6,10 @@ import { type Cluster, type Stops, startCluster, stopAll } from './cluster.ts'
 import { CORE_EVENTS } from './events/core-events.ts'
 import type { TeamEvent } from './events/event.ts'
 import { MORE_EVENTS } from './events/more-events.ts'
-import { describeOutcome, play } from './scenario.ts'
+import { describeOutcome, play, SCENARIO_TIMEOUT_MS } from './scenario.ts'
 import { DEFAULT_SHAPE, type Shape } from './shape.ts'
 
-vi.setConfig({ testTimeout: 1_800_000, maxConcurrency: 16 })
+vi.setConfig({ testTimeout: SCENARIO_TIMEOUT_MS, maxConcurrency: 16 })
 
 const SEEDS =
   process.env.MINTONCE_FUZZ_SEED?.split(',').map(Number) ??

@@ -8,6 +8,9 @@ import { type Cluster, type Stops, stopAll } from './cluster.ts'
 import type { TeamEvent } from './events/event.ts'
 import type { Shape } from './shape.ts'
 
+/** Only a safety net. The checker's own limits end a scenario, and they count rounds, which take longer on a busy machine. */
+export const SCENARIO_TIMEOUT_MS = 3_600_000
+
 export interface Outcome {
   readonly violations: readonly Violation[]
   /** After the last event, before any repair. */

@@ -7,10 +7,10 @@ import { type Cluster, type Stops, startCluster, stopAll } from './cluster.ts'
 import { CORE_EVENTS } from './events/core-events.ts'
 import type { TeamEvent, Variant } from './events/event.ts'
 import { MORE_EVENTS } from './events/more-events.ts'
-import { describeOutcome, play } from './scenario.ts'
+import { describeOutcome, play, SCENARIO_TIMEOUT_MS } from './scenario.ts'
 import { DEFAULT_SHAPE, type Shape } from './shape.ts'
 
-vi.setConfig({ testTimeout: 1_200_000, maxConcurrency: 20 })
+vi.setConfig({ testTimeout: SCENARIO_TIMEOUT_MS, maxConcurrency: 20 })
 
 const PAGE = await readPage('docs/reference/guarantees-and-edge-cases.md#what-the-status-guarantees')
 /** The rule that each of these events is known to violate. */
