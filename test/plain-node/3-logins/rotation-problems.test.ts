@@ -79,6 +79,9 @@ async function openNamespace(namespace: string, suffixes = ['a', 'b']) {
     add: (...objects: object[]) => apply(objects, '-n', namespace),
     rotate: (more = {}) => patch(login, { spec: { rotation: { request: 1, ...more } } }),
     keepOnly: (user: string) => patch(login, { spec: { credentials: { names: [`orders.${user}`] } } }),
+    /** Each application logs in every second, which would slow down the tests that follow. */
+    stop: async () =>
+      void (await kubectl(`-n ${namespace} delete deployments,statefulsets --all --wait=false`)),
     origins: () =>
       Promise.all(
         users.map(async (user) => (await get(`-n db credential orders.${user}`)).status.password.origin),
@@ -152,8 +155,11 @@ function withFixedUser(user: string) {
 }
 
 describe.concurrent('a rotation', () => {
-  test('is blocked by a fixed username, which the first delivery reports, but proceeds with a single account', async () => {
+  test('is blocked by a fixed username, which the first delivery reports, but proceeds with a single account', async ({
+    onTestFinished,
+  }) => {
     const app = await running('fixed', [withFixedUser('fixed-a')])
+    onTestFinished(app.stop)
     await messageOf(app.login, { type: 'Rotatable', status: 'False', reason: 'FixedUsername' })
     await app.rotate()
     const message = await messageOf(app.login, { type: 'Stalled', status: 'True', reason: 'RotationBlocked' })
@@ -166,8 +172,9 @@ describe.concurrent('a rotation', () => {
     expect((await get(app.login)).status.active.revision).toBe(2)
   })
 
-  test('that is stuck is rolled back when the new account is removed', async () => {
+  test('that is stuck is rolled back when the new account is removed', async ({ onTestFinished }) => {
     const app = await running('stuck', [withFixedUser('stuck-a')])
+    onTestFinished(app.stop)
     await app.rotate({ skipChecks: true })
     await retry(async () => expect(await app.refusals()).not.toEqual([]), 2000)
     const message = await messageOf(app.login, { type: 'Ready', status: 'False', reason: 'WaitingForPods' })
@@ -180,8 +187,11 @@ describe.concurrent('a rotation', () => {
     expect(await app.origins()).toEqual(['Minted', 'Revoked'])
   })
 
-  test('goes ahead with a warning if the application reads a copy of the Secret', async () => {
+  test('goes ahead with a warning if the application reads a copy of the Secret', async ({
+    onTestFinished,
+  }) => {
     const app = await openNamespace('copied')
+    onTestFinished(app.stop)
     await app.add(app.manifest)
     await messageOf(app.login, { type: 'Rotatable', status: 'Unknown', reason: 'NoReaders' })
     const { data } = await get('-n copied secret orders')
@@ -203,7 +213,7 @@ describe.concurrent('a rotation', () => {
     await messageOf(app.login, { type: 'Rotatable', status: 'True' })
   })
 
-  test('reports an application that has saved its first password', async () => {
+  test('reports an application that has saved its first password', async ({ onTestFinished }) => {
     const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
     const app = await running('saved', [
       { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'data' }, spec: claim },
@@ -215,6 +225,7 @@ describe.concurrent('a rotation', () => {
         spec: { strategy: { type: 'Recreate' }, progressDeadlineSeconds: 90 },
       }),
     ])
+    onTestFinished(app.stop)
     await app.rotate()
     // Each step has its own time limit, because a busy node can take minutes for the three together.
     await retry(async () => expect(await app.origins()).toEqual(['Revoked', 'Minted']), 2000)
@@ -255,9 +266,10 @@ describe.concurrent('a rotation', () => {
     expect(await app.origins()).toEqual(['Revoked', 'Minted'])
   })
 
-  test('of a StatefulSet with OnDelete completes after the suggested command', async () => {
+  test('of a StatefulSet with OnDelete completes after the suggested command', async ({ onTestFinished }) => {
     const spec = { updateStrategy: { type: 'OnDelete' } }
     const app = await running('manual', [workload('StatefulSet', '"$URL"', { spec })])
+    onTestFinished(app.stop)
     await messageOf(app.login, { type: 'Rotatable', status: 'Unknown', reason: 'ManualRestart' })
     await app.rotate()
     expect((await followRemedies(app.login))[0]).toContain('statefulset/app has the update strategy OnDelete')
@@ -265,8 +277,11 @@ describe.concurrent('a rotation', () => {
     expect([await app.origins(), await app.refusals()]).toEqual([['Revoked', 'Minted'], []])
   })
 
-  test('of the only account of an ordered StatefulSet warns first, and then names the pod to delete', async () => {
+  test('of the only account of an ordered StatefulSet warns first, and then names the pod to delete', async ({
+    onTestFinished,
+  }) => {
     const app = await running('ordered', [workload('StatefulSet', '"$URL"')], ['a'])
+    onTestFinished(app.stop)
     await messageOf(app.login, { type: 'Rotatable', status: 'Unknown', reason: 'OrderedRollout' })
     // The wait lets the pod become unready before the restart, as a slower engine would.
     await patch(app.login, { spec: { standbyLagSeconds: 20, rotation: { request: 1 } } })
@@ -274,10 +289,13 @@ describe.concurrent('a rotation', () => {
     await logsInAs(app, 'ordered-a')
   })
 
-  test('is a revision of the Deployment, so a rollback must name the one before it', async () => {
+  test('is a revision of the Deployment, so a rollback must name the one before it', async ({
+    onTestFinished,
+  }) => {
     const release = (version: string) =>
       workload('Deployment', '"$URL"', { container: { envFrom, env: [{ name: 'VERSION', value: version }] } })
     const app = await running('undo', [release('good')])
+    onTestFinished(app.stop)
     await app.add(release('bad'))
     await app.rotate()
     await messageOf(app.login, READY)
@@ -292,8 +310,11 @@ describe.concurrent('a rotation', () => {
     expect(page.left()).toEqual(['#sets-waiting'])
   })
 
-  test("survives Helm upgrades and a broken release, if the Login is a hook that runs before the chart's migration", async () => {
+  test("survives Helm upgrades and a broken release, if the Login is a hook that runs before the chart's migration", async ({
+    onTestFinished,
+  }) => {
     const app = await openNamespace('hooks')
+    onTestFinished(app.stop)
     const [ofLogin, ofJob] = parseAllDocuments(codeOf('#logins-helm-hook')).map(
       (each) => each.toJS().metadata,
     )
