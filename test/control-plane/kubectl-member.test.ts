@@ -219,7 +219,12 @@ test('after the team is removed, the error suggests that as a possible cause', a
   await setTeams([])
   const mint = () => asMaria('kubectl mint -n db orders.analysts -- true')
   await asAdmin('-n db wait --for=delete --timeout=2m secret/orders.analysts.account')
-  const advice = expect.stringMatching(/sk an administrator whether it was removed/)
-  expect(await mint()).toMatchObject({ code: 4, stderr: advice })
-  expect(await asMaria('kubectl mint -n db')).toMatchObject({ code: 2, stderr: advice })
+  expect(await mint()).toMatchObject({
+    code: 4,
+    stderr: expect.stringContaining('ask an administrator whether the account or team was removed'),
+  })
+  expect(await asMaria('kubectl mint -n db')).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining('Ask an administrator whether it was removed'),
+  })
 })
