@@ -130,7 +130,9 @@ async function addTeams(shop: Shop, printed: string): Promise<void> {
 async function expectNothingMissing(shop: Shop): Promise<void> {
   await editSet(shop, (text) => text.replaceAll('8h', '7h'))
   const isAboutCatalog = (warning: string) =>
-    /lacks privileges on \d objects of \S+, such as public.early_verifiers/.test(warning)
+    /(cannot read|cannot write|lacks privileges on) \d objects of \S+, such as public.early_verifiers/.test(
+      warning,
+    )
   // This warning stays for as long as `write` can modify an admin's tables, unless it has a remedy at its end.
   const isAboutAdminTables = (warning: string) =>
     /can modify .* handover\.sql that it writes\.$/.test(warning)
