@@ -67,10 +67,14 @@ test('the home page is the README, with its screenshot and without test markers'
   expect(text).not.toContain('#readme-try-it')
 })
 
-test('a diagram is drawn, and its labels are not clipped', async () => {
-  const page = await open('/docs/contributing/architecture.html')
+test.each([
+  ['/', 'AccountSet operator'],
+  ['/docs/getting-started/concepts.html', 'AccountSet operator'],
+  ['/docs/contributing/architecture.html', 'the engine has applied it'],
+])('the diagram on %s is drawn, and its labels are not clipped', async (path, text) => {
+  const page = await open(path)
   const diagram = page.locator('[data-diagram] svg').first()
-  await diagram.getByText('AccountSet operator').waitFor()
+  await diagram.getByText(text).first().waitFor()
   const clipped = await diagram
     .locator('foreignObject')
     .evaluateAll((labels) =>
