@@ -1,5 +1,7 @@
 /** The labels that several components share. */
 
+/** On every account Secret, with the value "true". */
+export const ACCOUNT_LABEL = 'credentials.cozystack.io/account'
 /** On an account Secret that the operator has created. It names the AccountSet. */
 export const ACCOUNT_SET_LABEL = 'delivery.credentials.cozystack.io/account-set'
 /** On a team's Secret, and on those of its members. It holds the name of the team in `spec.teams`. */

@@ -1,5 +1,5 @@
+import { ACCOUNT_LABEL } from '../core/labels.ts'
 import { malformed, ok, type Result } from '../core/result.ts'
-import { ACCOUNT_LABEL } from '../credentials/secret/account-secret.ts'
 import { SHOWN_LABELS } from '../credentials/view/view.ts'
 
 export interface ListQuery {

@@ -1,11 +1,11 @@
 /** Definitions common to all account Secrets, regardless of how they are declared. */
 import { textAt } from '../../core/json.ts'
+import { ACCOUNT_LABEL } from '../../core/labels.ts'
 import { decodeData } from '../../core/text.ts'
 import type { Secret, StoredSecret } from '../../k8s/objects.ts'
 import { mayBeKnown } from './origin.ts'
 import type { AccountRecord } from './record.ts'
 
-export const ACCOUNT_LABEL = 'credentials.cozystack.io/account'
 export const BASIC_AUTH = 'kubernetes.io/basic-auth'
 
 /** The Secret that exists under an account's name, if any. Only `ours` is updated, and only a `leftover` is replaced. */

@@ -3,12 +3,12 @@
  * the controller would. The controller remains responsible for seeding, deletion and the template status.
  */
 import { at, isObject, own, textAt } from '../../core/json.ts'
+import { ACCOUNT_LABEL } from '../../core/labels.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import { encodeData } from '../../core/text.ts'
 import type { Account } from '../../credentials/account.ts'
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import {
-  ACCOUNT_LABEL,
   BASIC_AUTH,
   type ExistingSecret,
   hasAccountLabel,

@@ -3,9 +3,9 @@
  * either one for all users, or one per user.
  */
 import { filledAt, textAt } from '../../core/json.ts'
+import { ACCOUNT_LABEL } from '../../core/labels.ts'
 import { ok, type Result } from '../../core/result.ts'
 import { decodeData } from '../../core/text.ts'
-import { ACCOUNT_LABEL } from '../../credentials/secret/account-secret.ts'
 import type { CredentialRules } from '../../definitions/rules.ts'
 import type { Kube, KubeCallOptions } from '../../k8s/kube.ts'
 import { listAll } from '../../k8s/list-all.ts'

@@ -1,12 +1,8 @@
 /** The account Secret of a HelmRelease: its ownership, and how to create, change, adopt and release it. */
 import { own, textAt } from '../../core/json.ts'
+import { ACCOUNT_LABEL } from '../../core/labels.ts'
 import { decodeData, encodeData } from '../../core/text.ts'
-import {
-  ACCOUNT_LABEL,
-  BASIC_AUTH,
-  type ExistingSecret,
-  readUsername,
-} from '../../credentials/secret/account-secret.ts'
+import { BASIC_AUTH, type ExistingSecret, readUsername } from '../../credentials/secret/account-secret.ts'
 import {
   type Application,
   GROUP_LABEL,

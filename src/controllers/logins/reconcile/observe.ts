@@ -45,6 +45,7 @@ export async function observe(
   partial.accounts = undefined
   const accounts = remembered ?? (await readAccounts(services, login, secret))
   partial.accounts = accounts
+  memory.hasUnappliedAccount = [...accounts.values()].some(({ applied }) => applied.status === 'False')
 
   const claim = findClaim(login, secret)
   const isOvertaken = claim !== undefined && claim.helper !== controllerId

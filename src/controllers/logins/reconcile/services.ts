@@ -38,6 +38,8 @@ export interface Memory {
   sessions?: { readonly id: string; readonly checks: Map<string, Set<string>> } | undefined
   /** The accounts of a Login whose last reconciliation ended with `Delivered`. */
   accountsAtRest?: Accounts | undefined
+  /** When the accounts were last read, the engine had yet to apply the change to one of them. */
+  hasUnappliedAccount?: boolean
   /** A digest of the consumers. Set only if the last reconciliation found the Login idle: see `isIdle`. */
   idleConsumers?: string | undefined
   retiredById?: ObservedState['retiredById']

@@ -2,15 +2,10 @@
 import { hash } from 'node:crypto'
 import { checksCertificate, type PublicCa } from '../../../core/client-tls.ts'
 import { textAt } from '../../../core/json.ts'
-import { ACCOUNT_SET_LABEL, TEAM_LABEL } from '../../../core/labels.ts'
+import { ACCOUNT_LABEL, ACCOUNT_SET_LABEL, TEAM_LABEL } from '../../../core/labels.ts'
 import { cutBytes, encodeData, utf8 } from '../../../core/text.ts'
 import { credentialNamedBy, SECRET_SUFFIX } from '../../../credentials/naming.ts'
-import {
-  ACCOUNT_LABEL,
-  BASIC_AUTH,
-  hasAccountLabel,
-  readUsername,
-} from '../../../credentials/secret/account-secret.ts'
+import { BASIC_AUTH, hasAccountLabel, readUsername } from '../../../credentials/secret/account-secret.ts'
 import { ADDRESS } from '../../../credentials/secret/address.ts'
 import { DELIVER_TO } from '../../../credentials/secret/consent.ts'
 import { MAX_TTL, readExpiryTime } from '../../../credentials/secret/expiry-time.ts'
