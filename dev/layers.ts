@@ -72,14 +72,14 @@ export const LAYERS: Readonly<Record<string, string>> = {
 
   // The commands. Of these, only `import` and `rotate-admin` log in to a user's database.
   'cli/check': `${INSPECTION} cli/shared/charts cli/shared/manifests databases databases/admin-secret node:path`,
-  'cli/doctor': `${INSPECTION} cli/check cli/shared/manifests databases/admin-secret cli/shared/cluster config kubectl node platform/sync node:net @kubernetes/*`,
-  'cli/import': `${RESOURCES} ${DATABASE} cli/shared/charts client k8s/client formats controllers/operator/converge pg yaml databases databases/admin-secret k8s/node-* cli/shared/cluster engines cli/shared/manifests controllers/logins node:* @kubernetes/*`,
+  'cli/doctor': `${INSPECTION} client cli/check cli/shared/manifests databases/admin-secret cli/shared/cluster config kubectl node platform/sync node:net @kubernetes/*`,
+  'cli/import': `${RESOURCES} ${DATABASE} cli/shared/charts client kubectl k8s/client formats controllers/operator/converge pg yaml databases databases/admin-secret k8s/node-* cli/shared/cluster engines cli/shared/manifests controllers/logins node:* @kubernetes/*`,
   'cli/rotate': `${RESOURCES} client k8s/client kubectl controllers/logins`,
   'cli/rotate-admin': `${DATABASE} k8s k8s/client credentials formats controllers/logins databases databases/admin-secret controllers/operator/connections node:util`,
   'platform/jobs': `${ACCOUNTS} ${PLATFORM} platform platform/conversion`,
   'cli/local-server/manifests':
     'core definitions credentials client sandbox cli/check cli/shared/manifests node:*',
-  'cli/local-server': `${LOCAL} handlers app.ts services.ts platform platform/sync cli/local-server/manifests`,
+  'cli/local-server': `${LOCAL} handlers app.ts services.ts platform platform/sync kubectl cli/local-server/manifests`,
   'cli/local-server/database': `${LOCAL} app.ts cli/local-server k8s/crds controllers/logins controllers/operator controllers/operator/connections controllers/operator/kubernetes databases pg`,
   'cli/demo': `${LOCAL} cli/local-server cli/local-server/database kubectl`,
 

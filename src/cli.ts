@@ -2,7 +2,7 @@
 import './node/require-version.ts'
 import './node/crash.ts'
 import { parseCommandLine } from './cli/command-line.ts'
-import { complain, exitOnSignal, print } from './cli/run/process.ts'
+import { complain, exitOnSignal, print, UsageError } from './cli/run/process.ts'
 import { codeOf } from './core/error-code.ts'
 
 /** This path works from both `src` and `dist`. */
@@ -32,7 +32,7 @@ async function main(args: readonly string[]): Promise<number | undefined> {
       return runRotateAdmin(command)
     }
     case 'ui': {
-      const { runUi } = await import('./cli/run/local.ts')
+      const { runUi } = await import('./cli/run/ui.ts')
       await runUi(command)
       return undefined
     }
@@ -96,6 +96,6 @@ main(process.argv.slice(2)).then(
     // These are bugs, whose message may quote a value. node/crash.ts logs their frames.
     if (error instanceof TypeError || error instanceof ReferenceError) throw error
     complain(error instanceof Error ? error.message : 'failed')
-    process.exitCode = 1
+    process.exitCode = error instanceof UsageError ? 2 : 1
   },
 )

@@ -30,7 +30,7 @@ function causeWith(error: unknown, code: string): Error | undefined {
   return 'code' in error && error.code === code ? error : causeWith(error.cause, code)
 }
 
-/** Node's error codes, and our own `NO_CREDENTIALS`. */
+/** Node's error codes, and our own `NO_CREDENTIALS` and `SERVER_UNUSABLE`. */
 const KNOWN = new Set([
   'ABORT_ERR',
   'EACCES',
@@ -46,6 +46,7 @@ const KNOWN = new Set([
   'EPROTO',
   'ETIMEDOUT',
   'NO_CREDENTIALS',
+  'SERVER_UNUSABLE',
 ])
 
 const nameOf = ({ name }: Error): string => (/^[A-Za-z]{0,60}Error$/.test(name) ? name : 'Error')

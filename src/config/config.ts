@@ -125,6 +125,8 @@ export async function readConfig(variables: Variables, host: Host = {}): Promise
     read.reject('MINTONCE_DEADLINE_SECONDS', 'must be more than twice MINTONCE_KUBE_TIMEOUT_SECONDS')
   }
   checkAdmissionTokens(read, config)
+  // Only the commands that call a mint service use these, but a shell may have exported them for all.
+  for (const name of ['MINTONCE_SERVER', 'MINTONCE_TOKEN_FILE', 'MINTONCE_CA_FILE']) read.text(name)
   // A misspelled variable would silently leave a default in force.
   for (const name of read.unread())
     if (name.startsWith('MINTONCE_')) read.reject(name, 'there is no such setting')

@@ -8,9 +8,14 @@ export interface WebUiSettings {
   readonly namespace?: string | undefined
   readonly caller:
     | { readonly from: 'proxy' }
-    | { readonly from: 'kubeconfig'; readonly context: string }
+    | LocalCaller
     | { readonly from: 'sandbox'; readonly users: readonly SandboxUser[] }
 }
+
+/** The user of `mintonce ui`. With `--server`, a kubeconfig is optional, and provides only Logins and AccountSets. */
+export type LocalCaller =
+  | { readonly from: 'kubeconfig'; readonly context: string }
+  | { readonly from: 'server'; readonly url: string; readonly context: string | undefined }
 
 interface SandboxUser {
   readonly token: string

@@ -1,6 +1,7 @@
 /** A Service without a selector names its pods only in its EndpointSlices. Patroni's primary Service is one of these. */
 
 interface Endpoint {
+  readonly addresses?: readonly string[]
   readonly conditions?: { readonly ready?: boolean }
   readonly targetRef?: { readonly kind?: string; readonly name?: string; readonly namespace?: string }
 }

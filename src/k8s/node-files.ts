@@ -1,4 +1,7 @@
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
+import { delimiter, join } from 'node:path'
+
+type Env = Readonly<Record<string, string | undefined>>
 
 /** Decodes a file by its byte order mark, as kubectl does. Windows PowerShell 5.1 writes UTF-16 for `>`. */
 export function decodeFile(bytes: Uint8Array): string {
@@ -13,3 +16,13 @@ export function decodeFile(bytes: Uint8Array): string {
  * read itself. Rejects with the error of `readFileSync`, which has a `code`.
  */
 export const readText = async (path: string): Promise<string> => decodeFile(readFileSync(path))
+
+/** `$KUBECONFIG`, which may list several paths, or else `~/.kube/config`. */
+export function defaultKubeconfigPaths(env: Env): string {
+  const home = env.HOME || env.USERPROFILE
+  return env.KUBECONFIG || (home ? join(home, '.kube', 'config') : '')
+}
+
+/** The given path, or else the default files that exist. */
+export const findKubeconfigFiles = (path: string | undefined, env: Env): readonly string[] =>
+  path === undefined ? defaultKubeconfigPaths(env).split(delimiter).filter(existsSync) : [path]

@@ -18,7 +18,7 @@ export type TlsOptions = Pick<
 
 export interface HttpsClient {
   /** `more` overrides the request's headers. Each list item becomes its own header line, which `Headers` cannot express. */
-  readonly fetch: (request: Request, more?: HeaderLists) => ReturnType<Fetch>
+  readonly fetch: (request: Request, more?: PlainRequest['headers']) => ReturnType<Fetch>
   /** Like `fetch`, without the cost of the Fetch API's objects. `to` is a URL or a path on the server. */
   readonly open: (to: string, request: PlainRequest) => Promise<IncomingMessage>
   /** Closes idle connections now, and busy ones after their response. */

@@ -1,6 +1,5 @@
-import { existsSync } from 'node:fs'
 import type { RequestOptions } from 'node:https'
-import { basename, delimiter, dirname, join, resolve } from 'node:path'
+import { basename, dirname, resolve } from 'node:path'
 import type { Cluster, KubeConfig, User } from '@kubernetes/client-node'
 import { codeOf } from '../core/error-code.ts'
 import { at, filledAt, own } from '../core/json.ts'
@@ -9,8 +8,9 @@ import {
   type PluginCredential,
   runCredentialPlugin,
 } from './node-credential-plugin.ts'
-import { decodeFile, readText } from './node-files.ts'
+import { decodeFile, defaultKubeconfigPaths, findKubeconfigFiles, readText } from './node-files.ts'
 import { createHttpsClient, type HeaderLists, type HttpsClient, type TlsOptions } from './node-https.ts'
+import { type Impersonation, toHeaderLists, toImpersonationHeaders } from './node-impersonation.ts'
 import { openAnswer } from './node-send.ts'
 import { parseKubeconfig } from './node-yaml.ts'
 import type { Send } from './send.ts'
@@ -32,14 +32,6 @@ interface KubeconfigOptions {
   /** How long an unused connection is kept. */
   readonly idleMs?: number
   readonly env?: Env
-}
-
-/** As written in a kubeconfig's user. */
-interface Impersonation {
-  readonly as?: string | undefined
-  readonly 'as-uid'?: string | undefined
-  readonly 'as-groups'?: readonly string[]
-  readonly 'as-user-extra'?: Readonly<Record<string, readonly string[]>>
 }
 
 interface Credentials {
@@ -111,9 +103,7 @@ async function load(path: string | undefined, env: Env): Promise<KubeConfig> {
   // Imported late: it takes longer to load than everything else together.
   const { KubeConfig } = await import('./node-client-library.ts')
   const all = new KubeConfig()
-  const home = env.HOME || env.USERPROFILE
-  const defaults = env.KUBECONFIG || (home ? join(home, '.kube', 'config') : '')
-  const files = path === undefined ? defaults.split(delimiter).filter(existsSync) : [path]
+  const files = findKubeconfigFiles(path, env)
   for (const file of files) {
     const { clusters, users, contexts, currentContext } = await loadFile(new KubeConfig(), file)
     // Lookups return the first match, so the first file wins.
@@ -126,7 +116,9 @@ async function load(path: string | undefined, env: Env): Promise<KubeConfig> {
     all.loadFromCluster()
     if (env.POD_NAMESPACE) Object.assign(all.contexts[0] ?? {}, { namespace: env.POD_NAMESPACE })
   } else if (files.length === 0) {
-    throw new Error(`there is no kubeconfig at ${defaults || '~/.kube/config'}: use --kubeconfig PATH`)
+    throw new Error(
+      `there is no kubeconfig at ${defaultKubeconfigPaths(env) || '~/.kube/config'}: use --kubeconfig PATH`,
+    )
   }
   return all
 }
@@ -221,18 +213,14 @@ function createLogin(kubeconfig: KubeConfig, { impersonate, mayPrompt = false }:
       )
     }
     const { ca, cert, key, servername, rejectUnauthorized = true } = { ...options, ...issued }
-    // The last of two equal names wins.
-    const headers = [
-      options.headers ?? {},
-      { authorization: issued?.token && `Bearer ${issued.token}` },
-      impersonationHeaders(user?.impersonation),
-      impersonationHeaders(impersonate),
-    ]
-      .flatMap((each) => Object.entries(each))
-      .map(([name, values]) => [name.toLowerCase(), [values || []].flat().map(headerValue)] as const)
-      .filter(([, values]) => values.length > 0)
     return {
-      headers: Object.fromEntries(headers),
+      // The last of two equal names wins.
+      headers: {
+        ...toHeaderLists(options.headers ?? {}),
+        ...toHeaderLists({ authorization: issued?.token && `Bearer ${issued.token}` }),
+        ...toImpersonationHeaders(user?.impersonation),
+        ...toImpersonationHeaders(impersonate),
+      },
       tls: {
         ca: pem(ca),
         cert: pem(cert),
@@ -253,19 +241,4 @@ const clusterInfo = (cluster: FullCluster | null, { ca }: RequestOptions) => ({
   config: cluster?.pluginConfig,
 })
 
-const impersonationHeaders = (whom: Impersonation = {}) => ({
-  'impersonate-user': whom.as,
-  'impersonate-group': whom['as-groups'],
-  'impersonate-uid': whom['as-uid'],
-  ...Object.fromEntries(
-    Object.entries(whom['as-user-extra'] ?? {}).map(([key, values]) => [
-      `impersonate-extra-${encodeURIComponent(key)}`,
-      values,
-    ]),
-  ),
-})
-
 const pem = <T>(value: T): T | string => (value instanceof Uint8Array ? decodeFile(value) : value)
-
-/** Kubernetes expects UTF-8, and `node:http` writes one byte per character. Token files end with a newline. */
-const headerValue = (value: unknown): string => Buffer.from(String(value).trim()).toString('latin1')

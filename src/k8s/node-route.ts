@@ -26,6 +26,11 @@ export function routeToService(
   { service, port }: { service: string; port: number },
 ): Route | undefined {
   if (process.env.KUBERNETES_SERVICE_HOST !== undefined) return undefined
+  return { forward: toForward(service, port), namespace }
+}
+
+/** Forwards any free local port to a Service. */
+export function toForward(service: string, port: number): Forward {
   const resource = `svc/${service}`
-  return { forward: { text: `${resource}:${port}`, resource, localPort: 0, port: String(port) }, namespace }
+  return { text: `${resource}:${port}`, resource, localPort: 0, port: String(port) }
 }

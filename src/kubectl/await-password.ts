@@ -6,14 +6,14 @@ import { timeLimit } from '../core/time-limit.ts'
 import type { Route } from '../k8s/node-route.ts'
 import type { Calls } from './calls.ts'
 import type { Issue } from './command-line.ts'
+import type { Connection } from './connection.ts'
 import { EXIT, signalExitCode } from './exit-codes.ts'
-import type { Kubectl } from './kubectl.ts'
 import { mayLagBehind } from './replica-lag.ts'
 import type { Obtained } from './sharing/borrow.ts'
 
 interface Context {
   readonly command: Issue
-  readonly kubectl: Kubectl
+  readonly connection: Connection
   readonly calls: Calls
   readonly say: (line: string) => void
   readonly before: Credential | undefined
@@ -35,7 +35,8 @@ export async function awaitPassword(minted: Obtained, context: Context): Promise
   if (code !== EXIT.notApplied) {
     const pause = timeLimit(Math.min(BLIND_PAUSE_MS, waitMs), signal)
     const isUnconfirmed =
-      code === EXIT.notReported || (await mayLagBehind(context.route, minted, context.kubectl, pause.signal))
+      code === EXIT.notReported ||
+      (await mayLagBehind(context.route, minted, context.connection.cluster, pause.signal))
     if (isUnconfirmed && !pause.signal.aborted) await once(pause.signal, 'abort')
     pause.end()
   }

@@ -14,7 +14,8 @@ import { isLoginNotice } from '../core/login-notice.ts'
 import { visible } from '../core/text.ts'
 import { type Attempt, chooseExit, EXIT, type Exit, KubectlError } from './exit-codes.ts'
 import type { PluginVerb } from './flags.ts'
-import { BASE_URL, type Kubectl } from './kubectl.ts'
+import { BASE_URL } from './kubectl.ts'
+import type { Transport } from './transport.ts'
 import { type Waited, type WaitOptions, waitUntilApplied } from './wait.ts'
 
 export type Called<T> = { readonly ok: true; readonly value: T } | Failed
@@ -34,7 +35,7 @@ const DRY_RUN_ATTEMPTS = 3
 export const isTeamNotice = (warning: string): boolean => warning.includes('kubectl revoke --everyone')
 
 /** The calls for one credential. A failure comes with its exit code and message. */
-export function createCalls(attempt: Attempt, kubectl: Kubectl, say: (line: string) => void) {
+export function createCalls(attempt: Attempt, mintService: Transport, say: (line: string) => void) {
   const { group, namespace, name } = attempt
   const address = { namespace, name }
   const warned = new Set<string>()
@@ -47,7 +48,7 @@ export function createCalls(attempt: Attempt, kubectl: Kubectl, say: (line: stri
     // The client discards the messages of errors that it does not know, so keep kubectl's here.
     let kubectlError: KubectlError | undefined
     const fetch = (request: Request) =>
-      kubectl.fetch(request, limitMs).catch((error: unknown) => {
+      mintService.fetch(request, limitMs).catch((error: unknown) => {
         if (error instanceof KubectlError) kubectlError = error
         throw error
       })
@@ -109,8 +110,12 @@ export function createCalls(attempt: Attempt, kubectl: Kubectl, say: (line: stri
       options?: WaitOptions,
     ): Promise<Waited> {
       const path = `/apis/${group}/v1alpha1/namespaces/${namespace}/credentials?watch=1&fieldSelector=metadata.name=${name}`
-      const { get } = createClient({ baseUrl: BASE_URL, fetch: (request) => kubectl.fetch(request), group })
-      const reader = { get, watch: kubectl.watch?.bind(kubectl, path) }
+      const { get } = createClient({
+        baseUrl: BASE_URL,
+        fetch: (request) => mintService.fetch(request),
+        group,
+      })
+      const reader = { get, watch: mintService.watch?.bind(mintService, path) }
       // A crash would exit with 1, which means that nothing was changed.
       const notUnderstood = { code: EXIT.notReported, but: "the server's response was not understood" }
       return waitUntilApplied(reader, issued, waitMs, before, signal, options).catch(() => notUnderstood)

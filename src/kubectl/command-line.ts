@@ -4,8 +4,9 @@ import { findReasonProblem } from '../core/reason.ts'
 import { parseDuration } from '../core/text.ts'
 import type { Forward } from '../k8s/node-route.ts'
 import { type Args, oneOf, readArgs, type Values } from './args.ts'
-import { flagsOf, KUBECTL_FLAGS, type PluginVerb } from './flags.ts'
+import { flagsOf, KUBECTL_FLAGS, type PluginVerb, SERVER_FLAGS } from './flags.ts'
 import { FORMATS } from './output.ts'
+import type { GivenServer } from './server/options.ts'
 
 export type PluginCommand =
   | { readonly is: 'help' | 'version' }
@@ -73,6 +74,7 @@ export interface KubectlScope {
   readonly group: string | undefined
   /** The flags that are passed on to kubectl. */
   readonly flags: readonly string[]
+  readonly server: GivenServer
 }
 
 const COMMAND_WAIT_MS = 30_000
@@ -150,7 +152,7 @@ export function targetSoFar(verb: PluginVerb, args: readonly string[]): KubectlS
 
 const isForListing = (flag: string): boolean =>
   ['namespace', 'all-namespaces', 'group', 'request-timeout'].includes(flag) ||
-  KUBECTL_FLAGS.some(({ name }) => name === flag)
+  [...KUBECTL_FLAGS, ...SERVER_FLAGS].some(({ name }) => name === flag)
 
 const last = (values: Values, name: string): string | undefined => values.get(name)?.at(-1)
 
@@ -161,6 +163,11 @@ const targetIn = (values: Values): KubectlScope => ({
   namespace: last(values, 'namespace'),
   group: last(values, 'group'),
   flags: KUBECTL_FLAGS.flatMap(({ name }) => (values.get(name) ?? []).map((value) => `--${name}=${value}`)),
+  server: {
+    url: last(values, 'server'),
+    tokenFile: last(values, 'token-file'),
+    caFile: last(values, 'ca-file'),
+  },
 })
 
 const FORWARD = /^((?:[a-z.]+\/)?[a-z0-9][a-z0-9.-]*):(?:(\d*):)?([a-z0-9][a-z0-9-]*)$/

@@ -4,7 +4,8 @@ import { readPages } from '../client/pages.ts'
 import { visible } from '../core/text.ts'
 import { whenAborted } from '../core/time-limit.ts'
 import { type KubectlScope, targetSoFar } from './command-line.ts'
-import { AGGREGATED_GROUP, flagsOf, type PluginVerb } from './flags.ts'
+import { openConnection } from './connection.ts'
+import { flagsOf, type PluginVerb } from './flags.ts'
 import { BASE_URL, type Kubectl } from './kubectl.ts'
 import { describeCredential, isPersonal, isTeam } from './mintable/describe.ts'
 import { askForPermissions } from './mintable/permissions.ts'
@@ -85,15 +86,18 @@ async function findNames(
   const found: Credential[] = []
   let allowedNames: readonly string[] = []
   async function readAll() {
-    const kubectl = await open(target.flags)
-    const namespace = target.namespace ?? kubectl.namespace
-    const group = target.group ?? (env.MINTONCE_API_GROUP || AGGREGATED_GROUP)
-    const client = createClient({ baseUrl: BASE_URL, fetch: kubectl.fetch, group })
+    const { group, namespace, mintService, cluster, server } = await openConnection(target, {
+      env,
+      open,
+      say: () => undefined,
+    })
+    const client = createClient({ baseUrl: BASE_URL, fetch: mintService.fetch, group })
     const last = await readPages(found, (next) =>
       client.list(namespace, { limit: PAGE, signal, continue: next }),
     )
-    if (last.ok || last.failure.code !== 403) return
-    const permissions = await askForPermissions(kubectl.fetch, { verb, group, namespace })
+    // Kubernetes would list the permissions of the kubeconfig's user, not those of the token.
+    if (last.ok || last.failure.code !== 403 || server) return
+    const permissions = await askForPermissions(cluster.fetch, { verb, group, namespace })
     if (permissions.to === 'names') allowedNames = permissions.names
   }
   // Completion cannot show errors.

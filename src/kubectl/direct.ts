@@ -7,6 +7,7 @@ import { parseManifests } from '../k8s/node-yaml.ts'
 import { VERSION } from '../version.ts'
 import { EXIT, KubectlError } from './exit-codes.ts'
 import { flagValues } from './flags.ts'
+import { readImpersonation } from './impersonation.ts'
 import { HTTP_ON_LOOPBACK, type Kubectl } from './kubectl.ts'
 
 /** Reaches the cluster without kubectl, as the `mintonce` commands do. */
@@ -17,12 +18,7 @@ export async function openDirect(flags: readonly string[], mayPrompt: boolean): 
     context: last('context'),
     cluster: last('cluster'),
     user: last('user'),
-    impersonate: {
-      as: last('as'),
-      'as-uid': last('as-uid'),
-      'as-groups': flagValues(flags, 'as-group'),
-      'as-user-extra': parseExtras(flagValues(flags, 'as-user-extra')),
-    },
+    impersonate: readImpersonation(flags),
     mayPrompt,
   }).catch((error: Error) => {
     throw new KubectlError(EXIT.usage, `error: ${error.message}`)
@@ -41,16 +37,6 @@ export async function openDirect(flags: readonly string[], mayPrompt: boolean): 
       return access.fetch(signal ? new Request(request, { signal }) : request, credentials)
     },
   }
-}
-
-function parseExtras(pairs: readonly string[]): Record<string, string[]> {
-  const extras = new Map<string, string[]>()
-  for (const pair of pairs) {
-    const [, key, value = ''] = /^([^=]+)=(.*)$/s.exec(pair) ?? []
-    if (!key) throw new KubectlError(EXIT.usage, 'error: --as-user-extra must be KEY=VALUE')
-    extras.set(key, [...(extras.get(key) ?? []), value])
-  }
-  return Object.fromEntries(extras)
 }
 
 /** Only kubectl knows how to match kuberc's allowlist, so any restriction forbids every credential plugin here. */

@@ -4,6 +4,7 @@ import type { ClientFailure, Silence } from '../client/client.ts'
 import { isUntrusted } from '../core/error-code.ts'
 import { visible } from '../core/text.ts'
 import type { PluginVerb } from './flags.ts'
+import type { ServerOptions } from './server/options.ts'
 
 /** One exit code per kind of failure, so that scripts need not parse messages. */
 export const EXIT = {
@@ -79,6 +80,8 @@ export interface Attempt {
   readonly namespace: string
   readonly group: string
   readonly dryRun: boolean
+  /** Undefined behind an APIService. */
+  readonly server?: ServerOptions | undefined
   /** What the command line names. */
   readonly target?: { readonly namespace: string | undefined }
 }
@@ -174,13 +177,16 @@ function hintFor(failure: ClientFailure, attempt: Attempt): string | undefined {
   if (failure.code === 403 && failure.message.includes(' cannot impersonate')) {
     return 'RBAC has to let you impersonate them: the verb "impersonate" on users, and on any groups, uids and extras that you name.'
   }
-  if (failure.code === 403) return [...adviseOnName(attempt), ASK_FOR_PERMISSION].join('\n')
+  if (failure.code === 403) return [...adviseOnName(attempt), askForPermission(attempt)].join('\n')
   return failure.code === 404 ? adviseOnName(attempt).join('\n') || undefined : undefined
 }
 
 /** The server's message names the permission. A role that has it would also allow far more than most callers need. */
-const ASK_FOR_PERMISSION =
-  'If you need this permission or had it before, send an administrator this error and the output of "kubectl auth whoami".'
+function askForPermission({ server }: Attempt): string {
+  const advice = 'If you need this permission or had it before, send an administrator this error'
+  // With --server, kubectl would print the user of the kubeconfig, who is not the caller.
+  return server ? `${advice}.` : `${advice} and the output of "kubectl auth whoami".`
+}
 
 /** A wrong name or namespace looks like a missing permission to a member of a team, and like a missing account to others. */
 function adviseOnName({ namespace, target }: Attempt): readonly string[] {

@@ -1,7 +1,5 @@
 import { FORMATS } from './output.ts'
-
-/** The group of the APIService. */
-export const AGGREGATED_GROUP = 'credentials.cozystack.io'
+import { AGGREGATED_GROUP, SERVER_HELP } from './server/options.ts'
 
 /** The subresource that a plugin calls. */
 export type PluginVerb = 'mint' | 'revoke'
@@ -52,6 +50,13 @@ export const KUBECTL_FLAGS: readonly Flag[] = [
   },
 ]
 
+/** For a mint service without an APIService. Unlike the `--server` of kubectl, this is not the Kubernetes API. */
+export const SERVER_FLAGS: readonly Flag[] = [
+  { name: 'server', value: 'URL', help: SERVER_HELP.url },
+  { name: 'token-file', value: 'PATH', isFile: true, help: SERVER_HELP.tokenFile },
+  { name: 'ca-file', value: 'PATH', isFile: true, help: SERVER_HELP.caFile },
+]
+
 /** Reads a flag back from the `--name=value` list that is passed on to kubectl. */
 export const flagValues = (flags: readonly string[], name: string): string[] =>
   flags.filter((flag) => flag.startsWith(`--${name}=`)).map((flag) => flag.slice(name.length + 3))
@@ -64,6 +69,7 @@ const sharedFlags: readonly Flag[] = [
     help: 'namespace of the Credential (default: from the current context)',
   },
   ...KUBECTL_FLAGS,
+  ...SERVER_FLAGS,
   {
     name: 'reason',
     value: 'TEXT',

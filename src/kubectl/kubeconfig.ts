@@ -45,8 +45,12 @@ export async function readKubeconfig(flags: readonly string[]): Promise<Kubeconf
 
 /** The namespace of the current context, or else of the pod. Throws a KubectlError if there is neither. */
 export async function findNamespace({ context }: Kubeconfig): Promise<string> {
-  const namespace = context ? context.namespace : await podNamespace()
-  return namespace || 'default'
+  const namespace = context ? context.namespace || 'default' : await readPodNamespace(process.env)
+  if (namespace) return namespace
+  throw new KubectlError(
+    EXIT.usage,
+    'error: the kubeconfig is missing or has no current context: check --kubeconfig and --context',
+  )
 }
 
 /** The cluster and the user that kubectl will use. --minify ignores --cluster and --user. */
@@ -72,13 +76,8 @@ async function viewConfig(flags: readonly string[]): Promise<unknown> {
 
 const POD_NAMESPACE_FILE = '/var/run/secrets/kubernetes.io/serviceaccount/namespace'
 
-async function podNamespace(): Promise<string> {
-  const { KUBERNETES_SERVICE_HOST, POD_NAMESPACE } = process.env
-  const name =
-    KUBERNETES_SERVICE_HOST && (POD_NAMESPACE || (await readText(POD_NAMESPACE_FILE).catch(() => '')))
-  if (name) return name.trim()
-  throw new KubectlError(
-    EXIT.usage,
-    'error: the kubeconfig is missing or has no current context: check --kubeconfig and --context',
-  )
+/** Undefined outside a pod, and in one that mounts no ServiceAccount. */
+export async function readPodNamespace({ KUBERNETES_SERVICE_HOST, POD_NAMESPACE }: NodeJS.ProcessEnv) {
+  if (!KUBERNETES_SERVICE_HOST) return undefined
+  return (POD_NAMESPACE || (await readText(POD_NAMESPACE_FILE).catch(() => ''))).trim() || undefined
 }

@@ -3,7 +3,7 @@ import { codeOf } from '../core/error-code.ts'
 import { completionsOf } from './complete.ts'
 import { SIGNALS, signalExitCode } from './exit-codes.ts'
 import type { PluginVerb } from './flags.ts'
-import { openKubectl } from './kubectl.ts'
+import { openKubectlOrDirect } from './open.ts'
 import { run } from './run.ts'
 
 const COMPLETION_TIMEOUT_MS = 3000
@@ -14,7 +14,7 @@ export async function main(verb: PluginVerb): Promise<void> {
   process.stderr.on('error', () => undefined)
   process.exitCode = await run(verb, process.argv.slice(2), {
     env: process.env,
-    open: (flags, needsProxy) => open(flags, (text) => process.stderr.write(text), needsProxy),
+    open: (flags, needsProxy) => openKubectlOrDirect(flags, (text) => process.stderr.write(text), needsProxy),
     print,
     whyUnseen,
     isTerminal: process.stdout.isTTY === true,
@@ -26,18 +26,13 @@ export async function main(verb: PluginVerb): Promise<void> {
 export async function mainOfCompletion(verb: PluginVerb): Promise<void> {
   const output = await completionsOf(verb, process.argv.slice(2), {
     env: process.env,
-    open,
+    open: (flags) => openKubectlOrDirect(flags),
     signal: AbortSignal.timeout(COMPLETION_TIMEOUT_MS),
   })
   await print(output).catch(() => undefined)
   // Do not wait for a credential plugin or server that hangs.
   process.exit(0)
 }
-
-/** The kubeconfig reader is slow to load, so it is imported only when kubectl cannot be used. */
-const open = async (flags: readonly string[], show?: (text: string) => void, needsProxy = false) =>
-  (await openKubectl(flags, show, needsProxy)) ??
-  (await import('./direct.ts')).openDirect(flags, show !== undefined)
 
 const say = (line: string): void => {
   process.stderr.write(`${line}\n`)

@@ -1,13 +1,13 @@
 import { shellWord } from '../core/text.ts'
 import type { Issue } from './command-line.ts'
-import { AGGREGATED_GROUP } from './flags.ts'
+import type { Attempt } from './exit-codes.ts'
+import { defaultGroupOf, toServerFlags } from './server/options.ts'
 
-type Place = Pick<Issue, 'target'> & { readonly group: string; readonly namespace: string }
+type Place = Pick<Issue, 'target'> & Pick<Attempt, 'group' | 'namespace' | 'server'>
 
-/** A command for the user to copy. It has the flags with which they reached the cluster. */
-export function revokeCommand(args: readonly string[], { namespace, group, target }: Place): string {
-  const groupFlag = group === AGGREGATED_GROUP ? [] : [`--group=${group}`]
-  return ['kubectl', 'revoke', ...args, '-n', namespace, ...target.flags, ...groupFlag]
-    .map(shellWord)
-    .join(' ')
+/** A command for the user to copy. It has the flags with which they reached the mint service. */
+export function revokeCommand(args: readonly string[], { namespace, group, target, server }: Place): string {
+  const groupFlag = group === defaultGroupOf(server) ? [] : [`--group=${group}`]
+  const words = ['kubectl', 'revoke', ...args, '-n', namespace, ...target.flags, ...groupFlag].map(shellWord)
+  return [...words, ...(server ? toServerFlags(server) : [])].join(' ')
 }

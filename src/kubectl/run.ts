@@ -1,4 +1,3 @@
-import { isName } from '../client/address.ts'
 import type { Issued } from '../client/client.ts'
 import { toClientTls } from '../core/client-tls.ts'
 import { codeOf } from '../core/error-code.ts'
@@ -9,11 +8,11 @@ import { VERSION } from '../version.ts'
 import { askForLocation } from './address.ts'
 import { type Calls, createCalls, isTeamNotice } from './calls.ts'
 import { type Issue, parsePluginArguments, type RevokeAll } from './command-line.ts'
+import { type Connection, Misuse, openConnection } from './connection.ts'
 import { type Attempt, EXIT, type Exit, KubectlError, retryAdvice } from './exit-codes.ts'
-import { AGGREGATED_GROUP, type PluginVerb } from './flags.ts'
+import type { PluginVerb } from './flags.ts'
 import { helpOf } from './help.ts'
 import type { Io } from './io.ts'
-import type { Kubectl } from './kubectl.ts'
 import { adviseOnOpenSessions, adviseOnPoolers, SESSIONS_STAY } from './open-sessions.ts'
 import { hadNoAccount, renderText, WHAT_NEXT } from './output.ts'
 import type { Session } from './session.ts'
@@ -23,10 +22,11 @@ import type { Waited } from './wait.ts'
 export async function run(verb: PluginVerb, args: readonly string[], io: Io): Promise<number> {
   const command = parsePluginArguments(verb, args)
   if (command.is === 'mistake') return reportMisuse(verb, command.message, io)
-  if (command.is === 'unnamed') return (await import('./mintable/show.ts')).showMintable(command, io)
+  const words = ['kubectl', verb, ...args]
+  if (command.is === 'unnamed') return (await import('./mintable/show.ts')).showMintable(command, words, io)
   if (command.is !== 'issue' && command.is !== 'revoke-all')
     return show(command.is === 'help' ? helpOf(verb) : `kubectl-${verb} ${VERSION}\n`, io)
-  const code = await runOnCluster(verb, command, io)
+  const code = await connectAndRun(verb, command, words, io)
   // `kubectl mint -- NAME` is valid, so a command without a name looks the same.
   const isNameAfterDashes = command.is === 'issue' && args.at(-2) === '--' && !command.run?.argv.length
   const isUnknown = code === EXIT.forbidden || code === EXIT.notFound
@@ -41,33 +41,46 @@ function reportMisuse(verb: PluginVerb, message: string, io: Io): number {
   return EXIT.usage
 }
 
-async function runOnCluster(verb: PluginVerb, command: Issue | RevokeAll, io: Io): Promise<number> {
-  const misused = (message: string) => reportMisuse(verb, message, io)
+/** `words` is the command line, for advice that repeats it. */
+async function connectAndRun(
+  verb: PluginVerb,
+  command: Issue | RevokeAll,
+  words: readonly string[],
+  io: Io,
+): Promise<number> {
   const unseen = command.is === 'issue' && showsPassword(command) && io.whyUnseen()
-  if (unseen) return misused(`${unseen}: the password would be lost. Nothing was sent`)
-  const group = command.target.group ?? (io.env.MINTONCE_API_GROUP || AGGREGATED_GROUP)
-  if (!isName(group)) return misused(`MINTONCE_API_GROUP: ${group} is not a valid API group`)
+  if (unseen) return reportMisuse(verb, `${unseen}: the password would be lost. Nothing was sent`, io)
   const isSession = command.is === 'issue' && command.run !== undefined
+  let connection: Connection | undefined
+  let code: number
   try {
-    const [kubectl] = await Promise.all([
-      io.open(command.target.flags, isSession || startsWithProxy(command)),
-      // This loads while kubectl starts.
-      isSession && import('./session.ts'),
-    ])
-    const namespace = command.target.namespace ?? kubectl.namespace
-    if (!isName(namespace)) return misused(`the kubeconfig: ${namespace} is not a valid namespace`)
-    if (command.is === 'revoke-all') {
-      const { revokeAll } = await import('./revoke-all/revoke-all.ts')
-      return await revokeAll({ ...command, group, namespace }, kubectl, io)
-    }
-    // After a command, revoking only the caller's password is the purpose.
-    const say = (line: string) => void (!(isSession && isTeamNotice(line)) && io.say(line))
-    return await issue({ ...command, group, namespace }, kubectl, { ...io, say })
+    const connecting = openConnection(command.target, io, isSession || startsWithProxy(command))
+    // This loads while kubectl starts.
+    await Promise.all([connecting, isSession && import('./session.ts')])
+    connection = await connecting
+    code = await runConnected(command, connection, io)
   } catch (error) {
+    if (error instanceof Misuse) return reportMisuse(verb, error.problem, io)
     if (!(error instanceof KubectlError)) throw error
     for (const line of error.message.split('\n')) io.say(visible(line))
-    return error.exitCode
+    code = error.exitCode
+  } finally {
+    connection?.close()
   }
+  if (code !== EXIT.done) for (const line of (await connection?.advise(words)) ?? []) io.say(visible(line))
+  return code
+}
+
+async function runConnected(command: Issue | RevokeAll, connection: Connection, io: Io): Promise<number> {
+  const { group, namespace, mintService } = connection
+  const place = { group, namespace, server: connection.server?.options }
+  if (command.is === 'revoke-all') {
+    const { revokeAll } = await import('./revoke-all/revoke-all.ts')
+    return revokeAll({ ...command, ...place }, mintService, io)
+  }
+  // After a command, revoking only the caller's password is the purpose.
+  const say = (line: string) => void (!(command.run && isTeamNotice(line)) && io.say(line))
+  return issue({ ...command, ...place }, connection, { ...io, say })
 }
 
 /**
@@ -108,20 +121,20 @@ async function withAddress(command: Issue & Attempt, calls: Calls): Promise<Issu
   )
 }
 
-async function issue(given: Issue & Attempt, kubectl: Kubectl, io: Io): Promise<number> {
-  const calls = createCalls(given, kubectl, io.say)
+async function issue(given: Issue & Attempt, connection: Connection, io: Io): Promise<number> {
+  const calls = createCalls(given, connection.mintService, io.say)
   const command = given.needsAddress ? await withAddress(given, calls) : given
   const { verb, preconditions, dryRun, force, expirationSeconds, reason, timeoutMs, waitMs } = command
-  const store = await prepareStore(command, kubectl)
+  const store = await prepareStore(command, connection, calls)
   const session: Session | undefined =
     command.run &&
     (await (
       await import('./session.ts')
-    ).prepareSession(command.run, { command, kubectl, calls, say: io.say, print: io.print }))
+    ).prepareSession(command.run, { command, connection, calls, say: io.say, print: io.print }))
   // An interruption can lose the password until it has been delivered.
   const cancelWarning = dryRun ? undefined : io.whenInterrupted(`interrupted. ${retryAdvice(command)}`)
   const read =
-    session?.read ?? (waitMs || session ? await readBeforeChange(command, kubectl, calls) : undefined)
+    session?.read ?? (waitMs || session ? await readBeforeChange(command, connection, calls) : undefined)
   const before = read?.ok ? read.value : undefined
   const send = () => calls.issue(verb, { preconditions, dryRun, force, expirationSeconds, reason }, timeoutMs)
   const answer = await (session && !dryRun ? session.obtain(send) : send())
@@ -150,9 +163,9 @@ async function issue(given: Issue & Attempt, kubectl: Kubectl, io: Io): Promise<
 }
 
 /** This read is optional, and must not hold up the change for longer than `--wait`. */
-function readBeforeChange({ timeoutMs, waitMs }: Issue, kubectl: Kubectl, calls: Calls) {
+function readBeforeChange({ timeoutMs, waitMs }: Issue, { mintService }: Connection, calls: Calls) {
   // A timeout excludes the time that a person needs to log in, but costs another run of the credential plugin.
-  if (timeoutMs !== undefined || !waitMs || !kubectl.isUnattended) return calls.get(timeoutMs ?? waitMs)
+  if (timeoutMs !== undefined || !waitMs || !mintService.isUnattended) return calls.get(timeoutMs ?? waitMs)
   return calls.get(undefined, AbortSignal.timeout(waitMs))
 }
 
@@ -173,7 +186,11 @@ interface Store {
 }
 
 /** Throws a KubectlError unless the place can be written. */
-async function prepareStore(command: Issue & Attempt, kubectl: Kubectl): Promise<Store | undefined> {
+async function prepareStore(
+  command: Issue & Attempt,
+  connection: Connection,
+  calls: Calls,
+): Promise<Store | undefined> {
   const { toFile, toSecret, namespace, render, timeoutMs } = command
   if (toFile) {
     const write = (await import('./to-file.ts')).prepareFile(toFile)
@@ -181,7 +198,11 @@ async function prepareStore(command: Issue & Attempt, kubectl: Kubectl): Promise
   }
   if (!toSecret) return undefined
   const { prepareSecret } = await import('./to-secret.ts')
-  const write = await prepareSecret(kubectl, { namespace, name: toSecret }, timeoutMs)
+  const write = await prepareSecret(connection.cluster, { namespace, name: toSecret }, timeoutMs)
+  if (connection.server) {
+    const { checkClusterOfSecret } = await import('./server/check-cluster.ts')
+    await checkClusterOfSecret(command, connection, () => calls.get(timeoutMs))
+  }
   return { name: `secret/${toSecret}`, write: ({ status }) => write(status) }
 }
 

@@ -14,12 +14,13 @@ import { throughTunnel, withAddressOptions } from './address-options.ts'
 import { awaitPassword } from './await-password.ts'
 import type { Called, Calls } from './calls.ts'
 import type { Issue, Run } from './command-line.ts'
+import type { Connection } from './connection.ts'
 import { type Attempt, EXIT, KubectlError, SIGNALS, signalExitCode } from './exit-codes.ts'
 import { watchExpiry } from './expiry-notice.ts'
 import { FOR_A_NEW_ONE, holdCredentials } from './hold.ts'
-import type { Kubectl } from './kubectl.ts'
 import { type PreparedProgram, prepareProgram } from './programs.ts'
 import { revokeAfterCommand } from './revoke-after-command.ts'
+import { checkClusterOfTunnel } from './server/check-cluster.ts'
 import type { Obtained } from './sharing/borrow.ts'
 import { createSharing, type Sharing } from './sharing/sharing.ts'
 import type { Leaving } from './sharing/terminals.ts'
@@ -38,7 +39,7 @@ export interface Session extends Pick<Sharing, 'obtain'> {
 
 interface Context {
   readonly command: Issue & Attempt
-  readonly kubectl: Kubectl
+  readonly connection: Connection
   readonly calls: Calls
   readonly say: (line: string) => void
   readonly print: (text: string) => Promise<void>
@@ -143,14 +144,10 @@ export async function prepareSession(run: Run, context: Context): Promise<Sessio
 
 /** Checks the permission to revoke while the tunnel opens. If both fail, it reports the permission. */
 async function checkAndConnect(run: Run, read: Called<Credential> | undefined, context: Context) {
-  const connect = async () => {
-    const route = await chooseRoute(run, read, context)
-    return { route, tunnel: route && (await openRoute(route, run, context)) }
-  }
   const checking = !run.keep && read !== undefined && mayRevoke(read, context)
   // After a failed read, the cluster may be unreachable or need a login. A tunnel would only repeat that.
   if (!read?.ok) await checking
-  const [checked, connected] = await Promise.allSettled([checking, connect()])
+  const [checked, connected] = await Promise.allSettled([checking, connect(run, read, context)])
   if (checked.status === 'rejected') {
     if (connected.status === 'fulfilled') connected.value.tunnel?.close()
     throw checked.reason
@@ -158,6 +155,30 @@ async function checkAndConnect(run: Run, read: Called<Credential> | undefined, c
   if (connected.status === 'rejected') throw connected.reason
   return { canRevoke: checked.value, ...connected.value }
 }
+
+/** Opens a tunnel if the command needs one. */
+async function connect(run: Run, read: Called<Credential> | undefined, context: Context) {
+  const { command, connection, calls, say } = context
+  const route = await chooseRoute(run, read, context)
+  if (!route) return { route, tunnel: undefined }
+  // The command may have its own address, as a pipeline outside the cluster does.
+  if (!connection.hasCluster && !run.forward) {
+    say(noTunnelWarning(route, 'there is no kubeconfig'))
+    return { route: undefined, tunnel: undefined }
+  }
+  const doubt = await checkClusterOfTunnel(
+    command,
+    connection,
+    async () => read ?? calls.get(command.timeoutMs),
+  )
+  const tunnel = await openRoute(route, run, context)
+  if (!tunnel || !doubt) return { route, tunnel }
+  tunnel.close()
+  throw doubt
+}
+
+const noTunnelWarning = ({ forward }: Route, reason: string): string =>
+  visible(`warning: continuing without a tunnel to ${forward.text}: ${reason}`)
 
 function describeExpiry(
   { status: { expiresAt = '' }, borrowed }: Obtained,
@@ -185,31 +206,29 @@ const putOffNotice = (name: string): string =>
 async function chooseRoute(
   { forward }: Run,
   read: Called<Credential> | undefined,
-  { command, calls, kubectl }: Context,
+  { command, calls, connection: { cluster } }: Context,
 ): Promise<Route | undefined> {
   const { namespace } = command
   if (forward) return { forward, namespace }
-  if (read?.ok) return findRoute(read.value.spec, namespace, kubectl)
+  if (read?.ok) return findRoute(read.value.spec, namespace, cluster)
   return read?.code === EXIT.forbidden
-    ? findRoute(await askForLocation(command, calls), namespace, kubectl)
+    ? findRoute(await askForLocation(command, calls), namespace, cluster)
     : undefined
 }
 
 async function openRoute(
   route: Route,
   { localPort }: Run,
-  { command, kubectl, say }: Context,
+  { command, connection, say }: Context,
 ): Promise<Tunnel | undefined> {
-  const cluster = { kubectl, namespace: route.namespace, flags: command.target.flags }
+  const cluster = { kubectl: connection.cluster, namespace: route.namespace, flags: command.target.flags }
   try {
     return await openTunnel(localPort ? { ...route.forward, localPort } : route.forward, cluster, (error) =>
       say(error.message),
     )
   } catch (error) {
     if (route.isInferred && error instanceof TunnelError && error.exitCode === EXIT.forbidden)
-      return void say(
-        visible(`warning: continuing without a tunnel to ${route.forward.text}: ${error.reason}`),
-      )
+      return void say(noTunnelWarning(route, error.reason))
     if (!(error instanceof KubectlError) || error.exitCode !== EXIT.forbidden) throw error
     const advice = adviseOnDeniedTunnel(error.message, route.namespace)
     throw new KubectlError(error.exitCode, [error.message, ...advice].join('\n'))

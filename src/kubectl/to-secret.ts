@@ -5,9 +5,10 @@ import { parseJson, textAt } from '../core/json.ts'
 import { encodeData } from '../core/text.ts'
 import type { ObjectMeta } from '../k8s/objects.ts'
 import { redactedReason } from '../k8s/redact.ts'
+import type { Cluster } from './connection.ts'
 import { BY_STATUS, EXIT, KubectlError } from './exit-codes.ts'
 import { claimKeys, FIELD_MANAGER, type ManagedFields } from './field-manager.ts'
-import { BASE_URL, type Kubectl } from './kubectl.ts'
+import { BASE_URL } from './kubectl.ts'
 
 interface Secret {
   readonly metadata: ObjectMeta & { readonly managedFields?: readonly ManagedFields[] }
@@ -53,14 +54,14 @@ function mayBeTransient(error: unknown): boolean {
 
 /** `--to-secret`: proves by a dry run that the Secret can be written, and returns the function that writes it. */
 export async function prepareSecret(
-  kubectl: Kubectl,
+  cluster: Cluster,
   { namespace, name }: { readonly namespace: string; readonly name: string },
   timeoutMs: number | undefined,
 ): Promise<(pair: Pair) => Promise<void>> {
   async function send(method: string, path: string, secret?: Secret, stored?: Secret) {
     const body = secret && { body: JSON.stringify(secret), headers: { 'Content-Type': 'application/json' } }
     const url = `${BASE_URL}/api/v1/namespaces/${namespace}/secrets${path}`
-    const response = await kubectl.fetch(new Request(url, { method, ...body }), timeoutMs)
+    const response = await cluster.fetch(new Request(url, { method, ...body }), timeoutMs)
     const object = parseJson(await response.text())
     if (response.ok && textAt(object, 'kind') === 'Secret') return object as Secret
     if (response.status === 404 && method === 'GET') return undefined

@@ -20,7 +20,8 @@ export function App({ settings }: { readonly settings: WebUiSettings }) {
   const webUi = useMemo(() => {
     const baseUrl = new URL('..', location.href).href.replace(/\/$/, '')
     const api = createApi({ baseUrl, group, token, fetch: (request) => fetch(request), now: Date.now })
-    return { api, settings, navigate, showsDelivery: caller.from !== 'proxy' }
+    const showsDelivery = caller.from === 'server' ? caller.context !== undefined : caller.from !== 'proxy'
+    return { api, settings, navigate, showsDelivery }
   }, [token])
 
   function chooseView() {

@@ -40,6 +40,11 @@ function explainSignedOut(failure: Failure, caller: Caller): Explanation {
     const advice = 'Check that kubectl works with this context, then restart mintonce ui.'
     return { title: 'The cluster rejected your credentials', advice, detail }
   }
+  if (caller === 'server') {
+    const advice =
+      'Write a new token to the file of --token-file, or restart mintonce ui with one. Logins and AccountSets require a working kubeconfig.'
+    return { title: 'Your credentials were rejected', advice, detail }
+  }
   const advice =
     'Nothing was changed. Sign in again to continue. If the problem persists, ask an administrator to check the authenticating proxy.'
   return { title: 'Your session has expired', advice, detail, needsSignIn: true }
@@ -50,6 +55,7 @@ function explainOutage(failure: Failure, caller: Caller): Explanation {
   const advice = {
     proxy: 'Check your connection. If the problem persists, ask an administrator to run mintonce doctor.',
     kubeconfig: 'Check that mintonce ui is still running and that mintonce doctor reports no errors.',
+    server: 'Check that mintonce ui is still running and that its --server is reachable.',
     sandbox: 'Check that npm run dev is still running.',
   }[caller]
   return { title, advice: `${advice} Retrying automatically.`, detail: detailOf(failure) }

@@ -40,6 +40,12 @@ export function Header({ route, onToken }: HeaderProps) {
           Context <strong>{caller.context}</strong>
         </span>
       )}
+      {caller.from === 'server' && (
+        <span class="caller">
+          {route.section === 'accounts' ? 'Server' : 'Context'}{' '}
+          <strong>{route.section === 'accounts' ? new URL(caller.url).host : caller.context}</strong>
+        </span>
+      )}
       {caller.from === 'sandbox' && (
         <label class="caller">
           Sandbox user

@@ -11,7 +11,7 @@ import type {
 import { createVariableReader } from '../../config/reader.ts'
 import { readFrontProxyPins } from '../../config/tls.ts'
 import { shellWord } from '../../core/text.ts'
-import { AGGREGATED_GROUP } from '../../kubectl/flags.ts'
+import { AGGREGATED_GROUP } from '../../kubectl/server/options.ts'
 import { parseRequestHeader } from '../../node/request-header.ts'
 import type { ClusterReader } from '../shared/cluster/reader.ts'
 import { error, fine, orOk, type Remark, warning } from './finding.ts'

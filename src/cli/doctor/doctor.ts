@@ -3,7 +3,7 @@
 import type { VersionInfo } from '@kubernetes/client-node'
 import type { Fetch } from '../../core/deps.ts'
 import { describeCrash } from '../../core/error-code.ts'
-import { AGGREGATED_GROUP } from '../../kubectl/flags.ts'
+import { AGGREGATED_GROUP } from '../../kubectl/server/options.ts'
 import { type ClusterReader, createClusterReader, ReadError } from '../shared/cluster/reader.ts'
 import { checkAccountSets } from './account-sets.ts'
 import { checkAccounts } from './accounts.ts'
@@ -35,6 +35,7 @@ import {
 } from './permissions.ts'
 import { checkDeployment, checkMintService } from './pods.ts'
 import { checkProtection } from './protection.ts'
+import { checkServer, type DirectServer, skipServer } from './server.ts'
 import { checkApi, checkCaBundles, checkCertificate, checkRequest } from './serving.ts'
 import { checkTunnel } from './tunnels.ts'
 import { findUnguardedServiceAccounts } from './unguarded.ts'
@@ -79,7 +80,12 @@ function createReport() {
 }
 type Report = ReturnType<typeof createReport>
 
-export async function examine(fetch: Fetch, namespace: string | undefined): Promise<readonly Finding[]> {
+/** `server` is set by `--server`. */
+export async function examine(
+  fetch: Fetch,
+  namespace: string | undefined,
+  server?: DirectServer,
+): Promise<readonly Finding[]> {
   const [reader, report] = [createClusterReader(fetch), createReport()]
   const { findings, attempt, run } = report
   const version = await attempt('kubernetes', async () => {
@@ -101,7 +107,10 @@ export async function examine(fetch: Fetch, namespace: string | undefined): Prom
     await run('installation', () => checkLeftovers(reader))
     await run('installation', () => checkHelm(reader, undefined))
     await run('installation', () => checkProvider(reader, version))
-  } else await run('api', () => checkRequest(reader, AGGREGATED_GROUP, namespace))
+  } else if (!server) await run('api', () => checkRequest(reader, AGGREGATED_GROUP, namespace))
+  if (server) await run('api', () => checkServer(server, namespace))
+  else if (installation?.knative) await run('api', () => skipServer(installation))
+  else if (search && !installation) await run('api', () => checkWorker(reader))
   await examineAccounts(reader, report, installation, namespace)
   return arrange(findings)
 }
@@ -140,6 +149,11 @@ async function checkLeftovers(reader: ClusterReader): Promise<readonly Remark[]>
   return [
     error(`apiservice/${name}`, problem, `kubectl delete apiservice ${name} # or install mintonce again`),
   ]
+}
+
+/** A worker leaves no pods in the cluster, but it needs the ServiceAccount of the mint service. */
+async function checkWorker(reader: ClusterReader): Promise<readonly Remark[]> {
+  return (await reader.get('v1/serviceaccounts', 'mintonce', NAMESPACE)) ? skipServer(undefined) : []
 }
 
 async function examineMintService(

@@ -2,7 +2,7 @@
 
 import type { V1APIService, V1Deployment, V1ObjectMeta, V1PodTemplateSpec } from '@kubernetes/client-node'
 import { shellWord } from '../../core/text.ts'
-import { AGGREGATED_GROUP } from '../../kubectl/flags.ts'
+import { AGGREGATED_GROUP } from '../../kubectl/server/options.ts'
 import { type ClusterReader, isForbidden, type KnativeService } from '../shared/cluster/reader.ts'
 
 /** The shipped admission policies name this namespace. */

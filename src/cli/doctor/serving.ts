@@ -167,7 +167,7 @@ export async function checkRequest(
       skipped(
         object,
         'the cluster does not serve it',
-        'install mintonce, unless it runs on Knative or as a worker',
+        'install mintonce, unless it runs on Knative or as a worker: in that case, run doctor with --server and --token-file',
       ),
     ]
   } catch (cause) {

@@ -1,8 +1,14 @@
 /** The flags and help of the commands that run in a cluster: `deliver`, `operator` and `expire`. */
 import { Option, type OptionValues, type Command as Parser } from 'commander'
 import { isDnsSubdomain } from '../../k8s/names.ts'
-import { AGGREGATED_GROUP } from '../../kubectl/flags.ts'
+import {
+  defaultGroupOf,
+  findServerMistake,
+  type ServerOptions,
+  toServerOptions,
+} from '../../kubectl/server/options.ts'
 import type { ClusterOptions } from '../shared/cluster/connect.ts'
+import { serverOf } from './server.ts'
 import {
   addClusterCommand,
   clusterIfNamed,
@@ -31,9 +37,7 @@ export interface OperatorCommand extends ControllerOptions {
 export interface DeliverCommand extends ControllerOptions {
   readonly is: 'deliver'
   /** Without it, the mint service is called through the cluster's APIService. */
-  readonly server:
-    | { readonly url: string; readonly tokenFile: string; readonly caFile: string | undefined }
-    | undefined
+  readonly server: ServerOptions | undefined
   readonly group: string
   readonly consent: 'annotation' | 'rbac'
   /** False if `--resync` is set. */
@@ -125,29 +129,22 @@ export function declareDeliver(program: Parser, onParsed: OnParsed<DeliverComman
     .addOption(probesPortOption())
 
   parser.action((flags) => {
-    const { server: url, tokenFile, caFile, consent, once, timeout = 600_000 } = flags
+    const { consent, once, timeout = 600_000 } = flags
+    // Unlike the other commands, this one takes no defaults from the environment.
+    const server = toServerOptions(serverOf(flags))
     const command: DeliverCommand = {
       is: 'deliver',
       ...toControllerOptions(flags, 600_000),
       skipsIdleLogins: flags.resync === undefined,
-      server: url && { url, tokenFile, caFile },
-      group: flags.group ?? (url ? 'core.cozystack.io' : AGGREGATED_GROUP),
+      server,
+      group: flags.group ?? defaultGroupOf(server),
       consent,
       timeoutMs: once ? timeout : undefined,
     }
-    const mistake = findServerMistake(flags) ?? findDeliverMistake(command, flags)
+    const mistake = findServerMistake(serverOf(flags)) ?? findDeliverMistake(command, flags)
     if (mistake) parser.error(mistake)
     onParsed(command)
   })
-}
-
-function findServerMistake({ server: url, tokenFile, caFile }: OptionValues): string | undefined {
-  if (url === undefined)
-    return (tokenFile ?? caFile) === undefined ? undefined : '--token-file and --ca-file need --server'
-  // This is not the flag's parser, because commander would quote a URL that contains a password.
-  if (!/^https?:\/\/[^@?#]+$/.test(url) || !URL.canParse(url))
-    return '--server must have the form https://HOST[:PORT]'
-  return tokenFile ? undefined : '--server needs --token-file'
 }
 
 function findDeliverMistake(command: DeliverCommand, { once, timeout }: OptionValues): string | undefined {

@@ -1,18 +1,21 @@
 /** The flags and help of `mintonce doctor`. */
 import type { Command as Parser } from 'commander'
+import type { GivenServer } from '../../kubectl/server/options.ts'
 import type { ClusterOptions } from '../shared/cluster/connect.ts'
+import { addServerOptions, serverOf } from './server.ts'
 import { addClusterCommand, clusterOf, label, type OnParsed, outputOption } from './shared.ts'
 
 export interface DoctorCommand {
   readonly is: 'doctor'
   readonly cluster: ClusterOptions
+  readonly server: GivenServer
   /** Checks the accounts and Logins of this namespace only. */
   readonly namespace: string | undefined
   readonly output: 'table' | 'json'
 }
 
 export function declareDoctor(program: Parser, onParsed: OnParsed<DoctorCommand>): void {
-  addClusterCommand(program, 'doctor', {
+  const parser = addClusterCommand(program, 'doctor', {
     summary: 'Diagnose problems in a cluster',
     details:
       'Run this command before and after installing mintonce. It does not modify the cluster. See docs/operations/diagnosing-a-cluster.md.',
@@ -21,7 +24,14 @@ export function declareDoctor(program: Parser, onParsed: OnParsed<DoctorCommand>
   })
     .option('-n, --namespace <NAME>', 'check accounts and Logins only in this namespace', label)
     .addOption(outputOption())
-    .action((flags) =>
-      onParsed({ is: 'doctor', cluster: clusterOf(flags), namespace: flags.namespace, output: flags.output }),
-    )
+
+  addServerOptions(parser).action((flags) =>
+    onParsed({
+      is: 'doctor',
+      cluster: clusterOf(flags),
+      server: serverOf(flags),
+      namespace: flags.namespace,
+      output: flags.output,
+    }),
+  )
 }

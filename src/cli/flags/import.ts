@@ -2,10 +2,12 @@
 import { InvalidArgumentError, Option, type OptionValues, type Command as Parser } from 'commander'
 import { TLS_MODES } from '../../core/client-tls.ts'
 import type { ServerSpec } from '../../k8s/crds/account-set.ts'
+import type { GivenServer } from '../../kubectl/server/options.ts'
 import type { ImportAction } from '../import/commands.ts'
 import type { ImportOptions } from '../import/import.ts'
 import type { AppName, StrategyChoice } from '../import/plan.ts'
 import type { ClusterOptions } from '../shared/cluster/connect.ts'
+import { addServerOptions, serverOf } from './server.ts'
 import {
   addClusterCommand,
   clusterOf,
@@ -16,7 +18,12 @@ import {
   repeatable,
 } from './shared.ts'
 
-export type ImportCommand = ImportAction & { readonly is: 'import'; readonly cluster: ClusterOptions }
+export type ImportCommand = ImportAction & {
+  readonly is: 'import'
+  readonly cluster: ClusterOptions
+  /** Only `prepare` and `finish` use Credentials. */
+  readonly mintService?: GivenServer
+}
 
 const REQUIRED_FLAGS = ['engine', 'admin-secret']
 
@@ -120,11 +127,18 @@ function declareFolderCommands(parent: Parser, onParsed: OnParsed<ImportCommand>
       .allowExcessArguments(false)
       .argument('<FOLDER>', 'directory created by "mintonce import"')
 
-  add('prepare', {
+  const prepare = add('prepare', {
     summary: 'Copy the current password of a kept user to the Secret of its Login',
     details: 'Run this command only if the migration steps include it. It is safe to run more than once.',
-  }).action((folder, flags) =>
-    onParsed({ is: 'import', action: 'prepare', cluster: clusterOf(flags), folder }),
+  })
+  addServerOptions(prepare).action((folder, flags) =>
+    onParsed({
+      is: 'import',
+      action: 'prepare',
+      cluster: clusterOf(flags),
+      mintService: serverOf(flags),
+      folder,
+    }),
   )
 
   add('verify', {
@@ -148,7 +162,7 @@ function declareFolderCommands(parent: Parser, onParsed: OnParsed<ImportCommand>
       }),
     )
 
-  add('finish', {
+  const finish = add('finish', {
     summary: 'Verify the migration and revoke the old password if it is no longer needed',
     details:
       'Nothing is changed unless all checks pass. It is safe to interrupt this command and run it again.',
@@ -160,16 +174,18 @@ function declareFolderCommands(parent: Parser, onParsed: OnParsed<ImportCommand>
       'how long to wait for old pods and idle pooler sessions, and then for the revocation (default: 15m)',
       duration,
     )
-    .action((folder, { accept = [], timeout = DEFAULT_TIMEOUT_MS, ...flags }) =>
-      onParsed({
-        is: 'import',
-        action: 'finish',
-        cluster: clusterOf(flags),
-        folder,
-        accepted: accept,
-        timeoutMs: timeout,
-      }),
-    )
+
+  addServerOptions(finish).action((folder, { accept = [], timeout = DEFAULT_TIMEOUT_MS, ...flags }) =>
+    onParsed({
+      is: 'import',
+      action: 'finish',
+      mintService: serverOf(flags),
+      cluster: clusterOf(flags),
+      folder,
+      accepted: accept,
+      timeoutMs: timeout,
+    }),
+  )
 }
 
 const acceptOption = (): Option => listOption('--accept <ID>', 'accept the finding with this ID')

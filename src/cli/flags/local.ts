@@ -1,8 +1,10 @@
 /** The flags and help of the commands that run a local server: `ui`, `demo` and `dev`. */
 import { Option, type Command as Parser } from 'commander'
 import { isDnsSubdomain } from '../../k8s/names.ts'
-import { AGGREGATED_GROUP } from '../../kubectl/flags.ts'
+import type { GivenServer } from '../../kubectl/server/options.ts'
+import { AGGREGATED_GROUP, DIRECT_GROUP } from '../../kubectl/server/options.ts'
 import type { ClusterOptions } from '../shared/cluster/connect.ts'
+import { addServerOptions, serverOf } from './server.ts'
 import {
   addClusterCommand,
   addCommand,
@@ -19,9 +21,11 @@ import {
 export interface UiCommand {
   readonly is: 'ui'
   readonly cluster: ClusterOptions
+  readonly server: GivenServer
   /** Undefined opens all namespaces. */
   readonly namespace: string | undefined
-  readonly group: string
+  /** Undefined selects the default, which depends on the server. */
+  readonly group: string | undefined
   readonly port: number
   readonly opensBrowser: boolean
 }
@@ -46,21 +50,34 @@ const SERVER_EXIT_CODES = { 1: 'Failed to start', 130: 'Stopped by SIGINT', 143:
 const apiGroup = textThat(isDnsSubdomain, 'Give an API group.')
 
 export function declareUi(program: Parser, onParsed: OnParsed<UiCommand>): void {
-  addClusterCommand(program, 'ui', {
+  const parser = addClusterCommand(program, 'ui', {
     summary: 'Open the web UI in your browser',
     details:
-      'The web UI listens only on 127.0.0.1 and authenticates as the user in your kubeconfig. See docs/people/web-ui.md.',
+      'The web UI listens only on 127.0.0.1 and authenticates as the user in your kubeconfig, or with the token of --server. See docs/people/web-ui.md.',
     example: '-n db',
     exitCodes: SERVER_EXIT_CODES,
   })
     .option('-n, --namespace <NAME>', 'namespace to show initially (default: all namespaces)', label)
     .option('--port <PORT>', 'port to listen on (default: a random free port)', integer(0, 65_535))
-    .option('--group <NAME>', 'API group of Credentials', apiGroup, AGGREGATED_GROUP)
+    .option(
+      '--group <NAME>',
+      `API group of Credentials (default: ${AGGREGATED_GROUP}; with --server, $MINTONCE_API_GROUP, then ${DIRECT_GROUP})`,
+      apiGroup,
+    )
     .option('--no-browser', 'print the URL without opening a browser')
-    .action((flags) => {
-      const { namespace, group, port = 0, browser } = flags
-      onParsed({ is: 'ui', cluster: clusterOf(flags), namespace, group, port, opensBrowser: browser })
+
+  addServerOptions(parser).action((flags) => {
+    const { namespace, group, port = 0, browser } = flags
+    onParsed({
+      is: 'ui',
+      cluster: clusterOf(flags),
+      server: serverOf(flags),
+      namespace,
+      group,
+      port,
+      opensBrowser: browser,
     })
+  })
 }
 
 export function declareDemo(program: Parser, onParsed: OnParsed<DemoCommand>): void {

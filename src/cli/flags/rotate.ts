@@ -1,13 +1,16 @@
 /** The flags and help of `mintonce rotate`. */
 import type { Command as Parser } from 'commander'
 import { isDnsSubdomain } from '../../k8s/names.ts'
+import type { GivenServer } from '../../kubectl/server/options.ts'
 import type { RotateOptions } from '../rotate/rotate.ts'
 import type { ClusterOptions } from '../shared/cluster/connect.ts'
+import { addServerOptions, serverOf } from './server.ts'
 import { addClusterCommand, clusterOf, duration, label, type OnParsed, textThat } from './shared.ts'
 
 export interface RotateCommand extends RotateOptions {
   readonly is: 'rotate'
   readonly cluster: ClusterOptions
+  readonly server: GivenServer
   /** Defaults to the context's namespace. */
   readonly namespace: string | undefined
   readonly name: string
@@ -39,13 +42,14 @@ export function declareRotate(program: Parser, onParsed: OnParsed<RotateCommand>
     .option('--timeout <TIME>', 'how long to wait with --wait or --leaked (default: 10m)', duration)
     .option('--force', 'rotate even if the Login writes to the admin Secret of an AccountSet')
 
-  parser.action((name, flags) => {
+  addServerOptions(parser).action((name, flags) => {
     const { namespace, wait = false, leaked = false, force = false, timeout } = flags
     const waits = wait || leaked
     if (timeout !== undefined && !waits) parser.error('--timeout needs --wait or --leaked')
     onParsed({
       is: 'rotate',
       cluster: clusterOf(flags),
+      server: serverOf(flags),
       namespace,
       name,
       isLeaked: leaked,

@@ -2,6 +2,7 @@
 import type { Client } from '../../client/client.ts'
 import type { Fetch } from '../../core/deps.ts'
 import { ExplainedError } from '../../core/message.ts'
+import type { ServerCheck } from '../../kubectl/server/same-cluster.ts'
 import type { ClusterOptions } from '../shared/cluster/connect.ts'
 import type { Target } from './connect.ts'
 import { inTermsOfFlags } from './flag-names.ts'
@@ -14,6 +15,8 @@ export type WithServer = <T>(target: Target, work: (server: ImportServer) => Pro
 export interface ImportServices {
   readonly fetch: Fetch
   readonly mintonce: Pick<Client, 'get' | 'revoke'>
+  /** Set if the mint service may belong to another cluster. */
+  readonly serverCheck?: ServerCheck | undefined
   /** The context's. */
   readonly namespace: string
   /** Selects this cluster in the printed commands. Undefined fields are left out. */

@@ -1,10 +1,11 @@
-/** Forwards the web UI's calls to the cluster, as the kubeconfig's user. It forwards nothing else. */
+/** Forwards the web UI's calls to the mint service and the cluster, as the user of the command. It forwards nothing else. */
 import type { Fetch } from '../../core/deps.ts'
 import { codeOf, wasNeverSent } from '../../core/error-code.ts'
 import { DELIVERY_API } from '../../core/web-ui.ts'
 import { HEADERS, statusResponse } from '../../handlers/answer.ts'
 import type { Bindings } from '../../handlers/context.ts'
 import { KUBE_ORIGIN } from '../../k8s/send.ts'
+import { ServerError } from '../../kubectl/server/error.ts'
 import type { App } from '../../node/server.ts'
 import { VERSION } from '../../version.ts'
 
@@ -14,13 +15,21 @@ const PARAMETERS = ['limit', 'continue', 'fieldValidation']
 const RESPONSE_HEADERS = ['Retry-After', 'Warning', 'Date']
 const MAX_BODY_BYTES = 4096
 
-export function createRelay(cluster: Fetch, group: string): App {
+export interface Destinations {
+  /** For Credentials. */
+  readonly mintService: Fetch
+  /** For Logins and AccountSets. Undefined without a kubeconfig. */
+  readonly cluster: Fetch | undefined
+}
+
+export function createRelay({ mintService, cluster }: Destinations, group: string): App {
   const isAllowed = allowCalls(group)
   return {
     async fetch(request, bindings) {
       const { pathname, searchParams } = new URL(request.url)
       const hasKnownQuery = [...searchParams.keys()].every((name) => PARAMETERS.includes(name))
-      if (!isAllowed(request.method, pathname) || !hasKnownQuery)
+      const destination = pathname.startsWith(`/apis/${DELIVERY_API}/`) ? cluster : mintService
+      if (!destination || !isAllowed(request.method, pathname) || !hasKnownQuery)
         return forbid('mintonce ui forwards only the requests that the web UI needs')
       const body = await readBody(request, bindings)
       if (body === undefined) return forbid(`the body is incomplete or larger than ${MAX_BODY_BYTES} bytes`)
@@ -33,7 +42,7 @@ export function createRelay(cluster: Fetch, group: string): App {
       }
       const { method, signal } = request
       const url = `${KUBE_ORIGIN}${pathname}?${searchParams}`
-      return cluster(new Request(url, { method, headers, body, signal })).then(passBack, explainSilence)
+      return destination(new Request(url, { method, headers, body, signal })).then(passBack, explainSilence)
     },
   }
 }
@@ -67,6 +76,13 @@ function passBack({ status, headers, body }: Response): Response {
 /** The failure codes tell the web UI whether the password may have changed. */
 function explainSilence(error: unknown): Response {
   const code = codeOf(error) ?? 'no reason'
+  if (error instanceof ServerError)
+    return statusResponse({
+      code: 502,
+      reason: 'InternalError',
+      failureCode: 'KubeUnreachable',
+      message: error.message,
+    })
   if (code === 'NO_CREDENTIALS')
     return statusResponse({
       code: 401,

@@ -1,20 +1,18 @@
-/** `mintonce ui`: the web UI on loopback, for the cluster and the user of a kubeconfig. */
+/** `mintonce ui`: the web UI on loopback, for the user of a kubeconfig or the token of `--server`. */
 
 import { spawn } from 'node:child_process'
 import { platform } from 'node:os'
-import type { Fetch } from '../../core/deps.ts'
 import { visible } from '../../core/text.ts'
+import type { LocalCaller } from '../../core/web-ui.ts'
 import { withWebUi } from '../../handlers/web-ui.ts'
 import { createDeps } from '../../node/command-services.ts'
 import { serve } from '../../node/server.ts'
 import { originOf, whyNotListening } from './address.ts'
 import { createGate } from './gate.ts'
-import { createRelay } from './relay.ts'
+import { createRelay, type Destinations } from './relay.ts'
 
-interface UiOptions {
-  /** The name of the kubeconfig context. `fetch` authenticates as its user. */
-  readonly context: string
-  readonly fetch: Fetch
+interface UiOptions extends Destinations {
+  readonly caller: LocalCaller
   /** Undefined opens all namespaces. */
   readonly namespace: string | undefined
   readonly group: string
@@ -28,10 +26,10 @@ const ADDRESS = '127.0.0.1'
 
 /** Resolves when the server listens. */
 export async function serveUi(options: UiOptions): Promise<void> {
-  const { context, fetch, namespace, group, port, print, complain } = options
+  const { caller, namespace, group, port, print, complain } = options
   const { log } = createDeps({ logLevel: 'warn' })
-  const settings = { group, namespace, caller: { from: 'kubeconfig', context } } as const
-  const gate = createGate(withWebUi(createRelay(fetch, group), settings, log))
+  const settings = { group, namespace, caller }
+  const gate = createGate(withWebUi(createRelay(options, group), settings, log))
   const serving = await serve({ app: gate, group, port, address: ADDRESS, drainMs: 0, log }).catch(
     (cause: unknown) => {
       throw new Error(whyNotListening(cause, `${ADDRESS}:${port}`, '--port'), { cause })
@@ -39,7 +37,8 @@ export async function serveUi(options: UiOptions): Promise<void> {
   )
 
   const origin = originOf(serving)
-  print(`The web UI for the context ${visible(context)} is at\n\n  ${origin}${gate.uiPath}\n`)
+  const source = caller.from === 'server' ? caller.url : `the context ${caller.context}`
+  print(`The web UI for ${visible(source)} is at\n\n  ${origin}${gate.uiPath}\n`)
   print('Anyone with this URL can mint as you from this machine. Press Ctrl-C to stop.')
   if (options.opensBrowser) openBrowser(`${origin}${gate.ticketPath}`, complain)
 }

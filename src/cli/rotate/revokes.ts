@@ -38,7 +38,7 @@ export async function revokeAccounts(services: RotateServices, login: Login): Pr
 }
 
 /** The status can name accounts that have left the spec. The active one comes first. */
-function findAccounts(login: Login): readonly Name[] {
+export function findAccounts(login: Login): readonly Name[] {
   const all = [...recordedPasswords(login), ...accountNames(login)]
   const distinct = new Map(
     all.map(({ namespace, name }) => [fullName({ namespace, name }), { namespace, name }]),

@@ -9,6 +9,7 @@ import { printingAfter, warnOfLockout } from './lockout.ts'
 import { FIELD_MANAGER, type StoredLogin } from './login-api.ts'
 import { warnOfOperatorReports } from './operator-reports.ts'
 import { type Revokes, revokeAccounts } from './revokes.ts'
+import { findClusterProblem } from './same-cluster.ts'
 import { EXIT, type RotateServices } from './services.ts'
 
 export interface RotateOptions {
@@ -26,6 +27,11 @@ export async function rotate(services: RotateServices, name: Name, options: Rota
   const login = await readLogin(services, name, options)
   if (!login) return EXIT.failed
   if (!options.force && !(await checkAdminSecret(services, login))) return EXIT.failed
+  const problem = await findClusterProblem(services, login, options.isLeaked)
+  if (problem) {
+    services.complain(`${problem}. Nothing was revoked or rotated`)
+    return EXIT.failed
+  }
   if (!options.isLeaked) return rotateLogin(services, login, options)
 
   const warned = warnOfLockout(services, login)

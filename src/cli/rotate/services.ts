@@ -1,10 +1,13 @@
-/** The dependencies of `mintonce rotate`. It cannot mint or read a Secret, and therefore never sees a password. */
+/** The dependencies of `mintonce rotate`. It cannot mint or read the data of a Secret, and therefore never sees a password. */
 import type { Client } from '../../client/client.ts'
+import type { ServerCheck } from '../../kubectl/server/same-cluster.ts'
 import type { LoginApi } from './login-api.ts'
 
 export interface RotateServices {
   readonly logins: LoginApi
   readonly mintonce: Pick<Client, 'get' | 'revoke'>
+  /** Set if the mint service may belong to another cluster than the Login. */
+  readonly serverCheck?: ServerCheck | undefined
   /** A new value for `spec.rotation.request`. */
   readonly newRequest: () => string
   readonly now: () => number

@@ -10,13 +10,12 @@ import {
 import { createLoginMetrics } from '../../controllers/logins/metrics.ts'
 import { IDLE_CONNECTION_MS } from '../../controllers/runtime/watch.ts'
 import { formatColumns } from '../../core/columns.ts'
-import { codeOf } from '../../core/error-code.ts'
 import { timeLimit } from '../../core/time-limit.ts'
 import { withUserAgent } from '../../k8s/client/client.ts'
-import { readText } from '../../k8s/node-files.ts'
 import { createHttpsClient } from '../../k8s/node-https.ts'
-import { parseTokenFile } from '../../k8s/node-in-cluster.ts'
 import { KUBE_ORIGIN } from '../../k8s/send.ts'
+import { openTokenFile, readCaFile } from '../../kubectl/server/files.ts'
+import type { ServerOptions } from '../../kubectl/server/options.ts'
 import type { DeliverCommand } from '../flags/controllers.ts'
 import { nameInstance, openControllerProcess } from './controller-process.ts'
 import { print } from './process.ts'
@@ -57,15 +56,10 @@ async function deliverOnce(options: LoginControllerOptions, timeoutMs: number) {
   return states.length > 0 && states.every(([, state]) => isLoginReady(state)) ? 0 : 1
 }
 
-/** The token is read for each call, because the kubelet renews it. */
-async function reachServer({ url, tokenFile, caFile }: NonNullable<DeliverCommand['server']>) {
-  const readFile = (flag: string, path: string) =>
-    readText(path).catch((error) => {
-      throw new Error(`--${flag} ${path}: cannot be read (${codeOf(error)})`)
-    })
-  const token = async () => parseTokenFile(await readFile('token-file', tokenFile))
-  await token()
-  const tls = caFile === undefined ? {} : { ca: await readFile('ca-file', caFile) }
+/** The controller runs where an administrator has put it, so it calls any URL directly. */
+async function reachServer({ url, tokenFile, caFile }: ServerOptions) {
+  const token = await openTokenFile(tokenFile)
+  const tls = caFile === undefined ? {} : { ca: await readCaFile(caFile) }
   const client = createHttpsClient(undefined, tls, IDLE_CONNECTION_MS)
   return { baseUrl: url, token, fetch: (request: Request) => client.fetch(request) }
 }

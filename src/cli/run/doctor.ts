@@ -5,14 +5,21 @@ import { formatTable } from '../doctor/finding.ts'
 import { selectCluster } from '../doctor/select-cluster.ts'
 import type { DoctorCommand } from '../flags/doctor.ts'
 import { openCluster } from '../shared/cluster/connect.ts'
+import { openMintService, readServer } from './mint-service.ts'
 
 export async function runDoctor(
-  { cluster, namespace, output }: Omit<DoctorCommand, 'is'>,
+  { cluster, server: given, namespace, output }: Omit<DoctorCommand, 'is'>,
   print: (text: string) => void,
 ): Promise<number> {
+  const server = readServer(given, { isRequired: false })
   const access = await openCluster(cluster)
-  const found = await examine((request) => access.fetch(request), namespace)
-  const findings = found.map((finding) => ({ ...finding, remedy: selectCluster(cluster, finding.remedy) }))
+  const fetch = (request: Request) => access.fetch(request)
+  const direct = server && { url: server.url, open: () => openMintService(server, { ...cluster, fetch }) }
+  const found = await examine(fetch, namespace, direct)
+  const findings = found.map((finding) => ({
+    ...finding,
+    remedy: selectCluster(cluster, finding.remedy, server),
+  }))
   print(output === 'json' ? JSON.stringify({ findings }, undefined, 2) : formatTable(findings))
   return findings.some(({ level }) => level === 'error') ? 1 : 0
 }

@@ -3,20 +3,22 @@
 import { createClient } from '../../client/client.ts'
 import { sleep } from '../../core/time-limit.ts'
 import { KUBE_ORIGIN } from '../../k8s/send.ts'
-import { AGGREGATED_GROUP } from '../../kubectl/flags.ts'
 import type { ImportCommand } from '../flags/import.ts'
 import { runImportCommand } from '../import/commands.ts'
 import { serversThrough } from '../import/open-server.ts'
 import type { ImportServices } from '../import/services.ts'
 import { openCluster } from '../shared/cluster/connect.ts'
+import { openMintService, readServer } from './mint-service.ts'
 import { complain, print } from './process.ts'
 import { startProgress } from './progress.ts'
 import { tunnelsThrough } from './tunnel.ts'
 
 /** Returns the exit code. */
 export async function runImport(command: ImportCommand): Promise<number> {
+  const server = command.mintService && readServer(command.mintService, { isRequired: true })
   const access = await openCluster(command.cluster)
   const fetch = (request: Request) => access.fetch(request)
+  const mintService = await openMintService(server, { ...command.cluster, fetch })
   const progress = startProgress()
   const services: ImportServices = {
     print,
@@ -25,10 +27,13 @@ export async function runImport(command: ImportCommand): Promise<number> {
     sleep,
     now: Date.now,
     progress: progress.report,
-    mintonce: createClient({ baseUrl: KUBE_ORIGIN, fetch, group: AGGREGATED_GROUP }),
+    mintonce: createClient({ baseUrl: KUBE_ORIGIN, fetch: mintService.fetch, group: mintService.group }),
+    serverCheck: mintService.serverCheck,
     namespace: access.namespace,
     cluster: command.cluster,
     withServer: serversThrough(tunnelsThrough(command.cluster)),
   }
-  return runImportCommand(command, services).finally(progress.stop)
+  const code = await runImportCommand(command, services).finally(progress.stop).finally(mintService.close)
+  if (code !== 0) await mintService.advise(access.namespace)
+  return code
 }

@@ -1,9 +1,9 @@
-/** `mintonce dev` and `mintonce ui`: connect `src/cli/local-server` to a cluster or to the sandbox. */
+/** `mintonce dev`: connects `src/cli/local-server` to a cluster or to the sandbox. */
 
 import type { Config } from '../../config/config.ts'
 import { type Send, sendOver } from '../../k8s/send.ts'
 import type { App } from '../../node/server.ts'
-import type { DevCommand, UiCommand } from '../flags/local.ts'
+import type { DevCommand } from '../flags/local.ts'
 import { clusterBanner, type Endpoint, sandboxBanner } from '../local-server/banner.ts'
 import { extraGroupOf, listen, warnUnlessReady } from '../local-server/dev.ts'
 import { type ClusterOptions, openCluster } from '../shared/cluster/connect.ts'
@@ -58,12 +58,4 @@ async function openSandbox(
   const { openShowcase } = await import('../local-server/showcase.ts')
   const { kube, addWebUi, accounts } = await openShowcase(options)
   return { send: sendOver(kube), addWebUi, banner: (endpoint) => sandboxBanner(endpoint, accounts) }
-}
-
-/** Resolves when the server listens. */
-export async function runUi(command: UiCommand): Promise<void> {
-  const { serveUi } = await import('../local-server/ui.ts')
-  exitOnSignal()
-  const { context, fetch } = await openCluster(command.cluster)
-  await serveUi({ ...command, context, fetch, print, complain })
 }

@@ -3,6 +3,9 @@ import { type Config, readConfig } from '../../config/config.ts'
 import { readText } from '../../k8s/node-files.ts'
 import { parseSettings } from '../../k8s/node-yaml.ts'
 
+/** A mistake in the options that shows only together with the environment. The exit code is 2. */
+export class UsageError extends Error {}
+
 export const print = (text: string): void => {
   process.stdout.write(`${text}\n`)
 }

@@ -6,27 +6,36 @@ import type { Fetch } from '../../core/deps.ts'
 import { toTimestamp } from '../../core/text.ts'
 import { sleep } from '../../core/time-limit.ts'
 import { KUBE_ORIGIN } from '../../k8s/send.ts'
-import { AGGREGATED_GROUP } from '../../kubectl/flags.ts'
+import { ServerError } from '../../kubectl/server/error.ts'
 import type { RotateCommand } from '../flags/rotate.ts'
 import { createLoginApi } from '../rotate/login-api.ts'
 import { rotate } from '../rotate/rotate.ts'
 import type { RotateServices } from '../rotate/services.ts'
 import { openCluster } from '../shared/cluster/connect.ts'
+import { openMintService, readServer } from './mint-service.ts'
 import { complain, print } from './process.ts'
 
 /** Returns the exit code. */
 export async function runRotate(command: RotateCommand): Promise<number> {
+  const server = readServer(command.server, { isRequired: command.isLeaked })
   const access = await openCluster(command.cluster)
   const fetch: Fetch = (request) => access.fetch(request)
+  const mintService = await openMintService(server, { ...command.cluster, fetch }).catch((error: unknown) => {
+    throw error instanceof ServerError ? new Error(`${error.message}. Nothing was revoked or rotated`) : error
+  })
   const services: RotateServices = {
     print,
     complain,
     logins: createLoginApi(fetch),
-    mintonce: createClient({ baseUrl: KUBE_ORIGIN, fetch, group: AGGREGATED_GROUP }),
+    mintonce: createClient({ baseUrl: KUBE_ORIGIN, fetch: mintService.fetch, group: mintService.group }),
+    serverCheck: mintService.serverCheck,
     // It must differ from every earlier request. A time or a counter alone could repeat one.
     newRequest: () => `${toTimestamp(Date.now())}-${randomUUID().slice(0, 8)}`,
     now: () => performance.now(),
     sleep,
   }
-  return rotate(services, { namespace: command.namespace ?? access.namespace, name: command.name }, command)
+  const namespace = command.namespace ?? access.namespace
+  const code = await rotate(services, { namespace, name: command.name }, command).finally(mintService.close)
+  if (code !== 0) await mintService.advise(namespace)
+  return code
 }

@@ -7,11 +7,11 @@ import { TunnelError } from '../../kubectl/tunnel/port-forward.ts'
 import { openTunnel } from '../../kubectl/tunnel/tunnel.ts'
 import type { OpenTunnel } from '../import/connect.ts'
 import { ImportError } from '../import/findings.ts'
-import type { ClusterOptions } from '../shared/cluster/connect.ts'
+import { type ClusterOptions, toKubectlFlags } from '../shared/cluster/connect.ts'
 import { complain } from './process.ts'
 
-export function tunnelsThrough({ path, context }: ClusterOptions): OpenTunnel {
-  const flags = [...(path ? [`--kubeconfig=${path}`] : []), ...(context ? [`--context=${context}`] : [])]
+export function tunnelsThrough(cluster: ClusterOptions): OpenTunnel {
+  const flags = toKubectlFlags(cluster)
   return async ({ forward, namespace }) => {
     const kubectl = await openKubectl(flags)
     const failure = `the Service ${namespace}/${forward.resource.replace('svc/', '')} cannot be reached through a tunnel`

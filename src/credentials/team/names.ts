@@ -1,4 +1,5 @@
 /** The names of a person's account in a team. The mint service and the operator both derive them, and must agree. */
+import { cutWords, shorten, toMemberCredential, toWords } from '../../core/person-names.ts'
 import { shortDigest } from '../secret/value-location.ts'
 
 export interface Team {
@@ -23,9 +24,6 @@ export const MAX_PERSON_BYTES = 1024
 /** MySQL's limit is the lowest. */
 const MAX_USERNAME = 32
 const DIGEST_LENGTH = 8
-const MAX_SHORT_NAME = 14
-/** SQL would need quotes for a leading digit. PostgreSQL, its operators and its clouds reserve the prefixes. */
-const BAD_START = /^(\d|(pg|cnpg|rds)(_|$))/
 
 /** The Credential that the team's members mint. */
 export const teamCredential = ({ set, name }: Pick<Team, 'set' | 'name'>): string => `${set}.${name}`
@@ -39,29 +37,7 @@ export function namePerson(team: Team, person: string): PersonNames {
     0,
     DIGEST_LENGTH,
   )
-  const shortName = shorten(person)
-  const readable = cutWords(`${shortName}_${toWords(team.name)}`, MAX_USERNAME - DIGEST_LENGTH - 1)
-  return {
-    credential: `${teamCredential(team)}.${shortName.replaceAll('_', '-')}-${digest}`,
-    username: `${readable}_${digest}`,
-  }
+  const readable = cutWords(`${shorten(person)}_${toWords(team.name)}`, MAX_USERNAME - DIGEST_LENGTH - 1)
+  const username = `${readable}_${digest}`
+  return { credential: toMemberCredential(teamCredential(team), person, username), username }
 }
-
-/** `oidc:Jane.Doe@example.org` becomes `jane_doe`, and `system:serviceaccount:ci:deployer` becomes `deployer`. */
-function shorten(person: string): string {
-  const [withoutDomain = ''] = person.split('@')
-  const withoutIssuer = withoutDomain
-    .split(/[:#/|\\]/)
-    .map(toWords)
-    .findLast(Boolean)
-  const name = withoutIssuer ?? 'user'
-  return cutWords(BAD_START.test(name) ? `u${name}` : name, MAX_SHORT_NAME)
-}
-
-/** Lower-case ASCII letters and digits, with one `_` between words. Accents are dropped. */
-function toWords(text: string): string {
-  const plain = text.normalize('NFKD').replace(/\p{M}/gu, '').toLowerCase()
-  return plain.match(/[a-z0-9]+/g)?.join('_') ?? ''
-}
-
-const cutWords = (words: string, maxLength: number): string => words.slice(0, maxLength).replace(/_$/, '')

@@ -4,13 +4,15 @@ import { send } from '../../client/call.ts'
 import type { Credential } from '../../client/client.ts'
 import type { Fetch } from '../../core/deps.ts'
 import { createCalls } from '../calls.ts'
+import type { Connection } from '../connection.ts'
 import { EXIT, KubectlError } from '../exit-codes.ts'
-import { BASE_URL, type Kubectl } from '../kubectl.ts'
+import { BASE_URL } from '../kubectl.ts'
+import { isPersonal } from './describe.ts'
 import { askForPermissions, type Permissions } from './permissions.ts'
+import { tryPermissions } from './trials.ts'
 
 export interface Cluster {
-  readonly kubectl: Kubectl
-  readonly group: string
+  readonly connection: Connection
   /** For each request. */
   readonly limitMs: number
 }
@@ -24,6 +26,8 @@ export interface Account {
 export interface Found {
   readonly namespace: string
   readonly permissions: Permissions
+  /** With `--server`, the caller is not the user of the kubeconfig. */
+  readonly isOfToken: boolean
   readonly mayList: boolean
   readonly accounts: readonly Account[]
   /** A Role names these, but they do not exist. */
@@ -34,13 +38,13 @@ export interface Found {
 export const MOST_NAMESPACES = 100
 const AT_ONCE = 10
 
-const callsFor = ({ kubectl, group }: Cluster, namespace: string, name = '') =>
-  createCalls({ verb: 'mint', group, namespace, name, dryRun: true }, kubectl, () => undefined)
+const callsFor = ({ connection: { mintService, group } }: Cluster, namespace: string, name = '') =>
+  createCalls({ verb: 'mint', group, namespace, name, dryRun: true }, mintService, () => undefined)
 
 const fetchOf =
-  ({ kubectl, limitMs }: Cluster): Fetch =>
+  ({ connection, limitMs }: Cluster): Fetch =>
   (request) =>
-    kubectl.fetch(request, limitMs)
+    connection.cluster.fetch(request, limitMs)
 
 /** Throws a KubectlError if the caller is not signed in, or mintonce cannot be reached. */
 export async function findInNamespace(cluster: Cluster, namespace: string): Promise<Found> {
@@ -48,12 +52,13 @@ export async function findInNamespace(cluster: Cluster, namespace: string): Prom
   const isForbidden = !listed.ok && listed.status === 403
   if (!listed.ok && !isForbidden) throw new KubectlError(listed.code, listed.lines.join('\n'))
 
-  const permissions = await askForPermissions(fetchOf(cluster), {
-    verb: 'mint',
-    group: cluster.group,
+  const permissions = await findPermissions(cluster, namespace, listed.ok ? listed.value : undefined)
+  const found = {
     namespace,
-  })
-  const found = { namespace, permissions, mayList: listed.ok }
+    permissions,
+    isOfToken: cluster.connection.server !== undefined,
+    mayList: listed.ok,
+  }
   if (permissions.to !== 'names') {
     const credentials = listed.ok ? listed.value : []
     const accounts = credentials.map((credential) => ({ name: credential.metadata.name, credential }))
@@ -62,6 +67,29 @@ export async function findInNamespace(cluster: Cluster, namespace: string): Prom
   const read = await inBatches(permissions.names, (name) => readAccount(cluster, namespace, name))
   const missing = permissions.names.filter((_, index) => read[index] === undefined)
   return { ...found, accounts: read.filter((account) => account !== undefined), missing }
+}
+
+/** `listed` is undefined if the caller may not list the Credentials. */
+function findPermissions(
+  cluster: Cluster,
+  namespace: string,
+  listed: readonly Credential[] | undefined,
+): Promise<Permissions> {
+  const { group, server } = cluster.connection
+  const askKubernetes = () => askForPermissions(fetchOf(cluster), { verb: 'mint', group, namespace })
+  if (!server) return askKubernetes()
+
+  const trial = (name: string) =>
+    callsFor(cluster, namespace, name).issue('mint', { dryRun: true }, cluster.limitMs)
+  return tryPermissions(trial, async () => {
+    if (listed) {
+      const names = listed.filter((each) => !isPersonal(each)).map(({ metadata }) => metadata.name)
+      return { names, isComplete: true }
+    }
+    // The token and the kubeconfig often belong to the same person.
+    const ofKubeconfig = await askKubernetes()
+    return { names: ofKubeconfig.to === 'names' ? ofKubeconfig.names : [], isComplete: false }
+  })
 }
 
 /** Undefined if there is no such account. */

@@ -2,12 +2,11 @@
  * Handles `kubectl mint` without a name. The caller may be a script with an empty variable, which must not mistake the
  * list for its password. The list is therefore printed to standard error, and the command fails with a usage error.
  */
-import { isName } from '../../client/address.ts'
 import { formatColumns } from '../../core/columns.ts'
 import { visible } from '../../core/text.ts'
 import type { Unnamed } from '../command-line.ts'
+import { type Connection, openConnection } from '../connection.ts'
 import { EXIT, KubectlError } from '../exit-codes.ts'
-import { AGGREGATED_GROUP } from '../flags.ts'
 import type { Io } from '../io.ts'
 import { describeCredential, isPersonal } from './describe.ts'
 import {
@@ -22,29 +21,33 @@ import {
 
 /** Keeps a script that passes an empty name from hanging. */
 const REQUEST_TIMEOUT_MS = 10_000
+/** With `--server`, Knative may have to start a pod first. */
+const COLD_START_TIMEOUT_MS = 40_000
 
-export async function showMintable(command: Unnamed, io: Io): Promise<number> {
+export async function showMintable(command: Unnamed, words: readonly string[], io: Io): Promise<number> {
   if (command.needsName)
     io.say('error: a credential is missing: give its name, as in "kubectl mint -n NAMESPACE NAME"')
-  const lines = await listMintable(command, io).catch((error: unknown) => {
+  let connection: Connection | undefined
+  const lines: string[] = []
+  try {
+    connection = await openConnection(command.target, io)
+    const limitMs = command.timeoutMs ?? (connection.server ? COLD_START_TIMEOUT_MS : REQUEST_TIMEOUT_MS)
+    lines.push(...(await listMintable(command, { connection, limitMs })))
+  } catch (error) {
     if (!(error instanceof KubectlError)) throw error
-    return ['What you can mint could not be listed:', ...error.message.split('\n')]
-  })
-  for (const line of lines) io.say(visible(line))
+    lines.push('What you can mint could not be listed:', ...error.message.split('\n'))
+  } finally {
+    connection?.close()
+  }
+  for (const line of [...lines, ...((await connection?.advise(words)) ?? [])]) io.say(visible(line))
   return EXIT.usage
 }
 
 async function listMintable(
-  { target, timeoutMs, allNamespaces }: Unnamed,
-  io: Io,
+  { target, allNamespaces }: Unnamed,
+  cluster: Cluster,
 ): Promise<readonly string[]> {
-  const kubectl = await io.open(target.flags)
-  const group = target.group ?? (io.env.MINTONCE_API_GROUP || AGGREGATED_GROUP)
-  const namespace = target.namespace ?? kubectl.namespace
-  const invalid = [group, namespace].find((name): boolean => !isName(name))
-  if (invalid) throw new KubectlError(EXIT.usage, `error: ${invalid} is not a valid API group or namespace`)
-  const cluster = { kubectl, group, limitMs: timeoutMs ?? REQUEST_TIMEOUT_MS }
-
+  const { namespace } = cluster.connection
   const here = await findInNamespace(cluster, namespace)
   if (allNamespaces) return listEverywhere(cluster, here)
   if (hasMintable(here)) return [...toTable([here]), ...listCaveats([here]), HOW_TO_LOG_IN]
@@ -122,10 +125,12 @@ function adviseOnNamespace({ permissions, mayList, accounts, missing }: Found): 
     : []
 }
 
-const adviseOnPermissions = ({ permissions, missing }: Found): string[] =>
-  permissions.to === 'all' || missing.length > 0
-    ? []
+function adviseOnPermissions({ permissions, missing, isOfToken }: Found): string[] {
+  if (permissions.to === 'all' || missing.length > 0) return []
+  return isOfToken
+    ? ['If you should be in a team, ask an administrator for its name, and try to mint it.']
     : ['If you should be in a team, send an administrator the output of "kubectl auth whoami".']
+}
 
 function listCaveats(all: readonly Found[]): string[] {
   const lines = all.flatMap(({ namespace, missing }) =>
@@ -136,10 +141,13 @@ function listCaveats(all: readonly Found[]): string[] {
   )
   if (all.some(({ accounts }) => accounts.some(isDelivered)))
     lines.push('Accounts whose passwords go to a Login are left out.')
-  if (all.some(({ permissions }) => permissions.to === 'names' && !permissions.isComplete))
-    lines.push(
-      'This cluster lists only some of your permissions. A name that is missing here may still work.',
-    )
+  const partial = all.find(({ permissions }) => permissions.to === 'names' && !permissions.isComplete)
+  if (partial) {
+    const why = partial.isOfToken
+      ? 'The permissions of a token cannot be listed'
+      : 'This cluster lists only some of your permissions'
+    lines.push(`${why}. A name that is missing here may still work.`)
+  }
   if (all.some(({ permissions }) => permissions.to === 'unknown'))
     lines.push('This cluster does not list your permissions. To check a name, mint it with --dry-run=server.')
   return lines

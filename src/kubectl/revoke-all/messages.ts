@@ -2,11 +2,12 @@
 import type { Credential } from '../../client/client.ts'
 import { shellWord } from '../../core/text.ts'
 import type { RevokeAll } from '../command-line.ts'
+import type { Attempt } from '../exit-codes.ts'
 import { isUnapplied } from '../wait.ts'
 import { findNearNames, isKnown, isOtherSpelling, namesIn, passwordStateOf } from './choose.ts'
 
 /** The command, with its defaults filled in. */
-export type Search = RevokeAll & { readonly group: string; readonly namespace: string }
+export type Search = RevokeAll & Pick<Attempt, 'group' | 'namespace' | 'server'>
 
 const MAX_SUGGESTIONS = 5
 

@@ -6,9 +6,9 @@ import { sleep } from '../../core/time-limit.ts'
 import { type Called, createCalls } from '../calls.ts'
 import { EXIT, type Exit, type ExitCode, WORTH_RETRYING } from '../exit-codes.ts'
 import type { Io } from '../io.ts'
-import type { Kubectl } from '../kubectl.ts'
 import { adviseOnOpenSessions, adviseOnPoolers, SESSIONS_STAY } from '../open-sessions.ts'
 import { WHAT_NEXT } from '../output.ts'
+import type { Transport } from '../transport.ts'
 import { isApplied, isUnapplied, judgeApplied } from '../wait.ts'
 import { needsRepeat, passwordStateOf } from './choose.ts'
 import {
@@ -53,10 +53,12 @@ interface Progress {
 }
 
 /** Returns the exit code. After several failures, that is the lowest of theirs. */
-export async function revokeAll(search: Search, kubectl: Kubectl, io: Io): Promise<number> {
+export async function revokeAll(search: Search, mintService: Transport, io: Io): Promise<number> {
   const { subject, dryRun, waitMs } = search
   const codes: ExitCode[] = []
-  const context = createContext(search, kubectl, io, () => codes.push(dryRun ? EXIT.failed : EXIT.unknown))
+  const context = createContext(search, mintService, io, () =>
+    codes.push(dryRun ? EXIT.failed : EXIT.unknown),
+  )
   const { say } = context
   const listed = await context.list()
   if (!listed.ok) {
@@ -105,7 +107,7 @@ export async function revokeAll(search: Search, kubectl: Kubectl, io: Io): Promi
   return codes.toSorted((one, other) => one - other)[0] ?? EXIT.done
 }
 
-function createContext(search: Search, kubectl: Kubectl, io: Io, onUnprinted: () => void): Context {
+function createContext(search: Search, mintService: Transport, io: Io, onUnprinted: () => void): Context {
   const { group, namespace, allNamespaces, dryRun, reason, timeoutMs } = search
   const said = new Set<string>()
   let hasServerWarned = false
@@ -114,7 +116,7 @@ function createContext(search: Search, kubectl: Kubectl, io: Io, onUnprinted: ()
     said.add(line)
   }
   const callsFor = (address: { namespace: string; name: string }) =>
-    createCalls({ ...address, verb: 'revoke', group, dryRun }, kubectl, say)
+    createCalls({ ...address, verb: 'revoke', group, dryRun }, mintService, say)
   return {
     search,
     say,

@@ -2,6 +2,7 @@
 import type { Credential, Issued } from '../../client/client.ts'
 import type { Called, Calls } from '../calls.ts'
 import type { Issue } from '../command-line.ts'
+import type { Connection } from '../connection.ts'
 import { flagValues } from '../flags.ts'
 import { type LoanRequest, requestLoan } from './loan.ts'
 
@@ -11,10 +12,16 @@ export interface Obtained extends Issued {
   readonly borrowed?: { readonly ageMs: number; readonly keep: boolean }
 }
 
-export const requestFor = (passwordId: string, { target }: Issue): LoanRequest => ({
-  passwordId,
-  as: flagValues(target.flags, 'as').at(-1),
-})
+interface Context {
+  readonly command: Issue
+  readonly connection: Pick<Connection, 'server'>
+  readonly calls: Calls
+}
+
+export function requestFor(passwordId: string, { command, connection }: Context): LoanRequest {
+  const as = flagValues(command.target.flags, 'as').at(-1)
+  return { passwordId, as, impersonator: as && connection.server?.identify() }
+}
 
 /** These flags ask for something that only minting provides. */
 export const needsNewPassword = ({ run, expirationSeconds, preconditions }: Issue): boolean =>
@@ -23,9 +30,9 @@ export const needsNewPassword = ({ run, expirationSeconds, preconditions }: Issu
 /** Undefined if the command should mint. A failed check is an error, because minting would lock the lenders out. */
 export async function borrow(
   lenders: readonly string[],
-  command: Issue,
-  calls: Calls,
+  context: Context,
 ): Promise<Called<Obtained> | undefined> {
+  const { command, calls } = context
   const { force, reason, timeoutMs } = command
   const [trial, read] = await Promise.all([
     calls.issue('mint', { dryRun: true, force, reason }, timeoutMs),
@@ -45,7 +52,7 @@ export async function borrow(
   const mintedTtlMs = status.expiresAt ? Date.parse(status.expiresAt) - now : Number.POSITIVE_INFINITY
   if (remainingMs < mintedTtlMs / 2) return undefined
 
-  const loan = await requestLoan(lenders, requestFor(id, command))
+  const loan = await requestLoan(lenders, requestFor(id, context))
   if (!loan) return undefined
   const { password, keep } = loan
   return {

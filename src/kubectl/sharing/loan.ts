@@ -8,6 +8,8 @@ export interface LoanRequest {
   readonly passwordId: string
   /** `--as`. Someone who impersonates a member does not get the password that the member has minted. */
   readonly as: string | undefined
+  /** With `--as` and `--server`, a digest of the identity in the token. Two impersonators never share a password. */
+  readonly impersonator?: string | undefined
 }
 
 export interface Loan {
@@ -19,7 +21,8 @@ export interface Loan {
 /** A command that Ctrl-Z has stopped accepts connections, but never responds. */
 const LENDER_TIMEOUT_MS = 3000
 
-const encode = ({ passwordId, as }: LoanRequest): string => JSON.stringify({ passwordId, as })
+const encode = ({ passwordId, as, impersonator }: LoanRequest): string =>
+  JSON.stringify({ passwordId, as, impersonator })
 
 /** Returns the connection handler of a lender. */
 export const lend = (expected: LoanRequest, loan: Loan) => (socket: Socket) => {

@@ -11,8 +11,8 @@ import { codeOf } from '../../core/error-code.ts'
 import { visible } from '../../core/text.ts'
 import type { Called, Calls } from '../calls.ts'
 import type { Issue } from '../command-line.ts'
+import type { Connection } from '../connection.ts'
 import type { Attempt } from '../exit-codes.ts'
-import type { Kubectl } from '../kubectl.ts'
 import { borrow, needsNewPassword, type Obtained, requestFor } from './borrow.ts'
 import { lend } from './loan.ts'
 import { lockAccount, type Unlock } from './lock.ts'
@@ -21,7 +21,7 @@ import { ALONE, findTerminals, joinTerminals, type Leaving } from './terminals.t
 
 interface Context {
   readonly command: Issue & Attempt
-  readonly kubectl: Kubectl
+  readonly connection: Connection
   readonly calls: Calls
   readonly say: (line: string) => void
 }
@@ -43,10 +43,15 @@ const uidOf = ({ metadata, spec, status }: Credential): string | undefined =>
   spec.team && status.password.origin === 'NotIssued' ? undefined : metadata.uid
 
 export function createSharing(credential: Credential | undefined, context: Context): Sharing {
-  const { command, kubectl, calls, say } = context
+  const { command, connection, calls, say } = context
   const folder = terminalsFolder()
   // Under a team's name, each person has their own user.
-  const keyOf = (username: string) => [kubectl.server ?? '', command.namespace, command.name, username]
+  const keyOf = (username: string) => [
+    connection.mintService.server ?? '',
+    command.namespace,
+    command.name,
+    username,
+  ]
   const member = credential?.spec.team === command.name ? keyOf(credential.spec.user) : undefined
   let uid = credential && uidOf(credential)
   const lock = async () => member && lockAccount({ key: member, uid }, folder).catch(() => undefined)
@@ -57,7 +62,7 @@ export function createSharing(credential: Credential | undefined, context: Conte
     if (!member || needsNewPassword(command)) return undefined
     // `join` reports a folder that cannot be used.
     const lenders = await findTerminals({ key: member, uid }, folder).catch(() => [])
-    return lenders.length > 0 ? borrow(lenders, command, calls) : undefined
+    return lenders.length > 0 ? borrow(lenders, context) : undefined
   }
 
   async function announce({ status, borrowed }: Obtained): Promise<void> {
@@ -65,7 +70,7 @@ export function createSharing(credential: Credential | undefined, context: Conte
     // Only an AccountSet terminates sessions, and only a password that expires may be left to a command that could be killed.
     if (!id || !accountSet || !expiresAt) return
     const keep = borrowed?.keep ?? command.run?.keep ?? false
-    const serve = person ? lend(requestFor(id, command), { password, keep }) : undefined
+    const serve = person ? lend(requestFor(id, context), { password, keep }) : undefined
     const passwordId = borrowed ? undefined : id
     uid ??= await readUid()
     const account = { key: keyOf(username), uid }

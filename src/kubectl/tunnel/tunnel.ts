@@ -6,7 +6,7 @@ import { pipeline } from 'node:stream/promises'
 import { codeOf } from '../../core/error-code.ts'
 import type { Forward } from '../../k8s/node-route.ts'
 import { EXIT, KubectlError } from '../exit-codes.ts'
-import type { Kubectl } from '../kubectl.ts'
+import type { Transport } from '../transport.ts'
 import { findPod } from './find-pod.ts'
 import { connectThroughKubectl, HOST, SOCKET, startPortForward, TunnelError } from './port-forward.ts'
 import { type Connect, reuseConnection } from './reuse-connection.ts'
@@ -25,7 +25,7 @@ export interface Tunnel {
 }
 
 interface Cluster {
-  readonly kubectl: Kubectl
+  readonly kubectl: Transport
   readonly namespace: string
   /** The flags that are passed on to kubectl. */
   readonly flags: readonly string[]

@@ -31,7 +31,7 @@ export function Account({ namespace, name }: Address) {
     <div class="view">
       <ObjectTitle list="Accounts" section="accounts" namespace={namespace} name={name}>
         {/* The URL of `mintonce ui` contains a secret and works only on this machine. */}
-        {credential && settings.caller.from !== 'kubeconfig' && (
+        {credential && ['proxy', 'sandbox'].includes(settings.caller.from) && (
           <CopyButton what="link" text={() => location.href} />
         )}
         {credential && offers.revoke && (

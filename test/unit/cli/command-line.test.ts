@@ -32,7 +32,7 @@ const convert = (more: object = {}) => ({
   ...more,
 })
 const sweep = (path?: string, context?: string) => ({ is: 'sweep', cluster: { path, context } })
-const UI = { is: 'ui', cluster: {}, group: 'credentials.cozystack.io', port: 0, opensBrowser: true }
+const UI = { is: 'ui', cluster: {}, server: {}, port: 0, opensBrowser: true }
 const parse = (line: string) => parseCommandLine(line.split(' ').filter((word) => word !== ''))
 const HOOK = 'convert hook --platform-namespace cozy-system'
 
@@ -108,10 +108,10 @@ test.each([
     'convert job --platform-namespace cozy-system --deadline 5',
     convert({ part: 'job', definitions: [], deadlineSeconds: 5 }),
   ],
-  ['doctor', { is: 'doctor', cluster: {}, output: 'table' }],
+  ['doctor', { is: 'doctor', cluster: {}, server: {}, output: 'table' }],
   [
     'doctor --kubeconfig /a -n b -o json',
-    { is: 'doctor', cluster: { path: '/a' }, namespace: 'b', output: 'json' },
+    { is: 'doctor', cluster: { path: '/a' }, server: {}, namespace: 'b', output: 'json' },
   ],
   ['ui', UI],
   ['ui -n db --port 8000 --no-browser', { ...UI, namespace: 'db', port: 8000, opensBrowser: false }],

@@ -50,7 +50,11 @@ async function attempt({
     }),
     ...failures,
   }
-  return borrow([dead, silent, lender], commandWith(...flags), calls as Calls)
+  return borrow([dead, silent, lender], {
+    command: commandWith(...flags),
+    connection: { server: undefined },
+    calls: calls as Calls,
+  })
 }
 
 test.each<[string, Case]>([

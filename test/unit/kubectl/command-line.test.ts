@@ -64,7 +64,11 @@ test('the flags of kubectl are passed on', () => {
     '--as-uid=7',
     '--as-user-extra=a=b',
   ]
-  expect(issue(...flags, '--group=example.org', NAME).target).toEqual({ group: 'example.org', flags })
+  expect(issue(...flags, '--group=example.org', NAME).target).toEqual({
+    group: 'example.org',
+    flags,
+    server: {},
+  })
 })
 
 test.each(['', 'credential/', 'credentials.credentials.cozystack.io/'])('a name may follow %j', (prefix) => {

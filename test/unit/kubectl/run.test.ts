@@ -85,7 +85,8 @@ describe('exit codes', () => {
     ['no backend', text(503, 'service unavailable\n'), 7],
   ])('%s', async (_what, respond, code) => {
     const { stdout, stderr, requests, ...ended } = await runWith(respond)
-    expect({ code: ended.code, calls: requests.length }, stderr).toEqual({ code, calls: 1 })
+    const calls = requests.filter(({ url }) => url.includes('/credentials/')).length
+    expect({ code: ended.code, calls }, stderr).toEqual({ code, calls: 1 })
     if (code === 0) return
     expect(stdout).toBe('')
     expect(stderr).toMatch(/^(error|Error from server \(\w+\)): ./)

@@ -13,6 +13,7 @@ import type { ImportServices } from '../services.ts'
 import { readLoginManifest } from '../verify/folder.ts'
 import type { ApplicationState, State } from '../verify/state.ts'
 import { listOf } from '../wording.ts'
+import { requireSameCluster } from './same-cluster.ts'
 
 export interface FolderContext {
   readonly folder: string
@@ -44,6 +45,8 @@ export async function readPostponedLogin(
       `the Credential for ${entry} cannot be read: ${why}. Apply the folder, and wait until the AccountSet is ready`,
     )
   }
+
+  await requireSameCluster(services, answer.value.metadata)
 
   const { credentials, secret } = read(LOGIN_SPEC, (await readLoginManifest(folder, application)).spec)
   if (secret.name && secret.name !== login)

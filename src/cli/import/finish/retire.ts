@@ -12,6 +12,7 @@ import { withRetry } from '../verify/checklist.ts'
 import { type ApplicationState, hasOldPassword, keptApplicationOf, type UserState } from '../verify/state.ts'
 import { editLoginsFile, updateLoginsFile } from './logins-file.ts'
 import { createPostponedLogin, type FolderContext, requireSafeToCreate } from './postponed-login.ts'
+import { requireSameCluster } from './same-cluster.ts'
 
 interface RetireContext extends FolderContext {
   /** When to stop waiting. */
@@ -43,6 +44,11 @@ export async function requireRetirable(user: UserState, context: FolderContext):
     throw new ImportError(
       `the entry ${account.name} of the AccountSet is not for ${username}, so nothing was changed. Restore that entry as import wrote it, and apply the folder`,
     )
+  if (account)
+    await requireSameCluster(context.services, {
+      namespace: set.metadata.namespace,
+      name: `${set.metadata.name}.${account.name}`,
+    })
 }
 
 /** Returns the sentences to print. */

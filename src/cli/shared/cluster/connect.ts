@@ -12,6 +12,12 @@ export interface ClusterOptions {
   readonly context: string | undefined
 }
 
+/** Selects the same cluster for kubectl. */
+export const toKubectlFlags = ({ path, context }: ClusterOptions): readonly string[] => [
+  ...(path ? [`--kubeconfig=${path}`] : []),
+  ...(context ? [`--context=${context}`] : []),
+]
+
 /**
  * Opens a kubeconfig and prints the cause of any authentication failure, because a failed call carries only an error
  * code.

@@ -15,7 +15,10 @@ import type { ApplicationDefinition, HelmRelease, StoredSecret } from '../../../
 export interface KnativeService {
   readonly metadata?: k8s.V1ObjectMeta
   readonly spec?: { readonly template: k8s.V1PodTemplateSpec }
-  readonly status?: { readonly conditions?: readonly k8s.V1Condition[] }
+  readonly status?: {
+    readonly conditions?: readonly k8s.V1Condition[]
+    readonly address?: { readonly url?: string }
+  }
 }
 
 /** Times are typed as Date, but arrive as text: read them with `age`. */

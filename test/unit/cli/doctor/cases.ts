@@ -41,8 +41,10 @@ export async function complaints(cluster: Cluster, namespace?: string): Promise<
   const findings = await cluster.examine(namespace)
   for (const value of [VERIFIER, btoa(VERIFIER), 'hunter2'])
     expect(JSON.stringify(findings)).not.toContain(value)
+  // Every run on Knative without --server has this finding, which server.test.ts covers.
+  const isRoutine = (check: string, object: string) => check === 'api' && object === 'ksvc/mintonce'
   return findings.flatMap(({ level, check, object, problem, remedy }) =>
-    level === 'ok' ? [] : `${level} ${check} ${object}: ${problem} => ${remedy}`,
+    level === 'ok' || isRoutine(check, object) ? [] : `${level} ${check} ${object}: ${problem} => ${remedy}`,
   )
 }
 

@@ -1,6 +1,7 @@
 /** A Kubernetes API for `doctor`, which serves a list of objects: the shipped manifests, as a healthy cluster has them. */
 import { readdir } from 'node:fs/promises'
 import { examine } from '../../../../src/cli/doctor/doctor.ts'
+import type { DirectServer } from '../../../../src/cli/doctor/server.ts'
 import { caCertificate, newKey, servingCertificate } from '../../../../src/node/certificates.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { readObjects } from '../../../support/pages/page.ts'
@@ -93,7 +94,8 @@ export function createCluster(way: 'none' | 'apiserver' | 'knative') {
     remove: (kind: string, name: string) =>
       void cluster.objects.splice(cluster.objects.indexOf(cluster.find(kind, name)), 1),
     add: (...more: readonly Anything[]) => void cluster.objects.push(...more.map(live)),
-    examine: (namespace?: string) => examine((request) => answer(cluster, request), namespace),
+    examine: (namespace?: string, server?: DirectServer) =>
+      examine((request) => answer(cluster, request), namespace, server),
   }
   for (const { kind, spec, webhooks = [] } of cluster.objects) {
     for (const holder of kind === 'APIService' ? [spec] : webhooks.map((each: Anything) => each.clientConfig))

@@ -438,7 +438,8 @@ test('sets the exit code, and prints remedies that target the same cluster', asy
     JSON.stringify({ clusters, contexts: [{ name: 'prod', context: { cluster: 'c' } }] }),
   )
   let printed = ''
-  const run = () => runDoctor({ cluster, namespace: undefined, output: 'json' }, (text) => (printed = text))
+  const run = () =>
+    runDoctor({ cluster, server: {}, namespace: undefined, output: 'json' }, (text) => (printed = text))
 
   expect(await run().finally(() => server.close().closeAllConnections())).toBe(1)
   expect(printed).toContain(`"kubectl --kubeconfig '${cluster.path}' --context prod delete apiservice`)

@@ -15,10 +15,11 @@ const LOGINS = `/apis/${DELIVERY_API}/namespaces/db/logins`
 
 function openRelay(answer: Fetch = async () => Response.json({})) {
   const passed: Request[] = []
-  const relay = createRelay((request) => {
+  const cluster: Fetch = (request) => {
     passed.push(request)
     return answer(request)
-  }, GROUP)
+  }
+  const relay = createRelay({ mintService: cluster, cluster }, GROUP)
   const fetch: Fetch = async (request) => {
     const readBody: ReadBody = async (maxBytes) => {
       const bytes = new Uint8Array(await request.arrayBuffer())

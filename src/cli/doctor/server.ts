@@ -1,0 +1,79 @@
+/** Checks a mint service that has no APIService, by calling it at `--server`. */
+import { send } from '../../client/call.ts'
+import type { CredentialList } from '../../client/client.ts'
+import type { Fetch } from '../../core/deps.ts'
+import { KUBE_ORIGIN } from '../../k8s/send.ts'
+import { ServerError } from '../../kubectl/server/error.ts'
+import { describeComparison, type ServerCheck } from '../../kubectl/server/same-cluster.ts'
+import { error, fine, type Remark, skipped } from './finding.ts'
+import type { Installation } from './installation.ts'
+
+export interface DirectServer {
+  readonly url: string
+  /** Throws a ServerError. */
+  readonly open: () => Promise<{
+    readonly fetch: Fetch
+    readonly group: string
+    readonly serverCheck: ServerCheck | undefined
+    readonly close: () => void
+  }>
+}
+
+const REMEDY = 'follow the message, and run doctor again'
+
+/** Lists Credentials, which takes the token, an access review and a read of Secrets. */
+export async function checkServer(
+  { url, open }: DirectServer,
+  namespace: string | undefined,
+): Promise<readonly Remark[]> {
+  const object = `the mint service at ${url}`
+  const service = await open().catch((cause: unknown) => {
+    if (cause instanceof ServerError) return cause
+    throw cause
+  })
+  if (service instanceof ServerError) return [error(object, service.message, REMEDY, ['pods'])]
+
+  const apiVersion = `${service.group}/v1alpha1`
+  const path = `/apis/${apiVersion}${namespace ? `/namespaces/${namespace}` : ''}/credentials`
+  const call = { url: `${KUBE_ORIGIN}${path}`, apiVersion, kind: 'CredentialList', query: { limit: 1 } }
+  const listed = await send<CredentialList>(service.fetch, undefined, call).finally(service.close)
+  if (!listed.ok) {
+    const { failure } = listed
+    if (failure.kind !== 'status' || failure.code !== 403)
+      return [error(object, failure.message, REMEDY, ['rights', 'pods'])]
+    const narrow = namespace ? '' : ', or name a namespace with -n'
+    return [
+      skipped(
+        object,
+        failure.message,
+        `bind the ClusterRole mintonce:view to the user of the token${narrow}`,
+      ),
+    ]
+  }
+
+  if (!service.serverCheck) return [fine(object)]
+  const [credential] = listed.value.items
+  const comparison = credential
+    ? await service.serverCheck.compare(credential)
+    : ({ is: 'unknown', why: 'it lists no account' } as const)
+  if (comparison.is === 'same') return [fine(object)]
+  const problem = describeComparison(url, comparison)
+  return comparison.is === 'unknown'
+    ? [
+        fine(object),
+        skipped(object, problem, 'name a namespace with -n in which you may read an account Secret'),
+      ]
+    : [error(object, problem, 'correct --server, or name its cluster with --context')]
+}
+
+/** Without `--server`. `installation` is undefined for a worker. */
+export function skipServer(installation: Installation | undefined): readonly Remark[] {
+  const url = installation?.knative?.status?.address?.url ?? 'URL'
+  return [
+    skipped(
+      installation?.name ?? 'the mint service',
+      'no request was sent to it, because it has no APIService',
+      `run doctor with --server ${url} and --token-file`,
+    ),
+  ]
+}

@@ -1,0 +1,16 @@
+/** `--server`, `--token-file` and `--ca-file`, for the commands that use Credentials. */
+import type { OptionValues, Command as Parser } from 'commander'
+import { type GivenServer, SERVER_HELP } from '../../kubectl/server/options.ts'
+
+export const addServerOptions = (parser: Parser): Parser =>
+  parser
+    .option('--server <URL>', SERVER_HELP.url)
+    .option('--token-file <PATH>', SERVER_HELP.tokenFile)
+    .option('--ca-file <PATH>', SERVER_HELP.caFile)
+
+/** The environment supplies the defaults later, when the command runs. */
+export const serverOf = ({ server, tokenFile, caFile }: OptionValues): GivenServer => ({
+  url: server,
+  tokenFile,
+  caFile,
+})

@@ -1,0 +1,102 @@
+/** Connects a command to the mint service, either through the cluster's APIService or at the URL of `--server`. */
+import { isName } from '../../client/address.ts'
+import type { Fetch } from '../../core/deps.ts'
+import { visible } from '../../core/text.ts'
+import { TIMEOUT_MS } from '../../k8s/client/client.ts'
+import { openKubectlOrDirect } from '../../kubectl/open.ts'
+import { adviseOnKnative, noticeMissingApi } from '../../kubectl/server/advice.ts'
+import { connectToServer, type Server } from '../../kubectl/server/connect.ts'
+import {
+  AGGREGATED_GROUP,
+  chooseServer,
+  DIRECT_GROUP,
+  type GivenServer,
+  type ServerOptions,
+} from '../../kubectl/server/options.ts'
+import { compareWithCluster, type ServerCheck } from '../../kubectl/server/same-cluster.ts'
+import { type ClusterOptions, toKubectlFlags } from '../shared/cluster/connect.ts'
+import { complain, UsageError } from './process.ts'
+
+export interface ServerChoice extends ServerOptions {
+  readonly group: string
+}
+
+/**
+ * Applies the defaults from the environment. Undefined selects the APIService. Throws a UsageError. A command that can
+ * do without the mint service ignores a `MINTONCE_SERVER` that was exported without a token.
+ */
+export function readServer(
+  given: GivenServer,
+  { isRequired }: { readonly isRequired: boolean },
+): ServerChoice | undefined {
+  const { env } = process
+  const hasFlags = Object.values(given).some((value) => value !== undefined)
+  if (!isRequired && !hasFlags && !env.MINTONCE_TOKEN_FILE) return undefined
+  const options = chooseServer(given, env)
+  if (typeof options === 'string') throw new UsageError(options)
+  const group = env.MINTONCE_API_GROUP || DIRECT_GROUP
+  if (options && !isName(group))
+    throw new UsageError(`MINTONCE_API_GROUP: ${visible(group)} is not a valid API group`)
+  return options && { ...options, group }
+}
+
+/** Throws a ServerError. */
+export const openServer = (options: ServerOptions, cluster: ClusterOptions): Promise<Server> =>
+  connectToServer(options, {
+    env: process.env,
+    cluster: {
+      open: (flags, needsProxy) =>
+        openKubectlOrDirect(flags, (text) => process.stderr.write(text), needsProxy),
+      flags: toKubectlFlags(cluster),
+      say: (line) => complain(line.replace(/^error: /, '')),
+    },
+  })
+
+/** The cluster of the kubeconfig. */
+interface Cluster extends ClusterOptions {
+  readonly fetch: Fetch
+}
+
+export interface MintService {
+  readonly fetch: Fetch
+  readonly group: string
+  /** Undefined if the mint service is known to belong to the cluster. */
+  readonly serverCheck: ServerCheck | undefined
+  /** After a failure, explains an installation without an APIService. */
+  readonly advise: (namespace: string) => Promise<void>
+  readonly close: () => void
+}
+
+/** Throws a ServerError. */
+export async function openMintService(
+  choice: ServerChoice | undefined,
+  cluster: Cluster,
+): Promise<MintService> {
+  if (!choice) {
+    const { fetch, mayBeMissing } = noticeMissingApi(cluster.fetch)
+    const advise = async (namespace: string) => {
+      if (mayBeMissing()) await printKnativeAdvice(cluster.fetch, AGGREGATED_GROUP, namespace)
+    }
+    return { fetch, group: AGGREGATED_GROUP, serverCheck: undefined, advise, close: () => undefined }
+  }
+
+  const server = await openServer(choice, cluster)
+  const limited: Fetch = (request) =>
+    cluster.fetch(new Request(request, { signal: AbortSignal.timeout(TIMEOUT_MS) }))
+  return {
+    fetch: (request) => server.fetch(request),
+    group: choice.group,
+    serverCheck: server.isTunneled
+      ? undefined
+      : { url: choice.url, compare: (credential) => compareWithCluster(limited, credential) },
+    advise: async () => undefined,
+    close: server.close,
+  }
+}
+
+/** Prints nothing unless mintonce runs on Knative. */
+export async function printKnativeAdvice(fetch: Fetch, group: string, namespace: string): Promise<void> {
+  const words = ['mintonce', ...process.argv.slice(2)]
+  const lines = await adviseOnKnative(fetch, { words, group, namespace })
+  if (lines.length > 0) complain(lines.map(visible).join('\n'))
+}

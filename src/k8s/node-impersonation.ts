@@ -1,0 +1,33 @@
+import type { HeaderLists } from './node-https.ts'
+
+/** As written in a kubeconfig's user. */
+export interface Impersonation {
+  readonly as?: string | undefined
+  readonly 'as-uid'?: string | undefined
+  readonly 'as-groups'?: readonly string[]
+  readonly 'as-user-extra'?: Readonly<Record<string, readonly string[]>>
+}
+
+export const toImpersonationHeaders = (whom: Impersonation = {}): HeaderLists =>
+  toHeaderLists({
+    'impersonate-user': whom.as,
+    'impersonate-group': whom['as-groups'],
+    'impersonate-uid': whom['as-uid'],
+    ...Object.fromEntries(
+      Object.entries(whom['as-user-extra'] ?? {}).map(([key, values]) => [
+        `impersonate-extra-${encodeURIComponent(key)}`,
+        values,
+      ]),
+    ),
+  })
+
+/** Encodes headers for Kubernetes, and leaves out those without a value. */
+export const toHeaderLists = (headers: object): HeaderLists =>
+  Object.fromEntries(
+    Object.entries(headers)
+      .map(([name, values]) => [name.toLowerCase(), [values || []].flat().map(headerValue)] as const)
+      .filter(([, values]) => values.length > 0),
+  )
+
+/** Kubernetes expects UTF-8, and `node:http` writes one byte per character. Token files end with a newline. */
+const headerValue = (value: unknown): string => Buffer.from(String(value).trim()).toString('latin1')

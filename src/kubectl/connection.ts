@@ -1,0 +1,149 @@
+/** Connects a plugin to the mint service, either through the cluster's APIService or at the URL of `--server`. */
+import { isName } from '../client/address.ts'
+import { findKubeconfigFiles } from '../k8s/node-files.ts'
+import { toImpersonationHeaders } from '../k8s/node-impersonation.ts'
+import type { KubectlScope } from './command-line.ts'
+import { EXIT, KubectlError } from './exit-codes.ts'
+import { flagValues } from './flags.ts'
+import { readImpersonation, withoutImpersonation } from './impersonation.ts'
+import type { Io } from './io.ts'
+import { readPodNamespace } from './kubeconfig.ts'
+import type { Kubectl } from './kubectl.ts'
+import { adviseOnKnative, noticeMissingApi } from './server/advice.ts'
+import type { Server } from './server/connect.ts'
+import { rethrowForPlugin } from './server/error.ts'
+import { chooseServer, defaultGroupOf, type ServerOptions } from './server/options.ts'
+import type { Transport } from './transport.ts'
+
+/** The cluster of the kubeconfig, for everything but Credentials. */
+export type Cluster = Pick<Transport, 'fetch' | 'proxySocket'>
+
+export interface Connection {
+  readonly group: string
+  readonly namespace: string
+  /** Carries the calls for Credentials. */
+  readonly mintService: Pick<Kubectl, 'fetch' | 'watch' | 'server' | 'isUnattended'>
+  /** With `--server`, the kubeconfig is read only at the first request. */
+  readonly cluster: Cluster
+  /** False if `--server` is used on a machine without a kubeconfig. */
+  readonly hasCluster: boolean
+  /** Undefined behind an APIService. */
+  readonly server: Server | undefined
+  /** After a failure, explains an installation without an APIService. `words` is the command line. */
+  readonly advise: (words: readonly string[]) => Promise<readonly string[]>
+  readonly close: () => void
+}
+
+/** The options or the environment are invalid. */
+export class Misuse extends KubectlError {
+  readonly problem: string
+
+  constructor(problem: string) {
+    super(EXIT.usage, `error: ${problem}`)
+    this.problem = problem
+  }
+}
+
+type Process = Pick<Io, 'env' | 'open' | 'say'>
+
+/** Sends nothing to the mint service. Throws a KubectlError. See `Io.open` for `needsProxy`. */
+export async function openConnection(
+  target: KubectlScope,
+  io: Process,
+  needsProxy = false,
+): Promise<Connection> {
+  const options = chooseServer(target.server, io.env)
+  if (typeof options === 'string') throw new Misuse(options)
+  const group = target.group ?? (io.env.MINTONCE_API_GROUP || defaultGroupOf(options))
+  if (!isName(group)) throw new Misuse(`MINTONCE_API_GROUP: ${group} is not a valid API group`)
+  return options
+    ? connectDirectly(options, group, target, io)
+    : connectThroughCluster(group, target, io, needsProxy)
+}
+
+async function connectThroughCluster(
+  group: string,
+  target: KubectlScope,
+  io: Process,
+  needsProxy: boolean,
+): Promise<Connection> {
+  const kubectl = await io.open(target.flags, needsProxy)
+  const namespace = checkNamespace(target.namespace ?? kubectl.namespace)
+  const { fetch, mayBeMissing } = noticeMissingApi(kubectl.fetch)
+  return {
+    group,
+    namespace,
+    mintService: { ...kubectl, fetch },
+    cluster: kubectl,
+    hasCluster: true,
+    server: undefined,
+    advise: async (words) =>
+      mayBeMissing() ? adviseOnKnative(kubectl.fetch, { words, group, namespace }) : [],
+    close: () => undefined,
+  }
+}
+
+async function connectDirectly(
+  options: ServerOptions,
+  group: string,
+  { flags, ...target }: KubectlScope,
+  { env, say, ...io }: Process,
+): Promise<Connection> {
+  const open = openOnce(io.open)
+  const hasCluster = findKubeconfigFiles(flagValues(flags, 'kubeconfig').at(-1), env).length > 0
+  const findNamespace = () => (hasCluster ? readContextNamespace(open(flags)) : readPodNamespace(env))
+  const namespace = checkNamespace(target.namespace ?? (await findNamespace()) ?? 'default')
+  // Node's HTTP code is slow to load, and kubectl does not need it.
+  const { connectToServer } = await import('./server/connect.ts')
+  const server = await connectToServer(options, {
+    env,
+    headers: toImpersonationHeaders(readImpersonation(flags)),
+    // The impersonated user needs no permission for the gateway, just as they need none to reach kube-apiserver.
+    cluster: { open, flags: withoutImpersonation(flags), say },
+  }).catch(rethrowForPlugin)
+  return {
+    group,
+    namespace,
+    mintService: {
+      server: options.url,
+      isUnattended: true,
+      fetch: (request, timeoutMs) => server.fetch(request, timeoutMs).catch(rethrowForPlugin),
+    },
+    cluster: {
+      fetch: async (request, timeoutMs) => (await open(flags, true)).fetch(request, timeoutMs),
+      proxySocket: async (signal) => (await open(flags, true)).proxySocket?.(signal),
+    },
+    hasCluster,
+    server,
+    advise: async () => [],
+    close: server.close,
+  }
+}
+
+/** All tunnels then share one `kubectl proxy`, and one run of a credential plugin. */
+function openOnce(open: Io['open']): Io['open'] {
+  const opened = new Map<string, Promise<Kubectl>>()
+  return (flags, needsProxy) => {
+    const key = JSON.stringify(flags)
+    const kubectl = opened.get(key) ?? open(flags, needsProxy)
+    opened.set(key, kubectl)
+    return kubectl
+  }
+}
+
+async function readContextNamespace(opening: Promise<Kubectl>): Promise<string> {
+  try {
+    return (await opening).namespace
+  } catch (error) {
+    if (!(error instanceof KubectlError)) throw error
+    throw new KubectlError(
+      error.exitCode,
+      `${error.message}\nTo call --server without the kubeconfig, name the namespace with -n.`,
+    )
+  }
+}
+
+function checkNamespace(namespace: string): string {
+  if (isName(namespace)) return namespace
+  throw new Misuse(`the kubeconfig: ${namespace} is not a valid namespace`)
+}

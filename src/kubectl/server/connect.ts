@@ -1,0 +1,138 @@
+/** Calls the mint service at `--server` with the token of `--token-file`. The credentials of a kubeconfig never go there. */
+import { isIP } from 'node:net'
+import { isRedirect } from '../../client/advice.ts'
+import { codeOf, isUntrusted, wasNeverSent } from '../../core/error-code.ts'
+import { parseJson, textAt } from '../../core/json.ts'
+import { certificatesAmong } from '../../core/pem.ts'
+import { createHttpsClient, type HeaderLists, type TlsOptions } from '../../k8s/node-https.ts'
+import { VERSION } from '../../version.ts'
+import { BY_STATUS, EXIT } from '../exit-codes.ts'
+import { ServerError } from './error.ts'
+import { openTokenFile, readCaFile } from './files.ts'
+import type { Env, ServerOptions } from './options.ts'
+import { findTunnelTarget } from './route.ts'
+import { explainRejection, identifyToken } from './token.ts'
+import type { TunnelCluster } from './tunnel.ts'
+
+export interface Server {
+  readonly options: ServerOptions
+  /** Uses only the path of the request's URL. Rejects with a ServerError if it is certain that nothing was changed. */
+  readonly fetch: (request: Request, timeoutMs?: number) => Promise<Response>
+  /** A digest of the identity in the token. */
+  readonly identify: () => string
+  /** Requests pass through the cluster of the kubeconfig, so the server belongs to that cluster. */
+  readonly isTunneled: boolean
+  readonly close: () => void
+}
+
+interface Context {
+  readonly env: Env
+  readonly cluster: TunnelCluster
+  /** The impersonation headers. */
+  readonly headers?: HeaderLists
+}
+
+/** Covers a cold start on Knative, followed by the deadline of the mint service. */
+const DEFAULT_TIMEOUT_MS = 60_000
+
+/** Reads the files and opens any tunnel, but sends no request. Throws a ServerError. */
+export async function connectToServer(options: ServerOptions, context: Context): Promise<Server> {
+  const url = new URL(options.url)
+  const target = await findTunnelTarget(url, context.env)
+  const readToken = await openTokenFile(options.tokenFile)
+  let token = await readToken()
+  const tls = await readTls(url, options)
+  const tunnel = target && (await (await import('./tunnel.ts')).openServerTunnel(target, context.cluster))
+  const address = tunnel ? `${url.protocol}//${tunnel.host}:${tunnel.port}${url.pathname}` : url.href
+  const client = createHttpsClient(address, tls)
+
+  async function fetch(request: Request, timeoutMs = DEFAULT_TIMEOUT_MS): Promise<Response> {
+    // A file that is being rewritten, or was deleted by the user's command, must not prevent a revocation.
+    token = await readToken().catch(() => token)
+    const sent = token
+    const headers = {
+      ...context.headers,
+      // A gateway routes by this header, also at the end of a tunnel.
+      host: url.host,
+      authorization: `Bearer ${sent}`,
+      'user-agent': request.headers.get('User-Agent') ?? `kubectl-mintonce/${VERSION}`,
+    }
+    const signal = AbortSignal.any([request.signal, AbortSignal.timeout(timeoutMs)])
+    const response = await client.fetch(new Request(request, { signal }), headers).catch((error: unknown) => {
+      throw wasNeverSent(error) ? explainUnsent(error, options) : error
+    })
+    return response.status >= 300 && response.status < 500 ? checkRejection(response, url, sent) : response
+  }
+
+  return {
+    options,
+    fetch,
+    identify: () => identifyToken(token),
+    isTunneled: tunnel !== undefined,
+    close() {
+      client.close()
+      tunnel?.close()
+    },
+  }
+}
+
+async function readTls({ hostname }: URL, { caFile }: ServerOptions): Promise<TlsOptions> {
+  // The certificate must match the URL, not the local end of a tunnel.
+  const name = isIP(hostname.replace(/^\[|\]$/g, '')) ? {} : { servername: hostname }
+  if (caFile === undefined) return name
+  const ca = await readCaFile(caFile)
+  if (certificatesAmong(ca).length > 0) return { ...name, ca }
+  throw new ServerError(EXIT.usage, `--ca-file ${caFile}: the file has no certificate in PEM format`)
+}
+
+/** Explains an error that occurred before the request had a connection. */
+function explainUnsent(error: unknown, { url, caFile }: ServerOptions): ServerError {
+  const code = codeOf(error) ?? 'no reason'
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
+    return new ServerError(EXIT.failed, `the certificate of ${url} is for another hostname. Check --server`)
+  if (code === 'CERT_HAS_EXPIRED')
+    return new ServerError(
+      EXIT.failed,
+      `the certificate of ${url} has expired. Ask its administrator to renew it`,
+    )
+  if (isUntrusted(code)) {
+    const advice = caFile ? `Check that ${caFile} has the CA that signed it` : 'Give its CA with --ca-file'
+    return new ServerError(EXIT.failed, `the certificate of ${url} is not trusted (${code}). ${advice}`)
+  }
+  if (/^(EPROTO$|ERR_SSL_)/.test(code))
+    return new ServerError(
+      EXIT.failed,
+      `the TLS handshake with ${url} failed (${code}). Check that this port serves HTTPS`,
+    )
+  const reason = code === 'ABORT_ERR' ? 'timed out' : code
+  return new ServerError(
+    EXIT.unavailable,
+    `cannot connect to ${url} (${reason}). Check --server, and that the server is running`,
+  )
+}
+
+/** Passes on a rejection by the mint service. Throws a ServerError if something else has responded. */
+async function checkRejection(response: Response, url: URL, token: string): Promise<Response> {
+  const { status, headers } = response
+  const text = await response.text()
+  if (isRedirect(status)) {
+    // The rest of the address may hold a secret of a sign-in page.
+    const origin = URL.parse(headers.get('Location') ?? '', url.href)?.origin
+    const where = origin && origin !== url.origin ? ` to ${origin}` : ''
+    throw new ServerError(
+      EXIT.failed,
+      `${url.origin} responded with a redirect (${status})${where}, and a token never follows one. Set --server to the address of the mint service itself`,
+    )
+  }
+  const body = parseJson(text)
+  const isStatus = textAt(body, 'kind') === 'Status'
+  if (status === 401) {
+    const message = explainRejection(token, isStatus ? textAt(body, 'message') : undefined, Date.now())
+    return Response.json({ kind: 'Status', code: status, reason: 'Unauthorized', message }, { status })
+  }
+  if (isStatus) return new Response(text, { status, headers })
+  throw new ServerError(
+    BY_STATUS[status] ?? EXIT.failed,
+    `${url.origin} responded with ${status}, but not as a mint service does. Check --server, and any gateway in front of the service`,
+  )
+}

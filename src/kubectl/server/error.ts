@@ -1,0 +1,20 @@
+import { EXIT, type ExitCode, KubectlError } from '../exit-codes.ts'
+
+/** A call to the server of `--server` failed before anything was changed. The message never contains the token. */
+export class ServerError extends Error {
+  readonly exitCode: ExitCode
+  /** `mintonce/client` passes on the message of an error with one of these codes. */
+  readonly code: 'NO_CREDENTIALS' | 'SERVER_UNUSABLE'
+  readonly neverSent = true
+
+  constructor(exitCode: ExitCode, message: string) {
+    super(message)
+    this.exitCode = exitCode
+    this.code = exitCode === EXIT.forbidden ? 'NO_CREDENTIALS' : 'SERVER_UNUSABLE'
+  }
+}
+
+/** For `catch` in the plugins, which print a KubectlError. */
+export function rethrowForPlugin(error: unknown): never {
+  throw error instanceof ServerError ? new KubectlError(error.exitCode, `error: ${error.message}`) : error
+}

@@ -1,0 +1,45 @@
+/** Reads the files of `--token-file` and `--ca-file`. */
+import { statSync } from 'node:fs'
+import { codeOf } from '../../core/error-code.ts'
+import { isBearerToken } from '../../core/headers.ts'
+import { readText } from '../../k8s/node-files.ts'
+import { EXIT } from '../exit-codes.ts'
+import { ServerError } from './error.ts'
+import { isDescriptor } from './options.ts'
+
+/**
+ * Returns a function that provides the token for each call. It reads a regular file again, because the kubelet replaces
+ * it. A pipe can be read only once. Throws a ServerError if there is no token.
+ */
+export async function openTokenFile(path: string): Promise<() => Promise<string>> {
+  const first = await readToken(path)
+  const isRegular = !isDescriptor(path) && statSync(path, { throwIfNoEntry: false })?.isFile()
+  return isRegular ? () => readToken(path) : async () => first
+}
+
+async function readToken(path: string): Promise<string> {
+  const token = (await readOption('token-file', path)).trim()
+  if (isBearerToken(token)) return token
+  const problem =
+    token === ''
+      ? 'it is empty. Check the command that writes it'
+      : 'it must contain only the token, on one line and without "Bearer"'
+  throw new ServerError(
+    EXIT.forbidden,
+    `${nameOf('token-file', path)}: the token file holds no token: ${problem}`,
+  )
+}
+
+export const readCaFile = (path: string): Promise<string> => readOption('ca-file', path)
+
+const readOption = (flag: string, path: string): Promise<string> =>
+  readText(path).catch((error: unknown) => {
+    throw new ServerError(EXIT.usage, `${nameOf(flag, path)}: cannot be read (${codeOf(error)})`)
+  })
+
+/** A JSON Web Token starts with `{"` in base64. */
+const JWT = /eyJ[\w-]*\.[\w-]+\./
+
+/** People pass a token where its file belongs, and a message must not repeat it. */
+const nameOf = (flag: string, path: string): string =>
+  JWT.test(path) ? `--${flag} was given a token instead of a path` : `--${flag} ${path}`

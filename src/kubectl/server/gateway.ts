@@ -1,0 +1,69 @@
+/**
+ * Finds the Service whose pods receive the requests for a Service name. The Service of a Knative route has no pods. It is
+ * either an ExternalName of the gateway, or headless with the cluster IP of the gateway as its endpoint.
+ */
+import type { Fetch } from '../../core/deps.ts'
+import { parseJson, textAt } from '../../core/json.ts'
+import { parseServiceHost } from '../../core/service-host.ts'
+import { type EndpointSlice, slicesOf } from '../../k8s/endpoint-slices.ts'
+import { BY_STATUS, EXIT, KubectlError } from '../exit-codes.ts'
+import { BASE_URL } from '../kubectl.ts'
+import type { ServicePort } from './route.ts'
+
+interface Service {
+  readonly metadata: { readonly name: string; readonly namespace: string }
+  readonly spec: {
+    readonly externalName?: string
+    readonly clusterIP?: string
+    readonly selector?: Readonly<Record<string, string>>
+    readonly ports?: readonly { readonly name?: string; readonly port: number }[]
+  }
+}
+
+/** Throws a KubectlError. */
+export async function findGateway(fetch: Fetch, target: ServicePort): Promise<ServicePort> {
+  const { namespace, name, port } = target
+  const { spec } = await read<Service>(fetch, `api/v1/namespaces/${namespace}/services/${name}`)
+  if (Object.keys(spec.selector ?? {}).length > 0) return target
+  if (spec.externalName) return followExternalName(target, spec.externalName)
+
+  const slicesPath = `apis/discovery.k8s.io/v1/namespaces/${namespace}/endpointslices`
+  const slices = await list<EndpointSlice>(fetch, slicesPath, { labelSelector: slicesOf(name) })
+  const [endpoint] = slices.flatMap(({ endpoints }) => endpoints ?? [])
+  if (endpoint?.targetRef?.kind === 'Pod') return target
+  const [address] = endpoint?.addresses ?? []
+  if (!address)
+    throw unsupported(
+      target,
+      'has no endpoints, as with a service mesh or before Knative reports it as ready',
+    )
+
+  const services = await list<Service>(fetch, 'api/v1/services', {
+    fieldSelector: `spec.clusterIP=${address}`,
+  })
+  const gateway = services.find((service) => service.spec.clusterIP === address)
+  if (!gateway) throw unsupported(target, `leads to ${address}, which is not the cluster IP of a Service`)
+  // A headless Service does not translate ports.
+  return { namespace: gateway.metadata.namespace, name: gateway.metadata.name, port }
+}
+
+function followExternalName(target: ServicePort, host: string): ServicePort {
+  const { name, namespace, isQualified } = parseServiceHost(host) ?? {}
+  if (name && namespace && isQualified) return { namespace, name, port: target.port }
+  throw unsupported(target, `is an ExternalName of ${host}, which is not a Service`)
+}
+
+const unsupported = ({ namespace, name }: ServicePort, problem: string): KubectlError =>
+  new KubectlError(EXIT.failed, `the Service ${namespace}/${name} ${problem}`)
+
+async function list<T>(fetch: Fetch, path: string, query: Record<string, string>): Promise<readonly T[]> {
+  return (await read<{ items: T[] }>(fetch, `${path}?${new URLSearchParams(query)}`)).items
+}
+
+async function read<T>(fetch: Fetch, path: string): Promise<T> {
+  const response = await fetch(new Request(`${BASE_URL}/${path}`))
+  const body = parseJson(await response.text())
+  if (response.ok && body !== undefined) return body as T
+  const message = textAt(body, 'message') ?? `the cluster responded with ${response.status}`
+  throw new KubectlError(BY_STATUS[response.status] ?? EXIT.failed, message)
+}

@@ -1,0 +1,75 @@
+/**
+ * Checks that `--server` and the kubeconfig belong to the same cluster. A Credential has the UID of its account Secret,
+ * which no other cluster has, not even one that was restored from a backup.
+ */
+import type { Credential } from '../../client/client.ts'
+import type { Fetch } from '../../core/deps.ts'
+import { parseJson, textAt } from '../../core/json.ts'
+import { toMemberCredential } from '../../core/person-names.ts'
+import { EXIT, KubectlError } from '../exit-codes.ts'
+import { BASE_URL } from '../kubectl.ts'
+
+/**
+ * - `different`: the cluster has a Secret of that name with another UID.
+ * - `absent`: the cluster has no such Secret.
+ * - `unknown`: the Secret cannot be read.
+ */
+export type Comparison =
+  { readonly is: 'same' } | { readonly is: 'different' | 'absent' | 'unknown'; readonly why: string }
+
+/** For a command whose server may belong to another cluster. */
+export interface ServerCheck {
+  readonly url: string
+  readonly compare: (credential: Credential) => Promise<Comparison>
+}
+
+const METADATA_ONLY = 'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json'
+
+/** `fetch` calls the cluster of the kubeconfig. A failed read is a result, not an error. */
+export async function compareWithCluster(fetch: Fetch, credential: Credential): Promise<Comparison> {
+  const { namespace, uid } = credential.metadata
+  const results: Comparison[] = []
+  for (const name of secretNamesOf(credential)) {
+    const result = await compareSecret(fetch, { namespace, name, uid })
+    if (result.is === 'same') return result
+    results.push(result)
+  }
+  // A Secret that cannot be read may be the one that matches.
+  const [first] = ['unknown', 'different', 'absent'].flatMap((kind) =>
+    results.filter(({ is }) => is === kind),
+  )
+  return first as Comparison
+}
+
+/** Under a team's name, a member sees their own Secret, or the Secret of the team until they have one. */
+function secretNamesOf({ metadata: { name }, spec: { team, person, user } }: Credential): readonly string[] {
+  const own = team === name && person !== undefined ? [toMemberCredential(team, person, user)] : []
+  return [...own, name].map((credential) => `${credential}.account`)
+}
+
+async function compareSecret(
+  fetch: Fetch,
+  { namespace, name, uid }: { readonly namespace: string; readonly name: string; readonly uid: string },
+): Promise<Comparison> {
+  const secret = `the Secret ${namespace}/${name}`
+  const url = `${BASE_URL}/api/v1/namespaces/${encodeURIComponent(namespace)}/secrets/${encodeURIComponent(name)}`
+  try {
+    const response = await fetch(new Request(url, { headers: { Accept: METADATA_ONLY } }))
+    const found = textAt(parseJson(await response.text()), 'metadata', 'uid')
+    if (response.ok && found === uid) return { is: 'same' }
+    if (response.ok && found) return { is: 'different', why: `${secret} has another UID than its Credential` }
+    if (response.status === 404) return { is: 'absent', why: `the cluster does not have ${secret}` }
+    if (response.status === 403) return { is: 'unknown', why: `you may not get ${secret}` }
+    return { is: 'unknown', why: `${secret} cannot be read (${response.status})` }
+  } catch (error) {
+    // The kubeconfig is missing or invalid.
+    if (error instanceof KubectlError && error.exitCode === EXIT.usage) throw error
+    return { is: 'unknown', why: `${secret} cannot be read, because the cluster did not respond` }
+  }
+}
+
+/** The first part of an error message. The caller adds what to do. */
+export const describeComparison = (url: string, { is, why }: Exclude<Comparison, { is: 'same' }>): string =>
+  is === 'unknown'
+    ? `cannot check that ${url} belongs to the cluster of your kubeconfig: ${why}`
+    : `${url} belongs to another cluster than your kubeconfig: ${why}`
