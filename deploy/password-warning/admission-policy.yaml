@@ -29,9 +29,9 @@ spec:
     - expression: size(variables.withPassword) == 0
       messageExpression: >-
         'spec.users.' + variables.withPassword[0] + '.password has no effect, and any current password still works: '
-        + 'to replace it, run kubectl mint'
+        + 'to replace it, run kubectl mint (with --server on Knative or a worker)'
         + (size(variables.withPassword) > 1 ? '; other users have this field too' : '')
-      message: "a password in spec.users has no effect, and any current password still works: to replace it, run kubectl mint"
+      message: "a password in spec.users has no effect, and any current password still works: to replace it, run kubectl mint (with --server on Knative or a worker)"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

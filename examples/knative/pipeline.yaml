@@ -8,8 +8,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: { name: pipeline, namespace: db }
 rules:
-  # On Knative, Credentials are in this API group.
-  - apiGroups: [core.cozystack.io]
+  - apiGroups: [core.cozystack.io, credentials.cozystack.io]
     resources: [credentials/mint, credentials/revoke]
     resourceNames: [orders.analysts]
     verbs: [create]

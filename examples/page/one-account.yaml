@@ -2,11 +2,11 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: { name: orders.jane, namespace: db }
 rules:
-  - apiGroups: [credentials.cozystack.io]
+  - apiGroups: [core.cozystack.io, credentials.cozystack.io]
     resources: [credentials]
     resourceNames: [orders.jane]
     verbs: [get]
-  - apiGroups: [credentials.cozystack.io]
+  - apiGroups: [core.cozystack.io, credentials.cozystack.io]
     resources: [credentials/mint, credentials/revoke]
     resourceNames: [orders.jane]
     verbs: [create]

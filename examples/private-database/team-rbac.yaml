@@ -3,7 +3,7 @@ kind: Role
 metadata: { name: orders-analysts, namespace: db }
 rules:
   # Read, mint and revoke one's own password.
-  - apiGroups: [credentials.cozystack.io]
+  - apiGroups: [core.cozystack.io, credentials.cozystack.io]
     resources: [credentials, credentials/mint, credentials/revoke]
     resourceNames: [orders.analysts]
     verbs: [get, create]

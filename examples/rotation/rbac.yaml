@@ -6,11 +6,11 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: { name: orders-rotation, namespace: default }
 rules:
-  - apiGroups: [credentials.cozystack.io]
+  - apiGroups: [core.cozystack.io, credentials.cozystack.io]
     resources: [credentials]
     resourceNames: [orders.web-a, orders.web-b]
     verbs: [get]
-  - apiGroups: [credentials.cozystack.io]
+  - apiGroups: [core.cozystack.io, credentials.cozystack.io]
     resources: [credentials/mint, credentials/revoke]
     resourceNames: [orders.web-a, orders.web-b]
     verbs: [create]

@@ -33,7 +33,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: { name: orders-analysts, namespace: tenant-acme }
 rules:
-  - apiGroups: [credentials.cozystack.io]
+  - apiGroups: [core.cozystack.io, credentials.cozystack.io]
     resources: [credentials/mint, credentials/revoke]
     resourceNames: [orders.analysts]
     verbs: [create]

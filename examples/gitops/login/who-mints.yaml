@@ -10,12 +10,12 @@ metadata:
   name: orders-login
   namespace: default
 rules:
-  - apiGroups: [credentials.cozystack.io]
+  - apiGroups: [core.cozystack.io, credentials.cozystack.io]
     resources: [credentials/mint]
     resourceNames: [orders.web]
     verbs: [create]
   # The Job reads the Credential first and mints only if it has not changed since.
-  - apiGroups: [credentials.cozystack.io]
+  - apiGroups: [core.cozystack.io, credentials.cozystack.io]
     resources: [credentials]
     resourceNames: [orders.web]
     verbs: [get]
