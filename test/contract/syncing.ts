@@ -19,6 +19,8 @@ export interface Syncing extends Tenant {
 
 const RBAC = 'rbac.authorization.k8s.io'
 export const SHOP = 'mariadb-shop'
+/** For `shop`: a release whose owner accepts that missing Secrets are seeded. */
+export const SEEDABLE = { metadata: { annotations: { 'credentials.cozystack.io/seed': 'true' } } }
 const LANDED_AT = '2026-10-02T09:14:07Z'
 
 /** The status after a Helm action (`helm.toolkit.fluxcd.io/v2`, Snapshot). */
@@ -37,6 +39,11 @@ export const deployed = {
       version: 1,
     },
   ],
+}
+
+/** The status of a release that was installed long before any grace period. */
+export const deployedLongAgo = {
+  history: [{ ...deployed.history[0], firstDeployed: '2020-01-01T00:00:00Z' }],
 }
 
 /** The status of a release whose current generation is deployed. */

@@ -71,7 +71,7 @@ export const EVENTS = {
     AccountSecretMissing: [
       'Warning',
       'A user of a deployed release has no Secret.',
-      'Mint, [convert](../platform/converting-applications.md) or [seed](../platform/syncing-account-secrets.md#seeding-without-admission-webhooks).',
+      'Mint, [convert](../platform/converting-applications.md) or [seed](../platform/syncing-account-secrets.md#seeding-without-admission-webhooks). The annotation `credentials.cozystack.io/seed` [automates seeding](../platform/syncing-account-secrets.md#seeding-users-that-are-added-later).',
     ],
     AccountSecretUnsound: ['Warning', "The Secret's value is not a valid verifier.", 'Mint.'],
     AccountSecretLeftover: [

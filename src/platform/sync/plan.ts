@@ -23,7 +23,14 @@ import {
 } from '../accounts/release-secret.ts'
 import { referencesTo, valuesFromOf, wired } from '../accounts/values-from.ts'
 import { isAbandonedSeed, isTerminating, needsAdoption } from './existing-secrets.ts'
-import { hasLanded, isNewSince, takesUnreadValues, takesValuesFrom, wasDeployed } from './release-state.ts'
+import {
+  allowsSeeding,
+  hasLanded,
+  isNewSince,
+  takesUnreadValues,
+  takesValuesFrom,
+  wasDeployed,
+} from './release-state.ts'
 import type { ServedRelease } from './served.ts'
 
 type Existing<Is extends ExistingSecret['is']> = Extract<ExistingSecret, { readonly is: Is }>
@@ -120,7 +127,8 @@ function stepsFor(account: NamedAccount, input: PlanInput): readonly Step[] {
 function maySeed({ username }: NamedAccount, input: PlanInput): boolean {
   const { release, rules, seedsDeployed } = input
   if (!wasDeployed(release)) return true
-  if (!seedsDeployed && !isNew(input)) return false
+  const seedsByItself = (allowsSeeding(release) || isNew(input)) && !takesUnreadValues(release)
+  if (!seedsDeployed && !seedsByItself) return false
   // Without the schema, a password that the schema requires counts too.
   const entries = listAccountEntries({ ...rules, schema: undefined }, release)
   return !entries.some((entry) => entry.username === username && entry.hasPassword)
@@ -129,7 +137,7 @@ function maySeed({ username }: NamedAccount, input: PlanInput): boolean {
 /** Without admission, Flux deploys before the first sync. An older record in another Secret reveals a restore. */
 function isNew({ release, secrets, now, graceMs }: PlanInput): boolean {
   const since = now - graceMs
-  if (!isNewSince(release, since) || takesUnreadValues(release)) return false
+  if (!isNewSince(release, since)) return false
   return [...secrets.values()]
     .flatMap(({ metadata }) => readRecord(metadata.annotations)?.history ?? [])
     .every(({ at }) => (parseTimestamp(at) ?? since) > since)

@@ -1,6 +1,6 @@
 import { listAt, own, textAt } from '../../core/json.ts'
 import { parseTimestamp } from '../../core/text.ts'
-import { isSuspended } from '../../credentials/secret/application.ts'
+import { APPLICATION_GROUP, isSuspended } from '../../credentials/secret/application.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'
 import { isAccountSecretOf, referencedSecret, valuesFromOf } from '../accounts/values-from.ts'
 
@@ -30,6 +30,15 @@ export function isNewSince({ metadata, status }: HelmRelease, since: number): bo
   const times = [metadata.creationTimestamp, ...history.map((each) => textAt(each, 'firstDeployed'))]
   return times.every((time) => (parseTimestamp(time ?? '') ?? since) > since)
 }
+
+export const SEED = 'credentials.cozystack.io/seed'
+
+/**
+ * Whether the owner of the release accepts that a missing Secret is seeded. Cozystack rebuilds a HelmRelease at each
+ * update of its application. It keeps only the annotations of the application, and gives them a prefix.
+ */
+export const allowsSeeding = ({ metadata }: HelmRelease): boolean =>
+  [SEED, `${APPLICATION_GROUP}-${SEED}`].some((key) => textAt(metadata.annotations, key) === 'true')
 
 /**
  * Whether Flux has finished applying the current spec: the release is not suspended, its generation is

@@ -3,6 +3,7 @@ import { foreignEvent, regardingSecret } from '../../credentials/events.ts'
 import type { HelmRelease, KubeEvent, StoredSecret } from '../../k8s/objects.ts'
 import { regardingRelease } from '../accounts/regarding.ts'
 import type { Warning } from './plan.ts'
+import { allowsSeeding, SEED } from './release-state.ts'
 
 /** How many further accounts an Event lists. */
 const NAMED = 3
@@ -36,7 +37,7 @@ function describe(release: HelmRelease, warning: Warning): Pick<KubeEvent, 'reas
     case 'missing':
       return {
         reason: 'AccountSecretMissing',
-        note: `user ${warning.account.username} has no Secret ${warning.account.secretName}, and the release has been deployed: mint its password, or convert the one it has; if it never had one, run "mintonce seed -n ${release.metadata.namespace} --release ${release.metadata.name}"`,
+        note: `user ${warning.account.username} has no Secret ${warning.account.secretName}, and ${adviseOnMissing(release)}`,
       }
     case 'leftover':
       return {
@@ -63,6 +64,14 @@ function describe(release: HelmRelease, warning: Warning): Pick<KubeEvent, 'reas
     case 'rejected':
       return { reason: 'AccountRefused', note: warning.message }
   }
+}
+
+function adviseOnMissing(release: HelmRelease): string {
+  const { namespace, name } = release.metadata
+  const remedy = `mint its password, or convert the one it has; if it never had one, run "mintonce seed -n ${namespace} --release ${name}"`
+  return allowsSeeding(release)
+    ? `the annotation ${SEED} does not apply, because the values, a valuesFrom source or the legacy Secret may have a password for it: ${remedy}`
+    : `the release has been deployed: ${remedy}. To have missing Secrets seeded automatically, annotate the application or its HelmRelease with ${SEED}=true`
 }
 
 /** Reports an orphaned Secret whose password may be known. The release is gone, so the Event goes to the Secret. */

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { EVENTS_KEY, FLUX_KEY } from '../../support/backends/settings.ts'
 import { binary, reference, structured } from '../../support/samples/cloud-events.ts'
 import type { Contract } from '../contract.ts'
+import { createSyncing, deployedLongAgo, SEEDABLE } from '../syncing.ts'
 import type { Tenant } from '../tenant.ts'
 
 const CREDENTIAL = 'mariadb-shop.app'
@@ -16,6 +17,13 @@ export function hints({ backend, tenant }: Contract): void {
   const shop = async () => {
     const acme = await tenant()
     await acme.release('MariaDB', 'shop', { users: { app: {} } })
+    return acme
+  }
+  /** Only its annotation allows a seed. */
+  const oldShop = async () => {
+    const acme = await createSyncing({ backend, tenant })
+    await acme.shop({ app: {} }, SEEDABLE)
+    await acme.report(() => deployedLongAgo)
     return acme
   }
   const release = ({ namespace }: Tenant) => ({ namespace, name: 'mariadb-shop' })
@@ -36,6 +44,12 @@ export function hints({ backend, tenant }: Contract): void {
       const before = await acme.secret(CREDENTIAL)
       expect((await post('/events', { ...headers, ...bearer }, body)).status).toBe(204)
       expect(await acme.secret(CREDENTIAL)).toEqual(before)
+    })
+
+    test('seeds an old release that has the seed annotation', async () => {
+      const acme = await oldShop()
+      const { headers, body } = binary(release(acme))
+      await expectSeeded(acme, await post('/events', { ...headers, ...bearer }, body))
     })
 
     test('in structured mode can carry the key in an attribute', async () => {
@@ -135,12 +149,14 @@ export function hints({ backend, tenant }: Contract): void {
 
   describe('a tick', () => {
     test('syncs all releases, unless it immediately follows another tick', async () => {
+      const annotated = await oldShop()
       const acme = await shop()
       const ticks = async () => (await post('/tick', bearer)).status
       // A tick syncs the releases of all earlier tests too, which takes long on a busy machine.
       await expect
         .poll(async () => [await ticks(), await acme.secret(CREDENTIAL)], { interval: 1000, timeout: 90_000 })
         .toEqual([204, expect.anything()])
+      expect(await annotated.secret(CREDENTIAL)).toBeDefined()
       await acme.release('MariaDB', 'second', { users: { app: {} } })
       expect(await ticks()).toBe(204)
       expect(await acme.secret('mariadb-second.app')).toBeUndefined()

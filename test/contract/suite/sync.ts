@@ -2,7 +2,15 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { type Anything, decode } from '../../support/kube.ts'
 import { GROUP } from '../backend.ts'
 import type { Contract } from '../contract.ts'
-import { countsIn, createSyncing, deployed, SHOP, type Syncing } from '../syncing.ts'
+import {
+  countsIn,
+  createSyncing,
+  deployed,
+  deployedLongAgo,
+  SEEDABLE,
+  SHOP,
+  type Syncing,
+} from '../syncing.ts'
 import { adminOfTenant } from '../tenant.ts'
 
 const CREDENTIAL = 'mariadb-shop.app'
@@ -79,6 +87,21 @@ export function sync(context: Contract): void {
       expect(await acme.secret(CREDENTIAL)).toBeUndefined()
       await expect.poll(acme.reasons).toContain('AccountSecretMissing')
       expect((await acme.mint(CREDENTIAL)).status).toBe(201)
+    })
+
+    test.each([
+      ['seeds a user that is added to an old release with the annotation', SEEDABLE, { Created: 1 }, 200],
+      ['does not seed a user that is added to an old release without it', {}, { Warnings: 1 }, 404],
+    ])('%s', async (_, more, counts, status) => {
+      const acme = await syncing()
+      await acme.shop({ app: {} }, more)
+      await acme.mint(CREDENTIAL)
+      await acme.report(() => deployedLongAgo)
+      const minted = await acme.secret(CREDENTIAL)
+      await acme.declare({ app: {}, report: {} })
+      expect(await acme.counts()).toEqual(counts)
+      expect((await acme.get('mariadb-shop.report')).status).toBe(status)
+      expect(await acme.secret(CREDENTIAL)).toEqual(minted)
     })
 
     test('does not seed a user with a legacy password', async () => {

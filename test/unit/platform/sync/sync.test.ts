@@ -103,6 +103,44 @@ describe('a missing Secret', () => {
     expect(await warning('AccountSecretMissing')).toContain(`mintonce seed -n ${TENANT} --release ${RELEASE}`)
   })
 
+  describe('of an old release', () => {
+    const SEED = 'credentials.cozystack.io/seed'
+    const annotate = (annotations: object) =>
+      cluster.admin.change(RELEASE_PATH, ({ metadata }) => Object.assign(metadata, { annotations }))
+    beforeEach(() => installed(LONG_AGO))
+
+    test.each([SEED, `apps.cozystack.io-${SEED}`])(
+      'is seeded by a sweep if the release has %s',
+      async (key) => {
+        await annotate({ [key]: 'true' })
+        expect(await runSweep()).toEqual(swept({ releases: 1, synced: 1, created: 1 }))
+      },
+    )
+
+    test.each(['false', 'True', ''])('is not seeded if the annotation is "%s"', async (value) => {
+      await annotate({ [SEED]: value })
+      expect(await warning('AccountSecretMissing')).toContain(`its HelmRelease with ${SEED}=true`)
+    })
+
+    test.each<Case>([
+      ['an inline password', inline],
+      ['an inline password that the schema requires', () => setSchema({ users: required }).then(inline)],
+      ['unread values', () => setSpec({ valuesFrom: [{ kind: 'Secret', name: 'mine' }] })],
+      ['a legacy password', () => putLegacy()],
+    ])('is not seeded despite the annotation if the release has %s', async (_, arrange) => {
+      await annotate({ [SEED]: 'true' })
+      await arrange()
+      expect(await warning('AccountSecretMissing')).toContain(`the annotation ${SEED} does not apply`)
+    })
+
+    test('is seeded with the annotation, but only admission can add it to valuesFrom', async () => {
+      await annotate({ [SEED]: 'true' })
+      await setRules({ valuesPath: '_accounts' })
+      expect(await cluster.sync()).toEqual({ ...NOTHING, created: [WEB], warnings: 1 })
+      expect(cluster.reasons()).toEqual(['ValuesNotWired'])
+    })
+  })
+
   test('is not seeded for a platform account, even if the cached definition is older', async () => {
     await cluster.services.definitions.load()
     await setRules({ accounts: [{ kind: 'Static', name: 'web', owner: 'platform' }] })
