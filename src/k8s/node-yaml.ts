@@ -11,22 +11,16 @@ import {
 } from 'yaml'
 import { isObject, own } from '../core/json.ts'
 import { createAliasCheck, readSyntax } from './node-yaml-limits.ts'
+import { KUBECTL_SCHEMA } from './node-yaml-scalars.ts'
 
 // These files can hold credentials, so errors give a position and never quote the parser's message.
 
 type Options = NonNullable<ConstructorParameters<typeof Composer>[0]>
 type Warn = (warning: string) => void
 
-/** Manifests as kubectl reads them, in YAML 1.1: `yes` is true and `010` is eight. Warns where that changes a name. */
+/** Manifests as kubectl reads them: `yes` is true and `010` is eight. Warns where that changes a name. */
 export const parseManifests = (text: string, warn: Warn): readonly unknown[] =>
-  parse(
-    text,
-    {
-      version: '1.1',
-      customTags: (tags) => tags.filter((tag) => typeof tag === 'string' || !tag.tag.endsWith(':timestamp')),
-    },
-    warn,
-  )
+  parse(text, KUBECTL_SCHEMA, warn)
 
 /** As in kubectl, only the first document counts, and the last of two equal keys wins. */
 export const parseKubeconfig = (text: string): unknown => parse(text, { uniqueKeys: false })[0]
@@ -46,6 +40,7 @@ const ADVICE: Partial<Record<ErrorCode, string>> = {
   BLOCK_AS_IMPLICIT_KEY: 'check the indentation, and quote a value that contains a colon',
   MISSING_CHAR: 'a quote, bracket, comma or colon is missing',
   TAB_AS_INDENT: 'indent with spaces, not tabs',
+  TAG_RESOLVE_FAILED: 'kubectl cannot convert this key or value to JSON: quote it',
 }
 
 const describeDuplicate = (key: unknown): string =>
@@ -79,8 +74,8 @@ function parse(text: string, options: Options, warn?: Warn): readonly unknown[] 
     if (isScalar(key) && String(key.value).includes('\u00a0'))
       warn?.(`line ${lineCounter.linePos(key.range?.[0] ?? 0).line} ${NO_BREAK_SPACE}`)
     const name = isScalar(key) && key.value === 'name' ? value : key
-    if (!isScalar(name) || !['boolean', 'number'].includes(typeof name.value)) return
-    if (String(name.value) === name.source) return
+    if (!isScalar(name) || name.type !== 'PLAIN' || name.tag !== undefined) return
+    if (name.value === null || name.source === '<<' || String(name.value) === name.source) return
     const { line } = lineCounter.linePos(name.range?.[0] ?? 0)
     warn?.(`line ${line}: kubectl reads ${name.source} as ${name.value}: quote it to keep the name`)
   }

@@ -58,6 +58,59 @@ test('a no-break space is a warning in a key, and text anywhere else', () => {
 
 const parseQuietly = (text: string) => parseManifests(text, () => undefined)
 
+// The expected values and keys are the output of `kubectl annotate --local -o json`, version 1.34.
+test.each([
+  ...'. e1 E1 .e1 -. ._5 _1 0x_ 0b2 0x1p3 3:30 1:2:3.5 12e4567 1.2.3 inf NaN yEs 2001-12-14'.split(' '),
+  '0x1FFFFFFFFFFFFFFFF',
+  '-0xFFFFFFFFFFFFFFFF',
+])('reads %s as a string without a warning, as kubectl does', (text) => {
+  const warnings: string[] = []
+  const documents = parseManifests(`${text}: ${text}`, (line) => warnings.push(line))
+  expect([documents, warnings]).toEqual([[{ [text]: text }], []])
+})
+
+test.each([
+  ['y', true, 'true'],
+  ['OFF', false, 'false'],
+  ['010', 8, '8'],
+  ['019', 19, '19'],
+  ['0o17', 15, '15'],
+  ['0X1f', 31, '31'],
+  ['0b-101', -5, '-5'],
+  ['0_', 0, '0'],
+  ['-_1', -1, '-1'],
+  ['-0.0', 0, '-0'],
+  ['1.10', 1.1, '1.1'],
+  ['.5e1_0', 5e9, '5e+09'],
+  ['100000.0', 1e5, '100000'],
+  ['1e6', 1e6, '1e+06'],
+  ['0.00001', 0.00001, '1e-05'],
+  ['3.14159265358979', 3.14159265358979, '3.1415927'],
+  ['1e39', 1e39, '.inf'],
+  ['9223372036854775807', 2 ** 63, '9223372036854775807'],
+  ['18446744073709551616', 2 ** 64, '1.8446744e+19'],
+  ['!!str 1', '1', '1'],
+  ['!!float 1', 1, '1'],
+  ['!!binary aGk=', 'hi', 'hi'],
+])('reads %s as the value %j and the key %j, as kubectl does', (text, value, key) => {
+  expect(parseQuietly(`${text}: ${text}`)).toEqual([{ [key]: value }])
+})
+
+test('ignores the tags of collections and a version directive, as kubectl does', () => {
+  expect(parseQuietly('%YAML 1.1\n---\na: !!set {e1}\nb: !!omap [c: ~]')).toEqual([
+    { a: { e1: null }, b: [{ c: null }] },
+  ])
+})
+
+test.each(['b: .inf', 'b: .NaN', 'null: b', '~: b', '9223372036854775808: b'])(
+  'rejects %j, as kubectl does',
+  (line) => {
+    expect(() => parseQuietly(`a: 1\n${line}`)).toThrow(
+      /line 2, column \d: kubectl cannot convert .*quote it/,
+    )
+  },
+)
+
 test.each([
   [
     'block style',

@@ -2,6 +2,7 @@
 import { parse } from 'yaml'
 import { isObject, type Json } from '../../../core/json.ts'
 import { read } from '../../../core/shape.ts'
+import { KUBECTL_SCHEMA } from '../../../k8s/node-yaml-scalars.ts'
 import { WORKLOAD_KINDS } from '../../../k8s/pods/kinds.ts'
 import { type Data, dataOf, type Lookup } from '../../../k8s/pods/variables.ts'
 import { isCreatedAnew, type Manifest, type Template, toTemplate } from '../cluster/workloads.ts'
@@ -32,7 +33,7 @@ const OBJECT = {
  */
 function parseDocument(text: string): unknown {
   try {
-    return parse(text, { version: '1.1', uniqueKeys: false, maxAliasCount: -1, logLevel: 'error' })
+    return parse(text, { ...KUBECTL_SCHEMA, uniqueKeys: false, maxAliasCount: -1, logLevel: 'error' })
   } catch {
     return undefined
   }
