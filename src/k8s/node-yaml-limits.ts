@@ -1,5 +1,17 @@
 /** Bounds the memory and the time that a YAML text can take. */
-import { CST, isAlias, isCollection, isNode, isPair, Lexer, type LineCounter, Parser } from 'yaml'
+import {
+  type Alias,
+  CST,
+  isAlias,
+  isCollection,
+  isNode,
+  isPair,
+  isScalar,
+  Lexer,
+  type LineCounter,
+  type Node,
+  Parser,
+} from 'yaml'
 
 /** The memory that parsing needs depends on the tokens, not on the bytes. This many fit into a container with 1 GiB. */
 const MAX_TOKENS = 1_500_000
@@ -72,31 +84,64 @@ function findObjectIn(item: CST.CollectionItem | undefined): CST.Token | undefin
 const MAX_ALIASES = 50_000
 /** A few lines of nested aliases can stand for billions of values. */
 const MAX_REPEATED_VALUES = 2_000_000
+/** An alias shares its text until the object is written as JSON. */
+const MAX_REPEATED_MIB = 32
 
 const TOO_MANY_ALIASES = `has a document with more than ${MAX_ALIASES.toLocaleString('en')} aliases (*): split it into several documents`
 const TOO_MANY_VALUES = `has aliases (*) that repeat more than ${MAX_REPEATED_VALUES / 1e6} million keys and values: split it into several files`
+const TOO_MUCH_TEXT = `has aliases (*) that bring the repeated text in the input to more than ${MAX_REPEATED_MIB} MiB: use fewer aliases of long values, or pass fewer files`
 
-/** Returns a function that checks the contents of each document of one text. */
-export function createAliasCheck(): (contents: unknown) => void {
+/** The bytes that aliases have repeated so far. Files that are kept in memory together share one. */
+export interface RepeatedText {
+  bytes: number
+}
+
+interface Size {
+  values: number
+  bytes: number
+}
+
+/** Returns a function that checks the contents of each document of one text. `onCycle` must throw. */
+export function createAliasCheck(
+  repeated: RepeatedText,
+  onCycle: (offset: number) => never,
+): (contents: unknown) => void {
   let repeatedValues = 0
   return (contents) => {
-    const sizeByAnchor = new Map<string, number>()
+    // An anchor has no size until its value has ended.
+    const anchors = new Map<string, { size?: Size }>()
+    const total: Size = { values: 0, bytes: 0 }
     let aliases = 0
 
-    function countAlias(size: number): number {
-      repeatedValues += size
+    function countAlias({ source, range }: Alias): void {
       if (++aliases > MAX_ALIASES) throw new Error(TOO_MANY_ALIASES)
+      const anchor = anchors.get(source)
+      // The parser reports an unknown anchor.
+      if (!anchor) return
+      const { values, bytes } = anchor.size ?? onCycle(range?.[0] ?? 0)
+      total.values += values
+      total.bytes += bytes
+      repeatedValues += values
+      repeated.bytes += bytes
       if (repeatedValues > MAX_REPEATED_VALUES) throw new Error(TOO_MANY_VALUES)
-      return size
+      if (repeated.bytes > MAX_REPEATED_MIB * 2 ** 20) throw new Error(TOO_MUCH_TEXT)
     }
 
-    function sizeOf(node: unknown): number {
-      if (isPair(node)) return sizeOf(node.key) + sizeOf(node.value)
-      if (isAlias(node)) return countAlias(sizeByAnchor.get(node.source) ?? 1)
-      const size = isCollection(node) ? node.items.reduce<number>((sum, item) => sum + sizeOf(item), 1) : 1
-      if (isNode(node) && node.anchor) sizeByAnchor.set(node.anchor, size)
-      return size
+    function countValue(node: Node): void {
+      const { values, bytes } = total
+      const anchor: { size?: Size } = {}
+      if (node.anchor) anchors.set(node.anchor, anchor)
+      total.values++
+      if (isCollection(node)) node.items.forEach(count)
+      else if (isScalar(node) && typeof node.value === 'string') total.bytes += Buffer.byteLength(node.value)
+      anchor.size = { values: total.values - values, bytes: total.bytes - bytes }
     }
-    sizeOf(contents)
+
+    function count(node: unknown): void {
+      if (isPair(node)) [node.key, node.value].forEach(count)
+      else if (isAlias(node)) countAlias(node)
+      else if (isNode(node)) countValue(node)
+    }
+    count(contents)
   }
 }

@@ -10,7 +10,7 @@ import {
   type YAMLMap,
 } from 'yaml'
 import { isObject, own } from '../core/json.ts'
-import { createAliasCheck, readSyntax } from './node-yaml-limits.ts'
+import { createAliasCheck, type RepeatedText, readSyntax } from './node-yaml-limits.ts'
 import { KUBECTL_SCHEMA } from './node-yaml-scalars.ts'
 
 // These files can hold credentials, so errors give a position and never quote the parser's message.
@@ -19,8 +19,8 @@ type Options = NonNullable<ConstructorParameters<typeof Composer>[0]>
 type Warn = (warning: string) => void
 
 /** Manifests as kubectl reads them: `yes` is true and `010` is eight. Warns where that changes a name. */
-export const parseManifests = (text: string, warn: Warn): readonly unknown[] =>
-  parse(text, KUBECTL_SCHEMA, warn)
+export const parseManifests = (text: string, warn: Warn, repeated?: RepeatedText): readonly unknown[] =>
+  parse(text, KUBECTL_SCHEMA, warn, repeated)
 
 /** As in kubectl, only the first document counts, and the last of two equal keys wins. */
 export const parseKubeconfig = (text: string): unknown => parse(text, { uniqueKeys: false })[0]
@@ -34,6 +34,8 @@ export function parseSettings(text: string): unknown {
 
 const INDENTATION = 'check the indentation, and look for a missing colon or bracket'
 const TEMPLATE = 'this looks like a template: render it first, for example with "helm template"'
+const CYCLE =
+  'this alias (*) is inside the value that it refers to: remove it, or refer to another anchor (&)'
 const ADVICE: Partial<Record<ErrorCode, string>> = {
   BAD_DQ_ESCAPE: 'a backslash in double quotes starts an escape: use single quotes',
   BAD_SCALAR_START: 'quote a value that starts with a special character',
@@ -60,7 +62,12 @@ function findDamage(text: string): string | undefined {
 }
 
 /** Returns the documents that are not empty. */
-function parse(text: string, options: Options, warn?: Warn): readonly unknown[] {
+function parse(
+  text: string,
+  options: Options,
+  warn?: Warn,
+  repeated: RepeatedText = { bytes: 0 },
+): readonly unknown[] {
   const lineCounter = new LineCounter()
   const invalid = (offset: number, advice: string) => {
     const damage = findDamage(text)
@@ -88,7 +95,9 @@ function parse(text: string, options: Options, warn?: Warn): readonly unknown[] 
       seen.add(value)
     }
   }
-  const checkAliases = createAliasCheck()
+  const checkAliases = createAliasCheck(repeated, (offset) => {
+    throw invalid(offset, CYCLE)
+  })
   function toValue(document: Document.Parsed): unknown {
     const [error] = document.errors
     if (error !== undefined) throw invalid(error.pos[0], ADVICE[error.code] ?? INDENTATION)

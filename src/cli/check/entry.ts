@@ -95,7 +95,7 @@ const isSpokenFor = (object: Json): boolean =>
   (object.kind === 'ReplicaSet' && findOwner(object) !== undefined) ||
   (object.kind === 'Pod' && ['Succeeded', 'Failed'].includes(textAt(object, 'status', 'phase') ?? ''))
 
-/** Every string value, at any depth. YAML's aliases can make cycles. */
+/** Every string value, at any depth. A part that YAML aliases repeat is read once. */
 function findTexts(object: Json): readonly string[] {
   const texts: string[] = []
   const parts = new Set<object>([object])

@@ -85,7 +85,7 @@ test.each([
   ['100000.0', 1e5, '100000'],
   ['1e6', 1e6, '1e+06'],
   ['0.00001', 0.00001, '1e-05'],
-  ['3.14159265358979', 3.14159265358979, '3.1415927'],
+  ['1.23456789012', 1.23456789012, '1.2345679'],
   ['1e39', 1e39, '.inf'],
   ['9223372036854775807', 2 ** 63, '9223372036854775807'],
   ['18446744073709551616', 2 ** 64, '1.8446744e+19'],
@@ -153,6 +153,26 @@ test.each([
   ['nested aliases', nest((alias) => `[${alias}, ${alias}]`), '2 million keys and values'],
   ['nested merge keys', nest((alias) => `{<<: [${alias}, ${alias}]}`), '2 million keys and values'],
   ['too many aliases', `b: [${'*a0,'.repeat(50_001)}]`, '50,000 aliases'],
+  ['aliases of a long value', `b: &b ${'x'.repeat(2 ** 20)}\nc: [${'*b,'.repeat(33)}]`, '32 MiB'],
+  [
+    'nested aliases of a long key',
+    `b: &b {? ${'ü'.repeat(2 ** 19)}}\nc: &c [*b, *b]\nd: [${'*c,'.repeat(16)}]`,
+    '32 MiB',
+  ],
 ])('names the limit for %s', (_, text, limit) => {
   expect(() => parseQuietly(`a0: &a0 {x: 1}\n${text}`)).toThrow(limit)
+})
+
+test.each([
+  ['a: &a [*a]', 'line 1, column 8'],
+  ['a: &a\n  b: {<<: *a}', 'line 2, column 11'],
+  ['a: &a 1\nb: &a [*a]', 'line 2, column 8'],
+])('rejects %j, whose value contains itself', (text, position) => {
+  expect(() => parseQuietly(text)).toThrow(
+    `${position}: this alias (*) is inside the value that it refers to`,
+  )
+})
+
+test('an alias refers to an inner anchor that has the name of an outer one', () => {
+  expect(parseQuietly('a: &a [&a 1, *a]')).toEqual([{ a: [1, 1] }])
 })

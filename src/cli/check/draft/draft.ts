@@ -46,19 +46,13 @@ function isPending(value: string, path: string): boolean {
 export function readDraft({ sops: _, status: __, ...object }: Json): Draft {
   const placeholders: string[] = []
   let hasDirective = false
-  // YAML's aliases can make cycles.
-  const ancestors = new Set<unknown>()
 
   function visit(value: unknown, path: string): unknown {
     if (typeof value === 'string' && isPending(value, path)) {
       placeholders.push(path)
       return new Unknown(value)
     }
-    if (ancestors.has(value)) return value
-    ancestors.add(value)
-    const known = Array.isArray(value) ? visitList(value, path) : visitMap(value, path)
-    ancestors.delete(value)
-    return known
+    return Array.isArray(value) ? visitList(value, path) : visitMap(value, path)
   }
 
   function visitList(items: readonly unknown[], path: string): readonly unknown[] {

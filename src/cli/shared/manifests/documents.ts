@@ -7,6 +7,7 @@ import { createTextReader, InputTooLargeError } from './read-text.ts'
 /** The reader returns all documents of a YAML or JSON file, or of standard input for `-`. Errors never quote the content. */
 export function createDocumentReader() {
   const readText = createTextReader()
+  const repeated = { bytes: 0 }
   return async (file: string): Promise<readonly unknown[]> => {
     const read = readText(file === '-' ? process.stdin : createReadStream(file))
     const text = await read.catch((error: NodeJS.ErrnoException) => {
@@ -16,7 +17,7 @@ export function createDocumentReader() {
       throw new Error(`cannot be read (${error.code ?? 'unknown'})${advice}`, { cause: error })
     })
     const warn = (warning: string) => process.stderr.write(`mintonce: warning: ${file}: ${warning}\n`)
-    const documents = parseManifests(text, warn)
+    const documents = parseManifests(text, warn, repeated)
     if (documents.length === 0 && text.includes(UNTIL_FINISH)) throw new PostponedFileError()
     return documents
   }

@@ -277,8 +277,11 @@ test('RBAC, and a kind that names another Secret, leave a plain "ok"', async () 
   expect(stdout).toMatch(/^.*: ok: .*, key password$/)
 })
 
-test('an alias that makes a cycle does not hang it', async () => {
-  expect(await check([`${PLAIN}\n---\n&self {kind: Loop, again: *self}`])).toMatchObject({ stderr: '' })
+test('rejects an alias that makes a cycle', async () => {
+  expect(await check([`${PLAIN}\n---\n&self {kind: Loop, again: *self}`])).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining('inside the value that it refers to'),
+  })
 })
 
 test.each(WARNINGS)('warns: %s', async (words, ...files) => {

@@ -215,8 +215,3 @@ spec: {application: {kind: A}, credentials: {format: {name: "${X}"}${credentials
   })
   expect(await check([definition(', acounts: []')])).toMatchObject({ code: 1 })
 })
-
-test('terminates on a cycle of aliases', async () => {
-  const text = `&a {kind: Secret, metadata: &b {name: "${X}", a: *a, b: *b}}`
-  expect((await check([text])).stdout).toContain('metadata.name still has a placeholder')
-})

@@ -195,6 +195,7 @@ describe('mistakes', () => {
     ['---\n', '', /line 15, column 1: .* add a line with "---"/],
     ['ValuesMap', 'ValuesList', /must be a list of users.*\n.*or the account sources .*ValuesList/],
     ['ValuesMap, path: users', 'Expression, expression: spec.values', /finds no field.*\n.*#account-sources/],
+    ['producer: {}', 'producer: &a {b: *a}', /^a\.yaml: .*line 30, column 24: this alias/],
     ['producer: {}', 'admin: {}', /spec\.values: the username "admin" is reserved/],
     ['ValuesMap, path: users', 'Webhook, webhook: {values: [users], clientConfig: {service: {namespace: a, name: b}}}', /clientConfig: no webhooks/],
   ])('rejects the example if %j becomes %j', async (correct, wrong, error) => {
@@ -213,6 +214,11 @@ describe('mistakes', () => {
     ['a Secret that Kubernetes would reject', { 'a.yaml': SECRET.replace('app }', 'app, a b: c }') }, '.', /^a\.yaml: Secret .*data\[a b\]/m],
   ])('rejects %s', async (_, files, path, error) => {
     await expect(load(files, [path])).rejects.toThrow(error)
+  })
+
+  test('limits the text that aliases repeat in all files together', async () => {
+    const text = `a: &a ${'x'.repeat(2 ** 16)}\nb: [${'*a,'.repeat(300)}]`
+    await expect(load({ 'a.yaml': text, 'b.yaml': text })).rejects.toThrow(/^b\.yaml: has aliases .* 32 MiB/)
   })
 })
 

@@ -21,7 +21,7 @@ export function relaxForPatch(schema: Schema, patch: unknown): Schema {
   return relax(schema)
 }
 
-/** At any depth. YAML's aliases can make cycles. */
+/** At any depth. */
 function listKeys(value: unknown): ReadonlySet<string> {
   const keys = new Set<string>()
   const parts = new Set([value])
