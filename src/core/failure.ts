@@ -38,6 +38,8 @@ export type KubeFailure =
       readonly mayBeRestart?: true
       /** The call would have created the Secret of a person in a team. */
       readonly isForPerson?: true
+      /** The call would have shown whether the account belongs to an application of this kind. */
+      readonly possibleKind?: string
     }
   | { readonly reason: 'kube_quota_exceeded'; readonly quota: string }
   | { readonly reason: 'kube_namespace_terminating'; readonly namespace: string }

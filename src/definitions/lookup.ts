@@ -19,6 +19,8 @@ export interface Definitions {
   readonly rulesFor: (kind: string) => Result<CredentialRules | undefined>
   /** `spec.secrets` of a kind: which Secrets a tenant sees. Undefined unless the kind has exactly one definition. */
   readonly secretsOf: (kind: string) => unknown
+  /** How the release names of a kind start: `spec.release.prefix` of each of its definitions, or '' for any name. */
+  readonly prefixesOf: (kind: string) => readonly string[]
 }
 
 export interface DefinitionLookup {
@@ -105,8 +107,16 @@ export function indexDefinitions(
       const [definition, second] = byKind.get(kind) ?? []
       return definition && !second ? (own(definition.spec, 'secrets') ?? {}) : undefined
     },
+    prefixesOf: (kind) => (byKind.get(kind) ?? []).map(({ spec }) => textAt(spec, 'release', 'prefix') ?? ''),
   }
 }
+
+/** The kinds that have accounts. A kind with an invalid definition counts, because it may be meant to have some. */
+export const listKindsWithAccounts = ({ kinds, rulesFor }: Definitions): readonly string[] =>
+  kinds.filter((kind) => {
+    const rules = rulesFor(kind)
+    return !rules.ok || rules.value !== undefined
+  })
 
 function rulesOf(
   kind: string,

@@ -236,9 +236,12 @@ const describeWebhookFailure = (call: string, webhook: string): string =>
 function adviseOnPermissions({
   closedNamespace,
   isForPerson,
+  possibleKind,
 }: Extract<KubeFailure, { reason: 'kube_forbidden' }>): string {
   if (isForPerson)
     return 'creating the account of a team member requires the ClusterRole mintonce:people from deploy/operator to be bound in this namespace: an administrator can run "mintonce doctor" to get the command'
+  if (possibleKind)
+    return `this account may belong to an application of kind ${possibleKind}, whose ApplicationDefinition declares accounts: an administrator can run "mintonce doctor" to see how to grant the permission`
   return closedNamespace
     ? `mintonce is not installed for namespace "${closedNamespace}"; an administrator can bind the ClusterRole mintonce:accounts to its ServiceAccount there`
     : 'check its ClusterRole and admission policies'

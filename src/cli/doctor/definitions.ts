@@ -7,7 +7,7 @@ import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import { APPLICATION_GROUP, GROUP_LABEL, KIND_LABEL } from '../../credentials/secret/application.ts'
 import { identifyDeclarer } from '../../credentials/secret/ownership.ts'
 import { DEFINITION_ANNOTATION } from '../../definitions/block.ts'
-import { type Definitions, indexDefinitions } from '../../definitions/lookup.ts'
+import { type Definitions, indexDefinitions, listKindsWithAccounts } from '../../definitions/lookup.ts'
 import { resolveDeclared } from '../../definitions/resolve.ts'
 import type { Webhooks } from '../../definitions/webhook.ts'
 import { CLUSTER_SERVICES } from '../../definitions/webhook-hosts.ts'
@@ -18,9 +18,11 @@ import { nameAccounts } from '../../platform/accounts/release-accounts.ts'
 import { findLegacyPasswords, findMissingWiring } from '../../platform/accounts/unused-accounts.ts'
 import { findRules } from '../../platform/sync/served.ts'
 import { findLegacyCandidates } from '../check/legacy-secrets.ts'
-import type { ClusterReader } from '../shared/cluster/reader.ts'
+import { type ClusterReader, isForbidden } from '../shared/cluster/reader.ts'
 import { error, orOk, type Remark, warning } from './finding.ts'
-import type { Live } from './live.ts'
+import { findInstallation } from './installation.ts'
+import { type Live, namespacesOf } from './live.ts'
+import { checkReleasePermissions } from './permissions.ts'
 
 const NOT_CALLED: Webhooks = {
   hosts: CLUSTER_SERVICES,
@@ -49,9 +51,27 @@ export async function checkDefinitions(
     ...[...Map.groupBy(lost, kindOf)].map(([kind, secrets]) => describeLostBlock(kind, secrets)),
   ]
   const kinds = definitions.kinds.map(definitions.rulesFor).filter((rules) => rules.ok && rules.value)
+  const releases = kinds.length > 0 ? await listServedReleases(reader, definitions, namespace) : []
+  const namespaces = namespacesOf([...releases.map(({ release }) => release), ...live.accounts])
+  found.push(...(await checkAccess(reader, definitions, namespaces)))
   if (kinds.length === 0) return found
-  const ofReleases = await checkReleases(reader, live, definitions, namespace)
-  return orOk(`kinds with accounts: ${kinds.length}`, [...found, ...ofReleases])
+  return orOk(`kinds with accounts: ${kinds.length}`, [
+    ...found,
+    ...(await checkReleases(reader, live, releases)),
+  ])
+}
+
+/** Whether the mint service may read the releases. */
+async function checkAccess(reader: ClusterReader, definitions: Definitions, namespaces: readonly string[]) {
+  const kinds = listKindsWithAccounts(definitions)
+  try {
+    const installation = kinds.length > 0 ? await findInstallation(reader) : undefined
+    return installation ? await checkReleasePermissions(reader, installation, kinds, namespaces) : []
+  } catch (cause) {
+    // The checks of the installation report this as skipped. Those of the releases can still run.
+    if (isForbidden(cause)) return []
+    throw cause
+  }
 }
 
 const kindOf = ({ metadata }: StoredSecret): string => textAt(metadata.labels, KIND_LABEL) ?? ''
@@ -91,22 +111,15 @@ function describeWrongDefinition(kind: string, { rulesFor }: Definitions): reado
   return [error(`kind ${kind}`, toStatus(rules.failure, '').message, remedy)]
 }
 
-async function checkReleases(
-  reader: ClusterReader,
-  live: Live,
-  definitions: Definitions,
-  namespace?: string,
-) {
+function listServedReleases(reader: ClusterReader, definitions: Definitions, namespace?: string) {
   const options = { labelSelector: `${GROUP_LABEL}=${APPLICATION_GROUP}` }
-  const releases = await reader.collect(
-    'helm.toolkit.fluxcd.io/v2/helmreleases',
-    namespace,
-    options,
-    (release) => {
-      const served = findRules(release, { ok: true, value: definitions })
-      return served.ok && 'rules' in served.value ? served.value : undefined
-    },
-  )
+  return reader.collect('helm.toolkit.fluxcd.io/v2/helmreleases', namespace, options, (release) => {
+    const served = findRules(release, { ok: true, value: definitions })
+    return served.ok && 'rules' in served.value ? served.value : undefined
+  })
+}
+
+async function checkReleases(reader: ClusterReader, live: Live, releases: readonly ReleaseWithRules[]) {
   const results: (readonly Remark[])[] = []
   await forEachLimited([...releases.entries()], 4, async ([index, served]) => {
     results[index] = await checkRelease(reader, live, served)

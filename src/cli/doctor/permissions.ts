@@ -1,6 +1,7 @@
 /** What the mint service may do, and the admission policies that limit it. */
 import type { V1ClusterRole, V1ResourceAttributes } from '@kubernetes/client-node'
 import { forEachLimited } from '../../core/concurrency.ts'
+import { shortList } from '../../core/lists.ts'
 import { BINDING } from '../../credentials/chosen-namespaces.ts'
 import { ACCOUNT_SETS } from '../../k8s/crds/account-set.ts'
 import type { ClusterReader } from '../shared/cluster/reader.ts'
@@ -23,6 +24,7 @@ const each = (verbs: string, resource: string, more: V1ResourceAttributes = {}) 
   verbs.split(' ').map((verb) => ({ verb, resource, ...more }))
 
 const ON_ACCOUNTS = each('get list update', 'secrets')
+const ON_RELEASES = each('get', 'helmreleases', { group: 'helm.toolkit.fluxcd.io' })
 const ON_ENGINES = [
   ...each('list', 'clusters', { group: 'postgresql.cnpg.io' }),
   ...each('get', 'configmaps'),
@@ -205,6 +207,34 @@ export async function checkTeamPermissions(
     found.push(error(`namespace/${namespace}`, problem, remedy, ['namespaces']))
   }
   return found
+}
+
+/**
+ * The standard installation cannot serve the accounts that a definition declares. `namespaces` are those with releases
+ * or accounts.
+ */
+export async function checkReleasePermissions(
+  reader: ClusterReader,
+  installation: Installation,
+  kinds: readonly string[],
+  namespaces: readonly string[],
+): Promise<readonly Remark[]> {
+  const denied = (permissions: Grant['permissions'], namespace?: string) =>
+    findDenied(reader, installation, permissions, namespace)
+  if (!(await denied(ON_RELEASES))) return []
+  const isForChosen = Boolean(await denied(ON_ACCOUNTS))
+  for (const namespace of namespaces.length > 0 ? namespaces : ['']) {
+    // `checkNamespaces` reports a namespace that has accounts, but was not chosen.
+    if (isForChosen && (await denied(ON_ACCOUNTS, namespace))) continue
+    const lacks = await denied(ON_RELEASES, namespace)
+    if (!lacks) continue
+    const where = namespace && ` in namespace ${namespace}`
+    const problem = `ApplicationDefinitions declare accounts for ${shortList(kinds, 3)}, but mintonce may not ${lacks}${where}. Minting fails for those accounts, and for any other whose name starts with the release prefix of such a kind`
+    const remedy =
+      'switch to a platform installation (docs/platform/installing-with-an-apiservice.md, or knative instead of knative/standalone), or remove the accounts from the definitions'
+    return [error(`serviceaccount/${serviceAccount(installation)}`, problem, remedy, ['rights'])]
+  }
+  return []
 }
 
 /** The operator's manifests of version 0.3.0 have neither this role nor the policy that limits it. */

@@ -1,12 +1,12 @@
 /** The accounts that a platform declares. A CredentialTemplate takes precedence over an ApplicationDefinition. */
-import { fail, ok, type Result } from '../../core/result.ts'
+import { type Failed, fail, ok, type Result } from '../../core/result.ts'
 import type { Target } from '../../credentials/account.ts'
 import type { AccountSource } from '../../credentials/find/find-account.ts'
 import { parseCredentialName } from '../../credentials/naming.ts'
 import { readApplication } from '../../credentials/secret/application.ts'
-import type { DefinitionLookup, Definitions } from '../../definitions/lookup.ts'
+import { type DefinitionLookup, type Definitions, listKindsWithAccounts } from '../../definitions/lookup.ts'
 import type { Kube, KubeCallOptions } from '../../k8s/kube.ts'
-import type { HelmRelease } from '../../k8s/objects.ts'
+import type { HelmRelease, StoredSecret } from '../../k8s/objects.ts'
 import { type CredentialInRelease, declaredByDefinition } from './declared-by-definition.ts'
 import { declaredByTemplate } from './declared-by-template.ts'
 
@@ -31,7 +31,7 @@ export const createPlatformAccounts =
         return { account, isClaimed: account.ok }
       }
       if (!definitions.ok) return { account: definitions, isClaimed: false }
-      const served = findServed(target.name, release, definitions.value)
+      const served = findServed(target.name, release, definitions.value, secret)
       if (!served.ok) return { account: served, isClaimed: false }
       if (!('rules' in served.value)) return served.value
       const account = await declaredByDefinition(services.kube, served.value, secret, isRevoke)
@@ -63,11 +63,13 @@ async function readRelease(
 function findServed(
   credential: string,
   read: Result<HelmRelease | undefined>,
-  { kinds, rulesFor }: Definitions,
+  definitions: Definitions,
+  secret: StoredSecret | undefined,
 ): Result<CredentialInRelease | { readonly whyNot?: string }> {
+  const { kinds, rulesFor } = definitions
   const name = parseCredentialName(credential)
   if (name === undefined || kinds.length === 0) return ok({})
-  if (!read.ok) return kinds.map(rulesFor).every((each) => each.ok && !each.value) ? ok({}) : read
+  if (!read.ok) return ruleOutRelease(name.release, read, definitions, secret)
   const release = read.value
   if (release === undefined) return ok({ whyNot: `there is no HelmRelease "${name.release}"` })
   const application = readApplication(release)
@@ -80,4 +82,28 @@ function findServed(
     return fail({ reason: 'release_terminating', name: credential, release: name.release })
   }
   return ok({ name, application, release, rules: rules.value })
+}
+
+/**
+ * Decides without the HelmRelease, which could not be read. It fails unless the account cannot be one of a release.
+ *
+ * The standard installation may not read HelmReleases at all, and must still serve its own accounts. It relies on the
+ * platform, which starts the name of each release with the prefix of its kind.
+ */
+function ruleOutRelease(
+  release: string,
+  read: Failed,
+  definitions: Definitions,
+  secret: StoredSecret | undefined,
+): Result<{ readonly whyNot?: string }> {
+  const kinds = listKindsWithAccounts(definitions)
+  if (kinds.length === 0) return ok({})
+  const { failure } = read
+  if (failure.reason !== 'kube_forbidden' || failure.mayBeRestart) return read
+  const labeledKind = secret && readApplication(secret)?.kind
+  const possibleKind = kinds.find(
+    (kind) =>
+      kind === labeledKind || definitions.prefixesOf(kind).some((prefix) => release.startsWith(prefix)),
+  )
+  return possibleKind === undefined ? ok({}) : fail({ ...failure, possibleKind })
 }

@@ -90,6 +90,7 @@ export function scriptedApp(
     kinds: ['Postgres'],
     rulesFor: (kind) => ok(kind === 'Postgres' ? { ...web, sources: [source] } : undefined),
     secretsOf: () => undefined,
+    prefixesOf: () => ['postgres-'],
   }
   const lookup: DefinitionLookup = {
     load: async () => ok(definitions),

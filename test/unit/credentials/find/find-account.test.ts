@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
+import type { Failure } from '../../../../src/core/failure.ts'
 import { fail, ok, type Result } from '../../../../src/core/result.ts'
 import { readAccount } from '../../../../src/credentials/find/find-account.ts'
 import { createDefinitionLookup } from '../../../../src/definitions/lookup.ts'
@@ -76,6 +77,57 @@ test.each(['getHelmRelease', 'listDefinitions', 'getSecret'] as const)(
     expect(await read({ [method]: refused })).toEqual(fail({ reason: 'kube_timeout', call: 'read' }))
   },
 )
+
+describe('without permission to read HelmReleases', () => {
+  const forbidden = { reason: 'kube_forbidden', call: 'get HelmRelease' } as const
+  const named = (prefix: string | undefined, rules: unknown, kind = 'Postgres'): ApplicationDefinition => {
+    const definition = definitionWith(rules, { kind })
+    return { ...definition, spec: { ...definition.spec, release: { prefix } } }
+  }
+
+  /** Looks up `postgres-orders.web`, whose Secret declares itself. */
+  function readWith(
+    definitions: readonly ApplicationDefinition[],
+    labels = {},
+    failure: Failure = forbidden,
+  ) {
+    const { metadata, ...secret } = accountSecret()
+    const { name, namespace, uid, resourceVersion } = metadata
+    const declaration = {
+      labels: { 'credentials.cozystack.io/account': 'true', ...labels },
+      annotations: { 'credentials.cozystack.io/format': 'sha256' },
+    }
+    return read({
+      getHelmRelease: async () => fail(failure),
+      listDefinitions: async () => ok(definitions),
+      getSecret: async () =>
+        ok({ ...secret, metadata: { name, namespace, uid, resourceVersion, ...declaration } }),
+    } as Partial<Kube>)
+  }
+
+  test('a Secret declares its account if no kind with accounts has the prefix of its name', async () => {
+    const found = await readWith([named('postgres-', undefined), named('redis-', block, 'Redis')])
+    expect(found).toMatchObject({ ok: true, value: { declaration: { kind: 'Secret' } } })
+  })
+
+  test.each<[string, readonly ApplicationDefinition[], object?]>([
+    ['the name has the prefix', [named('postgres-', block)]],
+    ['the prefix is empty', [named('', block)]],
+    ['the definition has no prefix', [named(undefined, block)]],
+    ['the definition is invalid', [named('postgres-', { format: 'wrong' })]],
+    ['a second definition of the kind has the prefix', [named('pg-', block), named('postgres-', block)]],
+    ['the Secret has the labels of the kind', [named('pg-', block)], applicationLabels],
+  ])('a Secret does not declare its account if %s', async (_, definitions, labels) => {
+    expect(await readWith(definitions, labels)).toEqual(fail({ ...forbidden, possibleKind: 'Postgres' }))
+  })
+
+  test.each<Failure>([
+    { ...forbidden, mayBeRestart: true },
+    { reason: 'kube_timeout', call: 'get HelmRelease' },
+  ])('the prefix does not decide after a failure that may pass: %o', async (failure) => {
+    expect(await readWith([named('pg-', block)], {}, failure)).toEqual(fail(failure))
+  })
+})
 
 test('the three reads are concurrent', async () => {
   const { promise: together, resolve } = Promise.withResolvers<void>()
