@@ -10,7 +10,7 @@ import { capitalize } from '../core/text.ts'
 import { timeLimit } from '../core/time-limit.ts'
 import { crashResponse, reject } from './answer.ts'
 import type { Env } from './context.ts'
-import { checkTarget } from './params.ts'
+import { checkTarget, NO_WEB_UI } from './params.ts'
 import { API_VERSION } from './services.ts'
 
 interface Shared {
@@ -85,7 +85,10 @@ export const describeApi = (group: string): string =>
 
 /** The usual causes are the other API group and the bare URL of the service. */
 export const routeUnknown = (c: Context<Env>): Response =>
-  reject(c, { reason: 'route_unknown', hint: `it ${describeApi(c.get('group'))}` })
+  reject(c, {
+    reason: 'route_unknown',
+    hint: c.req.path === '/ui' ? NO_WEB_UI : `it ${describeApi(c.get('group'))}`,
+  })
 
 export const pathTooLong: Handler<Env> = (c) =>
   reject(c, { reason: 'request_malformed', message: 'the path has segments after the name of the call' })

@@ -6,8 +6,9 @@ import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
 /** No path of this API needs percent-encoding. */
 const SAFE_PATH = /^(\/|(\/[A-Za-z0-9._~:@!$&'()*+,=-]+)+)$/
 
-/** If the web UI is enabled, it answers a browser before this check. */
-const NO_WEB_UI = 'the path must not end with a slash. To enable the web UI, see docs/people/web-ui.md'
+/** If the web UI is enabled, it answers a browser before the API does. */
+export const NO_WEB_UI =
+  'this path is not part of the API. To enable the web UI, see docs/people/web-ui.md. To try it on the sandbox, run "npm run dev" instead of "npm start"'
 
 /**
  * Checks a request target before it is decoded or normalised. A proxy may authorise `.../x/mint/..%2f..%2fb/…` as one
