@@ -52,6 +52,7 @@ export type LogEvent =
   | 'stopped'
   | 'sweep'
   | 'sweep_failed'
+  | 'sweep_not_started'
   | 'sweep_skipped'
   | 'sync'
   | 'sync_failed'

@@ -86,6 +86,7 @@ export const LOG_EVENTS = {
     sync: ['info; error for a `5xx`', 'A sync was requested.'],
     hinted: ['info; error for a `5xx`', 'An event or a tick has arrived.'],
     sweep: ['info', 'A sweep has finished.'],
+    sweep_not_started: ['info', 'A tick has arrived during a sweep, or within ten seconds of the last one.'],
     account_secret: ['info', 'A sync, an event or a sweep has written or deleted a Secret.'],
     admission: ['debug; info for a denial; error for a `5xx`', 'A webhook has responded.'],
     admission_listening: ['info', "The webhooks' port is open."],

@@ -66,7 +66,7 @@ const SWEEP_MS = 600_000
 
 /** Sweeps account Secrets and CAs. A tick during a sweep starts nothing. A tick soon after a sweep gets that sweep's result. */
 function createTick(services: PlatformServices): (later: Later) => Promise<Hinted> {
-  const { now } = services.deps
+  const { now, log } = services.deps
   let runningSince: number | undefined
   let last: { readonly endedAt: number; readonly result: Hinted } | undefined
 
@@ -75,9 +75,17 @@ function createTick(services: PlatformServices): (later: Later) => Promise<Hinte
     now() >= since && now() < since + milliseconds
 
   return async (later) => {
-    if (runningSince !== undefined && isWithin(runningSince, SWEEP_MS))
+    if (runningSince !== undefined && isWithin(runningSince, SWEEP_MS)) {
+      log('info', 'sweep_not_started', { why: 'a sweep is running' })
       return { isStillRunning: true, failures: [] }
-    if (last !== undefined && isWithin(last.endedAt, PAUSE_MS)) return last.result
+    }
+    if (last !== undefined && isWithin(last.endedAt, PAUSE_MS)) {
+      log('info', 'sweep_not_started', {
+        why: `the last sweep ended less than ${PAUSE_MS / 1000} seconds ago`,
+        retryAfterSeconds: Math.ceil((last.endedAt + PAUSE_MS - now()) / 1000),
+      })
+      return last.result
+    }
     runningSince = now()
     try {
       const swept = await sweepNow(services, later)

@@ -30,6 +30,8 @@ function ticking(swept: () => Promise<Result<unknown>> = async () => ok(undefine
   return { app, clock, sweeps }
 }
 
+const notStarted = ({ logged }: ScriptedApp) => logged.filter(({ event }) => event === 'sweep_not_started')
+
 /** A sweep that ends when it is told to. */
 function held() {
   const { promise: hasBegun, resolve: begin } = Promise.withResolvers<void>()
@@ -58,6 +60,7 @@ test('a tick during a sweep starts no other', async () => {
   end()
   expect((await first).status).toBe(204)
   expect(sweeps).toHaveLength(1)
+  expect(notStarted(app)).toMatchObject(Array(2).fill({ fields: { why: 'a sweep is running' } }))
 })
 
 test('a tick within ten seconds of a sweep starts no other', async () => {
@@ -69,6 +72,7 @@ test('a tick within ten seconds of a sweep starts no other', async () => {
   clock.now += 1
   expect(await codeOf(tick(app))).toBe(204)
   expect(sweeps).toHaveLength(2)
+  expect(notStarted(app)).toMatchObject([{ level: 'info', fields: { retryAfterSeconds: 1 } }])
   // A clock that is set back stops no sweep.
   clock.now -= 60_000
   await tick(app)
