@@ -72,6 +72,8 @@ export interface Entry {
 /** A source with its settings: parsed once, resolved for each release. */
 export interface BoundSource {
   readonly kind: string
+  /** The dotted path of the setting that enables its account. */
+  readonly when?: string
   /** Lists its entries in the values, including malformed ones. Absent if the source has none there. */
   readonly entries?: (input: SourceInput) => readonly Entry[]
   /** Finds problems in the settings that parsing cannot detect. `resolve` reports them too. */

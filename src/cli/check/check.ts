@@ -107,14 +107,15 @@ function checkObject({ object, draft, entry }: Read, input: Input): Outcome {
 }
 
 /** A definition's check stops at its first problem. If that is about a placeholder, the rest stays unknown. */
-function excusePlaceholder({ object }: Read, [problem]: readonly string[]): Outcome {
+function excusePlaceholder({ object }: Read, outcome: Outcome): Outcome {
+  const [problem] = outcome.problems
   const withDots = (path: string) => path.replaceAll(/\["(.*?)"\]/g, '.$1')
   // Elsewhere, "$" and "{{" belong to the platform's own syntax.
   const paths = readDraft(object).placeholders.filter((path) =>
     /^(metadata\.name|spec\.credentials)/.test(path),
   )
   const path = paths.find((each) => withDots(problem ?? '').startsWith(`${withDots(each)}: `))
-  if (path === undefined) return failed([problem])
+  if (path === undefined) return outcome
   const warning = `${path} still has a placeholder, so the check stopped there: check the rendered or decrypted manifest too`
   return { problems: [], warnings: [warning] }
 }

@@ -8,7 +8,9 @@ import type { Webhooks } from '../../definitions/webhook.ts'
 import { toStatus } from '../../handlers/status.ts'
 import { isDnsSubdomain } from '../../k8s/names.ts'
 import { definitionOf } from '../shared/manifests/files.ts'
+import { failed, type Outcome } from './outcome.ts'
 import { BAD_NAME, NOT_ASKED } from './release.ts'
+import { compareWhenWithSchema } from './when.ts'
 
 /** Which webhooks a definition may declare. */
 export type WebhookPolicy = Omit<Webhooks, 'ask'>
@@ -17,30 +19,30 @@ export type WebhookPolicy = Omit<Webhooks, 'ask'>
 export const indexForCheck = (objects: readonly Json[], policy: WebhookPolicy): Definitions =>
   indexDefinitions(objects.map(definitionOf), { ...policy, ask: async () => ({ ok: false, why: NOT_ASKED }) })
 
-/** Returns the first problem of a definition, or else prints a summary. */
+/** Returns the first problem of a definition, or else prints a summary and returns the warnings. */
 export async function checkDefinition(
   object: Json,
   { rulesFor }: Definitions,
   print: (text: string) => void,
-): Promise<string[]> {
+): Promise<Outcome> {
   const definition = definitionOf(object)
   const kind = textAt(object, 'spec', 'application', 'kind')
-  if (!isDnsSubdomain(definition.metadata.name)) return [BAD_NAME]
-  if (!kind) return ['spec.application.kind: required']
+  if (!isDnsSubdomain(definition.metadata.name)) return failed([BAD_NAME])
+  if (!kind) return failed(['spec.application.kind: required'])
   const rules = rulesFor(kind)
   if (!rules.ok) {
     const { failure } = rules
-    if (failure.reason === 'definition_wrong') return [`${failure.field}: ${failure.problem}`]
-    return [toStatus(failure, '').message]
+    if (failure.reason === 'definition_wrong') return failed([`${failure.field}: ${failure.problem}`])
+    return failed([toStatus(failure, '').message])
   }
   for (const source of rules.value?.sources ?? []) {
     const wrong = await source.check?.()
-    if (wrong !== undefined) return [`${wrong.field}: ${wrong.problem}`]
+    if (wrong !== undefined) return failed([`${wrong.field}: ${wrong.problem}`])
   }
   const problem = rules.value ? schemaProblem(definition, rules.value.schema) : ignoredBlock(object)
-  if (problem !== undefined) return [problem]
+  if (problem !== undefined) return failed([problem])
   print(rules.value ? summaryOf(kind, rules.value) : `${kind} has no spec.credentials, and is not served`)
-  return []
+  return { problems: [], warnings: rules.value ? compareWhenWithSchema(rules.value) : [] }
 }
 
 /** Finds a misplaced or empty block, which the server would silently ignore. */

@@ -24,7 +24,7 @@ const OTHER_KINDS = [
 
 const MAX_TYPOS = 2
 
-const isSimilar = (written: string, correct: string): boolean =>
+export const isSimilar = (written: string, correct: string): boolean =>
   editDistance(written.toLowerCase(), correct.toLowerCase()) <= MAX_TYPOS
 
 export function findTypeProblem(object: Json): string | undefined {

@@ -24,6 +24,7 @@ import { findLegacyCandidates } from './legacy-secrets.ts'
 import { readNamespace } from './namespaces.ts'
 import { failed, type Outcome } from './outcome.ts'
 import { toSecret } from './secret-manifest.ts'
+import { compareWhenWithValues } from './when.ts'
 
 export const BAD_NAME = 'metadata.name: required, in lower-case letters, digits, "-" and "."'
 export const NOT_ASKED = 'this check does not call webhooks'
@@ -105,5 +106,12 @@ export async function checkRelease(
     ...(isFromCluster ? await findMissingWiring(served, accounts) : []),
   ]
   const warnings = unused.map(({ problem, remedy }) => `${problem}: ${remedy}`)
-  return { problems: messages, warnings: distinct([...warnings, findReleaseNameProblem(object)]) }
+  return {
+    problems: messages,
+    warnings: distinct([
+      ...warnings,
+      ...compareWhenWithValues(rules.value, release.spec.values),
+      findReleaseNameProblem(object),
+    ]),
+  }
 }

@@ -17,6 +17,7 @@ export const staticAccount: SourceKind = {
     if (when === undefined) return { resolve: async () => ok({ accounts, malformed: [] }) }
     if (!isPath(when)) throw new FieldError(`${field}.when`, 'must be a dotted path, such as authEnabled')
     return {
+      when,
       async resolve({ values, schema }) {
         const setting = readPath(values, when, schema)
         if (!setting.ok) return setting

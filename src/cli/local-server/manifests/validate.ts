@@ -40,8 +40,8 @@ export function createManifestCheck(manifests: readonly Manifest[], webhooks: We
     ])
     if (basic.problems.length > 0) return basic
     if (type === DEFINITIONS) {
-      const problems = await checkDefinition(object, definitions, skipSummary)
-      return { problems, warnings: problems.length > 0 ? [] : warnIfUnused(manifest) }
+      const { problems, warnings } = await checkDefinition(object, definitions, skipSummary)
+      return { problems, warnings: problems.length > 0 ? [] : [...warnings, ...warnIfUnused(manifest)] }
     }
     // `check` only warns about the name of a release, but the sandbox must be able to list its accounts.
     const nameProblem = type === SECRETS ? findShadowing(manifest) : findReleaseNameProblem(object)
