@@ -79,7 +79,7 @@ export const LAYERS: Readonly<Record<string, string>> = {
   'platform/jobs': `${ACCOUNTS} ${PLATFORM} platform platform/conversion`,
   'cli/local-server/manifests':
     'core definitions credentials client sandbox cli/check cli/shared/manifests node:*',
-  'cli/local-server': `${LOCAL} handlers app.ts services.ts platform platform/sync kubectl cli/local-server/manifests`,
+  'cli/local-server': `${LOCAL} handlers app.ts services.ts platform platform/accounts platform/sync kubectl cli/local-server/manifests`,
   'cli/local-server/database': `${LOCAL} app.ts cli/local-server k8s/crds controllers/logins controllers/operator controllers/operator/connections controllers/operator/kubernetes databases pg`,
   'cli/demo': `${LOCAL} cli/local-server cli/local-server/database kubectl`,
 

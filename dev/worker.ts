@@ -22,7 +22,8 @@ const HELP = `Runs the worker in workerd (Miniflare), in front of a Kubernetes A
   npm start
       uses the sandbox (the same as --sandbox)
   npm start -- -f PATH
-      also loads the ApplicationDefinitions, HelmReleases and account Secrets in a file or directory; -f can be repeated
+      also loads the ApplicationDefinitions, HelmReleases, CredentialTemplates and account Secrets in a file or directory;
+      -f can be repeated
   npm start -- [--kubeconfig PATH] [--context NAME]
       uses that cluster, with your own permissions
   npm start -- --port PORT

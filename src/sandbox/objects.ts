@@ -64,6 +64,7 @@ export const DEFINITIONS = type('cozystack.io/v1alpha1', 'ApplicationDefinition'
   isCustom: true,
   isClusterScoped: true,
 })
+export const TEMPLATES = type('cozystack.io/v1alpha1', 'CredentialTemplate', { isCustom: true })
 export const HELM_RELEASES = type('helm.toolkit.fluxcd.io/v2', 'HelmRelease', {
   isCustom: true,
   initialStatus: { observedGeneration: -1 },
@@ -93,7 +94,7 @@ export const RESOURCE_TYPES: readonly ResourceType[] = [
   type('events.k8s.io/v1', 'Event'),
   HELM_RELEASES,
   type('internal.cozystack.io/v1alpha1', 'TenantProjection', { isCustom: true }),
-  type('cozystack.io/v1alpha1', 'CredentialTemplate', { isCustom: true }),
+  TEMPLATES,
   type(DELIVERY_API, 'Login', { isCustom: true }),
   type(DELIVERY_API, 'AccountSet', { isCustom: true }),
 ]

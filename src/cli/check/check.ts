@@ -20,9 +20,10 @@ import { checkLogin } from './login.ts'
 import { isLogin } from './login-manifest.ts'
 import { findTypeProblem } from './misspelled-type.ts'
 import { failed, type Outcome } from './outcome.ts'
-import { checkRelease } from './release.ts'
+import { checkRelease, checkReleaseDraft, templatesOfRelease, whyUnserved } from './release.ts'
 import { checkSecret, checkWriter, writesAccountSecret } from './secret.ts'
-import { isMeantAsAccount } from './secret-manifest.ts'
+import { belongsToPlatform, isMeantAsAccount } from './secret-manifest.ts'
+import { checkTemplate, isTemplate } from './template.ts'
 
 type Print = (text: string) => void
 
@@ -74,13 +75,37 @@ export async function runDefinitionCheck(options: DefinitionCheckOptions): Promi
   }
   const accountSets = read.filter(({ entry }) => entry.accountSet)
   const logins = read.filter(({ entry }) => entry.login)
-  for (const each of [...secretsToCheck(read), ...accountSets, ...logins]) {
+  const templates = read.filter(({ object }) => isTemplate(object))
+  for (const each of [...templates, ...secretsToCheck(read), ...accountSets, ...logins]) {
     const outcome = checkObject(each, input)
     report(each, { ...outcome, warnings: distinct([...warnOfDraft(each.draft), ...outcome.warnings]) })
   }
-  for (const each of releases) report(each, await checkRelease(each.object, definitions, input, print))
+
+  // A cluster has many releases without accounts, so they are a problem only if `--release` has no others.
+  const whySkipped = ({ object }: Found) =>
+    templatesOfRelease(object, input).length > 0 ? undefined : whyUnserved(object, definitions)
+  const isAnyShown = releases.some((each) => !whySkipped(each))
+  const amongFiles = read.some(isOfPlatform)
+    ? read.filter((each) => isRelease(each) && each.file !== release)
+    : []
+  for (const each of amongFiles) {
+    const why = whySkipped(each)
+    if (why) print(`${locate(each)}: skipped: ${why}`)
+    else report(each, await checkReleaseDraft(each.object, definitions, input))
+  }
+  for (const each of releases) {
+    const why = isAnyShown && whySkipped(each)
+    if (why) print(`${locate(each)}: skipped: ${why}`)
+    else report(each, await checkRelease(each.object, definitions, input, print))
+  }
   return code
 }
+
+const isRelease = ({ object }: Found): boolean => object.kind === 'HelmRelease'
+
+/** Without such an object in the input, the accounts of a HelmRelease are unknown. */
+const isOfPlatform = ({ object }: Found): boolean =>
+  object.kind === 'ApplicationDefinition' || isTemplate(object)
 
 interface Read extends Found {
   readonly draft: Draft
@@ -95,12 +120,15 @@ function toRead(found: Found): Read {
 /** Of any other kind, the checks read only the fields that name a Secret. */
 function draftOf(object: Json): Draft {
   if (object.kind === 'Secret') return readSecretDraft(object)
-  return isLogin(object) || isAccountSet(object) ? readDraft(object) : asFinished(object)
+  return isLogin(object) || isAccountSet(object) || isTemplate(object)
+    ? readDraft(object)
+    : asFinished(object)
 }
 
 function checkObject({ object, draft, entry }: Read, input: Input): Outcome {
   const { accountSet, login } = entry
   if (object.kind === 'Secret') return checkSecret(object, input, draft)
+  if (isTemplate(object)) return checkTemplate(object, draft)
   if (draft.isPatch) return failed((accountSet ?? login)?.problems ?? [])
   if (accountSet) return checkAccountSet(accountSet, input)
   return login ? checkLogin(login, input) : checkWriter(object, input)
@@ -128,14 +156,21 @@ async function readInput(
   const { all, areAllUsed } = await readFiles(options, files)
   const read = all.map(toRead)
   const configMaps = new Set(read.flatMap(({ entry }) => configMapsOf(entry)))
+  const hasPlatform = read.some(isOfPlatform)
   const isUsed = (each: Read) =>
-    isSubject(each) || isRelated(each) || (each.entry.kind === 'ConfigMap' && configMaps.has(each.entry.name))
+    isSubject(each) ||
+    (hasPlatform && isRelease(each)) ||
+    isRelated(each) ||
+    (each.entry.kind === 'ConfigMap' && configMaps.has(each.entry.name))
   const used = read.some(isSubject) ? read.filter(isUsed) : []
-  return areAllUsed(used, 'AccountSet, Login, Secret or ApplicationDefinition') ? used : undefined
+  return areAllUsed(used, 'AccountSet, Login, Secret, ApplicationDefinition or CredentialTemplate')
+    ? used
+    : undefined
 }
 
 const isSubject = ({ object }: Read): boolean =>
   object.kind === 'ApplicationDefinition' ||
+  isTemplate(object) ||
   object.kind === 'Secret' ||
   isLogin(object) ||
   isAccountSet(object) ||
@@ -148,11 +183,12 @@ const isRelated = ({ entry: { kind, mentions, alteredRoles } }: Read): boolean =
 /** Ordinary Secrets are checked only if there is nothing else. The result then explains what they lack. */
 function secretsToCheck(read: readonly Read[]): readonly Read[] {
   const secrets = read.filter(({ object }) => object.kind === 'Secret')
+  const hasPlatform = read.some(isOfPlatform)
   const accounts = read.filter(({ object }) =>
-    object.kind === 'Secret' ? isMeantAsAccount(object) : writesAccountSecret(object),
+    object.kind === 'Secret'
+      ? isMeantAsAccount(object) && !(hasPlatform && belongsToPlatform(object))
+      : writesAccountSecret(object),
   )
-  const hasOther = read.some(
-    ({ object }) => object.kind === 'ApplicationDefinition' || isLogin(object) || isAccountSet(object),
-  )
+  const hasOther = hasPlatform || read.some(({ object }) => isLogin(object) || isAccountSet(object))
   return accounts.length > 0 || hasOther ? accounts : secrets
 }

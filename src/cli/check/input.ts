@@ -3,11 +3,13 @@
  * proportion to the input.
  */
 import type { Json } from '../../core/json.ts'
+import { parseCredentialName } from '../../credentials/naming.ts'
 import type { EngineOperator } from '../../engines/engine.ts'
 import { indexBy, keyOf } from '../../engines/lookup.ts'
 import { findTargets } from '../../k8s/secret-writers.ts'
 import type { Entry } from './entry.ts'
 import { ANY, SELF } from './role-statements.ts'
+import { isTemplate } from './template.ts'
 
 /** The limit for a question that many objects can answer. Without it, the messages would grow with the square of the input. */
 export const FEW = 4
@@ -63,6 +65,9 @@ export function indexInput(entries: readonly Entry[], origin: Origin) {
     /** The teams of AccountSets, likewise. */
     declaredTeams: indexBy(declaredTeams, ({ credential }) => [credential]),
 
+    /** The CredentialTemplates, by the name of their HelmRelease. */
+    templates: indexBy(entries, findTemplateRelease),
+
     /** The CronJobs that run `mintonce rotate-admin`, by the name of their AccountSet. */
     adminRotations: indexBy(rotations, ({ accountSet }) => [accountSet]),
 
@@ -71,6 +76,12 @@ export function indexInput(entries: readonly Entry[], origin: Origin) {
     loginsBySecret: indexBy(logins, ({ secretName }) => [secretName]),
     loginsByAccount: indexBy(listings, ({ login }) => login.accounts),
   }
+}
+
+/** Only a template from a cluster has the annotation of Helm, but the name of each starts with that of the release. */
+function findTemplateRelease({ object, name }: Entry): readonly string[] {
+  const release = isTemplate(object) ? parseCredentialName(name)?.release : undefined
+  return release === undefined ? [] : [release]
 }
 
 /** An operator object applies only to its own roles. A script in a ConfigMap may run as any account. */

@@ -19,6 +19,7 @@ const LIKELY_MISTAKES = /^$|cozystack\.io$|mintonce/
 const OTHER_KINDS = [
   { kind: 'Secret', group: '' },
   { kind: 'ApplicationDefinition', group: 'cozystack.io' },
+  { kind: 'CredentialTemplate', group: 'cozystack.io' },
   { kind: 'HelmRelease', group: 'helm.toolkit.fluxcd.io' },
 ] as const
 

@@ -12,13 +12,17 @@ import {
 } from '../../credentials/secret/application.ts'
 import type { Definitions } from '../../definitions/lookup.ts'
 import { resolveDeclared } from '../../definitions/resolve.ts'
+import type { CredentialRules } from '../../definitions/rules.ts'
 import { isDnsLabel, isDnsSubdomain } from '../../k8s/names.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'
 import { findChartNameProblems } from '../../platform/accounts/chart-names.ts'
 import { nameAccounts, reservedNames } from '../../platform/accounts/release-accounts.ts'
+import { describeCause } from '../../platform/accounts/release-problems.ts'
 import { findLegacyPasswords, findMissingWiring } from '../../platform/accounts/unused-accounts.ts'
 import { metadataOf } from '../shared/manifests/files.ts'
 import { distinct, quote } from '../shared/manifests/sentences.ts'
+import { readDraft } from './draft/draft.ts'
+import type { Entry } from './entry.ts'
 import type { Input } from './input.ts'
 import { findLegacyCandidates } from './legacy-secrets.ts'
 import { readNamespace } from './namespaces.ts'
@@ -48,35 +52,57 @@ export function findReleaseNameProblem(object: Json): string | undefined {
   return `metadata.name: must end with the value of the label ${NAME_LABEL} (${quote(application.name)}), or its accounts are not listed: change one of them`
 }
 
+/** Why no definition declares accounts for a release. Undefined if one does, or if the definition is wrong. */
+export function whyUnserved(object: Json, { kinds, rulesFor }: Definitions): string | undefined {
+  const application = readApplication(toRelease(object))
+  if (application === undefined)
+    return `lacks the application labels: metadata.labels must have ${describeLabels()}`
+  if (!kinds.includes(application.kind))
+    return `no definition of its kind ${application.kind} was given: add the ApplicationDefinition, or set the label ${KIND_LABEL} to the spec.application.kind of an existing one`
+  const rules = rulesFor(application.kind)
+  return rules.ok && rules.value === undefined
+    ? `its kind ${application.kind} has no minted credentials: add spec.credentials to its ApplicationDefinition, or add its CredentialTemplates`
+    : undefined
+}
+
+/** Undefined unless a valid definition declares accounts for the release. */
+export function rulesOfRelease(object: Json, { rulesFor }: Definitions): CredentialRules | undefined {
+  const application = readApplication(toRelease(object))
+  const rules = application && rulesFor(application.kind)
+  return rules?.ok ? rules.value : undefined
+}
+
+export const templatesOfRelease = (object: Json, input: Input): readonly Entry[] =>
+  input.templates(toRelease(object).metadata.name, readNamespace(object))
+
+const HEADINGS = ['CREDENTIAL', 'USERNAME', 'OWNER']
+
 /** Prints the accounts of a release, and returns what is wrong with it. */
 export async function checkRelease(
   object: Json,
-  { kinds, rulesFor }: Definitions,
+  definitions: Definitions,
   input: Input,
   print: (text: string) => void,
 ): Promise<Outcome> {
   const release = toRelease(object)
-  const application = readApplication(release)
-  if (application === undefined)
-    return failed([`lacks the application labels: metadata.labels must have ${describeLabels()}`])
+  const unserved = whyUnserved(object, definitions)
+  if (unserved) {
+    const rows = templatesOfRelease(object, input).map(toTemplateRow)
+    if (rows.length === 0) return failed([unserved])
+    print(formatColumns([HEADINGS, ...rows]))
+    return failed([])
+  }
   if (!isDnsSubdomain(release.metadata.name)) return failed([BAD_NAME])
-  if (!kinds.includes(application.kind))
-    return failed([
-      `no definition of its kind ${application.kind} was given: add the ApplicationDefinition, or set the label ${KIND_LABEL} to the spec.application.kind of an existing one`,
-    ])
-  const rules = rulesFor(application.kind)
-  if (!rules.ok) return failed([`its kind ${application.kind} is not served while its definition is wrong`])
-  if (rules.value === undefined)
-    return failed([
-      `its kind ${application.kind} has no minted credentials: add spec.credentials to its ApplicationDefinition`,
-    ])
+  const rules = rulesOfRelease(object, definitions)
+  if (!rules)
+    return failed([`its kind ${readApplication(release)?.kind} is not served while its definition is wrong`])
 
-  const declared = await resolveDeclared(rules.value, release)
+  const declared = await resolveDeclared(rules, release)
   const { accounts, problems } = nameAccounts(declared, release.metadata.name)
   const platform = declared.accounts.filter(({ owner }) => owner === 'platform')
   print(
     formatColumns([
-      ['CREDENTIAL', 'USERNAME', 'OWNER'],
+      HEADINGS,
       ...accounts.map(({ name, username }) => [toCredentialName(name), username, 'tenant']),
       ...platform.map(({ username }) => ['-', username, 'platform']),
     ]),
@@ -84,18 +110,14 @@ export async function checkRelease(
   if (declared.valuesFrom.length > 0) {
     print(`values that it takes from references (${declared.valuesFrom.join(', ')}) are not read`)
   }
-  const hasWebhook = rules.value.sources.some(({ kind }) => kind === 'Webhook')
+  const hasWebhook = rules.sources.some(({ kind }) => kind === 'Webhook')
   if (hasWebhook) print(`${NOT_ASKED}: the accounts that a Webhook source would return are not shown`)
-  const all = [
-    ...problems,
-    ...reservedNames(declared),
-    ...findChartNameProblems(rules.value, release, accounts),
-  ]
+  const all = [...problems, ...reservedNames(declared), ...findChartNameProblems(rules, release, accounts)]
   const messages = [...all.map(({ cause }) => cause), ...declared.causes]
     .filter(({ message }) => !message.endsWith(NOT_ASKED))
-    .map(({ field, message }) => (field === undefined ? message : `${field}: ${message}`))
+    .map(describeCause)
 
-  const served = { release, rules: rules.value }
+  const served = { release, rules }
   const legacy = findLegacyCandidates(input, served, readNamespace(object)).map((each) =>
     toSecret(each.object),
   )
@@ -110,8 +132,42 @@ export async function checkRelease(
     problems: messages,
     warnings: distinct([
       ...warnings,
-      ...compareWhenWithValues(rules.value, release.spec.values),
+      ...compareWhenWithValues(rules, release.spec.values),
       findReleaseNameProblem(object),
     ]),
   }
+}
+
+const toTemplateRow = ({ name, object }: Entry): readonly string[] => [
+  name,
+  textAt(object, 'spec', 'username') ?? '-',
+  'tenant',
+]
+
+/**
+ * Checks a release that another tool may still change. A placeholder or a patch can cause any problem except a reserved
+ * username, so the other problems become warnings.
+ */
+export async function checkReleaseDraft(
+  object: Json,
+  definitions: Definitions,
+  input: Input,
+): Promise<Outcome> {
+  const rules = rulesOfRelease(object, definitions)
+  if (!rules) return failed([])
+  const { problems, warnings } = await checkRelease(object, definitions, input, () => undefined)
+  const { placeholders, isPatch } = readDraft(object)
+  if (problems.length === 0)
+    return { problems, warnings, summary: `accounts from the definition ${quote(rules.definition)}` }
+  if (placeholders.length === 0 && !isPatch) return { problems, warnings }
+  const reserved = reservedNames(await resolveDeclared(rules, toRelease(object))).map(({ cause }) =>
+    describeCause(cause),
+  )
+  const uncertain = problems
+    .filter((problem) => !reserved.includes(problem))
+    .map(
+      (problem) =>
+        `${problem}. This may be due to a placeholder or a patch: check the rendered or decrypted manifest too`,
+    )
+  return { problems: reserved, warnings: [...uncertain, ...warnings] }
 }

@@ -3,6 +3,7 @@ import { at, type Json, textAt } from '../../core/json.ts'
 import { read } from '../../core/shape.ts'
 import { encodeData, fromBase64 } from '../../core/text.ts'
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
+import { identifyDeclarer } from '../../credentials/secret/ownership.ts'
 import { readPerson, readTeam } from '../../credentials/team/secrets.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import { metadataOf } from '../shared/manifests/files.ts'
@@ -20,6 +21,10 @@ export const isMeantAsAccount = (object: Json): boolean =>
   ['labels', 'annotations'].some((map) =>
     entriesAt(object, 'metadata', map).some(([key]) => key.startsWith('credentials.cozystack.io/')),
   )
+
+/** An export from a cluster also has the Secrets of its releases and templates, which declare nothing. */
+export const belongsToPlatform = (object: Json): boolean =>
+  (identifyDeclarer(toSecret(object)) ?? 'secret') !== 'secret'
 
 /** Whether this is the Secret of a team, or of one of its people. */
 export const belongsToTeam = (secret: Secret): boolean => Boolean(readTeam(secret) ?? readPerson(secret))

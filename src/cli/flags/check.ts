@@ -11,7 +11,8 @@ export interface CheckCommand {
 export function declareCheck(parent: Parser, onParsed: OnParsed<CheckCommand>): void {
   addCommand(parent, 'check', {
     summary: 'Validate manifests without a cluster',
-    details: 'Checks the AccountSets, Logins, account Secrets and ApplicationDefinitions in the given files.',
+    details:
+      'Checks the AccountSets, Logins, account Secrets, CredentialTemplates and ApplicationDefinitions in the given files, and the HelmReleases of those definitions.',
     example: 'orders.yaml',
     exitCodes: {
       0: 'No problems found',

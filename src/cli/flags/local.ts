@@ -115,7 +115,7 @@ export function declareDev(program: Parser, onParsed: OnParsed<DevCommand>): voi
       repeatable(
         new Option(
           '-f, --filename <PATH>',
-          'load the ApplicationDefinitions, HelmReleases and account Secrets in this file or directory into the sandbox; can be repeated',
+          'load the ApplicationDefinitions, HelmReleases, CredentialTemplates and account Secrets in this file or directory into the sandbox; can be repeated',
         ),
       ).conflicts(['kubeconfig', 'context']),
     )

@@ -4,15 +4,14 @@ import type { Config } from '../../config/config.ts'
 import type { Target } from '../../credentials/account.ts'
 import { sendOver } from '../../k8s/send.ts'
 import { servicesFor } from '../../node/command-services.ts'
-import { type PlatformServices, syncServicesWith } from '../../platform/services.ts'
-import { seedMissing } from '../../platform/sync/seed-missing.ts'
-import { exampleAccount, exampleMintService } from '../../sandbox/example.ts'
+import { exampleAccount } from '../../sandbox/example.ts'
 import { CLUSTER_ADMIN } from '../../sandbox/sandbox.ts'
 import { directClient } from './direct-client.ts'
 import type { ExampleSandbox } from './example.ts'
 import { matchAccounts } from './manifests/accounts.ts'
 import { loadManifests } from './manifests/load.ts'
 import type { Manifest } from './manifests/manifest.ts'
+import { playPlatform, type Warn } from './play-platform.ts'
 
 interface ListedAccount extends Target {
   readonly requireReason?: true | undefined
@@ -27,9 +26,8 @@ export interface SandboxAccounts {
 }
 
 type Client = ReturnType<typeof directClient>
-type Warn = (warning: string) => void
 
-/** Loads the manifests, and creates the account Secrets of all releases, as the admission webhooks would. */
+/** Loads the manifests, and creates the account Secrets of all releases and templates. */
 export async function prepareAccounts(
   sandbox: ExampleSandbox,
   config: Config,
@@ -38,7 +36,7 @@ export async function prepareAccounts(
 ): Promise<SandboxAccounts> {
   loadManifests(sandbox, manifests)
   const services = servicesFor({ ...config, logLevel: 'error' }, sendOver(sandbox.kube))
-  await seedReleases(services, warn)
+  await playPlatform(sandbox, services, manifests, warn)
 
   const client = directClient(services, CLUSTER_ADMIN)
   const matched = matchAccounts(manifests, await client.listAllNamespaces())
@@ -47,16 +45,6 @@ export async function prepareAccounts(
   const suggested =
     (await findMintable(client, loaded, warn)) ?? (await findMintable(client, [exampleAccount, ...builtIn]))
   return { loaded, builtIn, suggested: suggested ?? exampleAccount }
-}
-
-async function seedReleases(services: PlatformServices, warn: Warn): Promise<void> {
-  const withoutEvents = syncServicesWith(services, () => undefined)
-  const everywhere = { namespace: undefined, release: undefined }
-  const seeded = await seedMissing(withoutEvents, everywhere, { by: exampleMintService.username })
-  if (!seeded.ok) throw new Error(`the sandbox cannot list its HelmReleases: ${seeded.failure.reason}`)
-  for (const { namespace, release, failure } of seeded.value.flat()) {
-    if (failure) warn(`HelmRelease ${namespace}/${release}: an account Secret was not created: ${failure}`)
-  }
 }
 
 /** A person's account is minted by the name of the team. */

@@ -1,5 +1,6 @@
 /** Observes the requests with which the mint service stores a verifier in the sandbox. */
 import type { Fetch } from '../../core/deps.ts'
+import { FORMAT, identifyDeclarer } from '../../credentials/secret/ownership.ts'
 import { readRecord } from '../../credentials/secret/record.ts'
 import type { Secret } from '../../k8s/objects.ts'
 
@@ -24,20 +25,28 @@ export const observeWrites =
     const before = request.method === 'PUT' ? await secretIn(await kube(new Request(request.url))) : undefined
     const response = await kube(request)
     const entry = newestEntryOf(sent)
-    // A sync can update the metadata of a Secret and keep its verifier.
-    if (response.ok && entry?.wrote && entry.wrote.id !== newestEntryOf(before)?.wrote?.id) {
+    // The record of a template does not describe the write.
+    const format = entry?.wrote?.format ?? sent.metadata.annotations?.[FORMAT]
+    if (response.ok && entry && format && hasNewVerifier(sent, before)) {
       const { namespace = '', name, resourceVersion } = (await secretIn(response)).metadata
       onWrite({
         operation: entry.operation,
         namespace,
         secret: name,
-        format: entry.wrote.format,
+        format,
         requiredVersion: sent.metadata.resourceVersion,
         newVersion: resourceVersion,
       })
     }
     return response
   }
+
+/** A sync can update the metadata of a Secret and keep its verifier. */
+function hasNewVerifier(sent: Secret, before: Secret | undefined): boolean {
+  if (identifyDeclarer(sent) === 'template') return sent.data?.password !== before?.data?.password
+  const id = newestEntryOf(sent)?.wrote?.id
+  return id !== undefined && id !== newestEntryOf(before)?.wrote?.id
+}
 
 function storesSecret({ method, url }: Request): boolean {
   const { pathname, searchParams } = new URL(url)

@@ -45,7 +45,7 @@ test.each([
   [1, 'must be a string', POSTGRES.replace('"true"', 'yes')],
   [2, 'is not valid YAML: line 1', 'a: b: c'],
   [2, 'line 2, column 1: this key appears twice', 'kind: A\nkind: B\n'],
-  [2, 'holds no AccountSet, Login, Secret or ApplicationDefinition', 'kind: Pod\n'],
+  [2, 'holds no AccountSet, Login, Secret, ApplicationDefinition or CredentialTemplate', 'kind: Pod\n'],
   [2, 'is empty, or has only comments', ''],
   [2, 'is empty, or has only comments', '# nothing was rendered\n---\n'],
 ])('exits with %d and prints: %s', async (code, message, text) => {

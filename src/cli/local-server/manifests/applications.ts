@@ -1,22 +1,22 @@
 /** Checks that the definitions, releases and Secrets of `-f` fit together, so that each yields the intended accounts. */
-import { at, type Json, listAt, own, textAt } from '../../../core/json.ts'
+import { at, type Json, listAt, own } from '../../../core/json.ts'
 import { shortList } from '../../../core/lists.ts'
 import { fail } from '../../../core/result.ts'
 import { read } from '../../../core/shape.ts'
 import { credentialOfSecret } from '../../../credentials/naming.ts'
-import { KIND_LABEL } from '../../../credentials/secret/application.ts'
+import { readApplication } from '../../../credentials/secret/application.ts'
 import { readBlock } from '../../../definitions/block.ts'
 import type { Definitions } from '../../../definitions/lookup.ts'
 import { resolveDeclared } from '../../../definitions/resolve.ts'
 import { type CredentialRules, countTenants } from '../../../definitions/rules.ts'
-import { HELM_RELEASES } from '../../../sandbox/objects.ts'
+import { DEFINITIONS, HELM_RELEASES, TEMPLATES } from '../../../sandbox/objects.ts'
 import type { Outcome } from '../../check/outcome.ts'
 import { describeLabels, toRelease } from '../../check/release.ts'
 import { definitionOf } from '../../shared/manifests/files.ts'
 import { quote } from '../../shared/manifests/sentences.ts'
 import { applicationKindOf, keyOf, type Manifest } from './manifest.ts'
 
-const kindOfRelease = ({ object }: Manifest): string => textAt(object, 'metadata', 'labels', KIND_LABEL) ?? ''
+const kindOfRelease = ({ object }: Manifest): string => readApplication(toRelease(object))?.kind ?? ''
 
 /** `all` has the loaded objects, and the built-in ones that they do not replace. */
 export function createApplicationChecks(all: readonly Manifest[], { rulesFor }: Definitions) {
@@ -24,16 +24,26 @@ export function createApplicationChecks(all: readonly Manifest[], { rulesFor }: 
   const kindsByRelease = new Map(releases.map((release) => [keyOf(release), kindOfRelease(release)]))
   const usedKinds = new Set(kindsByRelease.values())
   const definitionsByKind = new Map(all.map(({ object }) => [applicationKindOf(object), object]))
+  const hasTemplates = all.some(({ type }) => type === TEMPLATES)
   function rulesOf(kind = ''): CredentialRules | undefined {
     const rules = rulesFor(kind)
     return rules.ok ? rules.value : undefined
   }
 
   return {
+    /** For an object that is loaded. A release whose values have no users counts too, and gets a warning. */
+    mayHaveAccounts(manifest: Manifest): boolean {
+      const { type, object } = manifest
+      if (type !== DEFINITIONS && type !== HELM_RELEASES) return true
+      const kind = type === DEFINITIONS ? (applicationKindOf(object) ?? '') : kindOfRelease(manifest)
+      return rulesOf(kind) !== undefined && usedKinds.has(kind)
+    },
+
     /** For a valid definition. */
     warnIfUnused({ object }: Manifest): readonly string[] {
       const kind = applicationKindOf(object) ?? ''
-      if (!rulesOf(kind)) return ['has no accounts: add spec.credentials']
+      // On a platform with templates, definitions are not meant to declare accounts.
+      if (!rulesOf(kind)) return hasTemplates ? [] : ['has no accounts: add spec.credentials']
       return usedKinds.has(kind)
         ? []
         : [`has no accounts: add a HelmRelease with the labels ${describeLabels(kind)}`]

@@ -1,10 +1,17 @@
 /** The kinds of objects that `-f` loads into the sandbox. */
 import { isObject, type Json, textAt } from '../../../core/json.ts'
-import { identifyDeclarer } from '../../../credentials/secret/ownership.ts'
 import { exampleTenant } from '../../../sandbox/example.ts'
-import { DEFINITIONS, HELM_RELEASES, type RequestPath, SECRETS } from '../../../sandbox/objects.ts'
+import {
+  DEFINITIONS,
+  HELM_RELEASES,
+  type RequestPath,
+  type ResourceType,
+  SECRETS,
+  TEMPLATES,
+} from '../../../sandbox/objects.ts'
 import { readNamespace } from '../../check/namespaces.ts'
-import { isMeantAsAccount, toSecret } from '../../check/secret-manifest.ts'
+import { belongsToPlatform, isMeantAsAccount } from '../../check/secret-manifest.ts'
+import { isTemplate } from '../../check/template.ts'
 import type { Found } from '../../shared/manifests/files.ts'
 
 /** An object from a file, and where the sandbox stores it. */
@@ -13,15 +20,17 @@ export interface Manifest extends Found, RequestPath {}
 /** Undefined for an object that the sandbox ignores. */
 export function toManifest(found: Found): Manifest | undefined {
   const { object } = found
-  const type = [DEFINITIONS, HELM_RELEASES, SECRETS].find(({ kind }) => kind === object.kind)
-  if (type === undefined || (type === SECRETS && !mayDeclareAccount(object))) return undefined
+  const type = [DEFINITIONS, HELM_RELEASES, TEMPLATES, SECRETS].find(({ kind }) => kind === object.kind)
+  if (type === undefined || !isMeantForSandbox(type, object)) return undefined
   const namespace = type.isClusterScoped ? '' : (readNamespace(object) ?? 'default')
   return { ...found, type, namespace, name: textAt(object, 'metadata', 'name') ?? '' }
 }
 
-/** An export from a cluster also has the Secrets of its releases. The sandbox creates its own. */
-const mayDeclareAccount = (secret: Json): boolean =>
-  isMeantAsAccount(secret) && (identifyDeclarer(toSecret(secret)) ?? 'secret') === 'secret'
+function isMeantForSandbox(type: ResourceType, object: Json): boolean {
+  // The sandbox creates the Secrets of releases and templates itself.
+  if (type === SECRETS) return isMeantAsAccount(object) && !belongsToPlatform(object)
+  return type !== TEMPLATES || isTemplate(object)
+}
 
 export const keyOf = ({ type, namespace, name }: RequestPath): string => `${type.kind}/${namespace}/${name}`
 

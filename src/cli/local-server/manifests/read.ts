@@ -9,7 +9,7 @@ import { findFileOverLimit, InputTooLargeError } from '../../shared/manifests/re
 import { distinct } from '../../shared/manifests/sentences.ts'
 import { type Manifest, toManifest } from './manifest.ts'
 import { expandPaths } from './paths.ts'
-import { checkIgnored, createManifestCheck } from './validate.ts'
+import { checkIgnored, createManifestChecks } from './validate.ts'
 
 interface ReadOptions {
   readonly webhooks: WebhookPolicy
@@ -18,7 +18,9 @@ interface ReadOptions {
 
 const NOT_STARTED = 'the sandbox was not started, because of the errors above'
 const NOTHING_TO_LOAD =
-  'the files have no ApplicationDefinition, HelmRelease or account Secret: see docs/platform/declaring-accounts.md and docs/databases/accounts.md'
+  'the files have no ApplicationDefinition, HelmRelease, CredentialTemplate or account Secret: see docs/platform/declaring-accounts.md and docs/databases/accounts.md'
+const NO_ACCOUNT_REMAINS =
+  'the sandbox was not started, because the files have no accounts without the skipped objects: correct one of those'
 
 /** Prints every warning and problem, and then throws if there was a problem. */
 export async function readManifests(
@@ -27,10 +29,14 @@ export async function readManifests(
 ): Promise<readonly Manifest[]> {
   if (paths.length === 0) return []
   const objects = await readObjects(paths, complain)
-  const manifests = objects.flatMap((found) => toManifest(found) ?? [])
+  const candidates = objects.flatMap((found) => toManifest(found) ?? [])
   const ignored = objects.filter((found) => toManifest(found) === undefined)
 
-  const check = createManifestCheck(manifests, webhooks)
+  const { whySkipped, check, mayHaveAccounts } = createManifestChecks(candidates, webhooks)
+  const byReason = Map.groupBy(candidates, whySkipped)
+  const manifests = byReason.get(undefined) ?? []
+  for (const [why, skipped] of byReason) if (why) complain(`skipped ${describeGroup(skipped)}: ${why}`)
+
   const results = ignored.map((found) => ({ found, ...checkIgnored(found) }))
   for (const found of manifests) results.push({ found, ...(await check(found)) })
   for (const { found, warnings, problems } of results) {
@@ -40,7 +46,9 @@ export async function readManifests(
   if (results.some(({ problems }) => problems.length > 0)) throw new Error(NOT_STARTED)
 
   if (ignored.length > 0) complain(`ignored kinds: ${distinct(ignored.map(describeKind)).join(', ')}`)
-  if (manifests.length === 0) throw new Error(NOTHING_TO_LOAD)
+  if (candidates.length === 0) throw new Error(NOTHING_TO_LOAD)
+  if (manifests.length < candidates.length && !manifests.some(mayHaveAccounts))
+    throw new Error(NO_ACCOUNT_REMAINS)
   return manifests
 }
 
@@ -61,6 +69,10 @@ async function readObjects(
   if (fatal.length > 0) throw new Error(NOT_STARTED)
   return all
 }
+
+/** The objects are of one kind. */
+const describeGroup = (group: readonly Manifest[]): string =>
+  `${group[0]?.type.kind} ${group.map(({ namespace, name }) => visible(`${namespace}/${name}`)).join(', ')}`
 
 function describeKind({ file, object }: Found): string {
   const kind = textAt(object, 'kind')

@@ -1,15 +1,22 @@
 /** Runs the checks of `mintonce check` on the manifests of `-f`, and adds those that an API server would make. */
 import { textAt } from '../../../core/json.ts'
 import { read } from '../../../core/shape.ts'
-import { DEFINITIONS, SECRETS } from '../../../sandbox/objects.ts'
+import { DEFINITIONS, HELM_RELEASES, SECRETS, TEMPLATES } from '../../../sandbox/objects.ts'
 import { checkDefinition, indexForCheck, type WebhookPolicy } from '../../check/definition.ts'
 import { asFinished } from '../../check/draft/draft.ts'
 import { toEntry } from '../../check/entry.ts'
 import { indexInput } from '../../check/input.ts'
 import { findTypeProblem } from '../../check/misspelled-type.ts'
 import { failed, type Outcome } from '../../check/outcome.ts'
-import { checkRelease, findReleaseNameProblem } from '../../check/release.ts'
+import {
+  checkRelease,
+  findReleaseNameProblem,
+  rulesOfRelease,
+  templatesOfRelease,
+  whyUnserved,
+} from '../../check/release.ts'
 import { checkSecret } from '../../check/secret.ts'
+import { checkTemplate, whyUnsupported } from '../../check/template.ts'
 import { findMetadataProblems } from '../../shared/manifests/crd/metadata.ts'
 import type { Found } from '../../shared/manifests/files.ts'
 import { createApplicationChecks } from './applications.ts'
@@ -18,19 +25,39 @@ import { keyOf, type Manifest, splitBuiltIn } from './manifest.ts'
 /** The banner lists the accounts instead. */
 const skipSummary = () => undefined
 
-/** Returns a function that checks one of the manifests. A release can also use a built-in definition. */
-export function createManifestCheck(manifests: readonly Manifest[], webhooks: WebhookPolicy) {
+/** Returns the functions that judge one of the manifests. A release can also use a built-in definition. */
+export function createManifestChecks(manifests: readonly Manifest[], webhooks: WebhookPolicy) {
   const byKey = Map.groupBy(manifests, keyOf)
   const firstOf = (manifest: Manifest) => byKey.get(keyOf(manifest))?.[0] ?? manifest
   const unique = manifests.filter((manifest) => firstOf(manifest) === manifest)
   const all = [...unique, ...splitBuiltIn(unique).kept]
   const allDefinitions = all.filter(({ type }) => type === DEFINITIONS).map(({ object }) => object)
   const definitions = indexForCheck(allDefinitions, webhooks)
-  const { warnIfUnused, findShadowing, explainRelease } = createApplicationChecks(all, definitions)
+  const { mayHaveAccounts, warnIfUnused, findShadowing, explainRelease } = createApplicationChecks(
+    all,
+    definitions,
+  )
   const entries = unique.map(({ object }) => toEntry(object, asFinished(object)))
   const input = indexInput(entries, { isLive: false, hasWorkloads: false })
 
-  return async (manifest: Manifest): Promise<Outcome> => {
+  const ownDefinitions = new Set(unique.filter(({ type }) => type === DEFINITIONS).map(({ name }) => name))
+
+  /** The chart of such a release declares its accounts, so the rules of a built-in definition do not apply to it. */
+  function usesOnlyTemplates({ object }: Manifest): boolean {
+    const rules = rulesOfRelease(object, definitions)
+    return templatesOfRelease(object, input).length > 0 && !(rules && ownDefinitions.has(rules.definition))
+  }
+
+  /** An export from a cluster has valid objects for which the mint service has no accounts. */
+  function whySkipped(manifest: Manifest): string | undefined {
+    const { type, object } = manifest
+    if (type === TEMPLATES) return whyUnsupported(object)
+    return type === HELM_RELEASES && !usesOnlyTemplates(manifest)
+      ? whyUnserved(object, definitions)
+      : undefined
+  }
+
+  async function check(manifest: Manifest): Promise<Outcome> {
     const { type, object } = manifest
     const first = firstOf(manifest)
     const basic = failed([
@@ -39,6 +66,8 @@ export function createManifestCheck(manifests: readonly Manifest[], webhooks: We
       first !== manifest && `is already declared in ${first.file}: rename or remove one of them`,
     ])
     if (basic.problems.length > 0) return basic
+    if (type === TEMPLATES) return checkTemplate(object)
+    if (type === HELM_RELEASES && usesOnlyTemplates(manifest)) return basic
     if (type === DEFINITIONS) {
       const { problems, warnings } = await checkDefinition(object, definitions, skipSummary)
       return { problems, warnings: problems.length > 0 ? [] : [...warnings, ...warnIfUnused(manifest)] }
@@ -49,6 +78,8 @@ export function createManifestCheck(manifests: readonly Manifest[], webhooks: We
     if (type === SECRETS) return checkSecret(object, input)
     return explainRelease(manifest, await checkRelease(object, definitions, input, skipSummary))
   }
+
+  return { whySkipped, check, mayHaveAccounts }
 }
 
 /** An object must not be ignored merely because its kind is missing or misspelled. */

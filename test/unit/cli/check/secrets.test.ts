@@ -105,6 +105,6 @@ test.each([
 test('operator objects alone leave nothing to check', async () => {
   expect(await check([ROLE])).toMatchObject({
     code: 2,
-    stderr: '0: holds no AccountSet, Login, Secret or ApplicationDefinition',
+    stderr: '0: holds no AccountSet, Login, Secret, ApplicationDefinition or CredentialTemplate',
   })
 })

@@ -1,4 +1,5 @@
 /** `-f`, from the files to a mint request on the sandbox. */
+import { hash } from 'node:crypto'
 import { mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -15,6 +16,8 @@ import { createDeps, servicesFor } from '../../../../src/node/command-services.t
 import { exampleAccount } from '../../../../src/sandbox/example.ts'
 import { quickStartObjects } from '../../../../src/sandbox/quick-start.ts'
 import { readText } from '../../../support/pages/page.ts'
+import { TEMPLATE, TEMPLATE_SECRET } from '../../../support/samples/credential-template.ts'
+import { wiringOf } from '../../../support/samples/wiring.ts'
 
 const BROKER = await readText('examples/local-development/broker.yaml')
 const [DEFINITION = '', RELEASE = ''] = BROKER.split('---\n')
@@ -142,6 +145,108 @@ describe('loading', () => {
     expect((await load({ 'a.yaml': text })).lines).toEqual([expect.stringMatching(warning)])
   })
 })
+
+describe('an export from a cluster', () => {
+  const STOCK = DEFINITION.replace(/ {2}credentials:.*/s, '')
+  const nested = (name: string) => `kind: HelmRelease\nmetadata: { name: ${name}, namespace: tenant-demo }`
+  const ofKind = (kind: string) =>
+    RELEASE.replace('Broker', kind).replace('broker-jobs', `${kind.toLowerCase()}-jobs`)
+
+  test('skips and names the releases that have no accounts', async () => {
+    const { accounts, lines } = await load({
+      'a.yaml': BROKER,
+      'b.yaml': [nested('a-system'), nested('b-system'), ofKind('Tenant'), ofKind('Info')].join('\n---\n'),
+      'c.yaml': STOCK.replace('name: broker', 'name: info').replace('Broker', 'Info'),
+    })
+    expect(accounts.loaded).toEqual([CONSUMER, PRODUCER])
+    expect(lines.filter((line) => line.startsWith('skipped'))).toEqual([
+      expect.stringContaining(
+        'HelmRelease tenant-demo/a-system, tenant-demo/b-system: lacks the application labels',
+      ),
+      expect.stringContaining('HelmRelease tenant-demo/tenant-jobs: no definition of its kind Tenant'),
+      expect.stringContaining('HelmRelease tenant-demo/info-jobs: its kind Info has no minted credentials'),
+    ])
+  })
+
+  test.each([
+    ['a nested release', [nested('a-system')]],
+    ['a definition without a block', [STOCK, RELEASE]],
+    ['a definition without a release', [DEFINITION, nested('a-system')]],
+    ['a template with another format', [STOCK, RELEASE, TEMPLATE.replace('sha256', 'custom')]],
+  ])('fails if no account remains: %s', async (_, documents) => {
+    await expect(load({ 'a.yaml': documents.join('\n---\n') })).rejects.toThrow(
+      /^skipped .*have no accounts without/s,
+    )
+  })
+
+  test('serves the account of a CredentialTemplate, and skips one that it cannot mint', async () => {
+    const bucket = TEMPLATE.replace('producer', 'bucket').replace('format:', 'bucketAccess:')
+    const { accounts, jane, kube, lines } = await load({
+      'a.yaml': [STOCK, RELEASE, TEMPLATE, TEMPLATE_SECRET, bucket].join('\n---\n'),
+    })
+    expect(accounts).toMatchObject({ loaded: [PRODUCER], suggested: PRODUCER })
+    expect(await jane.get(PRODUCER)).toMatchObject({
+      value: { status: { password: { origin: 'NotIssued' } } },
+    })
+
+    const { username, password } = Object(await jane.mint(PRODUCER)).value.status
+    const url = `${KUBE_ORIGIN}/api/v1/namespaces/tenant-demo/secrets/${PRODUCER.name}.account`
+    expect(await (await kube(new Request(url))).json()).toMatchObject({
+      data: { password: btoa(hash('sha256', password)) },
+    })
+    expect(username).toBe('Producer')
+    expect(lines).toEqual([
+      expect.stringContaining('skipped CredentialTemplate tenant-demo/broker-jobs.bucket: spec.bucketAccess'),
+      'ignored kinds: Secret (unless it declares an account)',
+      expect.stringContaining(`Mint: wrote Secret tenant-demo/${PRODUCER.name}.account, format sha256`),
+    ])
+  })
+
+  test('a built-in definition does not reserve the username of a template', async () => {
+    const { jane, lines } = await load({
+      'a.yaml': ofKind('Postgres').replace('producer', 'app'),
+      'b.yaml': TEMPLATE.replace(PRODUCER.name, 'postgres-jobs.app').replace('Producer', 'app'),
+    })
+    expect(lines).toEqual([])
+    expect(await jane.mint({ ...PRODUCER, name: 'postgres-jobs.app' })).toMatchObject({ ok: true })
+  })
+
+  test.each(['postgres-orders.web', 'orders.web'])(
+    'a template replaces the built-in account %s',
+    async (name) => {
+      const account = { namespace: 'tenant-acme', name }
+      const { jane, accounts } = await load({
+        'a.yaml': TEMPLATE.replace(PRODUCER.name, name).replace('tenant-demo', account.namespace),
+      })
+      expect(accounts.loaded).toEqual([account])
+      expect(await jane.mint(account)).toMatchObject({ value: { status: { username: 'Producer' } } })
+    },
+  )
+
+  test('rejects an invalid template', async () => {
+    await expect(load({ 'a.yaml': TEMPLATE.replace('username', 'user') })).rejects.toThrow(
+      /^a\.yaml: CredentialTemplate "broker-jobs\.producer": spec\.username: required/,
+    )
+  })
+})
+
+test.each([
+  ['built-in', { namespace: 'tenant-acme', name: 'clickhouse-events.etl' }],
+  ['loaded', PRODUCER],
+])(
+  'valuesFrom of a %s release names its account Secret if the definition has a valuesPath',
+  async (_, account) => {
+    const { kube } = await load({
+      'a.yaml': BROKER.replace('    accounts:', '    valuesPath: _accounts\n    accounts:'),
+    })
+    const [release = '', user = ''] = account.name.split('.')
+    const url = `${KUBE_ORIGIN}/apis/helm.toolkit.fluxcd.io/v2/namespaces/${account.namespace}/helmreleases/${release}`
+    expect(await (await kube(new Request(url))).json()).toHaveProperty(
+      'spec.valuesFrom',
+      expect.arrayContaining(wiringOf(release, [user])),
+    )
+  },
+)
 
 describe('replacing a built-in object', () => {
   test.each(['postgres', 'my-postgres'])('the definition %s changes the format of Postgres', async (name) => {
