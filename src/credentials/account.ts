@@ -25,6 +25,8 @@ export interface Account extends ValueLocation {
   /** Set if the request names a team. The account is then the caller's own, and its Secret has another name. */
   readonly member?: Member | undefined
   readonly existing: ExistingSecret
+  /** The Login that the CredentialTemplate names, if the Secret itself names none. */
+  readonly templateConsent?: string | undefined
   /** The Secret to write: the existing one with its changes if it is ours, otherwise a new one. */
   readonly secretWith: (stored: string, record: AccountRecord) => Secret
   readonly warnings: readonly string[]

@@ -7,6 +7,7 @@ import { hasAccountLabel } from '../credentials/secret/account-secret.ts'
 import { identifyDeclarer } from '../credentials/secret/ownership.ts'
 import { findMember, type Member } from '../credentials/team/member.ts'
 import { readOwnCredential } from '../credentials/team/view.ts'
+import { showingTemplateConsent, withTemplateConsent } from '../credentials/view/template-consent.ts'
 import {
   ACCOUNT_SELECTOR,
   type CredentialView,
@@ -43,7 +44,11 @@ export const get =
     if (!format.ok) return reject(c, format.failure)
 
     if (!secret.ok) return reject(c, secret.failure)
-    const views = await viewsByName(services, c, secret.value)
+    const shown = secret.value
+      ? await withTemplateConsent(services.kube, secret.value, { signal: c.get('signal') })
+      : secret
+    if (!shown.ok) return reject(c, shown.failure)
+    const views = await viewsByName(services, c, shown.value)
     if (!views.ok) return reject(c, views.failure)
     const [view] = views.value
     if (view === undefined) {
@@ -102,7 +107,7 @@ interface Listing {
 
 async function sendPage(services: Services, c: Context<Env>, listing: Listing): Promise<Response> {
   const { namespace, selectors, mayNameTeam, format } = listing
-  const secrets = visibleSecrets(services.kube)
+  const secrets = showingTemplateConsent(visibleSecrets(services.kube), services.kube)
   const page = await secrets.listSecrets(namespace, { ...selectors, signal: c.get('signal') })
   if (!page.ok) return reject(c, page.failure)
   const { items, resourceVersion, continue: next } = page.value

@@ -6,6 +6,7 @@ import { timeLimit } from '../core/time-limit.ts'
 import { visibleSecrets } from '../credentials/chosen-namespaces.ts'
 import type { Member } from '../credentials/team/member.ts'
 import { watchOwnCredential } from '../credentials/team/view.ts'
+import { showingTemplateConsent } from '../credentials/view/template-consent.ts'
 import type { CredentialView } from '../credentials/view/view.ts'
 import { watchCredentials } from '../credentials/view/watch.ts'
 import type { CredentialEvent } from '../credentials/view/watch-events.ts'
@@ -52,7 +53,7 @@ export function createWatcher(services: Services) {
     for (const each of [signal, c.req.raw.signal]) each.addEventListener('abort', end)
     if (c.req.raw.signal.aborted) end()
 
-    const kube = visibleSecrets(services.kube)
+    const kube = showingTemplateConsent(visibleSecrets(services.kube), services.kube)
     const { member } = request
     const selectors = {
       ...request.selectors,

@@ -91,8 +91,11 @@ export function createKube({ send, timeoutMs, reportingInstance, ...deps }: Kube
     listEngineObjects: (kind, namespace, options) => resource<Json>(ifServed, kind).list(namespace, options),
     getCredentialTemplate: async (namespace, name, options) => {
       const answer = await templates.get(namespace, name, options)
-      const isNotServed = !answer.ok && answer.failure.reason === 'kube_not_served'
-      return isNotServed || lacksPermission(answer) ? ok(undefined) : answer
+      return isOutOfReach(answer) ? ok(undefined) : answer
+    },
+    listCredentialTemplates: async (namespace, options) => {
+      const page = await templates.list(namespace, options)
+      return isOutOfReach(page) ? ok({ items: [], resourceVersion: '' }) : page
     },
     listDefinitions: (options = {}) =>
       listAll(
@@ -114,6 +117,10 @@ export function createKube({ send, timeoutMs, reportingInstance, ...deps }: Kube
     },
   }
 }
+
+/** The cluster lacks the kind, or the role of the mint service does not include it. */
+const isOutOfReach = (answer: KubeResult<unknown>): boolean =>
+  lacksPermission(answer) || (!answer.ok && answer.failure.reason === 'kube_not_served')
 
 /** The items of a list carry neither kind nor apiVersion. */
 const asSecret = (item: Json) => (item.kind ? item : { ...item, ...SECRET }) as unknown as StoredSecret

@@ -1,4 +1,4 @@
-import type { Access, KubeFailure } from '../core/failure.ts'
+import type { Access, Failure, KubeFailure } from '../core/failure.ts'
 import type { Json } from '../core/json.ts'
 import type { Result } from '../core/result.ts'
 import type {
@@ -80,7 +80,11 @@ export interface Subject {
 }
 
 /** Returns undefined for a missing object. */
-type Get<T> = (namespace: string, name: string, options?: KubeCallOptions) => Promise<Result<T | undefined>>
+type Get<T, F extends Failure = Failure> = (
+  namespace: string,
+  name: string,
+  options?: KubeCallOptions,
+) => Promise<Result<T | undefined, F>>
 
 /** Returns one page, of all namespaces if given none. Fails with `kube_expired` if the `continue` token is too old. */
 type List<T> = (namespace: string | undefined, options: KubeListOptions) => Promise<Result<Page<T>>>
@@ -99,7 +103,9 @@ export interface Kube {
   /** Reads all pages. */
   readonly listDefinitions: (options?: KubeCallOptions) => Promise<Result<readonly ApplicationDefinition[]>>
   /** Undefined also when the cluster lacks the kind, or the mint service's role does not include it. */
-  readonly getCredentialTemplate: Get<CredentialTemplate>
+  readonly getCredentialTemplate: Get<CredentialTemplate, KubeFailure>
+  /** Empty in the same two cases. */
+  readonly listCredentialTemplates: List<CredentialTemplate>
   readonly getSecret: Get<StoredSecret>
   readonly listSecrets: List<StoredSecret>
   /** From the API server's cache: possibly stale, and in one page. A rejection is not logged. */

@@ -128,7 +128,7 @@ export function findAccountProblem(login: Login, accounts: Accounts): State | un
   const wrong = accountNames(login).find((name) => !accounts.get(fullName(name))?.consents)
   if (!wrong) return findMissingAddress(login, accounts)
   const annotation = `credentials.cozystack.io/deliver-to: ${fullName(login.metadata)}`
-  const message = `Credential ${fullName(wrong)} does not exist, or does not name this Login: check the names and the namespace in spec.credentials. The Secret ${wrong.name}.account must declare an account, and have the annotation "${annotation}". In an AccountSet, list the account with deliverTo`
+  const message = `Credential ${fullName(wrong)} does not exist, or does not name this Login: check the names and the namespace in spec.credentials. The Secret ${wrong.name}.account must declare an account, and have the annotation "${annotation}". In an AccountSet, list the account with deliverTo. If a CredentialTemplate declares the account, annotate the template`
   return state('WaitingForAccount', message, { waitingFor: `credential/${wrong.name}` })
 }
 

@@ -26,6 +26,8 @@ interface Decided {
   readonly account: Result<Account>
   /** The source is sure that the name is one of its own, so the Secret's label alone proves nothing. */
   readonly isClaimed: boolean
+  /** It also applies when the template is invalid, and revocation uses the record. */
+  readonly templateConsent?: string | undefined
 }
 
 interface LeftToSecret {
@@ -85,8 +87,10 @@ function chooseAccount(
 
   const isDecided = 'account' in answer
   const declared = isDecided ? answer.account : declaredBySecret(name, secret, answer.whyNot, isRevoke)
-  if (!isRevoke || !secret) return declared
-  return chooseForRevoke(declared, secret, isDecided && answer.isClaimed)
+  const chosen =
+    isRevoke && secret ? chooseForRevoke(declared, secret, isDecided && answer.isClaimed) : declared
+  const templateConsent = isDecided ? answer.templateConsent : undefined
+  return chosen.ok && templateConsent ? ok({ ...chosen.value, templateConsent }) : chosen
 }
 
 /**

@@ -85,7 +85,7 @@ export async function issue(
       services.emit(foreignEvent(declaration, existing.secret.metadata.name, existing.why))
     return writable
   }
-  const consent = checkConsent(existing, name, order)
+  const consent = checkConsent(existing, name, order, account.templateConsent)
   if (!consent.ok) return consent
   if (lacksReason(account, order)) return askForReason(name)
   if (order.operation === 'Revoke' && member && !member.secret) {

@@ -4,6 +4,7 @@ import type { Target } from '../../credentials/account.ts'
 import type { AccountSource } from '../../credentials/find/find-account.ts'
 import { parseCredentialName } from '../../credentials/naming.ts'
 import { readApplication } from '../../credentials/secret/application.ts'
+import { readTemplateConsent } from '../../credentials/secret/consent.ts'
 import { type DefinitionLookup, type Definitions, listKindsWithAccounts } from '../../definitions/lookup.ts'
 import type { Kube, KubeCallOptions } from '../../k8s/kube.ts'
 import type { HelmRelease, StoredSecret } from '../../k8s/objects.ts'
@@ -28,7 +29,8 @@ export const createPlatformAccounts =
       if (!template.ok) return { account: template, isClaimed: false }
       if (template.value) {
         const account = declaredByTemplate(template.value, secret, release.ok ? release.value : undefined)
-        return { account, isClaimed: account.ok }
+        const templateConsent = secret && readTemplateConsent(secret, template.value)
+        return { account, isClaimed: account.ok, templateConsent }
       }
       if (!definitions.ok) return { account: definitions, isClaimed: false }
       const served = findServed(target.name, release, definitions.value, secret)

@@ -1,7 +1,10 @@
 import { describe, expect, test } from 'vitest'
+import type { Anything } from '../../support/kube.ts'
 import type { Contract } from '../contract.ts'
 import { createSyncing, SHOP } from '../syncing.ts'
+import { platformWrites, templatesOf } from '../template-controller.ts'
 import type { Tenant } from '../tenant.ts'
+import { watchAs } from '../watch.ts'
 import { CNPG, declare, KEY } from './self-declared.ts'
 import { render } from './templates.ts'
 
@@ -50,6 +53,67 @@ export function consent(context: Contract): void {
       expect((await acme.mint(WEB, sending({ deliverTo: LOGIN }))).status).toBe(201)
       expect((await acme.get(WEB)).body.spec.deliverTo).toBe(LOGIN)
       expect((await acme.list()).body.items).toMatchObject([{ spec: { deliverTo: LOGIN } }])
+    })
+
+    describe('of a CredentialTemplate', () => {
+      const annotateTemplate = (acme: Tenant, value: string) =>
+        acme.admin.change(`${templatesOf(acme)}/${WEB}`, ({ metadata }) => {
+          metadata.annotations[DELIVER_TO] = value
+        })
+      const platform = (acme: Tenant, operation?: 'Mint' | 'Revoke') =>
+        platformWrites(context.backend().admin, acme, WEB, operation)
+      async function consenting() {
+        const acme = await tenant()
+        await render(acme)
+        await annotateTemplate(acme, LOGIN)
+        await platform(acme)
+        return acme
+      }
+
+      test.each(['Mint', 'Revoke'] as const)("outlasts the platform's own %s", async (operation) => {
+        const acme = await consenting()
+        await render(acme, { username: 'other' }, 'postgres-orders.worker')
+        await acme.mint('postgres-orders.worker')
+        await platform(acme, operation)
+        expect((await acme.get(WEB)).body.spec.deliverTo).toBe(LOGIN)
+        const { items } = (await acme.list()).body
+        expect(items.map(({ spec }: Anything) => spec.deliverTo)).toEqual([LOGIN, undefined])
+        await expectMismatch(acme, 'mint', {}, /"shop\/orders".*lock.*from CredentialTemplate/)
+        await expectMismatch(acme, 'mint', { deliverTo: 'shop/other' }, `CredentialTemplate "${WEB}" names`)
+        expect((await acme.mint(WEB, sending({ deliverTo: LOGIN }))).status).toBe(201)
+        expect((await acme.revoke(WEB)).headers.get('warning')).toContain(LOGIN)
+      })
+
+      test('is in every event of a watch, which is how the Login controller finds the Login', async () => {
+        const acme = await consenting()
+        const { events } = await watchAs(context.backend(), acme, 'viewer', '')
+        const seen = () =>
+          events().map(({ object: { spec, status } }) => `${status.password.origin} ${spec.deliverTo}`)
+        await expect.poll(seen).toContain(`NotIssued ${LOGIN}`)
+        await platform(acme, 'Revoke')
+        await expect.poll(seen).toContain(`Revoked ${LOGIN}`)
+      })
+
+      test('is not copied to the Secret, so removing the annotation withdraws it', async () => {
+        const acme = await consenting()
+        expect((await acme.mint(WEB, sending({ deliverTo: LOGIN }))).status).toBe(201)
+        await annotateTemplate(acme, '')
+        expect((await acme.get(WEB)).body.spec.deliverTo).toBeUndefined()
+        await expectMismatch(acme, 'mint', { deliverTo: LOGIN }, `CredentialTemplate "${WEB}" does not name`)
+      })
+
+      test('gives way to the annotation of the Secret', async () => {
+        const acme = await consenting()
+        await annotate(acme, 'shop/other')
+        expect((await acme.get(WEB)).body.spec.deliverTo).toBe('shop/other')
+        await expectMismatch(acme, 'mint', { deliverTo: LOGIN }, `Secret "${WEB}.account" names`)
+      })
+
+      test('lets the Login revoke after the template has become invalid', async () => {
+        const acme = await consenting()
+        await acme.admin.change(`${templatesOf(acme)}/${WEB}`, ({ spec }) => delete spec.format)
+        expect((await acme.revoke(WEB, sending({ deliverTo: LOGIN }))).status).toBe(201)
+      })
     })
 
     test("the history distinguishes a Login's retirement of a password from other revocations", async () => {

@@ -21,6 +21,7 @@ const METHODS: readonly Method[] = [
   'updateTenantProjectionStatus',
   'getNamespace',
   'listHelmReleases',
+  'listCredentialTemplates',
   'whoAmI',
   'listSecrets',
   'createSecret',

@@ -54,6 +54,11 @@ describe.each<[string, string, (kube: Kube) => Promise<unknown>]>([
     'GET /apis/cozystack.io/v1alpha1/namespaces/a/credentialtemplates/s',
     (kube) => kube.getCredentialTemplate('a', 's'),
   ],
+  [
+    'list CredentialTemplates',
+    'GET /apis/cozystack.io/v1alpha1/namespaces/a/credentialtemplates',
+    (kube) => kube.listCredentialTemplates('a', {}),
+  ],
   ['get TenantProjection', `GET ${PROJECTIONS}/s`, (kube) => kube.getTenantProjection('a', 's')],
   ['list TenantProjections', `GET ${PROJECTIONS}`, (kube) => kube.listTenantProjections('a', {})],
   [
