@@ -86,9 +86,12 @@ const MAX_ALIASES = 50_000
 const MAX_REPEATED_VALUES = 2_000_000
 /** An alias shares its text until the object is written as JSON. */
 const MAX_REPEATED_MIB = 32
+/** A chain of aliases can nest values so deeply that copying them overflows the stack. */
+const MAX_REPEATED_DEPTH = 500
 
 const TOO_MANY_ALIASES = `has a document with more than ${MAX_ALIASES.toLocaleString('en')} aliases (*): split it into several documents`
 const TOO_MANY_VALUES = `has aliases (*) that repeat more than ${MAX_REPEATED_VALUES / 1e6} million keys and values: split it into several files`
+const TOO_DEEP = `has an alias (*) of a value that is nested more than ${MAX_REPEATED_DEPTH} levels deep: flatten the value`
 const TOO_MUCH_TEXT = `has aliases (*) that bring the repeated text in the input to more than ${MAX_REPEATED_MIB} MiB: use fewer aliases of long values, or pass fewer files`
 
 /** The bytes that aliases have repeated so far. Files that are kept in memory together share one. */
@@ -97,8 +100,9 @@ export interface RepeatedText {
 }
 
 interface Size {
-  values: number
-  bytes: number
+  readonly values: number
+  readonly bytes: number
+  readonly depth: number
 }
 
 /** Returns a function that checks the contents of each document of one text. `onCycle` must throw. */
@@ -110,37 +114,42 @@ export function createAliasCheck(
   return (contents) => {
     // An anchor has no size until its value has ended.
     const anchors = new Map<string, { size?: Size }>()
-    const total: Size = { values: 0, bytes: 0 }
+    const total = { values: 0, bytes: 0 }
     let aliases = 0
 
-    function countAlias({ source, range }: Alias): void {
+    function countAlias({ source, range }: Alias): number {
       if (++aliases > MAX_ALIASES) throw new Error(TOO_MANY_ALIASES)
       const anchor = anchors.get(source)
       // The parser reports an unknown anchor.
-      if (!anchor) return
-      const { values, bytes } = anchor.size ?? onCycle(range?.[0] ?? 0)
+      if (!anchor) return 0
+      const { values, bytes, depth } = anchor.size ?? onCycle(range?.[0] ?? 0)
       total.values += values
       total.bytes += bytes
       repeatedValues += values
       repeated.bytes += bytes
       if (repeatedValues > MAX_REPEATED_VALUES) throw new Error(TOO_MANY_VALUES)
       if (repeated.bytes > MAX_REPEATED_MIB * 2 ** 20) throw new Error(TOO_MUCH_TEXT)
+      if (depth > MAX_REPEATED_DEPTH) throw new Error(TOO_DEEP)
+      return depth
     }
 
-    function countValue(node: Node): void {
+    function countValue(node: Node): number {
       const { values, bytes } = total
       const anchor: { size?: Size } = {}
       if (node.anchor) anchors.set(node.anchor, anchor)
       total.values++
-      if (isCollection(node)) node.items.forEach(count)
-      else if (isScalar(node) && typeof node.value === 'string') total.bytes += Buffer.byteLength(node.value)
-      anchor.size = { values: total.values - values, bytes: total.bytes - bytes }
+      const items: readonly unknown[] = isCollection(node) ? node.items : []
+      const depth = 1 + items.reduce<number>((deepest, item) => Math.max(deepest, count(item)), 0)
+      if (isScalar(node) && typeof node.value === 'string') total.bytes += Buffer.byteLength(node.value)
+      anchor.size = { values: total.values - values, bytes: total.bytes - bytes, depth }
+      return depth
     }
 
-    function count(node: unknown): void {
-      if (isPair(node)) [node.key, node.value].forEach(count)
-      else if (isAlias(node)) countAlias(node)
-      else if (isNode(node)) countValue(node)
+    /** Adds a node to the totals, and returns its depth. */
+    function count(node: unknown): number {
+      if (isPair(node)) return Math.max(count(node.key), count(node.value))
+      if (isAlias(node)) return countAlias(node)
+      return isNode(node) ? countValue(node) : 0
     }
     count(contents)
   }

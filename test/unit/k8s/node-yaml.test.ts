@@ -152,6 +152,7 @@ const nest = (use: (alias: string) => string) =>
 test.each([
   ['nested aliases', nest((alias) => `[${alias}, ${alias}]`), '2 million keys and values'],
   ['nested merge keys', nest((alias) => `{<<: [${alias}, ${alias}]}`), '2 million keys and values'],
+  ['a deep chain of aliases', nest((alias) => `${'['.repeat(20)}${alias}${']'.repeat(20)}`), '500 levels'],
   ['too many aliases', `b: [${'*a0,'.repeat(50_001)}]`, '50,000 aliases'],
   ['aliases of a long value', `b: &b ${'x'.repeat(2 ** 20)}\nc: [${'*b,'.repeat(33)}]`, '32 MiB'],
   [
