@@ -10,6 +10,7 @@ const FILES = [
   'src/version.ts',
   'deploy/image/kustomization.yaml',
   'deploy/charts/mintonce/manifests/*.yaml',
+  'examples/knative/pipeline.yaml',
   'README.md',
   'docs/**/*.md',
 ]

@@ -9,9 +9,9 @@ kind: Role
 metadata: { name: pipeline, namespace: db }
 rules:
   - apiGroups: [core.cozystack.io, credentials.cozystack.io]
-    resources: [credentials/mint, credentials/revoke]
+    resources: [credentials, credentials/mint, credentials/revoke]
     resourceNames: [orders.analysts]
-    verbs: [create]
+    verbs: [get, create]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -35,6 +35,18 @@ spec:
     - name: curl
       image: docker.io/curlimages/curl:8.16.0
       command: [sleep, infinity]
+      securityContext:
+        allowPrivilegeEscalation: false
+        capabilities: { drop: [ALL] }
+      volumeMounts:
+        - { name: token, mountPath: /var/run/secrets/mintonce, readOnly: true }
+    - name: plugins
+      image: kind.local/mintonce:0.9.0 # the image that you have built
+      # The image has no shell. This keeps the container running.
+      command: [node, -e, "setInterval(() => {}, 60000)"]
+      env:
+        - { name: MINTONCE_SERVER, value: http://mintonce.mintonce.svc.cluster.local }
+        - { name: MINTONCE_TOKEN_FILE, value: /var/run/secrets/mintonce/token }
       securityContext:
         allowPrivilegeEscalation: false
         capabilities: { drop: [ALL] }

@@ -14,9 +14,9 @@ import { type Anything, decode } from '../support/kube.ts'
 import { codeOf } from '../support/pages/code.ts'
 import { type Followed, follow } from '../support/pages/follow.ts'
 import { succeed } from '../support/processes/command.ts'
+import { buildPlugins, type Plugins } from '../support/processes/plugins.ts'
 import { startProgram } from '../support/processes/program.ts'
 import { logsIn, SOON } from './leak-holder.ts'
-import { buildPlugins, type Plugins } from './plugins.ts'
 
 const LONG = { timeout: 600_000 }
 const GREEN = parse(codeOf('#blue-green-accountset'))

@@ -24,6 +24,7 @@ import { type Anything, decode } from '../support/kube.ts'
 import type { BlockId } from '../support/pages/code.ts'
 import { type Followed, follow } from '../support/pages/follow.ts'
 import type { RunningEntry } from '../support/processes/entry.ts'
+import { buildPlugins, type Plugins } from '../support/processes/plugins.ts'
 import { freePorts } from '../support/processes/ports.ts'
 import { type Running, startProgram } from '../support/processes/program.ts'
 import {
@@ -36,7 +37,6 @@ import {
   TENANT,
   tenant,
 } from './cozystack-platform.ts'
-import { buildPlugins, type Plugins } from './plugins.ts'
 
 const SOON = { timeout: 120_000, interval: 300 }
 const NO_LOGIN = /authentication failed|not permitted to log in|Access denied/

@@ -5,7 +5,7 @@ import { examine } from '../../src/cli/doctor/doctor.ts'
 import { openKubeconfig } from '../../src/k8s/node-kubeconfig.ts'
 import { type Place, runningShop, startPlace } from '../support/control-plane/logins-place.ts'
 import { command } from '../support/processes/command.ts'
-import { buildPlugins } from './plugins.ts'
+import { buildPlugins } from '../support/processes/plugins.ts'
 
 let place: Place
 beforeAll(async () => {

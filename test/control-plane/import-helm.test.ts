@@ -16,11 +16,11 @@ import { type Anything, decode } from '../support/kube.ts'
 import { codeOf } from '../support/pages/code.ts'
 import { stepsIn } from '../support/pages/import-steps.ts'
 import { command } from '../support/processes/command.ts'
+import { buildPlugins, type Plugins } from '../support/processes/plugins.ts'
 import { type Running, startProgram } from '../support/processes/program.ts'
 import { timeFor } from '../support/soak.ts'
 import { program } from '../support/tools/programs.ts'
 import { BUNDLING, CREATING_PODS, EXISTING_SECRET, INIT_CONTAINERS, SHOP } from './import-helm-charts.ts'
-import { buildPlugins, type Plugins } from './plugins.ts'
 
 const LONG = { timeout: timeFor(900_000) }
 const JOB_PAUSE_MS = 500

@@ -11,9 +11,9 @@ import { succeed } from '../support/control-plane/stand-ins.ts'
 import { HOST, runOnce } from '../support/databases/server.ts'
 import type { PrintedStep } from '../support/pages/import-steps.ts'
 import { command, type Finished } from '../support/processes/command.ts'
+import { buildPlugins } from '../support/processes/plugins.ts'
 import { type Running, startProgram } from '../support/processes/program.ts'
 import { enter, type Family, type Host } from './import-layout.ts'
-import { buildPlugins } from './plugins.ts'
 
 export const SOON = { timeout: 120_000, interval: 300 }
 export const NO_LOGIN = /authentication failed|not permitted to log in|Access denied|is locked/

@@ -16,11 +16,11 @@ import type { DatabaseServer } from '../support/databases/server.ts'
 import { eventually } from '../support/eventually.ts'
 import { codeOf } from '../support/pages/code.ts'
 import { command } from '../support/processes/command.ts'
+import { buildPlugins, type Plugins } from '../support/processes/plugins.ts'
 import { freePorts } from '../support/processes/ports.ts'
 import { bareEnv, type Running, startProgram } from '../support/processes/program.ts'
 import { installPrograms } from '../support/tools/debian.ts'
 import { logsIn, SOON } from './leak-holder.ts'
-import { buildPlugins, type Plugins } from './plugins.ts'
 import { serveAsPod } from './stand-in-kubelet.ts'
 
 let place: AccountSetPlace

@@ -8,16 +8,16 @@ import { type Aggregated, GROUP, startAggregated } from '../support/control-plan
 import { registerApiService } from '../support/control-plane/api-service.ts'
 import { type Admin, type Anything, adminOf, decode } from '../support/kube.ts'
 import { type ApiProxy, startApiProxy } from '../support/network/api-proxy.ts'
-import { type BlockId, blocksOf, codeOf } from '../support/pages/code.ts'
+import { type BlockId, codeOf } from '../support/pages/code.ts'
 import { type Followed, follow } from '../support/pages/follow.ts'
 import { readObjects } from '../support/pages/page.ts'
 import { declareReadmeAccount } from '../support/pages/readme-account.ts'
 import { accepts } from '../support/passwords/verify.ts'
 import { command, type Finished } from '../support/processes/command.ts'
-import { NO_ABORT_TIMEOUT, startProgram } from '../support/processes/program.ts'
+import { buildPlugins, type Plugins } from '../support/processes/plugins.ts'
+import { NO_ABORT_TIMEOUT } from '../support/processes/program.ts'
 import { type AggregatedTenant, createAggregatedTenant } from './aggregated-tenant.ts'
 import { type CutProxy, startCutProxy } from './cut-proxy.ts'
-import { buildPlugins, type Plugins } from './plugins.ts'
 
 const WEB = 'postgres-orders.web'
 const IN = ['-n', 'tenant-acme']
@@ -222,21 +222,6 @@ describe('docs/people/connecting-with-kubectl.md', () => {
     expect(await run('#kubectl-install')).toMatch(
       /^kubectl-mint\nkubectl-revoke\n(kubectl-\S+\n)*kubectl-mint \d+\.\d+\.\d+\n$/m,
     )
-  })
-
-  test('the sandbox stands in for a cluster', async () => {
-    const [first = '', second = ''] = blocksOf('#kubectl-sandbox')
-    const PATH = [
-      join(page.folder, 'bin'),
-      dirname(aggregated.plane.binaries.kubectl),
-      process.env.PATH,
-    ].join(delimiter)
-    const env = { PATH, HOME: page.folder, PORT: '0' }
-    const script = first.replace('mintonce dev', 'exec mintonce dev')
-    const { found, stop } = await startProgram(['bash', '-ec', script], { env, ready: /https:\S+:(\d+)\. / })
-    onTestFinished(async () => void (await stop()))
-    const { stdout, stderr } = await command('bash', ['-ec', second.replace('8080', found[1] ?? '')], { env })
-    expect(stdout, stderr).toMatch(/^username: web\npassword: \w{32}\n/)
   })
 
   test('each way to mint delivers a password, and the last one is stored', async () => {

@@ -18,10 +18,10 @@ import { eventually } from '../support/eventually.ts'
 import { socketFolder } from '../support/network/socket-folder.ts'
 import { codeOf } from '../support/pages/code.ts'
 import { command } from '../support/processes/command.ts'
+import { buildPlugins, type Plugins } from '../support/processes/plugins.ts'
 import { bareEnv, type Running, startProgram } from '../support/processes/program.ts'
 import { installPrograms } from '../support/tools/debian.ts'
 import { logsIn, SOON } from './leak-holder.ts'
-import { buildPlugins, type Plugins } from './plugins.ts'
 import { serveAsPod } from './stand-in-kubelet.ts'
 
 const MINT = ['mint', '-n', 'db', 'orders.analysts', '--wait=2m']

@@ -23,12 +23,12 @@ import { codeOf } from '../support/pages/code.ts'
 import { type Followed, follow } from '../support/pages/follow.ts'
 import { readText } from '../support/pages/page.ts'
 import { command } from '../support/processes/command.ts'
+import { buildPlugins, type Plugins } from '../support/processes/plugins.ts'
 import { freePorts } from '../support/processes/ports.ts'
 import { type Running, startProgram } from '../support/processes/program.ts'
 import { adminLogin } from '../support/samples/admin-login.ts'
 import { sized } from '../support/soak.ts'
 import { lockByHand, logsIn, runSql, SOON, startHolder } from './leak-holder.ts'
-import { buildPlugins, type Plugins } from './plugins.ts'
 
 const POSTGRESQL = {
   engine: 'postgresql',

@@ -17,9 +17,9 @@ import { readObjects } from '../support/pages/page.ts'
 import { accepts } from '../support/passwords/verify.ts'
 import { command } from '../support/processes/command.ts'
 import type { RunningEntry } from '../support/processes/entry.ts'
+import { buildPlugins, type Plugins } from '../support/processes/plugins.ts'
 import { freePorts } from '../support/processes/ports.ts'
 import { startProgram } from '../support/processes/program.ts'
-import { buildPlugins, type Plugins } from './plugins.ts'
 
 const SOON = { timeout: 60_000, interval: 200 }
 

@@ -17,10 +17,10 @@ import { type DatabaseServer, type Login, runOnce } from '../support/databases/s
 import { eventually } from '../support/eventually.ts'
 import type { Anything } from '../support/kube.ts'
 import { command } from '../support/processes/command.ts'
+import { buildPlugins, type Plugins } from '../support/processes/plugins.ts'
 import { freePorts } from '../support/processes/ports.ts'
 import { NO_ABORT_TIMEOUT, type Running, startProgram } from '../support/processes/program.ts'
 import { installPrograms } from '../support/tools/debian.ts'
-import { buildPlugins, type Plugins } from './plugins.ts'
 
 let place: Place
 let plugins: Plugins

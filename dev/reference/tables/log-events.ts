@@ -59,7 +59,10 @@ export const LOG_EVENTS = {
       'warn; debug for a conflict',
       'The Login controller or the operator could not finish its work on an object. It will retry.',
     ],
-    watch_failed: ['warn', 'The Login controller or the operator has lost a watch. It will retry.'],
+    watch_failed: [
+      'warn',
+      'The Login controller or the operator has lost a watch. It will retry. The level is `info` if the controller can do without the watch.',
+    ],
     request_header_refused: [
       'error',
       "The cluster's settings for the front proxy are unsafe. The entry includes the required setting.",

@@ -26,7 +26,7 @@ export interface Endpoint {
 const MAX_NAMES = { loaded: 20, builtIn: 6 }
 
 export function sandboxBanner(endpoint: Endpoint, accounts: SandboxAccounts): string {
-  const { origin, group, hasWebUi } = endpoint
+  const { origin, group } = endpoint
   const { namespace, name, requireReason } = accounts.suggested
   return [
     ...introduceSandbox(endpoint, accounts),
@@ -37,9 +37,7 @@ export function sandboxBanner(endpoint: Endpoint, accounts: SandboxAccounts): st
     ...(accounts.loaded.length === 0
       ? ['To load your own ApplicationDefinition, see docs/platform/declaring-accounts.md.']
       : []),
-    ...(hasWebUi
-      ? ['To use kubectl, see "Try it without a cluster" in docs/people/connecting-with-kubectl.md.']
-      : []),
+    `To use the kubectl plugins, add: --server ${origin} --token-file <(echo tenant-admin)`,
     ...adviseOnTls(origin),
     '',
   ].join('\n')

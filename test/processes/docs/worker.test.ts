@@ -1,14 +1,20 @@
+import { spawn } from 'node:child_process'
+import { symlink } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
 import { Miniflare } from 'miniflare'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { bundleWorker, RUNTIME } from '../../../dev/bundle-worker.ts'
 import { bindingTo } from '../../../dev/kube-binding.ts'
 import { ISOLATED, workerConfig } from '../../../dev/worker-config.ts'
 import { startSandboxApiServer } from '../../support/backends/sandbox-api-server.ts'
+import { temporaryFolder } from '../../support/network/loopback.ts'
 import { type BlockId, codeOf } from '../../support/pages/code.ts'
 import { readPage, readText } from '../../support/pages/page.ts'
-import { answersTo } from '../../support/processes/cli.ts'
+import { answersTo, ended } from '../../support/processes/cli.ts'
+import { buildPlugins } from '../../support/processes/plugins.ts'
 import { freePorts } from '../../support/processes/ports.ts'
 import { createWorkerProject, startListening } from '../../support/processes/worker-project.ts'
+import { installed } from '../../support/tools/path.ts'
 
 const page = await readPage('docs/installation/running-as-a-worker.md')
 
@@ -27,12 +33,25 @@ async function expectMint(origin: string): Promise<void> {
 }
 
 describe('commands', () => {
-  test('the worker in Miniflare mints on the given port', async () => {
+  test('the worker in Miniflare mints on the given port, also for the plugin without kubectl or a kubeconfig', async () => {
     const project = await createWorkerProject()
     onTestFinished(project.remove)
     const [port] = await freePorts(1)
     await project.start(codeOf('#worker-start').replace('9000', String(port)), /\/revoke\n/)
     await expectMint(`http://127.0.0.1:${port}`)
+
+    const plugins = await buildPlugins()
+    onTestFinished(plugins.remove)
+    // Only the tools that the block and the launcher run, so that there is no kubectl.
+    const tools = await temporaryFolder()
+    for (const name of ['printenv', 'readlink']) await symlink(installed(name) ?? name, join(tools, name))
+    const script = codeOf('#worker-plugin').replace('9000', String(port))
+    const options = { cwd: dirname(plugins.bin), env: { PATH: tools, HOME: tools } }
+    const { code, stdout, stderr } = await ended(spawn('/bin/sh', ['-ec', script], options))
+    expect({ code, stdout }, stderr).toEqual({ code: 0, stdout: expect.stringMatching(/^web\n\w{32}\n$/) })
+    const credential = `http://127.0.0.1:${port}/apis/core.cozystack.io/v1alpha1/namespaces/tenant-acme/credentials/postgres-orders.web`
+    const read = await fetch(credential, { headers: { Authorization: 'Bearer tenant-admin' } })
+    expect(await read.json()).toMatchObject({ status: { password: { origin: 'Revoked' } } })
   })
 
   test('wrangler dev mints through dev:kube, with the secret that dev:kube generates', async () => {

@@ -1,8 +1,8 @@
 import { cp, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { ROOT } from '../support/root.ts'
-import { ownBuild } from '../support/tools/own-build.ts'
+import { ROOT } from '../root.ts'
+import { ownBuild } from '../tools/own-build.ts'
 
 export interface Plugins {
   /** To stand first in the `PATH`. */
