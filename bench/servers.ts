@@ -29,7 +29,7 @@ export const workFolder = shared(async () => {
 /** Bundles a baseline as mintonce is bundled, and returns its path. */
 export async function bundleBare(
   bench: Bench,
-  name: 'script' | 'server' | 'hono' | 'plugin',
+  name: 'script' | 'server' | 'hono' | 'plugin' | 'caller',
 ): Promise<string> {
   const outfile = join(await workFolder(bench), `${name}.mjs`)
   const entryPoints = [join(import.meta.dirname, `bare-${name}.ts`)]

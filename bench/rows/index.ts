@@ -3,6 +3,7 @@ import { sets } from './account-sets.ts'
 import { admission } from './admission.ts'
 import { check } from './check.ts'
 import { cluster } from './cluster.ts'
+import { direct } from './direct.ts'
 import { convert, expiry, list, sweep } from './fleet.ts'
 import { formats } from './formats.ts'
 import { idle } from './idle.ts'
@@ -27,6 +28,7 @@ export const IN_PODS: Readonly<Record<string, Row>> = { standalone, wait, sets, 
 /** These run in this order. The later ones fill the control plane that they share. */
 export const IN_PROCESSES: Readonly<Record<string, Row>> = {
   start,
+  direct,
   formats,
   check,
   mint,

@@ -44,7 +44,7 @@ export const serveWorker = (
 ): Promise<Served> => serveScript([join(ROOT, 'dev/worker.ts'), ...args], env)
 
 async function serveScript(args: readonly string[], env: Readonly<Record<string, string>>): Promise<Served> {
-  const ready = /served on (http:\/\/\S+?)[.:] .*\/revoke\n/is
+  const ready = /served on (https?:\/\/\S+?)[.:] .*\/revoke\n/is
   const running = await startProgram([process.execPath, ...args], { env: { PORT: '0', ...env }, ready })
   return { origin: running.found[1] ?? '', output: running.output, stop: running.stop }
 }
