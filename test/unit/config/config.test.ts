@@ -10,6 +10,12 @@ const problemsOf = (env: Env): Promise<readonly string[]> =>
   )
 const refusedIn = async (env: Env) => new Set((await problemsOf(env)).map((problem) => problem.split(':')[0]))
 
+test('ignores the variables with which commands call a mint service', async () => {
+  expect(await problemsOf({ MINTONCE_SERVER: 'a', MINTONCE_TOKEN_FILE: 'b', MINTONCE_CA_FILE: 'c' })).toEqual(
+    [],
+  )
+})
+
 test('every setting is read in the unit in its name', async () => {
   expect(
     await readConfig({

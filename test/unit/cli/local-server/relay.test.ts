@@ -136,3 +136,15 @@ test.each([
     expect(passed).toHaveLength(1)
   },
 )
+
+test('with --server, sends Credentials to the mint service, and Logins only to a cluster', async () => {
+  const named = (name: string) => async () => Response.json(name)
+  const ask = async (cluster: Fetch | undefined, path: string) => {
+    const relay = createRelay({ mintService: named('mint service'), cluster }, GROUP)
+    const response = await relay.fetch(new Request(`${ORIGIN}${path}`), {})
+    return response.ok ? response.json() : response.status
+  }
+  expect(await ask(named('cluster'), ACCOUNT)).toBe('mint service')
+  expect(await ask(named('cluster'), LOGINS)).toBe('cluster')
+  expect(await ask(undefined, LOGINS)).toBe(403)
+})

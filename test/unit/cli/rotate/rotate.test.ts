@@ -1,7 +1,5 @@
 /** `mintonce rotate`, beside the real helper and the real function. `test/control-plane/leak.test.ts` adds real servers. */
 import { describe, expect, test } from 'vitest'
-import { type RotateOptions, rotate } from '../../../../src/cli/rotate/rotate.ts'
-import type { RotateServices } from '../../../../src/cli/rotate/services.ts'
 import { UNKNOWN_SESSIONS } from '../../../../src/core/unchecked-replicas.ts'
 import { CallError } from '../../../../src/k8s/client/call-error.ts'
 import type { Secret } from '../../../../src/k8s/objects.ts'
@@ -9,69 +7,8 @@ import { LOOP_STEP } from '../../../sizes.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { SimulatedController } from '../../controllers/logins/simulation/controller.ts'
 import { checkReady } from '../../controllers/logins/simulation/promises.ts'
-import { type Setup, World } from '../../controllers/logins/simulation/world.ts'
-
-const ASK = { isLeaked: false, force: false, timeoutMs: undefined }
-const WAIT = { isLeaked: false, force: false, timeoutMs: 30_000 }
-const LEAKED = { isLeaked: true, force: false, timeoutMs: 30_000 }
-
-/** A running application, and a terminal. A test changes `hooks` and `services`. */
-async function start(setup?: Setup) {
-  const world = new World(setup)
-  const helper = new SimulatedController(world)
-  await helper.until('Delivered')
-  helper.letWorldMove()
-
-  const hooks = {
-    beforeCall: async (): Promise<unknown> => undefined,
-    duringPause: async (): Promise<unknown> => helper.reconcile(),
-    /** Changes what a read of a Credential shows. */
-    editCredential: (_credential: Anything): unknown => undefined,
-  }
-  const hooked =
-    (call: (...args: Anything[]) => Anything) =>
-    async (...args: Anything[]) => {
-      await hooks.beforeCall()
-      return call(...args)
-    }
-  const printed: string[] = []
-  const complaints: string[] = []
-  const services = {
-    logins: {
-      get: hooked(() => world.login),
-      setRequest: hooked((_name, request) => {
-        world.edit({ rotation: { ...world.login.spec.rotation, request } })
-        return world.login
-      }),
-      findAccountSetsUsing: async (): Promise<readonly string[]> => [],
-      findAccountSetsOf: async (): Promise<readonly Anything[]> => [],
-    },
-    mintonce: {
-      get: hooked(async (name) => {
-        const answer = structuredClone(await world.database.asHelper.get(name))
-        if (answer.ok) hooks.editCredential(answer.value)
-        return answer
-      }),
-      revoke: hooked(world.database.asAdministrator.revoke),
-    },
-    newRequest: () => `request-${world.unique()}`,
-    now: () => world.now,
-    async sleep(milliseconds) {
-      await hooks.duringPause()
-      world.wait(milliseconds)
-      world.runEngine()
-      world.roll()
-    },
-    print: (text) => void printed.push(text),
-    complain: (text) => void complaints.push(text),
-  } satisfies RotateServices
-
-  async function run(options: RotateOptions) {
-    const code = await rotate(services, { namespace: 'shop', name: 'orders' }, options)
-    return { code, stdout: printed.splice(0).join('\n'), stderr: complaints.splice(0).join('\n') }
-  }
-  return { world, helper, hooks, services, run, old: world.pair }
-}
+import type { World } from '../../controllers/logins/simulation/world.ts'
+import { ASK, LEAKED, start, WAIT } from './terminal.ts'
 
 const fails = (pattern: RegExp) => ({ code: 1, stderr: expect.stringMatching(pattern) })
 const refuse = (status?: number) => () => Promise.reject(new CallError('refused', status))

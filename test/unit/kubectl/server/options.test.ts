@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest'
+import { chooseServer, toServerFlags } from '../../../../src/kubectl/server/options.ts'
+
+const ENV = { MINTONCE_SERVER: 'https://a', MINTONCE_TOKEN_FILE: '/a.token', MINTONCE_CA_FILE: '/a.crt' }
+
+test('each flag overrides its variable', () => {
+  expect(chooseServer({}, ENV)).toEqual({ url: 'https://a', tokenFile: '/a.token', caFile: '/a.crt' })
+  const flags = { url: 'https://b', tokenFile: '/b.token', caFile: '/b.crt' }
+  expect(chooseServer(flags, ENV)).toEqual(flags)
+})
+
+test.each([undefined, ''])('with the server %j, the other variables have no effect', (server) => {
+  expect(chooseServer({}, { ...ENV, MINTONCE_SERVER: server })).toBeUndefined()
+})
+
+test.each([
+  [{ tokenFile: '/token' }, {}, '--token-file and --ca-file need --server'],
+  [{ url: 'https://a' }, {}, '--server needs --token-file'],
+  [
+    {},
+    { MINTONCE_SERVER: 'https://a' },
+    '--server needs --token-file. The server comes from MINTONCE_SERVER',
+  ],
+  [{ url: 'mintonce.example.org' }, ENV, '--server must have the form https://HOST[:PORT]'],
+  [{ url: 'https://jane:hunter2@a' }, ENV, '--server must have the form https://HOST[:PORT]'],
+  [{ url: '' }, ENV, '--server must have the form https://HOST[:PORT]'],
+])('%j with %j is a usage error', (flags, env, message) => {
+  expect(chooseServer(flags, env)).toBe(message)
+})
+
+test('a printed command does not repeat the path of a pipe', () => {
+  expect(toServerFlags({ url: 'https://a', tokenFile: '/dev/fd/63', caFile: '/my ca.crt' })).toEqual([
+    '--server=https://a',
+    '--token-file=TOKEN_FILE',
+    "'--ca-file=/my ca.crt'",
+  ])
+})
