@@ -1,5 +1,5 @@
-/** This build and the last release side by side, each in its own cluster with one PostgreSQL server. */
-import { buildRelease, LAST_RELEASE } from '../../test/support/tools/releases.ts'
+/** This build and a release side by side, each in its own cluster with one PostgreSQL server. */
+import { buildRelease, type Release } from '../../test/support/tools/releases.ts'
 import type { Finding } from '../figures.ts'
 import { type Bench, whenBoth } from '../measure.ts'
 import { workFolder } from '../servers.ts'
@@ -11,18 +11,18 @@ import { startCluster } from './setup.ts'
 /** The limit for each controller. */
 const SETTLE_MS = 4 * 60_000
 
-export async function startBothBuilds(bench: Bench, setCount: number) {
+export async function startBothBuilds(bench: Bench, setCount: number, release: Release) {
   async function prepare(label: string, build: Build) {
     const cluster = await startCluster(bench, label, setCount, { hasOneServer: true })
     await seed(cluster, build)
     return { ...cluster, build, operator: await settleOperator(cluster, build, SETTLE_MS) }
   }
-  const [ourFolder, releasedFolder] = [await workFolder(bench), await buildRelease(LAST_RELEASE)]
+  const [ourFolder, releasedFolder] = [await workFolder(bench), await buildRelease(release)]
 
   bench.doing('seeding and settling')
   const [ours, released] = await whenBoth(
     prepare('this build', { folder: ourFolder }),
-    prepare(`release ${LAST_RELEASE}`, { folder: releasedFolder }),
+    prepare(`release ${release}`, { folder: releasedFolder }),
   )
   // The Login controllers start together, so that their resyncs coincide.
   const logins = await whenBoth(

@@ -1,5 +1,6 @@
 /** The latencies and the idle CPU use of one AccountSet, against the last release. Needs Linux. */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { LAST_RELEASE } from '../../test/support/tools/releases.ts'
 import { startBothBuilds } from '../cluster/builds.ts'
 import { compareIdling, watchIdle } from '../cluster/idle.ts'
 import { compareLatency, LATENCIES } from '../cluster/latencies.ts'
@@ -14,7 +15,7 @@ const IDLE_MS = 120_000
 const PAUSE_MS = 15_000
 
 export const single: Row = async (bench) => {
-  const { ours, released, listProblems } = await startBothBuilds(bench, 1)
+  const { ours, released, listProblems } = await startBothBuilds(bench, 1, LAST_RELEASE)
   const mint = await compareLatency(bench, MINT, ours, released)
   const revoke = await compareLatency(bench, REVOKE, ours, released)
   bench.doing('idling')
