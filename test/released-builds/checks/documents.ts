@@ -215,7 +215,8 @@ const readExamples = (version: Version, pattern: string): readonly Anything[] =>
 /** The files of the examples may change or go, but the manifests that users have copied must keep working. */
 function checkExamples(release: Release): void {
   test("today's CRDs accept every AccountSet and Login", () => {
-    const resources = readExamples(release, '**/*').filter(({ kind }) =>
+    // A patch is only a part of a resource.
+    const resources = readExamples(release, '**/!(*.patch)').filter(({ kind }) =>
       ['AccountSet', 'Login'].includes(kind),
     )
     expect(resources).not.toEqual([])
@@ -267,6 +268,12 @@ const VALUES_OF_E474DE5E = [
   '--set variant=platform -f ../e474de5e/values-gke.yaml',
 ]
 
+const VALUES_OF_0E549BDC = [
+  ...VALUES_OF_E474DE5E,
+  '-f ../c45c12a7/values.yaml',
+  '-f ../0e549bdc/values.yaml -f ../0e549bdc/values-controllers.yaml',
+]
+
 /** Values that not every variant accepts, or that exclude those of values.yaml. */
 const MORE_VALUES: Partial<Record<Release, readonly string[]>> = {
   bccfe7f: [
@@ -285,11 +292,8 @@ const MORE_VALUES: Partial<Record<Release, readonly string[]>> = {
   '4e1a3021': VALUES_OF_E474DE5E,
   c45c12a7: VALUES_OF_E474DE5E,
   '9a559da7': [...VALUES_OF_E474DE5E, '-f ../c45c12a7/values.yaml'],
-  '0e549bdc': [
-    ...VALUES_OF_E474DE5E,
-    '-f ../c45c12a7/values.yaml',
-    '-f values.yaml -f values-controllers.yaml',
-  ],
+  '0e549bdc': VALUES_OF_0E549BDC,
+  '23262934': VALUES_OF_0E549BDC,
 }
 
 const LEFT_OUT_SINCE_9A559DA7 = [
@@ -325,6 +329,7 @@ const LEFT_OUT: Partial<Record<Release, readonly string[][]>> = {
   ],
   '9a559da7': LEFT_OUT_SINCE_9A559DA7,
   '0e549bdc': LEFT_OUT_SINCE_9A559DA7,
+  '23262934': LEFT_OUT_SINCE_9A559DA7,
 }
 
 /** Since 0.7.0, users install the chart from this path in a clone. */

@@ -17,8 +17,9 @@ export const EARLIER_RELEASES = [
   '4e1a3021',
   'c45c12a7',
   '9a559da7',
+  '0e549bdc',
 ] as const
-export const LAST_RELEASE = '0e549bdc'
+export const LAST_RELEASE = '23262934'
 /** Oldest first. Each has a folder in test/released-builds/programs. */
 export const RELEASES = [...EARLIER_RELEASES, LAST_RELEASE] as const
 /** The test node upgrades from this release's image and manifests. */
