@@ -1,4 +1,4 @@
-/** The formats that the usual run leaves out, beside the controllers of the last release. */
+/** Formats 3 to 7, beside the controllers of the last release. */
 import { describe } from 'vitest'
 import { startMariadb, startMysql } from '../../support/databases/mysql.ts'
 import { startPostgresql } from '../../support/databases/postgresql.ts'

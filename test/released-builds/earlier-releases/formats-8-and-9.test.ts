@@ -1,4 +1,4 @@
-/** The two newest formats. They share their servers, because starting one is slow. */
+/** Two formats, beside the controllers of the last release. They share their servers, because starting one is slow. */
 import { describe } from 'vitest'
 import { startMariadb, startMysql } from '../../support/databases/mysql.ts'
 import { startPostgresql } from '../../support/databases/postgresql.ts'
