@@ -20,7 +20,7 @@ import { findRules } from '../../platform/sync/served.ts'
 import { findLegacyCandidates } from '../check/legacy-secrets.ts'
 import { type ClusterReader, isForbidden } from '../shared/cluster/reader.ts'
 import { error, orOk, type Remark, warning } from './finding.ts'
-import { findInstallation } from './installation.ts'
+import type { Installation } from './installation.ts'
 import { type Live, namespacesOf } from './live.ts'
 import { checkReleasePermissions } from './permissions.ts'
 
@@ -33,6 +33,7 @@ const NOT_CALLED: Webhooks = {
 export async function checkDefinitions(
   reader: ClusterReader,
   live: Live,
+  installation: Installation | undefined,
   namespace: string | undefined,
 ): Promise<readonly Remark[]> {
   // RBAC denies a list before the API server reports that its kind does not exist.
@@ -53,7 +54,7 @@ export async function checkDefinitions(
   const kinds = definitions.kinds.map(definitions.rulesFor).filter((rules) => rules.ok && rules.value)
   const releases = kinds.length > 0 ? await listServedReleases(reader, definitions, namespace) : []
   const namespaces = namespacesOf([...releases.map(({ release }) => release), ...live.accounts])
-  found.push(...(await checkAccess(reader, definitions, namespaces)))
+  if (installation) found.push(...(await checkAccess(reader, installation, definitions, namespaces)))
   if (kinds.length === 0) return found
   return orOk(`kinds with accounts: ${kinds.length}`, [
     ...found,
@@ -62,11 +63,15 @@ export async function checkDefinitions(
 }
 
 /** Whether the mint service may read the releases. */
-async function checkAccess(reader: ClusterReader, definitions: Definitions, namespaces: readonly string[]) {
+async function checkAccess(
+  reader: ClusterReader,
+  installation: Installation,
+  definitions: Definitions,
+  namespaces: readonly string[],
+) {
   const kinds = listKindsWithAccounts(definitions)
   try {
-    const installation = kinds.length > 0 ? await findInstallation(reader) : undefined
-    return installation ? await checkReleasePermissions(reader, installation, kinds, namespaces) : []
+    return kinds.length > 0 ? await checkReleasePermissions(reader, installation, kinds, namespaces) : []
   } catch (cause) {
     // The checks of the installation report this as skipped. Those of the releases can still run.
     if (isForbidden(cause)) return []

@@ -220,7 +220,7 @@ async function examineAccounts(
   )
   if (!live) return
   if (secrets) await run('accounts', () => checkAccounts(reader, live))
-  if (secrets) await run('definitions', () => checkDefinitions(reader, live, namespace))
+  if (secrets) await run('definitions', () => checkDefinitions(reader, live, installation, namespace))
   if (accountSets) await run('account-sets', () => checkAccountSets(live, installation))
   for (const set of accountSets ?? []) {
     await run('account-sets', () => checkTunnel(reader, set))
