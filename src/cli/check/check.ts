@@ -22,7 +22,7 @@ import { findTypeProblem } from './misspelled-type.ts'
 import { failed, type Outcome } from './outcome.ts'
 import { checkRelease, checkReleaseDraft, templatesOfRelease, whyUnserved } from './release.ts'
 import { checkSecret, checkWriter, writesAccountSecret } from './secret.ts'
-import { belongsToPlatform, isMeantAsAccount } from './secret-manifest.ts'
+import { belongsToPlatform, belongsToTemplate, isMeantAsAccount } from './secret-manifest.ts'
 import { checkTemplate, isTemplate } from './template.ts'
 
 type Print = (text: string) => void
@@ -184,11 +184,12 @@ const isRelated = ({ entry: { kind, mentions, alteredRoles } }: Read): boolean =
 function secretsToCheck(read: readonly Read[]): readonly Read[] {
   const secrets = read.filter(({ object }) => object.kind === 'Secret')
   const hasPlatform = read.some(isOfPlatform)
+  const hasLogin = read.some(({ object }) => isLogin(object))
+  const isExported = (secret: Json) =>
+    (hasPlatform && belongsToPlatform(secret)) || (hasLogin && belongsToTemplate(secret))
   const accounts = read.filter(({ object }) =>
-    object.kind === 'Secret'
-      ? isMeantAsAccount(object) && !(hasPlatform && belongsToPlatform(object))
-      : writesAccountSecret(object),
+    object.kind === 'Secret' ? isMeantAsAccount(object) && !isExported(object) : writesAccountSecret(object),
   )
-  const hasOther = hasPlatform || read.some(({ object }) => isLogin(object) || isAccountSet(object))
+  const hasOther = hasPlatform || hasLogin || read.some(({ object }) => isAccountSet(object))
   return accounts.length > 0 || hasOther ? accounts : secrets
 }

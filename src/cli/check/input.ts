@@ -67,6 +67,7 @@ export function indexInput(entries: readonly Entry[], origin: Origin) {
 
     /** The CredentialTemplates, by the name of their HelmRelease. */
     templates: indexBy(entries, findTemplateRelease),
+    templatesByName: indexBy(entries, ({ object, name }) => (isTemplate(object) ? [name] : [])),
 
     /** The CronJobs that run `mintonce rotate-admin`, by the name of their AccountSet. */
     adminRotations: indexBy(rotations, ({ accountSet }) => [accountSet]),

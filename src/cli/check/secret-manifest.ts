@@ -26,6 +26,8 @@ export const isMeantAsAccount = (object: Json): boolean =>
 export const belongsToPlatform = (object: Json): boolean =>
   (identifyDeclarer(toSecret(object)) ?? 'secret') !== 'secret'
 
+export const belongsToTemplate = (object: Json): boolean => identifyDeclarer(toSecret(object)) === 'template'
+
 /** Whether this is the Secret of a team, or of one of its people. */
 export const belongsToTeam = (secret: Secret): boolean => Boolean(readTeam(secret) ?? readPerson(secret))
 

@@ -91,7 +91,7 @@ function hasLostDefinition(secret: StoredSecret, { rulesFor }: Definitions): boo
 async function withoutTemplate(reader: ClusterReader, secrets: readonly StoredSecret[], namespace?: string) {
   const templates = await reader.list('cozystack.io/v1alpha1/credentialtemplates', namespace)
   const names = new Set(
-    templates.map(({ metadata }) => `${metadata?.namespace}/${metadata?.name}${SECRET_SUFFIX}`),
+    templates.map(({ metadata }) => `${metadata.namespace}/${metadata.name}${SECRET_SUFFIX}`),
   )
   return secrets.filter(({ metadata }) => !names.has(`${metadata.namespace}/${metadata.name}`))
 }

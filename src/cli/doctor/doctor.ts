@@ -230,6 +230,6 @@ async function examineAccounts(
   }
   await run('logins', () => checkLogins(live, installation))
   await run('logins', () =>
-    checkOrphans(reader, accounts, { namespace, logins }, (read) => attempt('logins', read)),
+    checkOrphans(reader, live, { namespace, logins }, (read) => attempt('logins', read)),
   )
 }

@@ -5,15 +5,17 @@ import { forEachLimited } from '../../core/concurrency.ts'
 import { type Json, textAt } from '../../core/json.ts'
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import { hasAccountLabel } from '../../credentials/secret/account-secret.ts'
+import { DELIVER_TO, findConsentingTemplate, readDeliverTo } from '../../credentials/secret/consent.ts'
 import { identifyDeclarer } from '../../credentials/secret/ownership.ts'
 import { ACCOUNT_SELECTOR } from '../../credentials/view/view.ts'
 import { ROTATION_STARTED_AT } from '../../databases/admin-secret/rotation.ts'
 import { workloads } from '../../engines/workloads.ts'
 import { ACCOUNT_SET_API_VERSION, type AccountSet } from '../../k8s/crds/account-set.ts'
 import { LOGIN_API_VERSION, type Login, secretName } from '../../k8s/crds/login.ts'
-import type { StoredSecret } from '../../k8s/objects.ts'
+import type { CredentialTemplate, StoredSecret } from '../../k8s/objects.ts'
 import { WORKLOAD_KINDS } from '../../k8s/pods/kinds.ts'
 import { findOwner } from '../../k8s/pods/owners.ts'
+import { TEMPLATE_KIND } from '../../k8s/resource.ts'
 import { WRITER_KINDS } from '../../k8s/secret-writers.ts'
 import { configMapsOf, type Entry, toEntry } from '../check/entry.ts'
 import { type Input, indexInput } from '../check/input.ts'
@@ -38,6 +40,9 @@ export type Attempt = <T>(read: () => Promise<T>) => Promise<T | undefined>
 
 /** With more namespaces than this, one list for the whole cluster is cheaper. */
 const FEW_NAMESPACES = 3
+
+const scopesOf = (namespaces: readonly string[]): readonly (string | undefined)[] =>
+  namespaces.length > FEW_NAMESPACES ? [undefined] : namespaces
 
 const asSecret = (item: StoredSecret): StoredSecret => ({ ...item, apiVersion: 'v1', kind: 'Secret' })
 
@@ -109,10 +114,7 @@ export async function readLive(reader: ClusterReader, subjects: Subjects, attemp
   const keep = createFilter(subjects, new Set(namespaces))
   const lists = (kinds ?? []).flatMap((kind) => {
     if (!kind.namespaced) return subjects.isWholeCluster ? [{ ...kind, scope: undefined }] : []
-    return (namespaces.length > FEW_NAMESPACES ? [undefined] : namespaces).map((scope) => ({
-      ...kind,
-      scope,
-    }))
+    return scopesOf(namespaces).map((scope) => ({ ...kind, scope }))
   })
 
   const results: (readonly Entry[])[] = []
@@ -129,7 +131,11 @@ export async function readLive(reader: ClusterReader, subjects: Subjects, attemp
   const neighbors = [...results.flat(), ...ofSets.values()]
   const own = [...[...accounts, ...names].map((object) => toEntry({ ...object })), ...ofLogins.values()]
   const configMaps = await readConfigMaps(reader, neighbors)
-  const input = indexInput([...own, ...neighbors, ...configMaps], { isLive: true, hasWorkloads })
+  const templates = await readTemplates(reader, accounts, attempt)
+  const input = indexInput([...own, ...neighbors, ...configMaps, ...templates], {
+    isLive: true,
+    hasWorkloads,
+  })
   return {
     accounts,
     logins,
@@ -138,6 +144,27 @@ export async function readLive(reader: ClusterReader, subjects: Subjects, attemp
     input,
     entries: new Map<Login | AccountSet, Entry>([...ofSets, ...ofLogins]),
   }
+}
+
+/** Reads only the consent of CredentialTemplates, and only where it counts for an account. */
+async function readTemplates(
+  reader: ClusterReader,
+  accounts: readonly StoredSecret[],
+  attempt: Attempt,
+): Promise<readonly Entry[]> {
+  const { apiVersion, kind } = TEMPLATE_KIND
+  const keep = (template: CredentialTemplate) => {
+    const { name, namespace, uid } = template.metadata
+    const annotations = { [DELIVER_TO]: readDeliverTo(template) ?? '' }
+    return toEntry({ apiVersion, kind, metadata: { name, namespace, uid, annotations } })
+  }
+  const lists: (readonly Entry[])[] = []
+  for (const scope of scopesOf(namespacesOf(accounts.filter(findConsentingTemplate)))) {
+    const list = () =>
+      reader.collect('cozystack.io/v1alpha1/credentialtemplates', scope, { isMetadataOnly: true }, keep)
+    lists.push((await attempt(list)) ?? [])
+  }
+  return lists.flat()
 }
 
 /** Skips an unreadable ConfigMap. The warning that depends on it reports that it was not checked. */

@@ -5,10 +5,10 @@ import { shellWord } from '../../core/text.ts'
 import { DELIVER_TO, isLoginName } from '../../credentials/secret/consent.ts'
 import { readCredential, type StoredCredential } from '../../credentials/view/view.ts'
 import { fullName, type Login } from '../../k8s/crds/login.ts'
-import type { StoredSecret } from '../../k8s/objects.ts'
+import { findNamedLogin } from '../check/consent.ts'
 import type { ClusterReader } from '../shared/cluster/reader.ts'
 import { type Remark, warning } from './finding.ts'
-import { type Attempt, readLogins } from './live.ts'
+import { type Attempt, type Live, readLogins } from './live.ts'
 
 /** The Logins that `doctor` has read, and from where. No namespace stands for the whole cluster. */
 interface Listed {
@@ -16,14 +16,24 @@ interface Listed {
   readonly logins: readonly Login[] | undefined
 }
 
+interface Account extends StoredCredential {
+  /** The `NAMESPACE/NAME` that its Secret or CredentialTemplate names. */
+  readonly login: string
+}
+
 export async function checkOrphans(
   reader: ClusterReader,
-  accounts: readonly StoredSecret[],
+  { accounts, input }: Live,
   listed: Listed,
   attempt: Attempt,
 ): Promise<readonly Remark[]> {
-  const delivered = accounts.flatMap((secret) => readCredential(secret) ?? []).filter(isDelivered)
-  const byNamespace = Map.groupBy(delivered, (credential) => loginOf(credential).split('/')[0])
+  const delivered = accounts
+    .flatMap((secret) => {
+      const credential = readCredential(secret)
+      return credential ? { ...credential, login: findNamedLogin(secret, input) ?? '' } : []
+    })
+    .filter(isDelivered)
+  const byNamespace = Map.groupBy(delivered, ({ login }) => login.split('/')[0])
   const existing = new Set(listed.logins?.map(({ metadata }) => fullName(metadata)))
   const wasRead = new Map(
     [...byNamespace.keys()].map((namespace) => [namespace, listed.logins !== undefined]),
@@ -37,25 +47,23 @@ export async function checkOrphans(
   })
   return [...byNamespace]
     .flatMap(([namespace, credentials]) => (wasRead.get(namespace) ? credentials : []))
-    .filter((credential) => !existing.has(loginOf(credential)))
+    .filter(({ login }) => !existing.has(login))
     .map(describeOrphan)
 }
 
-const loginOf = ({ view }: StoredCredential): string => view.spec.deliverTo ?? ''
-
-const isDelivered = (credential: StoredCredential): boolean =>
-  isLoginName(loginOf(credential)) &&
+const isDelivered = (credential: Account): boolean =>
+  isLoginName(credential.login) &&
   credential.stored.value !== '' &&
   !['Revoked', 'NotIssued'].includes(credential.view.status.password.origin)
 
 /** Only a warning: the Login may be in another cluster, which `doctor` cannot see. */
-function describeOrphan(credential: StoredCredential): Remark {
+function describeOrphan(credential: Account): Remark {
   const { name, namespace } = credential.view.metadata
   const { by } = credential.view.status.password
   const minted = by ? `, minted by ${by}` : ''
   return warning(
     `credential/${name} in ${namespace}`,
-    `it has a password${minted}, but this cluster has no Login ${loginOf(credential)}. Unless that Login is in another cluster, nothing rotates or revokes the password`,
+    `it has a password${minted}, but this cluster has no Login ${credential.login}. Unless that Login is in another cluster, nothing rotates or revokes the password`,
     `${adviseOnOrphan(credential)}; not if the Login is in another cluster`,
   )
 }
@@ -64,8 +72,12 @@ function adviseOnOrphan({ view, stored }: StoredCredential): string {
   const { name, namespace } = view.metadata
   const revoke = `kubectl revoke -n ${namespace} ${shellWord(name)}`
   // The operator would put the annotation back.
-  const { accountSet } = view.spec
+  const { accountSet, deliverTo } = view.spec
   if (accountSet)
     return `${revoke} --wait # then remove its entry from spec.accounts of AccountSet ${accountSet}`
-  return `${revoke} && kubectl -n ${namespace} annotate secret ${shellWord(stored.secretName)} ${DELIVER_TO}- # and in its manifest`
+  // The view was made from the Secret alone.
+  const holder = deliverTo
+    ? `secret ${shellWord(stored.secretName)}`
+    : `credentialtemplates.cozystack.io ${shellWord(name)}`
+  return `${revoke} && kubectl -n ${namespace} annotate ${holder} ${DELIVER_TO}- # and in its manifest`
 }

@@ -10,7 +10,12 @@ import { pathsOf } from '../../../k8s/client/paths.ts'
 import { readObject } from '../../../k8s/client/responses.ts'
 import type { AccountSet } from '../../../k8s/crds/account-set.ts'
 import type { Login } from '../../../k8s/crds/login.ts'
-import type { ApplicationDefinition, HelmRelease, StoredSecret } from '../../../k8s/objects.ts'
+import type {
+  ApplicationDefinition,
+  CredentialTemplate,
+  HelmRelease,
+  StoredSecret,
+} from '../../../k8s/objects.ts'
 
 export interface KnativeService {
   readonly metadata?: k8s.V1ObjectMeta
@@ -38,6 +43,7 @@ interface Kinds {
   'discovery.k8s.io/v1/endpointslices': k8s.V1EndpointSlice
   'networking.k8s.io/v1/networkpolicies': k8s.V1NetworkPolicy
   'cozystack.io/v1alpha1/applicationdefinitions': ApplicationDefinition
+  'cozystack.io/v1alpha1/credentialtemplates': CredentialTemplate
   'helm.toolkit.fluxcd.io/v2/helmreleases': HelmRelease
   'serving.knative.dev/v1/services': KnativeService
   'delivery.credentials.cozystack.io/v1alpha1/logins': Login

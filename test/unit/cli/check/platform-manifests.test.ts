@@ -118,3 +118,52 @@ describe('a CredentialTemplate', () => {
     expect([code, stdout]).toEqual([0, expect.not.stringContaining('CredentialTemplate')])
   })
 })
+
+describe('a Login whose account belongs to a CredentialTemplate', () => {
+  const LOGIN = `
+apiVersion: delivery.credentials.cozystack.io/v1alpha1
+kind: Login
+metadata: { name: jobs, namespace: shop }
+spec: { credentials: { namespace: tenant-demo, names: [broker-jobs.producer] } }
+`
+  const naming = (login: string) => `annotations: { credentials.cozystack.io/deliver-to: ${login} }`
+  const template = (metadata: string) => TEMPLATE.replace('tenant-demo', `tenant-demo, ${metadata}`)
+  const secret = (login: string) => `${TEMPLATE_SECRET}  ${naming(login)}\n`
+
+  test.each([
+    ['the manifest of the template names it', template(naming('shop/jobs')), TEMPLATE_SECRET],
+    ['the exported template names it', template(`uid: abc, ${naming('shop/jobs')}`), TEMPLATE_SECRET],
+    ['the annotation of the template has a placeholder', template(naming('$LOGIN')), TEMPLATE_SECRET],
+    ['the Secret names it', template(naming('shop/other')), secret('shop/jobs')],
+    ['the template is not in the input', TEMPLATE_SECRET],
+    ['the template in the input is not the owner', template('uid: other'), TEMPLATE_SECRET],
+    ['the template is in another namespace', TEMPLATE.replace('tenant-demo', 'other'), TEMPLATE_SECRET],
+    ['the Secret, which may name it, is not in the input', TEMPLATE],
+  ])('is ok if %s', async (_, ...files) => {
+    expect(await check([LOGIN, ...files])).toEqual({
+      code: 0,
+      stdout: expect.stringContaining('Login "jobs": ok'),
+      stderr: '',
+    })
+  })
+
+  test.each([
+    [
+      'neither names a Login',
+      [TEMPLATE, TEMPLATE_SECRET],
+      /CredentialTemplate \S+ does not name this Login: add .* shop\/jobs" to the template, because Cozystack drops/,
+    ],
+    [
+      'the template names another Login',
+      [template(naming('shop/other')), TEMPLATE_SECRET],
+      /CredentialTemplate \S+ names Login "shop\/other", not this one/,
+    ],
+    [
+      'the Secret overrides the template',
+      [template(naming('shop/jobs')), secret('shop/other')],
+      /Secret \S+ names Login "shop\/other".* remove the annotation from the Secret .* on CredentialTemplate/,
+    ],
+  ])('fails if %s', async (_, files, problem) => {
+    expect(await check([LOGIN, ...files])).toMatchObject({ code: 1, stderr: expect.stringMatching(problem) })
+  })
+})

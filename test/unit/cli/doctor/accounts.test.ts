@@ -439,3 +439,42 @@ describe('an account whose Login is gone', () => {
     expect(await complaints(cluster, 'db')).toEqual(expected.map((each) => expect.stringMatching(each)))
   })
 })
+
+describe('an account that belongs to a CredentialTemplate', () => {
+  const template = (cluster: Cluster) => cluster.find('CredentialTemplate', 'orders.web-a')
+  function moveConsentToTemplate(cluster: Cluster): void {
+    const owner = { apiVersion: 'cozystack.io/v1alpha1', kind: 'CredentialTemplate', name: 'orders.web-a' }
+    cluster.add(object(owner.apiVersion, owner.kind, `db/${owner.name}`))
+    template(cluster).metadata.annotations = { [`${PREFIX}deliver-to`]: 'shop/orders' }
+    mint(cluster)
+    delete account(cluster).metadata.annotations[`${PREFIX}deliver-to`]
+    account(cluster).metadata.ownerReferences = [{ ...owner, uid: template(cluster).metadata.uid }]
+  }
+
+  check(
+    'knative',
+    [
+      ['the template names the Login', () => undefined],
+      [
+        'the template names no Login',
+        (c) => delete template(c).metadata.annotations,
+        /^error logins .* CredentialTemplate "orders.web-a" does not name this Login => add .* to the template/,
+      ],
+      [
+        'the user may not list templates',
+        (c) => answerTo(c, /\/credentialtemplates$/, 403),
+        /^skipped accounts .* list credentialtemplates.cozystack.io in namespace db/,
+      ],
+      [
+        'the Login is gone',
+        (c) => c.remove('Login', 'orders'),
+        /^warning logins credential\/orders.web-a in db: .* no Login shop\/orders.* annotate credentialtemplates.cozystack.io orders.web-a \S+deliver-to- #/,
+      ],
+      [
+        'a newer template of the same name does not count',
+        (c) => [c.remove('Login', 'orders'), set(template(c).metadata, { uid: 'newer' })],
+      ],
+    ],
+    moveConsentToTemplate,
+  )
+})
