@@ -48,8 +48,12 @@ metadata:
   name: developer
   namespace: mintonce-dev
 rules:
-  - { apiGroups: [core.cozystack.io, credentials.cozystack.io], resources: [credentials], verbs: [get, list] }
-  - { apiGroups: [core.cozystack.io, credentials.cozystack.io], resources: [credentials/mint, credentials/revoke], verbs: [create] }
+  - apiGroups: [core.cozystack.io, credentials.cozystack.io]
+    resources: [credentials]
+    verbs: [get, list]
+  - apiGroups: [core.cozystack.io, credentials.cozystack.io]
+    resources: [credentials/mint, credentials/revoke]
+    verbs: [create]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -24,7 +24,7 @@ export const SERVER_HELP = {
 } as const
 
 /** Fills in the defaults from the environment. Without a server, the other two variables have no effect. */
-export function withServerDefaults(flags: GivenServer, env: Env): GivenServer {
+function withServerDefaults(flags: GivenServer, env: Env): GivenServer {
   const url = flags.url ?? (env.MINTONCE_SERVER || undefined)
   if (url === undefined) return flags
   return {

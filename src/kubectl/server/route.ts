@@ -14,7 +14,7 @@ export interface ServicePort {
 }
 
 /** Returns the first address of a host, or undefined. */
-export type Resolve = (host: string) => Promise<string | undefined>
+type Resolve = (host: string) => Promise<string | undefined>
 
 const resolveHost: Resolve = (host) =>
   lookup(host).then(
