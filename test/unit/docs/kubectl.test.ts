@@ -17,11 +17,12 @@ describe('docs/people/connecting-with-kubectl.md', () => {
     expect(forms.toSorted()).toEqual((output?.values ?? []).toSorted())
   })
 
-  test('mentions only flags that the plugins or kubectl support', () => {
+  test('mentions only flags that the plugins, kubectl or mintonce rotate support', () => {
     const ours = [...flagsOf('mint'), ...flagsOf('revoke')].map(({ name }) => `--${name}`)
     const ofKubectl = ['--name-only', '--raw']
+    const ofRotate = ['--leaked']
     const named = new Set(`${page.text}${details.text}`.match(/(?<![\w-])--[a-z][a-z-]+/g))
     expect(named.size).toBeGreaterThan(10)
-    for (const flag of named) expect([...ours, ...ofKubectl]).toContain(flag)
+    for (const flag of named) expect([...ours, ...ofKubectl, ...ofRotate]).toContain(flag)
   })
 })
