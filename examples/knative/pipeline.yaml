@@ -45,6 +45,7 @@ spec:
       # The image has no shell. This keeps the container running.
       command: [node, -e, "setInterval(() => {}, 60000)"]
       env:
+        - { name: POD_NAMESPACE, value: db }
         - { name: MINTONCE_SERVER, value: http://mintonce.mintonce.svc.cluster.local }
         - { name: MINTONCE_TOKEN_FILE, value: /var/run/secrets/mintonce/token }
       securityContext:
@@ -52,9 +53,13 @@ spec:
         capabilities: { drop: [ALL] }
       volumeMounts:
         - { name: token, mountPath: /var/run/secrets/mintonce, readOnly: true }
+        - { name: tmp, mountPath: /tmp }
   volumes:
     # Only the mint service accepts a token with this audience. The kubelet renews it.
     - name: token
       projected:
         sources:
           - serviceAccountToken: { path: token, audience: mintonce }
+    # Commands that run at the same time coordinate through this directory.
+    - name: tmp
+      emptyDir: {}

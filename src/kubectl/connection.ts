@@ -77,8 +77,7 @@ async function connectThroughCluster(
     cluster: kubectl,
     hasCluster: true,
     server: undefined,
-    advise: async (words) =>
-      mayBeMissing() ? adviseOnKnative(kubectl.fetch, { words, group, namespace }) : [],
+    advise: async (words) => (mayBeMissing() ? adviseOnKnative(kubectl.fetch, { words, group }) : []),
     close: () => undefined,
   }
 }

@@ -94,11 +94,16 @@ export function chooseExit(failure: ClientFailure | KubectlError, attempt: Attem
       : [exitCodeOf(failure), [messageOf(failure, attempt)], hintFor(failure, attempt)]
   if (code !== EXIT.unknown)
     return { code, lines: hint === undefined ? lines : [...lines, ...hint.split('\n')] }
+  const isOddResponse = attempt.server && !(failure instanceof KubectlError) && failure.kind !== 'status'
+  const explained = isOddResponse ? [...lines, CHECK_SERVER] : lines
   // A dry run never stores anything.
   return attempt.dryRun
-    ? { code: EXIT.unavailable, lines }
-    : { code, lines: [...lines, retryAdvice(attempt)] }
+    ? { code: EXIT.unavailable, lines: explained }
+    : { code, lines: [...explained, retryAdvice(attempt)] }
 }
+
+const CHECK_SERVER =
+  'If this persists, check the scheme and the port of --server, and any gateway in front of the service.'
 
 /** The advice for an unknown outcome. */
 export function retryAdvice({ verb, name }: Pick<Attempt, 'verb' | 'name'>): string {
@@ -162,7 +167,9 @@ function hintFor(failure: ClientFailure, attempt: Attempt): string | undefined {
     return failure.code === 400 ? 'Check that the server in the kubeconfig starts with https://.' : undefined
   }
   if (failure.failureCode === 'RouteUnknown')
-    return `The server does not serve ${group}: name its API group with --group.`
+    return attempt.server
+      ? `Check the path in --server. If the server has another API group than ${group}, name it with --group.`
+      : `The server does not serve ${group}: name its API group with --group.`
   if (failure.code === 400 && failure.message.includes('unknown field "spec.reason"'))
     return 'The server is too old to record a reason: upgrade mintonce, or leave out --reason.'
   // kubectl passes on only the text of a 422. The plugin has checked any reason that it sent, so this one is missing.

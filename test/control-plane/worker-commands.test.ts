@@ -302,6 +302,7 @@ describe('nothing is minted or revoked', () => {
     'kubectl mint -n db orders.analysts -- true',
     `kubectl revoke -A --person ${JANE}`,
     'mintonce rotate orders -n shop --leaked',
+    'mintonce ui --no-browser',
   ]
 
   test.each<[string, () => Promise<string>, RegExp]>([

@@ -121,13 +121,14 @@ describe('workerd with what deploy/workerd configures', () => {
   }
 
   /** The lines of docs/installation/running-as-a-worker.md, on a port that is free. */
-  async function startAsDocumented(id: BlockId) {
-    const lines = codeOf(id)
+  async function startAsDocumented(...ids: readonly BlockId[]) {
+    const lines = codeOf(...ids)
     expect(lines).toContain('npx workerd serve ')
     const elsewhere = lines.replace('npx workerd serve ', 'npx workerd serve -s http=127.0.0.1:8080 ')
     // workerd needs only this one of the bundles.
     const quicker = elsewhere.replace('npm run build', 'npm run build -- worker')
     const created = await project(api.plane.kubeconfig)
+    await symlink(join(ROOT, 'knative'), join(created.folder, 'knative'))
     return { ...(await startListening(created, quicker)), folder: join(created.folder, 'deploy/workerd') }
   }
 
@@ -137,6 +138,21 @@ describe('workerd with what deploy/workerd configures', () => {
     await expectMints(backendOf(await startAsDocumented('#worker-workerd')))
     const { data } = await adminOf(api.admin).get('/api/v1/namespaces/mintonce/secrets/mintonce-workerd')
     await expectConfined(api.plane, `--token=${decode(data.token)}`)
+  })
+
+  test('mints a password with a TTL once the CronJob and the setting are in place', async () => {
+    const tenant = await createTenant(
+      backendOf(await startAsDocumented('#worker-workerd-expiry', '#worker-workerd')),
+    )
+    await tenant.release('Postgres', 'orders', { users: { web: {} } })
+    const minted = await tenant.mint(CREDENTIAL, { body: { spec: { expirationSeconds: 600 } } })
+    expect(minted.body.status).toMatchObject({ expiresAt: expect.any(String) })
+    const { spec } = await adminOf(api.admin).get(
+      '/apis/batch/v1/namespaces/mintonce/cronjobs/mintonce-expiry',
+    )
+    expect(spec.jobTemplate.spec.template.spec.containers).toMatchObject([
+      { image: expect.stringMatching(/:\d/) },
+    ])
   })
 
   test('mints with a client certificate, which cannot overwrite another Secret', async () => {

@@ -89,7 +89,9 @@ test('the web UI shows the accounts from the service, and the Logins from the cl
 
 test('a pod calls the service directly, with the plugin and with curl', async () => {
   await page.run('#serverless-caller')
-  const username = (await page.run('#serverless-plugin')).trim()
+  const { stdout, stderr } = await inShell(codeOf('#serverless-plugin'))
+  expect(stderr).not.toMatch(/warning|error/i)
+  const username = stdout.trim()
   const first = await mint()
   expect(first).toMatchObject({ applied: true, person: PIPELINE, username })
   expect(await logIn(first)).toBe(username)
@@ -136,10 +138,11 @@ test.each([
   const path = 'export PATH="$PWD/bin:$PATH"\n'
   const failed = await inShell(`${path}${line}`)
   expect(failed.code).not.toBe(0)
+  expect(failed.stderr).not.toContain('Run this command again')
   const [, advised = ''] = /runs on Knative.*\n +(.*)/.exec(failed.stderr) ?? []
   expect(advised, failed.stderr).toContain('--server')
   const { code, stdout, stderr } = await inShell(
-    `${path}${advised.replace(/SERVICE_ACCOUNT -n \S+/, 'on-call -n db')}`,
+    `${path}${advised.replace('SERVICE_ACCOUNT -n NAMESPACE', 'on-call -n db')}`,
   )
   expect({ code, stdout }, stderr).toEqual({ code: 0, stdout: expect.stringMatching(output) })
 })
@@ -181,8 +184,13 @@ test('a revocation makes the Login Degraded within a minute, and then the servic
 })
 
 test('the cleanup removes the example and mintonce', async () => {
-  // These two blocks do not end with exit code 0, so the tests above run them in their own way.
-  expect(page.left('serverless')).toEqual(['#serverless-list', '#serverless-ui', '#serverless-cleanup'])
+  // The tests above have run three of these in their own way, to read their standard error or to stop them.
+  expect(page.left('serverless')).toEqual([
+    '#serverless-list',
+    '#serverless-ui',
+    '#serverless-plugin',
+    '#serverless-cleanup',
+  ])
   await page.run('#serverless-cleanup')
   expect(await kubectl('get namespaces db shop mintonce --ignore-not-found -o name')).toBe('')
   expect(await kubectl('get clusterrolebindings -o name')).not.toContain('on-call')

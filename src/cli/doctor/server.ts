@@ -51,7 +51,7 @@ export async function checkServer(
     ]
   }
 
-  if (!service.serverCheck) return [fine(object)]
+  if (!service.serverCheck || service.serverCheck.isTunneled) return [fine(object)]
   const [credential] = listed.value.items
   const comparison = credential
     ? await service.serverCheck.compare(credential)

@@ -15,7 +15,7 @@ export type WithServer = <T>(target: Target, work: (server: ImportServer) => Pro
 export interface ImportServices {
   readonly fetch: Fetch
   readonly mintonce: Pick<Client, 'get' | 'revoke'>
-  /** Set if the mint service may belong to another cluster. */
+  /** Set with `--server`. */
   readonly serverCheck?: ServerCheck | undefined
   /** The context's. */
   readonly namespace: string

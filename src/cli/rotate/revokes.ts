@@ -61,7 +61,9 @@ async function revokeAccount(
       complain(`warning: ${name} does not exist. Check spec.credentials of the Login`)
       return 'skipped'
     }
-    complain(`could not read ${name}, so it was not revoked: ${read.failure.message}`)
+    const isUnserved = read.failure.kind === 'foreign' && read.failure.code === 404
+    const why = isUnserved ? 'the cluster does not serve the API of mintonce' : read.failure.message
+    complain(`could not read ${name}, so it was not revoked: ${why}`)
     return 'failed'
   }
   const ownership = await findOwnership(services, login, read.value)

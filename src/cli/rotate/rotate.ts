@@ -53,8 +53,11 @@ async function rotateLogin(
 
   if (failed.length > 0) {
     const passwords = `the passwords of ${failed.map(fullName).join(' and ')} may still work`
+    const isExplained = await services.explainMissingApi?.()
     services.complain(
-      `${passwords}. Run this command again, or follow "During an outage" in docs/operations/leaked-passwords.md`,
+      isExplained
+        ? `nothing was revoked or rotated, so ${passwords}`
+        : `${passwords}. Run this command again, or follow "During an outage" in docs/operations/leaked-passwords.md`,
     )
     return EXIT.failed
   }

@@ -1,6 +1,7 @@
 /** With `--server`, checks that the mint service has the accounts of this Login, and not those of a namesake elsewhere. */
 import { within } from '../../controllers/logins/reconcile/services.ts'
 import { fullName, type Login, type Name } from '../../k8s/crds/login.ts'
+import { isServerFailure } from '../../kubectl/server/error.ts'
 import { type Comparison, describeComparison, type ServerCheck } from '../../kubectl/server/same-cluster.ts'
 import { recordedIds } from './ownership.ts'
 import { findAccounts } from './revokes.ts'
@@ -36,18 +37,20 @@ export async function findClusterProblem(
 
 async function examineAccount(
   { mintonce }: RotateServices,
-  { compare }: ServerCheck,
+  { isTunneled, compare }: ServerCheck,
   login: Login,
   account: Name,
 ): Promise<Evidence> {
   const name = fullName(account)
   const ids = recordedIds(login, account)
   const read = await within((signal) => mintonce.get(account, { signal }))
+  if (!read.ok && isServerFailure(read.failure))
+    return { is: 'failed', why: `could not read ${name}: ${read.failure.message}` }
+  if (isTunneled) return { is: 'same' }
   if (!read.ok) {
     const { failure } = read
-    if (failure.kind !== 'status' || (failure.code !== 403 && failure.failureCode !== 'CredentialNotFound'))
-      return { is: 'failed', why: `could not read ${name}: ${failure.message}` }
-    if (failure.code === 403) return { is: 'unknown', why: failure.message }
+    const isMissing = failure.kind === 'status' && failure.failureCode === 'CredentialNotFound'
+    if (!isMissing) return { is: 'unknown', why: failure.message }
     // Without a recorded password, the name in the Login may be a typo.
     return { is: ids.length > 0 ? 'absent' : 'unknown', why: `the server does not have the account ${name}` }
   }

@@ -6,8 +6,10 @@ import type { LoginApi } from './login-api.ts'
 export interface RotateServices {
   readonly logins: LoginApi
   readonly mintonce: Pick<Client, 'get' | 'revoke'>
-  /** Set if the mint service may belong to another cluster than the Login. */
+  /** Set with `--server`. */
   readonly serverCheck?: ServerCheck | undefined
+  /** Prints how to call a mint service that has no APIService. Returns false if that is not the problem. */
+  readonly explainMissingApi?: () => Promise<boolean>
   /** A new value for `spec.rotation.request`. */
   readonly newRequest: () => string
   readonly now: () => number

@@ -34,6 +34,6 @@ export async function runImport(command: ImportCommand): Promise<number> {
     withServer: serversThrough(tunnelsThrough(command.cluster)),
   }
   const code = await runImportCommand(command, services).finally(progress.stop).finally(mintService.close)
-  if (code !== 0) await mintService.advise(access.namespace)
+  if (code !== 0) await mintService.advise()
   return code
 }

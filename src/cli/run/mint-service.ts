@@ -60,10 +60,10 @@ interface Cluster extends ClusterOptions {
 export interface MintService {
   readonly fetch: Fetch
   readonly group: string
-  /** Undefined if the mint service is known to belong to the cluster. */
+  /** Undefined behind an APIService. */
   readonly serverCheck: ServerCheck | undefined
-  /** After a failure, explains an installation without an APIService. */
-  readonly advise: (namespace: string) => Promise<void>
+  /** After a failure, explains an installation without an APIService. Returns whether it has printed that. */
+  readonly advise: () => Promise<boolean>
   readonly close: () => void
 }
 
@@ -74,9 +74,7 @@ export async function openMintService(
 ): Promise<MintService> {
   if (!choice) {
     const { fetch, mayBeMissing } = noticeMissingApi(cluster.fetch)
-    const advise = async (namespace: string) => {
-      if (mayBeMissing()) await printKnativeAdvice(cluster.fetch, AGGREGATED_GROUP, namespace)
-    }
+    const advise = async () => mayBeMissing() && printKnativeAdvice(cluster.fetch, AGGREGATED_GROUP)
     return { fetch, group: AGGREGATED_GROUP, serverCheck: undefined, advise, close: () => undefined }
   }
 
@@ -86,17 +84,20 @@ export async function openMintService(
   return {
     fetch: (request) => server.fetch(request),
     group: choice.group,
-    serverCheck: server.isTunneled
-      ? undefined
-      : { url: choice.url, compare: (credential) => compareWithCluster(limited, credential) },
-    advise: async () => undefined,
+    serverCheck: {
+      url: choice.url,
+      isTunneled: server.isTunneled,
+      compare: (credential) => compareWithCluster(limited, credential),
+    },
+    advise: async () => false,
     close: server.close,
   }
 }
 
-/** Prints nothing unless mintonce runs on Knative. */
-export async function printKnativeAdvice(fetch: Fetch, group: string, namespace: string): Promise<void> {
+/** Prints nothing and returns false, unless mintonce runs on Knative. */
+export async function printKnativeAdvice(fetch: Fetch, group: string): Promise<boolean> {
   const words = ['mintonce', ...process.argv.slice(2)]
-  const lines = await adviseOnKnative(fetch, { words, group, namespace })
+  const lines = await adviseOnKnative(fetch, { words, group })
   if (lines.length > 0) complain(lines.map(visible).join('\n'))
+  return lines.length > 0
 }

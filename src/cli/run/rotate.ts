@@ -29,13 +29,12 @@ export async function runRotate(command: RotateCommand): Promise<number> {
     logins: createLoginApi(fetch),
     mintonce: createClient({ baseUrl: KUBE_ORIGIN, fetch: mintService.fetch, group: mintService.group }),
     serverCheck: mintService.serverCheck,
+    explainMissingApi: mintService.advise,
     // It must differ from every earlier request. A time or a counter alone could repeat one.
     newRequest: () => `${toTimestamp(Date.now())}-${randomUUID().slice(0, 8)}`,
     now: () => performance.now(),
     sleep,
   }
-  const namespace = command.namespace ?? access.namespace
-  const code = await rotate(services, { namespace, name: command.name }, command).finally(mintService.close)
-  if (code !== 0) await mintService.advise(namespace)
-  return code
+  const login = { namespace: command.namespace ?? access.namespace, name: command.name }
+  return rotate(services, login, command).finally(mintService.close)
 }

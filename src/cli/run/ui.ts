@@ -1,5 +1,10 @@
 /** `mintonce ui`: connects the web UI to a cluster, to the mint service at `--server`, or to both. */
 
+import { createClient } from '../../client/client.ts'
+import type { Fetch } from '../../core/deps.ts'
+import { visible } from '../../core/text.ts'
+import { KUBE_ORIGIN } from '../../k8s/send.ts'
+import { isServerFailure } from '../../kubectl/server/error.ts'
 import { AGGREGATED_GROUP } from '../../kubectl/server/options.ts'
 import type { UiCommand } from '../flags/local.ts'
 import { serveUi } from '../local-server/ui.ts'
@@ -13,7 +18,7 @@ export async function runUi(command: UiCommand): Promise<void> {
   exitOnSignal()
   const common = { ...command, print, complain }
   if (!choice) {
-    const { context, fetch, namespace } = await openCluster(command.cluster)
+    const { context, fetch } = await openCluster(command.cluster)
     const group = command.group ?? AGGREGATED_GROUP
     await serveUi({
       ...common,
@@ -22,21 +27,28 @@ export async function runUi(command: UiCommand): Promise<void> {
       mintService: fetch,
       cluster: fetch,
     })
-    return printKnativeAdvice(fetch, group, command.namespace ?? namespace)
+    await printKnativeAdvice(fetch, group)
+    return
   }
 
   const cluster = await openOptionalCluster(command.cluster)
   const server = await openServer(choice, command.cluster)
-  await serveUi({
-    ...common,
-    group: command.group ?? choice.group,
-    caller: { from: 'server', url: choice.url, context: cluster?.context },
-    mintService: (request) => server.fetch(request),
-    cluster: cluster?.fetch,
-  }).catch((error: unknown) => {
+  const group = command.group ?? choice.group
+  const mintService: Fetch = (request) => server.fetch(request)
+  try {
+    await requireWorkingServer(mintService, group, command.namespace)
+    const caller = { from: 'server', url: choice.url, context: cluster?.context } as const
+    await serveUi({ ...common, group, caller, mintService, cluster: cluster?.fetch })
+  } catch (error) {
     server.close()
     throw error
-  })
+  }
+}
+
+/** Reports a wrong address or token in the terminal, where it was given. A missing permission is left to the web UI. */
+async function requireWorkingServer(fetch: Fetch, group: string, namespace = 'default'): Promise<void> {
+  const listed = await createClient({ baseUrl: KUBE_ORIGIN, fetch, group }).list(namespace, { limit: 1 })
+  if (!listed.ok && isServerFailure(listed.failure)) throw new Error(visible(listed.failure.message))
 }
 
 /** The accounts need only the server. A cluster that the user has named must work. */

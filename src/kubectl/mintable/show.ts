@@ -80,7 +80,7 @@ async function listEverywhere(cluster: Cluster, here: Found): Promise<readonly s
 const HOW_TO_LOG_IN =
   'To log in, add the name and a command such as "-- psql". For a graphical client, add the name and --hold.'
 const ASK_FOR_NAMESPACE =
-  "That is your context's namespace, and you may not list the others. Ask an administrator for the database's namespace, and add -n."
+  "That is your default namespace, and you may not list the others. Ask an administrator for the database's namespace, and add -n."
 
 function noteGaps({ isCut, failed }: Search): string[] {
   const lines = isCut ? [`Only ${MOST_NAMESPACES} other namespaces were searched: name one with -n.`] : []

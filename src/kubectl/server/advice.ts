@@ -10,7 +10,6 @@ export interface Invocation {
   /** The program and its arguments. */
   readonly words: readonly string[]
   readonly group: string
-  readonly namespace: string
 }
 
 const KNATIVE = 'serving.knative.dev'
@@ -48,21 +47,21 @@ export async function adviseOnKnative(fetch: Fetch, invocation: Invocation): Pro
       ? 'mintonce runs on Knative in this cluster, without an APIService.'
       : 'This cluster has no APIService for mintonce, which probably runs on Knative.'
   return [
-    `${situation} Call it directly, and replace SERVICE_ACCOUNT with one that has the permission:`,
+    `${situation} Call it directly, with a ServiceAccount that has the permission in place of SERVICE_ACCOUNT and NAMESPACE:`,
     `  ${toDirectCommand(invocation, body)}`,
     'For a token from your identity provider, see docs/installation/running-on-knative.md.',
   ]
 }
 
 /** `service` is the Knative Service. Where it could not be read, the command has the shipped values. */
-function toDirectCommand({ words, namespace }: Invocation, service: unknown): string {
+function toDirectCommand({ words }: Invocation, service: unknown): string {
   const exposed = textAt(service, 'status', 'url')
   const url = exposed?.startsWith('https:')
     ? exposed
     : (textAt(service, 'status', 'address', 'url') ?? SHIPPED_URL)
   const [audience = 'mintonce'] = settingOf(service, 'MINTONCE_AUDIENCES')?.match(/[^\s,]+/g) ?? []
   const group = settingOf(service, 'MINTONCE_API_GROUP') ?? DIRECT_GROUP
-  const token = `kubectl create token SERVICE_ACCOUNT -n ${namespace} --audience ${shellWord(audience)}`
+  const token = `kubectl create token SERVICE_ACCOUNT -n NAMESPACE --audience ${shellWord(audience)}`
   const end = words.includes('--') ? words.indexOf('--') : words.length
   return [
     ...(group === DIRECT_GROUP ? [] : [`MINTONCE_API_GROUP=${shellWord(group)}`]),

@@ -1,3 +1,4 @@
+import type { Failure } from '../../client/client.ts'
 import { EXIT, type ExitCode, KubectlError } from '../exit-codes.ts'
 
 /** A call to the server of `--server` failed before anything was changed. The message never contains the token. */
@@ -18,3 +19,7 @@ export class ServerError extends Error {
 export function rethrowForPlugin(error: unknown): never {
   throw error instanceof ServerError ? new KubectlError(error.exitCode, `error: ${error.message}`) : error
 }
+
+/** Whether the failure is about the server, the token or the API group, so that every other call would fail too. */
+export const isServerFailure = (failure: Failure): boolean =>
+  failure.kind !== 'status' || failure.code === 401 || failure.failureCode === 'RouteUnknown'

@@ -47,10 +47,16 @@ export function findServerMistake({ url, tokenFile, caFile }: GivenServer): stri
 export const toServerOptions = ({ url, tokenFile, caFile }: GivenServer): ServerOptions | undefined =>
   url && tokenFile ? { url, tokenFile, caFile } : undefined
 
+/** The examples for curl have the path of the API, which a command adds itself. */
+const findPathMistake = ({ url = '' }: GivenServer): string | undefined =>
+  /\/apis\/[^/]+\/v1alpha1\b/.test(url)
+    ? '--server must not include the path of the API: remove "/apis" and what follows it'
+    : undefined
+
 /** Applies the defaults, and returns a usage error as a string. */
 export function chooseServer(flags: GivenServer, env: Env): ServerOptions | undefined | string {
   const given = withServerDefaults(flags, env)
-  const mistake = findServerMistake(given)
+  const mistake = findServerMistake(given) ?? findPathMistake(given)
   if (mistake === undefined) return toServerOptions(given)
   return flags.url === given.url ? mistake : `${mistake}. The server comes from MINTONCE_SERVER`
 }

@@ -17,9 +17,11 @@ import { BASE_URL } from '../kubectl.ts'
 export type Comparison =
   { readonly is: 'same' } | { readonly is: 'different' | 'absent' | 'unknown'; readonly why: string }
 
-/** For a command whose server may belong to another cluster. */
+/** For a command with `--server`. */
 export interface ServerCheck {
   readonly url: string
+  /** A server that is reached through a tunnel belongs to the cluster, and needs no comparison. */
+  readonly isTunneled: boolean
   readonly compare: (credential: Credential) => Promise<Comparison>
 }
 

@@ -21,6 +21,6 @@ export function explainRejection(token: string, serverMessage: string | undefine
   if (typeof expiry === 'number' && expiry > 0 && expiry * 1000 <= now)
     return `the token of --token-file expired at ${toTimestamp(expiry * 1000)}: ${hint || 'get a new one'}`
   const advice =
-    'check that it comes from the cluster of this server, or from an issuer that the server trusts'
+    'check that it comes from the cluster of this server, or from an issuer that the server trusts. The log of the mint service has the reason'
   return `the server rejected the token of --token-file: ${hint || advice}`
 }

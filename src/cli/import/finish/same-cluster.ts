@@ -14,6 +14,7 @@ export async function requireSameCluster(
     throw new ImportError(
       `${account.namespace}/${account.name} cannot be read: ${read.failure.message}. Nothing was changed`,
     )
+  if (serverCheck.isTunneled) return
   const comparison = await serverCheck.compare(read.value)
   if (comparison.is !== 'same')
     throw new ImportError(

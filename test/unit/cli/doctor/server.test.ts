@@ -14,7 +14,7 @@ const serverWith = (respond: () => Response, comparison: Comparison = { is: 'sam
   open: async () => ({
     group: 'core.cozystack.io',
     fetch: async () => respond(),
-    serverCheck: { url, compare: async () => comparison },
+    serverCheck: { url, isTunneled: false, compare: async () => comparison },
     close: () => undefined,
   }),
 })

@@ -45,6 +45,19 @@ describe('with a server that may belong to another cluster', () => {
     },
   )
 
+  test('through a tunnel, a rejected token stops the command, without advice for an outage', async () => {
+    const { run, services } = await startWith('same', true)
+    const failure = { kind: 'status', code: 401, message: 'the token expired' }
+    Object.assign(services, {
+      serverCheck: { isTunneled: true },
+      mintonce: { get: async () => ({ ok: false, failure }) },
+    })
+    expect(await run(LEAKED)).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/^[^\n]*the token expired\. Nothing was revoked or rotated$/),
+    })
+  })
+
   test('an ordinary rotation needs no proof, but stops for another cluster', async () => {
     expect((await (await startWith('unknown', false)).run(ASK)).code).toBe(0)
     expect((await (await startWith('different', true)).run(ASK)).code).toBe(1)

@@ -23,6 +23,11 @@ test.each([
   ],
   [{ url: 'mintonce.example.org' }, ENV, '--server must have the form https://HOST[:PORT]'],
   [{ url: 'https://jane:hunter2@a' }, ENV, '--server must have the form https://HOST[:PORT]'],
+  [
+    { url: 'https://a/apis/core.cozystack.io/v1alpha1' },
+    ENV,
+    '--server must not include the path of the API: remove "/apis" and what follows it',
+  ],
   [{ url: '' }, ENV, '--server must have the form https://HOST[:PORT]'],
 ])('%j with %j is a usage error', (flags, env, message) => {
   expect(chooseServer(flags, env)).toBe(message)

@@ -211,7 +211,10 @@ test("a gateway's 404 does not point to an APIService", async () => {
 
 test('a lost response leaves the outcome unknown', async () => {
   const { url, received } = await serve((_, response) => response.destroy())
-  expect((await mintAt(url)).code).toBe(6)
+  expect(await mintAt(url)).toMatchObject({
+    code: 6,
+    stderr: expect.stringContaining('the port of --server'),
+  })
   expect(received).toHaveLength(1)
 })
 
@@ -275,7 +278,7 @@ describe('without --server', () => {
 
   test('a Knative installation gets the same command with its address and audience', async () => {
     expect(await advise([KNATIVE], Response.json(SERVICE))).toContain(
-      "\n  kubectl mint orders.web -n db --context prod --server https://mintonce.example.org --token-file <(kubectl create token SERVICE_ACCOUNT -n db --audience passwords --context=prod) -- sh -c 'exit 0'\n",
+      "\n  kubectl mint orders.web -n db --context prod --server https://mintonce.example.org --token-file <(kubectl create token SERVICE_ACCOUNT -n NAMESPACE --audience passwords --context=prod) -- sh -c 'exit 0'\n",
     )
   })
 
