@@ -37,12 +37,15 @@ const setStatus = (object: string, status: object) =>
     JSON.stringify({ status }),
   ])
 
-test.each(['knative/standalone', 'knative'])('%s is healthy', async (folder) => {
-  await succeed(plane, ['apply', '-k', folder])
-  await setStatus('ksvc/mintonce', { conditions: [{ type: 'Ready', status: 'True' }] })
-  await setStatus('cronjob/mintonce-expiry', { lastSuccessfulTime: '2100-01-01T00:00:00Z' })
-  await expect.poll(complaints, { timeout: 60_000 }).toEqual([])
-})
+test.each(['knative/standalone', 'knative'])(
+  '%s is healthy, and its API is not checked without a server',
+  async (folder) => {
+    await succeed(plane, ['apply', '-k', folder])
+    await setStatus('ksvc/mintonce', { conditions: [{ type: 'Ready', status: 'True' }] })
+    await setStatus('cronjob/mintonce-expiry', { lastSuccessfulTime: '2100-01-01T00:00:00Z' })
+    await expect.poll(complaints, { timeout: 60_000 }).toMatchObject([{ level: 'skipped', check: 'api' }])
+  },
+)
 
 test('with cert-manager, it names the missing certificate, and then only the missing pods', async () => {
   await succeed(plane, ['apply', '-k', 'deploy/apiserver'])

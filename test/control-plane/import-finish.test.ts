@@ -1,6 +1,8 @@
 /** `mintonce import finish` with the real controllers: skipped steps, edited folders, interruptions and concurrent runs. */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { describe, expect, test, vi } from 'vitest'
+import { GROUP } from '../support/control-plane/aggregated.ts'
+import type { Anything } from '../support/kube.ts'
 import { startProgram } from '../support/processes/program.ts'
 import { timeFor } from '../support/soak.ts'
 import { type Migration, type Strategy, setUpMigrations } from './import-migration.ts'
@@ -105,6 +107,31 @@ describe.each(STRATEGIES)('%s', (strategy) => {
       strategy === 'dual-password' ? [2, 2] : [1, 1],
     )
   })
+})
+
+test('with --server, finish revokes as the user of the token, and changes nothing with a wrong one', async () => {
+  const migration = await start('alternate')
+  const { shop, lineOf, canLogIn, oldCredentials } = migration
+  const { plane, entry } = shop.cluster.place
+  await follow(shop, (await migration.plan()).slice(0, -1))
+  await vi.waitFor(() => run(shop, `${lineOf('verify')} --ready`), SOON)
+  const finishWith = (audience: string) =>
+    `kubectl -n mintonce create token mintonce-logins --audience ${audience} | MINTONCE_API_GROUP=${GROUP} ${lineOf('finish')} --server https://localhost:${entry.port} --ca-file ${plane.caFile} --token-file /dev/stdin`
+
+  expect(await attempt(shop, finishWith('other'))).toMatchObject({
+    code: 1,
+    stderr: expect.stringMatching(/audience "mintonce".*Nothing was changed/),
+  })
+  expect(await canLogIn(oldCredentials)).toBe(true)
+
+  await run(shop, finishWith('mintonce'))
+  await migration.expectFinished()
+  const { items } = await shop.cluster.place.admin.get(
+    `/apis/${GROUP}/v1alpha1/namespaces/${shop.name}/credentials`,
+  )
+  expect(items.map(({ status }: Anything) => status.password)).toContainEqual(
+    expect.objectContaining({ origin: 'Revoked', by: 'system:serviceaccount:mintonce:mintonce-logins' }),
+  )
 })
 
 /** Rotates once, and expects that the folder then matches the cluster. */
