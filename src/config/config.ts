@@ -62,6 +62,9 @@ export interface Config {
 }
 
 const ADMISSION_TOKENS = 'MINTONCE_ADMISSION_TOKENS'
+/** Only the commands that call a mint service use these, but a shell may have exported them for all. */
+const CALLER_VARIABLES = ['MINTONCE_SERVER', 'MINTONCE_TOKEN_FILE', 'MINTONCE_CA_FILE']
+
 const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount'
 /** Checks only the syntax. Listening fails later if the machine lacks the address. */
 const LISTEN_ADDRESS = /^(localhost|[\d.]+|[\da-fA-F:.]*:[\da-fA-F:.%a-z]*)$/
@@ -125,11 +128,10 @@ export async function readConfig(variables: Variables, host: Host = {}): Promise
     read.reject('MINTONCE_DEADLINE_SECONDS', 'must be more than twice MINTONCE_KUBE_TIMEOUT_SECONDS')
   }
   checkAdmissionTokens(read, config)
-  // Only the commands that call a mint service use these, but a shell may have exported them for all.
-  for (const name of ['MINTONCE_SERVER', 'MINTONCE_TOKEN_FILE', 'MINTONCE_CA_FILE']) read.text(name)
   // A misspelled variable would silently leave a default in force.
   for (const name of read.unread())
-    if (name.startsWith('MINTONCE_')) read.reject(name, 'there is no such setting')
+    if (name.startsWith('MINTONCE_') && !CALLER_VARIABLES.includes(name))
+      read.reject(name, 'there is no such setting')
   read.throwIfRejected()
   return config
 }

@@ -58,10 +58,6 @@ Examples:
   # Print a connection URI with percent-encoded credentials
   kubectl mint -n db orders.web -o uri --template 'postgresql://{username}:{password}@orders.db.svc/app'
 
-  # Call a mint service on Knative or a worker, with the token of a ServiceAccount
-  kubectl mint -n db orders.web --server https://mintonce.example.org \\
-    --token-file <(kubectl create token pipeline -n db --audience mintonce) -- psql
-
   # Check that the request would succeed, without changing anything
   kubectl mint -n db orders.web --dry-run=server
 
@@ -162,8 +158,9 @@ const SERVER = `
 Using --server:
   Without an APIService, as on Knative or a worker, the plugin calls the mint service directly. The default
   API group is then ${DIRECT_GROUP}, and the default timeout is one minute. The token decides who you are,
-  and can come from a pipe. The credentials of the kubeconfig are never sent to the server. From outside the
-  cluster, a Service name is reached through a tunnel.
+  and can come from a pipe, as in --token-file <(kubectl create token NAME --audience mintonce). The
+  credentials of the kubeconfig are never sent to the server. From outside the cluster, a Service name is
+  reached through a tunnel.
 `
 
 const TEXTS = { mint: MINT + SERVER, revoke: REVOKE + SERVER } as const
