@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 
-type Env = Readonly<Record<string, string | undefined>>
+export type Env = Readonly<Record<string, string | undefined>>
 
 /** Decodes a file by its byte order mark, as kubectl does. Windows PowerShell 5.1 writes UTF-16 for `>`. */
 export function decodeFile(bytes: Uint8Array): string {

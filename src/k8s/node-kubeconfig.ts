@@ -8,14 +8,12 @@ import {
   type PluginCredential,
   runCredentialPlugin,
 } from './node-credential-plugin.ts'
-import { decodeFile, defaultKubeconfigPaths, findKubeconfigFiles, readText } from './node-files.ts'
+import { decodeFile, defaultKubeconfigPaths, type Env, findKubeconfigFiles, readText } from './node-files.ts'
 import { createHttpsClient, type HeaderLists, type HttpsClient, type TlsOptions } from './node-https.ts'
 import { type Impersonation, toHeaderLists, toImpersonationHeaders } from './node-impersonation.ts'
 import { openAnswer } from './node-send.ts'
 import { parseKubeconfig } from './node-yaml.ts'
 import type { Send } from './send.ts'
-
-type Env = Readonly<Record<string, string | undefined>>
 
 interface KubeconfigOptions {
   /** Default: `$KUBECONFIG`, then `~/.kube/config`, then the pod's ServiceAccount. */

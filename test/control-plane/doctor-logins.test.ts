@@ -26,7 +26,7 @@ beforeAll(async () => {
 })
 afterAll(() => place?.stop())
 
-/** What `doctor` reports about Logins. Nothing runs the helper's Deployment here, and its findings are left out. */
+/** What `doctor` reports about Logins. The Deployment of the Login controller does not run, so its findings are left out. */
 async function complaints(namespace?: string) {
   const findings = await examine((await openKubeconfig({ path: place.plane.kubeconfig })).fetch, namespace)
   return findings.filter(

@@ -1,5 +1,6 @@
 /** `--server`, `--token-file` and `--ca-file`, with which a command calls the mint service without an APIService. */
 import { shellWord } from '../../core/text.ts'
+import type { Env } from '../../k8s/node-files.ts'
 
 /** The API group behind the APIService. */
 export const AGGREGATED_GROUP = 'credentials.cozystack.io'
@@ -14,8 +15,6 @@ export interface ServerOptions {
 
 /** The three options as they were given. */
 export type GivenServer = { readonly [Option in keyof ServerOptions]?: string | undefined }
-
-export type Env = Readonly<Record<string, string | undefined>>
 
 export const SERVER_HELP = {
   url: 'URL of the mint service, to call it directly (default: $MINTONCE_SERVER)',

@@ -1,11 +1,11 @@
 /** Decides how a request reaches the host of `--server`, so that no token crosses a network in plain text. */
 import { lookup } from 'node:dns/promises'
 import { DEFAULT_CLUSTER_DOMAIN, parseServiceHost } from '../../core/service-host.ts'
+import type { Env } from '../../k8s/node-files.ts'
 import { EXIT } from '../exit-codes.ts'
 import { readPodNamespace } from '../kubeconfig.ts'
 import { HTTP_ON_LOOPBACK } from '../kubectl.ts'
 import { ServerError } from './error.ts'
-import type { Env } from './options.ts'
 
 export interface ServicePort {
   readonly namespace: string
