@@ -19,9 +19,6 @@ const GLOBAL_PRIVILEGES = [
   'Create_user',
 ]
 
-/** A grant on a database to the anonymous user, or to MariaDB's PUBLIC, applies to every account. */
-const EVERYBODY = ['', 'PUBLIC']
-
 interface Account {
   readonly username: string
   readonly host: string
@@ -31,6 +28,16 @@ interface Grantee extends Account {
   /** Nonzero for a grant on a whole database, as opposed to a global grant, a grant on an object, or a role. */
   readonly isOnDatabase: number
 }
+
+const ANONYMOUS_USERNAME = ''
+/** MariaDB stores the grants to PUBLIC under this account. */
+const PUBLIC: Account = { username: 'PUBLIC', host: '' }
+
+/** Every account has all grants of PUBLIC, and the anonymous user's grants on whole databases. */
+const appliesToEverybody = ({ username, host, isOnDatabase }: Grantee): boolean =>
+  username === ANONYMOUS_USERNAME
+    ? Boolean(isOnDatabase)
+    : username === PUBLIC.username && host === PUBLIC.host
 
 const usernamesOf = (accounts: readonly Account[]) => accounts.map(({ username }) => username)
 
@@ -42,7 +49,7 @@ const hostsOf = (accounts: readonly Account[]) => [...new Set(accounts.map(({ ho
 
 /**
  * Returns the accounts that have a privilege on one of the databases, one of `GLOBAL_PRIVILEGES`, or any role, since a
- * role may have such a privilege. The result also covers the names in `EVERYBODY`.
+ * role may have such a privilege. The result also covers PUBLIC and the anonymous user.
  */
 function findGrantees(
   { query, dialect }: Server,
@@ -61,10 +68,10 @@ function findGrantees(
     from(dialect.memberships.table, 'TRUE', dialect.memberships),
     ...onDatabases.map((table) => from(table, matchesOne)),
   ]
-  const names = [...usernamesOf(accounts), ...EVERYBODY]
+  const names = [...usernamesOf(accounts), PUBLIC.username, ANONYMOUS_USERNAME]
   return query<Grantee>(selects.join(' UNION '), [
     names,
-    hostsOf(accounts),
+    hostsOf([...accounts, PUBLIC]),
     names,
     ...onDatabases.flatMap(() => [names, ...databases]),
   ])
@@ -115,8 +122,7 @@ export async function findOtherUsers(
   if (databases.length === 0 || accounts.length === 0) return accounts
 
   const grantees = await findGrantees(server, accounts, databases)
-  if (grantees.some(({ username, isOnDatabase }) => isOnDatabase && EVERYBODY.includes(username)))
-    return accounts
+  if (grantees.some(appliesToEverybody)) return accounts
   const keyOf = ({ username, host }: Account) => JSON.stringify([username, host])
   const granted = new Set(grantees.map(keyOf))
   return accounts.filter((account) => granted.has(keyOf(account)))

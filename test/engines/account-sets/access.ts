@@ -322,4 +322,31 @@ function testOtherUsers(kit: Kit): void {
     ).toEqual([nameOf('a_inside')])
     expect(after?.names).not.toContain(nameOf(shop.accounts[0]?.username ?? ''))
   })
+
+  // biome-ignore format: one row on each line
+  test.runIf(kit.engine === 'mariadb').for([
+    ['PUBLIC has a privilege on the database', 'SELECT ON SHOP.*', 'PUBLIC', true],
+    ['PUBLIC has a privilege on a table', 'SELECT ON SHOP.t', 'PUBLIC', true],
+    ['PUBLIC has a privilege on a column', 'SELECT (a) ON SHOP.t', 'PUBLIC', true],
+    ['PUBLIC has a global privilege', 'SELECT ON *.*', 'PUBLIC', true],
+    ['PUBLIC has a role', 'shop_readers', 'PUBLIC', true],
+    ['PUBLIC has a privilege on another database', 'SELECT ON elsewhere.*', 'PUBLIC', false],
+    ['the anonymous user has a privilege on the database', 'SELECT ON SHOP.*', "''@'%'", true],
+    ['the anonymous user has a privilege on a table', 'SELECT ON SHOP.t', "''@'%'", false],
+  ] as const)('lists a user without grants only if it can read the data: %s', async ([, what, grantee, canRead]) => {
+    const shop = await createShop(kit, { createDatabase: true })
+    await shop.reconcile()
+    await shop.asAdmin('CREATE TABLE t (a INT)')
+    await kit.forThisTest(
+      `${kit.createUser('a_bare', 'Secret-1')}; CREATE USER ''@'%' ACCOUNT LOCK; CREATE ROLE shop_readers; GRANT SELECT ON ${shop.sql}.* TO shop_readers`,
+      "DROP USER a_bare, ''@'%'; DROP ROLE shop_readers",
+    )
+    const privilege = what.replace('SHOP', shop.sql)
+    await kit.forThisTest(`GRANT ${privilege} TO ${grantee}`, `REVOKE ${privilege} FROM ${grantee}`)
+
+    const session = await kit.connect('a_bare', 'Secret-1', { database: 'information_schema' })
+    expect(await may(session, `SELECT a FROM ${shop.sql}.t`)).toBe(canRead)
+    const answer = await shop.operator.converge(OWNER, [], [], { countsOtherUsers: true })
+    expect('otherUsers' in answer && answer.otherUsers?.names?.includes('a_bare@%')).toBe(canRead)
+  })
 }
