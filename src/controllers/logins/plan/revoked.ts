@@ -113,12 +113,13 @@ function updateClaim(observed: ObservedState, last: Delivery): LoginStep | undef
 function isUnmarkedRetirement(observed: ObservedState, last: Delivery, active: LoginAccount): boolean {
   const { login, secret, accounts } = observed
   const [revoke, mint] = active.history
+  const claim = readClaim(secret)
   if (revoke?.isRetirement !== undefined) return false
   const hasRevokedOwnMint = revoke?.by === mint?.by
   return [...accounts.values()].some((other) => {
     const isMintedBySameUser = other.origin === 'Minted' && other.history[0]?.by === revoke?.by
     // A claim explains the other password, except on a restored Secret, where the repair itself has written the claim.
-    const isBeingDelivered = other.name === readClaim(secret)?.name && !hasOlderSecret(observed, last)
+    const isBeingDelivered = claim && fullName(claim) === fullName(other) && !hasOlderSecret(observed, last)
     const isRetiring = listStillRetiring(observed, last).some((old) => holds(other, old))
     const isUnrecorded = findUnrecorded(login, last).some((password) => holds(other, password))
     return (hasRevokedOwnMint || isUnrecorded) && isMintedBySameUser && !isBeingDelivered && !isRetiring

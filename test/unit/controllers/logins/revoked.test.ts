@@ -77,6 +77,8 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['the history does not classify that revocation', { accounts: [retired('a'), revoked('b', 'jane')] }, 'Revoked', 'jane revoked db/b'],
     ['the retirement is inferred', { accounts: [revoked('a', 'helper'), minted('b1', STALE)] }, CLAIMS_B],
     ['it would be inferred, but the history shows that it is no retirement', { accounts: [revoked('a', 'helper', { history: [{ ...entry('Revoke', 'helper'), isRetirement: false }, entry('Mint', 'helper')] }), minted('b1')] }, 'Revoked'],
+    ['a claim for an account of the same name in another namespace does not explain the other password', { secret: withClaim(secretOf('a1'), { namespace: 'other', name: 'b', helper: 'me' }), accounts: [revoked('a', 'helper'), minted('b1')] }, CLAIMS_B],
+    ['a claim explains the other password', { secret: claimed('b'), accounts: [revoked('a', 'helper'), minted('b1')] }, 'Revoked'],
     ['the claim has recorded the inferred retirement', { secret: answering('b', ['a0']), accounts: [revoked('a', 'helper'), minted('b1', STALE)] }, 'mint b'],
   ],
   'a request has answered a revocation, and is reverted': [
