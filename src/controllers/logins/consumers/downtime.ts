@@ -15,6 +15,7 @@ export function findDowntimeCause(
   if (kind === 'deployment' && textAt(object, 'spec', field, 'type') === 'Recreate') return 'Recreate'
   if (kind === 'statefulset' && replicas === 1) return 'oneReplica'
   const maxUnavailable = at(object, 'spec', field, 'rollingUpdate', 'maxUnavailable')
+  // Deployments and StatefulSets round this percentage down, so only 100% covers all of their pods.
   const coversAll =
     typeof maxUnavailable === 'number'
       ? replicas !== undefined && maxUnavailable >= replicas
