@@ -114,6 +114,16 @@ describe('the new version records', () => {
     await cluster.run(codeOf('#rollback-revoke-slots'))
   })
 
+  test('a failure to revoke a slot, although later slots succeed', async () => {
+    // This Secret is listed first, and is not an account.
+    await cluster.run(`kubectl create namespace a-first && kubectl -n a-first create secret generic lost.account &&
+      kubectl -n a-first label secret lost.account credentials.cozystack.io/slot-holder=nobody`)
+    const output = await cluster.run(`! { ${codeOf('#rollback-revoke-slots').trim()}; } 2>&1`)
+    await cluster.run('kubectl -n a-first delete secret lost.account')
+    expect(output).toMatch(/^Error from server \(NotFound\)/)
+    expect(output.match(/ revoked at /g)).toHaveLength(slots.length)
+  })
+
   test('a deliberate lockout', () => lockOut(applications.locked))
   test('unfinished deliveries after a leak', () => interruptDeliveries(applications))
 })
