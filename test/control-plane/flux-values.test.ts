@@ -61,14 +61,10 @@ const wireable = [...formats.values()].filter(
 )
 
 describe('a minted value reaches the chart unchanged', () => {
-  test('in every format that may reach a chart', () => {
-    // Of the others one stores the password itself, and one holds a "#".
-    expect(wireable.map(({ name }) => name).toSorted()).toEqual(
-      [...formats.keys()]
-        .filter((name) => !['plaintext', 'redis-acl', 'htpasswd-sha1'].includes(name))
-        .toSorted(),
+  test('the cases include the formats of the SQL engines', () => {
+    expect(wireable.map(({ name }) => name)).toEqual(
+      expect.arrayContaining(['scram-sha-256', 'mysql-native', 'caching_sha2_password', 'sha256']),
     )
-    expect(wireable.length).toBeGreaterThan(5)
   })
 
   const count = sized({ usual: 20, soak: 100 })

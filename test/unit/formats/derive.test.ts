@@ -27,7 +27,8 @@ test.each([...formats.values()])('$name derives a value for a minted password', 
 test.each(
   [...formats.values()].filter(({ storesPlaintext, neverInValues }) => !storesPlaintext && !neverInValues),
 )('$name derives a value that Helm does not alter', async (format) => {
-  expect(await store(format, '_accounts')).toMatchObject({ ok: true })
+  const advice = 'If Helm would alter the values of this format, set neverInValues'
+  expect(await store(format, '_accounts'), advice).toMatchObject({ ok: true })
 })
 
 test.each([...formats.values()].filter(({ neverInValues }) => neverInValues))(
