@@ -49,7 +49,9 @@ const MYSQL: Dialect = {
 
 const DIALECTS = { postgresql: POSTGRESQL, mysql: MYSQL, mariadb: MYSQL }
 
-const WRITE = /(^|;)\s*(ALTER|COMMENT|CREATE|DELETE|DROP|GRANT|INSERT|REPLACE|REVOKE|SET|UPDATE)\b/
+/** Finds a write anywhere in a batch of statements. Other forms of `SET` affect only the session that runs them. */
+const WRITE =
+  /(^|;)\s*(ALTER|COMMENT|CREATE|DELETE|DROP|GRANT|INSERT|REPLACE|REVOKE|UPDATE|SET (PASSWORD|DEFAULT ROLE|GLOBAL|PERSIST\w*))\b/
 /** MariaDB's way to give one query a time limit. */
 const TIME_LIMIT = /^SET STATEMENT max_statement_time ?= ?\S+ FOR /
 const REFUSED = /authentication failed|not permitted to log in|Access denied/
@@ -63,10 +65,6 @@ export const isAlive = (session: Client | undefined) =>
     () => true,
     () => false,
   )
-
-/** A `SET` that affects only the session that runs it. */
-export const isSessionSetting = (statement: string): boolean =>
-  /^SET (?!PASSWORD|DEFAULT ROLE|GLOBAL|PERSIST)[^;]*$/.test(statement)
 
 /** The operator's login. */
 export function connectAsOperator({ connect, endpoint }: DatabaseServer): Promise<Client> {
@@ -115,8 +113,7 @@ export async function recordWrites(
   const readAll = () => Promise.all(sites.map(({ server }) => server.readAllWrites()))
   const before = await readAll()
   await work()
-  const added = (await readAll()).flatMap((writes, index) => writes.slice(before[index]?.length))
-  return added.filter((statement) => !isSessionSetting(statement))
+  return (await readAll()).flatMap((writes, index) => writes.slice(before[index]?.length))
 }
 
 /** Starts the log of a server that has its samples. */

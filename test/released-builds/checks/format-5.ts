@@ -16,14 +16,7 @@ import type { RealCluster } from '../control-plane.ts'
 import type { OnDemand } from '../on-demand.ts'
 import { createAdminSecret, credentialsIn, factsIn, type Operator, startOperator } from '../operator.ts'
 import { listPrivileges } from '../privileges.ts'
-import {
-  isAlive,
-  isSessionSetting,
-  observe,
-  type Servers,
-  SOON,
-  type StoredServer,
-} from '../stored-server.ts'
+import { isAlive, observe, type Servers, SOON, type StoredServer } from '../stored-server.ts'
 
 type Account = StoredTeams['accounts'][number]
 
@@ -168,9 +161,8 @@ async function expectSameRights({ server, engine, rightsAtStart }: Site): Promis
   expect(await listPrivileges(server, 'shop'), engine).toEqual(rightsAtStart)
 }
 
-/** A setting of the operator's own session, or a statement of `tryOut`. */
+/** Whether this is a statement of `tryOut`. */
 const isHarmless = (statement: string) =>
-  isSessionSetting(statement) ||
   Object.values(ATTEMPTS).some((attempt) => attempt.includes(statement.trim().replace(/;$/, '')))
 
 async function expectIdle(...operators: readonly Operator[]): Promise<void> {
