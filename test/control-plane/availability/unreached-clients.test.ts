@@ -13,7 +13,6 @@ import type { Client } from '../../support/databases/server.ts'
 import type { Anything } from '../../support/kube.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import { startProgram } from '../../support/processes/program.ts'
-import { buildRelease, LAST_RELEASE } from '../../support/tools/releases.ts'
 import { repeat } from '../import-application.ts'
 import { NO_LOGIN, SOON } from '../import-shop.ts'
 import { type Application, deployApplication, type Edit } from './application.ts'
@@ -46,10 +45,10 @@ async function listWarnings({ id }: Application, reason: string): Promise<readon
   return (await site.place.admin.get(path)).items.map(({ note }: Anything) => note)
 }
 
-async function restartController(bin = site.plugins.bin): Promise<void> {
+async function restartController(): Promise<void> {
   for (const { output, stop } of site.controllers) if (output().includes('"event":"login"')) await stop()
   const kubeconfig = await site.kubeconfigOf('mintonce', 'mintonce-logins')
-  const line = [join(bin, 'mintonce'), 'deliver', `--kubeconfig=${kubeconfig}`] as const
+  const line = [join(site.plugins.bin, 'mintonce'), 'deliver', `--kubeconfig=${kubeconfig}`] as const
   site.controllers.push(await startProgram(line, { ready: /"event":"started"/ }))
 }
 
@@ -72,9 +71,8 @@ async function startScaler(application: Application, engine: Engine, { onTestFin
   }
   await poll()
   const stopPolling = repeat(() => poll().then(() => sleep(300), disconnect))
-  const stop = () => stopPolling().finally(disconnect)
-  onTestFinished(stop)
-  return { users, stop }
+  onTestFinished(() => stopPolling().finally(disconnect))
+  return { users }
 }
 
 /** Returns the message of the Login, once it reports a session for the new spec. */
@@ -177,29 +175,4 @@ test('a mirrored Secret gets a warning, and a Login for each namespace keeps its
   )
   await expectRotatable('MirroredSecret')
   expect(await diagnose(), 'an annotation on the Secret itself').toMatchObject([{ level: 'warning' }])
-})
-
-test('after a rollback, the last release ignores the timeout and finishes the rotation', async (context) => {
-  const { admin, plane } = site.place
-  const application = await deployApplication(site, { engine: 'postgresql', hasPool: true }, context)
-  const scaler = await startScaler(application, 'postgresql', context)
-  const firstUri = await application.readUri()
-  await waitForSession(application, { request: 'now', sessionTimeoutSeconds: 3600 })
-  const readSecret = () => admin.get(`/api/v1/namespaces/${application.id}/secrets/orders`)
-  const secret = await readSecret()
-
-  const release = await buildRelease(LAST_RELEASE)
-  await restartController(join(release, 'bin'))
-  const rotation = { request: 'now', sessionTimeoutSeconds: 1 }
-  expect(await waitForSession(application, rotation)).not.toContain('sessionTimeoutSeconds')
-  expect(await readSecret()).toEqual(secret)
-
-  await plane.apply((await plane.kubectl(['kustomize', join(release, 'deploy/logins')])).stdout)
-  await until(async () =>
-    expect((await admin.get(loginPath(application.id))).spec.rotation).toEqual({ request: 'now' }),
-  )
-  await scaler.stop()
-  await application.becomesHealthy()
-  await expect(application.logIn(firstUri)).rejects.toThrow(NO_LOGIN)
-  expect(application.failures).toEqual([])
 })

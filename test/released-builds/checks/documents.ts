@@ -299,6 +299,7 @@ const MORE_VALUES: Partial<Record<Release, readonly string[]>> = {
   '9a559da7': [...VALUES_OF_E474DE5E, '-f ../0.6.0/values.yaml'],
   '0e549bdc': VALUES_OF_0E549BDC,
   '23262934': VALUES_OF_0E549BDC,
+  '2c7f5ceb': VALUES_OF_0E549BDC,
 }
 
 const LEFT_OUT_SINCE_9A559DA7 = [
@@ -335,6 +336,7 @@ const LEFT_OUT: Partial<Record<Release, readonly string[][]>> = {
   '9a559da7': LEFT_OUT_SINCE_9A559DA7,
   '0e549bdc': LEFT_OUT_SINCE_9A559DA7,
   '23262934': LEFT_OUT_SINCE_9A559DA7,
+  '2c7f5ceb': LEFT_OUT_SINCE_9A559DA7,
 }
 
 /** Since 0.7.0, users install the chart from this path in a clone. */

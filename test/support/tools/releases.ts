@@ -18,8 +18,9 @@ export const EARLIER_RELEASES = [
   'c45c12a7',
   '9a559da7',
   '0e549bdc',
+  '23262934',
 ] as const
-export const LAST_RELEASE = '23262934'
+export const LAST_RELEASE = '2c7f5ceb'
 /** Oldest first. */
 export const RELEASES = [...EARLIER_RELEASES, LAST_RELEASE] as const
 /** The test node upgrades from this release's image and manifests. */
@@ -38,6 +39,7 @@ export const VERSION_NUMBERS: Readonly<Record<Release, string>> = {
   '9a559da7': '0.7.0',
   '0e549bdc': '0.8.0',
   '23262934': '0.9.0',
+  '2c7f5ceb': '0.10.0',
 }
 
 export type Version = Release | 'today'

@@ -1,0 +1,3 @@
+# This release added no value.
+logins: { enabled: true }
+operator: { enabled: true }
