@@ -159,6 +159,10 @@ export interface Issued {
      * effect, and otherwise absent. If it is false, see `conditions` for the reason.
      */
     readonly applied?: boolean
+    /**
+     * The condition `Applied`. Without `applied`, it is present only if an AccountSet cannot apply a revocation now, or does
+     * not exist (the reason `AccountSetMissing`). Assume that the password still works.
+     */
     readonly conditions?: readonly Condition[]
     /** The TLS settings for clients, if the account Secret specifies them. */
     readonly tls?: ClientTls

@@ -136,8 +136,9 @@ export interface IssueOptions extends CallOptions {
    * try {
    *   await connect(username, password)
    * } finally {
-   *   const revoked = await mintonce.revoke(team, { preconditions: { id } })
+   *   const revoked = await mintonce.revoke(team, { preconditions: { id }, waitSeconds: 30 })
    *   const isReplaced = !revoked.ok && revoked.failure.kind === 'status' && revoked.failure.failureCode === 'PasswordReplaced'
+   *   for (const warning of revoked.warnings) console.warn(warning)
    *   if (!revoked.ok && !isReplaced) console.error(`The password may still work: ${revoked.failure.message}`)
    * }
    * ```
@@ -212,8 +213,10 @@ export interface Client {
    *
    * @example
    * ```ts
-   * const revoked = await mintonce.revoke(address)
+   * const revoked = await mintonce.revoke(address, { waitSeconds: 30 })
    * if (!revoked.ok) throw new Error(revoked.failure.message)
+   * for (const warning of revoked.warnings) console.warn(warning)
+   * if (!revoked.value.status.applied) console.error('The password may still work.')
    * ```
    */
   readonly revoke: (address: Address, options?: IssueOptions) => Promise<Answer<Issued>>

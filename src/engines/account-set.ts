@@ -2,6 +2,7 @@
 import type { Failure } from '../core/failure.ts'
 import { textAt } from '../core/json.ts'
 import { adviseOnPooler } from '../core/pooler.ts'
+import { UNKNOWN_SESSIONS } from '../core/recognized-phrases.ts'
 import { oncePerList, oncePerObject, read, type Shaped } from '../core/shape.ts'
 import { STALE_PASSWORD } from '../core/stale-password.ts'
 import { describeUnchecked } from '../core/unchecked-replicas.ts'
@@ -59,11 +60,10 @@ const indexTeam = (team: Shaped<typeof TEAM_STATUS>) => ({
   unchecked: new Set(team.uncheckedVersions.split(' ').filter(Boolean)),
 })
 
+type Team = ReturnType<typeof indexTeam>
+
 /** The equivalent of a row in `status.users` for the Secret of a team or a team member. */
-function findInTeam(
-  team: ReturnType<typeof indexTeam> | undefined,
-  { secretName, resourceVersion }: Stored,
-): User | undefined {
+function findInTeam(team: Team | undefined, { secretName, resourceVersion }: Stored): User | undefined {
   if (!team) return undefined
   if (secretName === `${team.credential}.account`)
     return read(USER_STATUS, { ...team, uncheckedReplicas: [] })
@@ -102,26 +102,35 @@ export const accountSet: Engine = {
     const found = object && readAccountSet(object)
     const lostRead = objects.failures?.find(({ reason }) => reason !== 'kube_forbidden')
     if (lostRead) return [judgeUnread(stored, lostRead)]
-    const verdict = found
-      ? withClientHost(judgeStatus(who, found, stored), found, stored)
-      : pending(
-          who,
-          'does not exist or cannot be read, so nothing applies the password: run "mintonce doctor"',
-        )
+    if (!found) return [judgeAbsent(stored, objects.areListsComplete?.() === true)]
+    const verdict = withClientHost(judgeStatus(who, found, stored), found, stored)
     const obstacle = verdict.status === 'False' && findObstacle(found, stored)
-    if (!obstacle) return [verdict]
-    return [{ ...verdict, obstacle: `AccountSet ${stored.namespace}/${stored.accountSet} ${obstacle}` }]
+    return [obstacle ? { ...verdict, obstacle: `${qualify(stored)} ${obstacle}` } : verdict]
   },
 }
 
-/** The failure is in the connection to Kubernetes, and is no evidence of a problem with the AccountSet. */
-function judgeUnread({ namespace, accountSet }: Stored, { reason }: Failure): EngineVerdict {
+const qualify = ({ namespace, accountSet }: Stored): string => `AccountSet ${namespace}/${accountSet}`
+
+/** Reports a failed connection to Kubernetes, which is no evidence of a problem with the AccountSet. */
+function judgeUnread(stored: Stored, { reason }: Failure): EngineVerdict {
   const cause = `the mint service could not read its status from the Kubernetes API (${reason})`
   const advice = "Check the Credential's condition Applied later"
   return {
-    ...pending(`AccountSet ${accountSet}`, `may have applied the change, but ${cause}. ${advice}`),
-    obstacle: `AccountSet ${namespace}/${accountSet} was not checked, because ${cause}. ${advice}`,
+    ...pending(`AccountSet ${stored.accountSet}`, `may have applied the change, but ${cause}. ${advice}`),
+    obstacle: `${qualify(stored)} was not checked, because ${cause}. ${advice}`,
   }
+}
+
+/**
+ * Reports an AccountSet that was not found. Only a revocation gets its own reason. A password stays Pending, because a
+ * Login controller relies on that reason while a restore has brought back the Secrets but not yet the AccountSet.
+ */
+function judgeAbsent(stored: Stored, isCertain: boolean): EngineVerdict {
+  const state = isCertain ? 'does not exist' : 'does not exist or cannot be read'
+  const obstacle = `${qualify(stored)} ${state}. Without it, nothing will apply the change: create it again, or lock the user in the database yourself`
+  if (isCertain && stored.isRevoked) return { ...cannotWork(obstacle), reason: 'AccountSetMissing', obstacle }
+  const consequence = 'so nothing applies the password: run "mintonce doctor"'
+  return { ...pending(`AccountSet ${stored.accountSet}`, `${state}, ${consequence}`), obstacle }
 }
 
 type Status = ReturnType<typeof readAccountSet>
@@ -170,9 +179,7 @@ function withClientHost(
 }
 
 /** A report about an earlier value counts too, because the operator has not seen a value that was just written. */
-function findObstacle(found: Status | undefined, stored: Stored): Sentence {
-  if (!found)
-    return 'does not exist or cannot be read. Without it, nothing will apply the change: create it again, or lock the user in the database yourself'
+function findObstacle(found: Status, stored: Stored): Sentence {
   if (found.outage) return `cannot apply changes now: ${found.outage}`
   const user = findUser(found, stored)
   const name = `the user ${JSON.stringify(stored.username)}`
@@ -181,7 +188,19 @@ function findObstacle(found: Status | undefined, stored: Stored): Sentence {
   // Any new value replaces a stale password.
   const rows = user.hasStalePassword ? [team] : [user, team]
   const failed = rows.find((row) => row?.state === 'Failed')
-  return failed && `reports a failure for ${name}: ${failed.message}`
+  if (failed) return `reports a failure for ${name}: ${failed.message}`
+  return findReplicaObstacle(user, team)
+}
+
+/** Finds a replica that the operator cannot reach, or that has yet to receive an earlier revocation of the user. */
+function findReplicaObstacle(user: User, team: Team | undefined): Sentence {
+  if (user.uncheckedReplicas.length > 0) return `reports: ${describeUnchecked(user.uncheckedReplicas)}`
+  const warnings = [...user.warnings, ...(team?.warnings ?? [])]
+  // A warning is meant for the administrators of the AccountSet, so it is not quoted.
+  return (
+    warnings.some((warning) => warning.includes(UNKNOWN_SESSIONS)) &&
+    'cannot reach a replica, where the password and its sessions may survive: see the warnings in its status'
+  )
 }
 
 function judgeUser(who: string, user: User, { value, isRevoked }: Stored): EngineVerdict {

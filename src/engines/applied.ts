@@ -91,13 +91,16 @@ export function createEngines(options: SharedReadOptions & Pick<Deps, 'metrics'>
         once(keyOfList(selection), () => shared.list(selection, maxAgeMs))
       const objects = (namespace: string) => {
         const failures: Failure[] = []
+        let hasFailed = false
         function unwrap<T>(result: Result<T>) {
+          hasFailed ||= !result.ok
           if (!result.ok && result.failure.reason !== 'kube_not_served')
             failures.push(unlessRestart(result.failure))
           return result.ok ? result.value : undefined
         }
         return {
           failures,
+          areListsComplete: () => !hasFailed,
           now: options.kube.serverNow,
           async list(kind: EngineKind, wanted?: string) {
             const wide = isWide ? await listOnce({ kind }) : undefined

@@ -160,6 +160,7 @@ export interface EngineVerdict {
     | 'Pending'
     | 'Failed'
     | 'Stale'
+    | 'AccountSetMissing'
     | 'Superseded'
     | 'NotReported'
     | 'NoPassword'
@@ -207,6 +208,8 @@ export interface Objects {
   readonly now?: () => number
   /** The reads that have failed so far. */
   readonly failures?: readonly Failure[]
+  /** Whether the API server has returned every list so far. Only then is an object that they lack known not to exist. */
+  readonly areListsComplete?: () => boolean
 }
 
 export const applied = (who: string, state = 'has applied the password'): EngineVerdict => ({

@@ -1,4 +1,5 @@
 /** Warnings for the response to a mint or revoke request, in addition to those from the write itself. */
+import { SESSIONS_STAY } from '../core/kept-sessions.ts'
 import { ONLY_OWN_PASSWORD, REVOKE_EVERYONE } from '../core/recognized-phrases.ts'
 import { describeSlotsInUse } from '../core/slot-notice.ts'
 import { timeLimit, whenAborted } from '../core/time-limit.ts'
@@ -8,7 +9,8 @@ import { findRelease, listSlots } from '../credentials/team/slots.ts'
 import { warnOfUnsafeName } from '../credentials/team/unsafe-names.ts'
 import { readCredential } from '../credentials/view/view.ts'
 import type { IssueOptions } from '../credentials/write/issue.ts'
-import type { Engines } from '../engines/applied.ts'
+import type { Applied, Engines } from '../engines/applied.ts'
+import type { DatabaseReport } from '../engines/engine.ts'
 import type { Kube } from '../k8s/kube.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
 
@@ -19,7 +21,7 @@ export function warnOfTeamMint({ person }: Member): readonly string[] {
 
 /** After a leak, an administrator may believe that revoking the team name revokes every member's password. */
 export function warnOfTeamRevoke(member: Member, { name, namespace }: Target): readonly string[] {
-  const endAll = `an administrator can revoke the passwords of the whole team with "${REVOKE_EVERYONE} ${name} -n ${namespace}"`
+  const endAll = `an administrator can revoke the passwords of the whole team with "${REVOKE_EVERYONE} ${name} -n ${namespace} --wait"`
   if (member.secret) return [`${ONLY_OWN_PASSWORD}: ${endAll}`]
   // The caller may have minted under an earlier name.
   return [`you have no password in this team, so nothing was revoked: ${endAll}`, ...warnOfTeamMint(member)]
@@ -48,8 +50,16 @@ export async function warnOfSlotsInUse(
   return inUse.length > 0 ? [describeSlotsInUse(inUse.length)] : []
 }
 
+/** After a wait, `applied: true` must not suggest that a revocation has terminated the sessions too. */
+export const warnOfKeptSessions = (
+  operation: IssueOptions['operation'],
+  report: DatabaseReport | undefined,
+): readonly string[] => (operation === 'Revoke' && report?.keepsSessions ? [SESSIONS_STAY] : [])
+
 export interface RevokeCheck {
   readonly warnings: readonly string[]
+  /** The condition Applied, only if something keeps the AccountSet from applying the revocation. */
+  readonly obstacle?: Applied
   /** The AccountSet's `spec.server.clientHost`. */
   readonly clientHost?: string | undefined
 }
@@ -74,9 +84,14 @@ export async function checkRevoke(
   const checked = await Promise.race([checking, whenAborted(signal)])
     .catch(() => undefined)
     .finally(clear)
-  const obstacle = checked ? checked.obstacle : unread
+  if (!checked) return { warnings: [warnOfObstacle(unread)] }
+  const { applied, obstacle, report } = checked
   return {
-    warnings: obstacle ? [`the revocation is stored, but the password may still work: ${obstacle}`] : [],
-    clientHost: checked?.report?.clientHost,
+    warnings: obstacle ? [warnOfObstacle(obstacle)] : [],
+    ...(obstacle && { obstacle: { ...applied, message: obstacle } }),
+    clientHost: report?.clientHost,
   }
 }
+
+const warnOfObstacle = (obstacle: string): string =>
+  `the revocation is stored, but the password may still work: ${obstacle}`

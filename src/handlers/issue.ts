@@ -11,6 +11,7 @@ import { readTls } from '../credentials/secret/tls.ts'
 import { readTunnel } from '../credentials/secret/tunnel.ts'
 import { chooseMember } from '../credentials/team/choose-member.ts'
 import { readPerson } from '../credentials/team/secrets.ts'
+import type { WaitResult } from '../credentials/view/wait.ts'
 import { type IssueOptions, type IssueResult, issue } from '../credentials/write/issue.ts'
 import { issueInSlot } from '../credentials/write/issue-in-slot.ts'
 import type { Applied } from '../engines/applied.ts'
@@ -25,6 +26,7 @@ import {
   checkIfUsed,
   checkRevoke,
   type RevokeCheck,
+  warnOfKeptSessions,
   warnOfSlotsInUse,
   warnOfTeamMint,
   warnOfTeamRevoke,
@@ -94,8 +96,8 @@ const issueHandler =
 
     // The process may be killed during the wait, so the log line comes first.
     c.get('logNow')(201)
-    const applied = await awaitEngine(services, c, secret, startedAt + waitMs)
-    return answer({ applied })
+    const { applied, report } = await awaitEngine(services, c, secret, startedAt + waitMs)
+    return answer({ applied, warnings: warnOfKeptSessions(operation, report) })
   }
 
 /** Reads the request. Then runs the access review and the reads of the account in parallel. */
@@ -196,7 +198,7 @@ function respond(
   findings: Findings = {},
 ): Response {
   const { operation, target, request, account } = admitted
-  const { applied, clientHost } = findings
+  const { applied, obstacle, clientHost } = findings
   const { username, password, id, issuedAt, expiresAt, secret } = issued
   const stored = readPerson(secret)
   const isApplied = applied?.status === 'True'
@@ -231,6 +233,8 @@ function respond(
         unchanged: issued.hadNothingToRevoke,
       }),
       ...(applied && { applied: isApplied, conditions: [applied] }),
+      // Without `applied: false`, at which `mintonce rotate --leaked` would stop before it requests a new password.
+      ...(obstacle && { conditions: [obstacle] }),
       ...(warnings.length > 0 && { warnings }),
     },
   }
@@ -243,7 +247,7 @@ function awaitEngine(
   c: Context<Env>,
   written: StoredSecret,
   until: number,
-): Promise<Applied> {
+): Promise<WaitResult> {
   const { signal, abort } = timeLimit(Math.max(0, until - services.deps.now()), c.env.stopping)
   c.req.raw.signal.addEventListener('abort', abort)
   if (c.req.raw.signal.aborted) abort()

@@ -18,6 +18,7 @@ import { visible } from '../core/text.ts'
 import { type Attempt, chooseExit, EXIT, type Exit, KubectlError } from './exit-codes.ts'
 import type { PluginVerb } from './flags.ts'
 import { BASE_URL } from './kubectl.ts'
+import { repeatsObstacle } from './obstacle.ts'
 import type { Transport } from './transport.ts'
 import { type Waited, type WaitOptions, waitUntilApplied } from './wait.ts'
 
@@ -48,6 +49,7 @@ export function createCalls(attempt: Attempt, mintService: Transport, say: (line
     kind: Partial<Attempt>,
     limitMs: number | undefined,
     ask: (client: Client, fetch: Fetch) => Promise<Answer<T>>,
+    isLeftToCaller?: (warning: string, value: T) => boolean,
   ): Promise<Called<T>> {
     // The client discards the messages of errors that it does not know, so keep kubectl's here.
     let kubectlError: KubectlError | undefined
@@ -58,7 +60,8 @@ export function createCalls(attempt: Attempt, mintService: Transport, say: (line
       })
     const answer = await ask(createClient({ baseUrl: BASE_URL, fetch, group }), fetch)
     for (const warning of answer.warnings) {
-      if (!warned.has(warning)) say(`Warning: ${visible(warning)}`)
+      const isQuiet = warned.has(warning) || (answer.ok && isLeftToCaller?.(warning, answer.value))
+      if (!isQuiet) say(`Warning: ${visible(warning)}`)
       warned.add(warning)
     }
     if (answer.ok) return answer
@@ -71,7 +74,10 @@ export function createCalls(attempt: Attempt, mintService: Transport, say: (line
     }
   }
 
-  /** Even a dry run conflicts with a write by a parallel command. Unlike a real request, it is safe to repeat. */
+  /**
+   * Mints or revokes. The caller reports the obstacle of a revocation, so that it follows the result. Even a dry run
+   * conflicts with a write by a parallel command, but unlike a real request, it is safe to repeat.
+   */
   async function issue(
     verb: PluginVerb,
     options: IssueOptions,
@@ -80,7 +86,8 @@ export function createCalls(attempt: Attempt, mintService: Transport, say: (line
     const { dryRun = false, preconditions } = options
     const attempts = dryRun && preconditions === undefined ? DRY_RUN_ATTEMPTS : 1
     for (let sent = 1; ; sent++) {
-      const answer = await call({ verb, dryRun }, limitMs, (client) => client[verb](address, options))
+      const ask = (client: Client) => client[verb](address, options)
+      const answer = await call({ verb, dryRun }, limitMs, ask, repeatsObstacle)
       if (answer.ok || answer.code !== EXIT.conflict || sent === attempts) return answer
     }
   }

@@ -12,6 +12,7 @@ import type { Kubectl } from './kubectl.ts'
 import { adviseOnKnative, noticeMissingApi } from './server/advice.ts'
 import type { Server } from './server/connect.ts'
 import { rethrowForPlugin } from './server/error.ts'
+import { findNamedCluster, type NamedCluster } from './server/named-cluster.ts'
 import { chooseServer, defaultGroupOf, type ServerOptions } from './server/options.ts'
 import type { Transport } from './transport.ts'
 
@@ -29,6 +30,8 @@ export interface Connection {
   readonly hasCluster: boolean
   /** Undefined behind an APIService. */
   readonly server: Server | undefined
+  /** Set if flags name a cluster, although the calls go to a server that may belong to another one. */
+  readonly namedCluster: NamedCluster | undefined
   /** After a failure, explains an installation without an APIService. `words` is the command line. */
   readonly advise: (words: readonly string[]) => Promise<readonly string[]>
   readonly close: () => void
@@ -77,6 +80,7 @@ async function connectThroughCluster(
     cluster: kubectl,
     hasCluster: true,
     server: undefined,
+    namedCluster: undefined,
     advise: async (words) => (mayBeMissing() ? adviseOnKnative(kubectl.fetch, { words, group }) : []),
     close: () => undefined,
   }
@@ -89,6 +93,7 @@ async function connectDirectly(
   { env, say, ...io }: Process,
 ): Promise<Connection> {
   const open = openOnce(io.open)
+  const openUnattended = () => io.open(flags, false, { isUnattended: true })
   const hasCluster = findKubeconfigFiles(flagValues(flags, 'kubeconfig').at(-1), env).length > 0
   const findNamespace = () => (hasCluster ? readContextNamespace(open(flags)) : readPodNamespace(env))
   const namespace = checkNamespace(target.namespace ?? (await findNamespace()) ?? 'default')
@@ -114,6 +119,9 @@ async function connectDirectly(
     },
     hasCluster,
     server,
+    namedCluster: server.isTunneled
+      ? undefined
+      : findNamedCluster({ url: options.url, given: target.server, env, flags, open: openUnattended }),
     advise: async () => [],
     close: server.close,
   }

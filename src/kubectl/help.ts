@@ -122,8 +122,8 @@ Usage:
   Flags must follow "revoke", because kubectl does not accept flags before a plugin name.
 
 Examples:
-  # Revoke the password of an account
-  kubectl revoke -n db orders.web
+  # Revoke the password of an account, and wait until the database has applied that
+  kubectl revoke -n db orders.web --wait
 
   # Offboard a person by revoking the passwords of their own accounts and any others that they minted
   kubectl revoke -A --person jane@example.org --reason "left the company" --wait
@@ -136,11 +136,12 @@ Examples:
 
   # Revoke the password only if the Credential has not been deleted and recreated
   uid=$(kubectl get credentials.credentials.cozystack.io -n db orders.web -o jsonpath='{.metadata.uid}')
-  kubectl revoke -n db orders.web --uid "$uid"
+  kubectl revoke -n db orders.web --uid "$uid" --wait
 
 When the revocation takes effect:
   A successful request (HTTP 201) means that the revocation is stored. The old password remains valid until
-  the database operator applies the change.
+  the database operator applies the change, and only --wait confirms that. Without --wait, the plugin reports
+  the obstacles that mintonce knows of. It exits with code 8 if the account's AccountSet does not exist.
 
   If the account belongs to an AccountSet, the operator also locks the user and terminates its sessions. For
   other accounts, revoking a password does not terminate open sessions. On PostgreSQL, an open session can
@@ -161,6 +162,7 @@ Using --person or --everyone:
   that the person minted, --person warns that the person might still have an open session.
 
   With --wait, accounts that are already revoked are revoked again, in case a user was unlocked manually.
+  Passwords that are minted during the wait are revoked too.
 `
 
 const SERVER = `
@@ -169,7 +171,8 @@ Using --server:
   API group is then ${DIRECT_GROUP}, and the default timeout is one minute. The token decides who you are,
   and can come from a pipe, as in --token-file <(kubectl create token NAME --audience mintonce). The
   credentials of the kubeconfig are never sent to the server. From outside the cluster, a Service name is
-  reached through a tunnel.
+  reached through a tunnel. The plugin stops if --context, --cluster or --kubeconfig is known to name another
+  cluster than that of the server.
 `
 
 const TEXTS = { mint: MINT + SERVER, revoke: REVOKE + SERVER } as const

@@ -3,8 +3,15 @@ import type { Kubectl } from './kubectl.ts'
 /** What a command needs from its process. */
 export interface Io {
   readonly env: Readonly<Record<string, string | undefined>>
-  /** Set `needsProxy` if many requests will follow, to start `kubectl proxy` immediately. */
-  readonly open: (flags: readonly string[], needsProxy?: boolean) => Promise<Kubectl>
+  /**
+   * Opens a cluster. Set `needsProxy` if many requests will follow, to start `kubectl proxy` immediately. With
+   * `isUnattended`, a credential plugin can neither show a prompt nor read the terminal.
+   */
+  readonly open: (
+    flags: readonly string[],
+    needsProxy?: boolean,
+    options?: { readonly isUnattended: boolean },
+  ) => Promise<Kubectl>
   /** Writes to standard output. Rejects if the write fails. */
   readonly print: (text: string) => Promise<void>
   /** Returns a reason if output would be discarded. */

@@ -14,7 +14,8 @@ export async function main(verb: PluginVerb): Promise<void> {
   process.stderr.on('error', () => undefined)
   process.exitCode = await run(verb, process.argv.slice(2), {
     env: process.env,
-    open: (flags, needsProxy) => openKubectlOrDirect(flags, (text) => process.stderr.write(text), needsProxy),
+    open: (flags, needsProxy, options) =>
+      openKubectlOrDirect(flags, options?.isUnattended ? undefined : showPrompt, needsProxy),
     print,
     whyUnseen,
     isTerminal: process.stdout.isTTY === true,
@@ -32,6 +33,10 @@ export async function mainOfCompletion(verb: PluginVerb): Promise<void> {
   await print(output).catch(() => undefined)
   // Do not wait for a credential plugin or server that hangs.
   process.exit(0)
+}
+
+const showPrompt = (text: string): void => {
+  process.stderr.write(text)
 }
 
 const say = (line: string): void => {

@@ -43,6 +43,3 @@ export function adviseOnPoolers(statuses: readonly { readonly clientHost?: strin
   const hosts = new Set(statuses.flatMap(({ clientHost }) => clientHost ?? []))
   return [...hosts].map((host) => `${adviseOnPooler(host)}.`)
 }
-
-export const SESSIONS_STAY =
-  'the user is locked, but its open sessions stay: see allowOpenSessions in docs/databases/admin-user.md'

@@ -56,6 +56,7 @@ export async function sendRaw(
     show: isSecret ? undefined : show,
     input: body.input,
     onLoggedIn: startTimer,
+    isDetached: show === undefined,
   })
   clearTimeout(timer)
   const isUnsent = body.close?.() === 'unread'

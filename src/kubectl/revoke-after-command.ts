@@ -4,15 +4,18 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Credential, Issued } from '../client/client.ts'
+import { SESSIONS_STAY } from '../core/kept-sessions.ts'
 import { toMemberCredential, toStoredPerson } from '../core/person-names.ts'
 import { visible } from '../core/text.ts'
+import { describeUnchecked } from '../core/unchecked-replicas.ts'
 import type { Called, Calls } from './calls.ts'
 import type { Issue } from './command-line.ts'
 import { type Attempt, EXIT, WORTH_RETRYING } from './exit-codes.ts'
-import { revokeCommand } from './revoke-command.ts'
+import { describeObstacle, findObstacle, lacksAccountSet } from './obstacle.ts'
+import { revokeCommand, waitFlag } from './revoke-command.ts'
 import type { Obtained } from './sharing/borrow.ts'
 import type { Leaving } from './sharing/terminals.ts'
-import { describeNameChange, hasLeft, isApplied } from './wait.ts'
+import { describeNameChange, hasLeft, isApplied, type Waited } from './wait.ts'
 
 interface Context {
   readonly command: Issue & Attempt
@@ -51,6 +54,29 @@ export async function revokeAfterCommand(
   const lines = [...result.lines.slice(0, 1), ...explainFailure(owned.minted, context.command)]
   for (const line of lines) context.say(visible(line))
   return undefined
+}
+
+/** Waits for the engine, and warns if the password or its sessions may have survived. Returns whether neither has. */
+export async function confirmRevocation(
+  { issued, before }: Revoked,
+  { waitMs, signal }: { readonly waitMs: number | undefined; readonly signal: AbortSignal },
+  { command, calls, say }: Context,
+): Promise<boolean> {
+  const obstacle = findObstacle(issued)
+  if (obstacle) say(visible(describeObstacle(command.name, obstacle)))
+  if (!waitMs || lacksAccountSet(obstacle)) return false
+  const waited = await calls.wait(issued, waitMs, before, signal, { skipsReplicas: true })
+  const doubt = describeDoubt(waited, signal.aborted)
+  if (doubt) say(`warning: ${visible(doubt)}`)
+  return doubt === undefined
+}
+
+function describeDoubt({ but, uncheckedReplicas, keepsSessions }: Waited, isInterrupted: boolean) {
+  const why = isInterrupted ? 'the wait for the engine was interrupted' : but
+  if (but) return `the password may still work. The revocation is stored, but ${why}`
+  if (uncheckedReplicas)
+    return `the password is revoked on the primary. ${describeUnchecked(uncheckedReplicas)}`
+  return keepsSessions && SESSIONS_STAY
 }
 
 /** Only a server that knows `preconditions.id` has slots. For other accounts, the plugin must support older ones. */
@@ -120,21 +146,24 @@ function describeFailure(name: string, expiresAt: string | undefined): string {
 }
 
 function explainFailure({ status }: Issued, command: Context['command']): string[] {
-  const { expiresAt, person = '', slot, username } = status
+  const { expiresAt, person = '', slot, username, accountSet } = status
   if (!slot)
-    return [`${describeFailure(command.name, expiresAt)} Run:`, `  ${revokeCommand([command.name], command)}`]
+    return [
+      `${describeFailure(command.name, expiresAt)} Run:`,
+      `  ${revokeCommand([command.name, ...waitFlag(accountSet)], command)}`,
+    ]
   // Revoking the team's name would affect the ordinary account instead.
   const account = toMemberCredential(command.name, toStoredPerson(person, slot), username)
   return [
     `${describeFailure(command.name, expiresAt)} To revoke it before then, ask an administrator to run:`,
-    `  ${revokeCommand([account], command)}`,
+    `  ${revokeCommand([account, '--wait'], command)}`,
   ]
 }
 
 /** A member's permissions cover only the team's name, which no longer leads to this password. */
 const explainLostName = ({ status }: Issued, command: Context['command']): string[] => [
   `${describeFailure(command.name, status.expiresAt)} To revoke it now, ask an administrator to run:`,
-  `  ${revokeCommand([`--person=${status.person}`], command)}`,
+  `  ${revokeCommand([`--person=${status.person}`, '--wait'], command)}`,
 ]
 
 function explainOtherPassword(now: Credential, { name }: Context['command']): string[] {

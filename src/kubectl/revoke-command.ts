@@ -11,3 +11,6 @@ export function revokeCommand(args: readonly string[], { namespace, group, targe
   const words = ['kubectl', 'revoke', ...args, '-n', namespace, ...target.flags, ...groupFlag].map(shellWord)
   return [...words, ...(server ? toServerFlags(server) : [])].join(' ')
 }
+
+/** `--wait` for the account of an AccountSet. Many other engines do not report, and the flag would end in an error. */
+export const waitFlag = (accountSet: string | undefined): readonly string[] => (accountSet ? ['--wait'] : [])

@@ -1,5 +1,5 @@
 /** Runs one kubectl process and collects its output. */
-import { spawn } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { isatty } from 'node:tty'
@@ -25,19 +25,24 @@ interface RunOptions {
   readonly input?: string | number | undefined
   readonly onLine?: (line: string) => void
   readonly onLoggedIn?: () => void
+  /** Runs kubectl in its own session, where a credential plugin cannot open the terminal, and is stopped with kubectl. */
+  readonly isDetached?: boolean
 }
 
 export async function runKubectl(
   args: readonly string[],
-  { signal, show, input, onLine, onLoggedIn }: RunOptions = {},
+  { signal, show, input, onLine, onLoggedIn, isDetached = false }: RunOptions = {},
 ): Promise<FinishedProcess> {
   const isInteractive = input === undefined && show !== undefined && isatty(0)
   const stdin = typeof input === 'number' ? input : 'pipe'
+  // On Windows, a detached process gets its own console window.
+  const detached = isDetached && process.platform !== 'win32'
   const child = spawn('kubectl', args, {
     env: kubectlEnv(),
     stdio: [isInteractive ? 'inherit' : stdin, 'pipe', 'pipe'],
+    detached,
   })
-  const stop = () => void child.kill()
+  const stop = () => (detached ? stopGroup(child) : void child.kill())
   let stdout = ''
   let stderr = ''
   let shown = 0
@@ -70,5 +75,13 @@ export async function runKubectl(
   } finally {
     process.off('exit', stop)
     signal?.removeEventListener('abort', stop)
+  }
+}
+
+function stopGroup({ pid }: ChildProcess): void {
+  try {
+    if (pid !== undefined) process.kill(-pid)
+  } catch {
+    // Every process of the group has exited.
   }
 }

@@ -1,6 +1,7 @@
 import type { Credential, Issued } from '../client/client.ts'
 import { toClientTls } from '../core/client-tls.ts'
 import { codeOf } from '../core/error-code.ts'
+import { SESSIONS_STAY } from '../core/kept-sessions.ts'
 import { parseServerAddress, uriTemplate } from '../core/server-address.ts'
 import { isSlotNotice } from '../core/slot-notice.ts'
 import { fillTemplate } from '../core/template.ts'
@@ -14,8 +15,10 @@ import { type Attempt, EXIT, type Exit, KubectlError, retryAdvice } from './exit
 import type { PluginVerb } from './flags.ts'
 import { helpOf } from './help.ts'
 import type { Io } from './io.ts'
-import { adviseOnOpenSessions, adviseOnPoolers, SESSIONS_STAY } from './open-sessions.ts'
+import { describeObstacle, findObstacle, lacksAccountSet } from './obstacle.ts'
+import { adviseOnOpenSessions, adviseOnPoolers } from './open-sessions.ts'
 import { hadNoAccount, renderText, WHAT_NEXT } from './output.ts'
+import type { ClusterCheck } from './server/check-cluster.ts'
 import type { Session } from './session.ts'
 import { findNoEffect, type Waited } from './wait.ts'
 
@@ -73,11 +76,11 @@ async function connectAndRun(
 }
 
 async function runConnected(command: Issue | RevokeAll, connection: Connection, io: Io): Promise<number> {
-  const { group, namespace, mintService } = connection
+  const { group, namespace } = connection
   const place = { group, namespace, server: connection.server?.options }
   if (command.is === 'revoke-all') {
     const { revokeAll } = await import('./revoke-all/revoke-all.ts')
-    return revokeAll({ ...command, ...place }, mintService, io)
+    return revokeAll({ ...command, ...place }, connection, io)
   }
   // After a command, revoking only the caller's password is the purpose.
   const say = (line: string) =>
@@ -128,12 +131,14 @@ async function issue(given: Issue & Attempt, connection: Connection, io: Io): Pr
   const command = given.needsAddress ? await withAddress(given, calls) : given
   const { verb, preconditions, dryRun, force, parallel, expirationSeconds, reason, timeoutMs, waitMs } =
     command
-  const store = await prepareStore(command, connection, calls)
+  const clusterCheck = connection.server && (await loadClusterCheck(command, connection, calls, io))
+  const store = await prepareStore(command, connection, clusterCheck)
   const session: Session | undefined =
     command.run &&
     (await (
       await import('./session.ts')
-    ).prepareSession(command.run, { command, connection, calls, say: io.say, print: io.print }))
+    ).prepareSession(command.run, { command, connection, calls, clusterCheck, say: io.say, print: io.print }))
+  await clusterCheck?.beforeWrite(session?.read)
   // An interruption can lose the password until it has been delivered.
   const cancelWarning = dryRun ? undefined : io.whenInterrupted(`interrupted. ${retryAdvice(command)}`)
   const read =
@@ -163,13 +168,21 @@ async function issue(given: Issue & Attempt, connection: Connection, io: Io): Pr
   return confirm(command, answer.value, before, { calls, say: io.say })
 }
 
+async function loadClusterCheck(command: Issue, connection: Connection, calls: Calls, { say }: Io) {
+  const { createClusterCheck } = await import('./server/check-cluster.ts')
+  return createClusterCheck(command, { connection, calls, say })
+}
+
 /** Reports whether a stored change takes effect, and returns the exit code. */
 async function confirm(
-  { verb, waitMs }: Issue,
+  { verb, name, waitMs }: Issue,
   issued: Issued,
   before: Credential | undefined,
   { calls, say }: { readonly calls: Calls } & Pick<Io, 'say'>,
 ): Promise<number> {
+  const obstacle = findObstacle(issued)
+  if (obstacle) say(visible(describeObstacle(name, obstacle)))
+  if (lacksAccountSet(obstacle)) return EXIT.notApplied
   const waited = findNoEffect(issued) ?? (waitMs ? await calls.wait(issued, waitMs, before) : undefined)
   if (!waited) return EXIT.done
   for (const line of describeWait(verb, waited)) say(visible(line))
@@ -203,7 +216,7 @@ interface Store {
 async function prepareStore(
   command: Issue & Attempt,
   connection: Connection,
-  calls: Calls,
+  clusterCheck: ClusterCheck | undefined,
 ): Promise<Store | undefined> {
   const { toFile, toSecret, namespace, render, timeoutMs } = command
   if (toFile) {
@@ -213,10 +226,7 @@ async function prepareStore(
   if (!toSecret) return undefined
   const { prepareSecret } = await import('./to-secret.ts')
   const write = await prepareSecret(connection.cluster, { namespace, name: toSecret }, timeoutMs)
-  if (connection.server) {
-    const { checkClusterOfSecret } = await import('./server/check-cluster.ts')
-    await checkClusterOfSecret(command, connection, () => calls.get(timeoutMs))
-  }
+  await clusterCheck?.beforeSecret()
   return { name: `secret/${toSecret}`, write: ({ status }) => write(status) }
 }
 

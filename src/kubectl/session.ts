@@ -7,7 +7,6 @@ import { codeOf } from '../core/error-code.ts'
 import { parseServerAddress } from '../core/server-address.ts'
 import { visible } from '../core/text.ts'
 import type { TlsWithFile } from '../core/tls-options.ts'
-import { describeUnchecked } from '../core/unchecked-replicas.ts'
 import type { Route } from '../k8s/node-route.ts'
 import { askForLocation, atEndOfRoute, findRoute } from './address.ts'
 import { throughTunnel, withAddressOptions } from './address-options.ts'
@@ -19,8 +18,8 @@ import { type Attempt, EXIT, KubectlError, SIGNALS, signalExitCode } from './exi
 import { watchExpiry } from './expiry-notice.ts'
 import { FOR_A_NEW_ONE, holdCredentials } from './hold.ts'
 import { type PreparedProgram, prepareProgram } from './programs.ts'
-import { revokeAfterCommand } from './revoke-after-command.ts'
-import { checkClusterOfTunnel } from './server/check-cluster.ts'
+import { confirmRevocation, revokeAfterCommand } from './revoke-after-command.ts'
+import type { ClusterCheck } from './server/check-cluster.ts'
 import type { Obtained } from './sharing/borrow.ts'
 import { createSharing, NO_SHARING, type Sharing } from './sharing/sharing.ts'
 import type { Leaving } from './sharing/terminals.ts'
@@ -42,6 +41,8 @@ interface Context {
   readonly command: Issue & Attempt
   readonly connection: Connection
   readonly calls: Calls
+  /** Undefined behind an APIService. */
+  readonly clusterCheck: ClusterCheck | undefined
   readonly say: (line: string) => void
   readonly print: (text: string) => Promise<void>
 }
@@ -54,7 +55,7 @@ const CANNOT_RUN = 126
 export async function prepareSession(run: Run, context: Context): Promise<Session> {
   const { argv, prefix, forward, keep, hold } = run
   const { command, calls, say } = context
-  const { waitMs, timeoutMs } = command
+  const { timeoutMs } = command
   const program = hold ? undefined : prepareProgram(argv, prefix)
   const read = keep && forward ? undefined : await calls.get(timeoutMs)
   const { canRevoke, route, tunnel } = await checkAndConnect(run, read, context)
@@ -116,13 +117,10 @@ export async function prepareSession(run: Run, context: Context): Promise<Sessio
     if (!canRevoke) return
     if (othersRun) return say(putOffNotice(command.name))
     const revoked = await revokeAfterCommand({ minted, isLeftOver }, context)
-    if (!revoked || !hasStarted || !waitMs) return
-    const { signal } = interruption
-    const waited = await calls.wait(revoked.issued, waitMs, revoked.before, signal, { skipsReplicas: true })
-    const but = signal.aborted && waited.but ? WAIT_INTERRUPTED : waited.but
-    if (but) say(unconfirmedRevokeWarning(but))
-    else if (waited.uncheckedReplicas) say(uncheckedWarning(waited.uncheckedReplicas))
-    else if (hold) say('The password is revoked.')
+    if (!revoked) return
+    const waitMs = hasStarted ? command.waitMs : undefined
+    const isConfirmed = await confirmRevocation(revoked, { waitMs, signal: interruption.signal }, context)
+    if (isConfirmed && hold) say('The password is revoked.')
   }
 
   return {
@@ -167,7 +165,7 @@ async function checkAndConnect(run: Run, read: Called<Credential> | undefined, c
 
 /** Opens a tunnel if the command needs one. */
 async function connect(run: Run, read: Called<Credential> | undefined, context: Context) {
-  const { command, connection, calls, say } = context
+  const { connection, clusterCheck, say } = context
   const route = await chooseRoute(run, read, context)
   if (!route) return { route, tunnel: undefined }
   // The command may have its own address, as a pipeline outside the cluster does.
@@ -175,11 +173,7 @@ async function connect(run: Run, read: Called<Credential> | undefined, context: 
     say(noTunnelWarning(route, 'there is no kubeconfig'))
     return { route: undefined, tunnel: undefined }
   }
-  const doubt = await checkClusterOfTunnel(
-    command,
-    connection,
-    async () => read ?? calls.get(command.timeoutMs),
-  )
+  const doubt = await clusterCheck?.beforeTunnel(read)
   const tunnel = await openRoute(route, run, context)
   if (!tunnel || !doubt) return { route, tunnel }
   tunnel.close()
@@ -199,14 +193,6 @@ function describeExpiry(
 
 const expiredNotice = (hold: boolean): string =>
   `The password has expired. ${hold ? FOR_A_NEW_ONE : 'For a new one, exit and run this command again.'}`
-
-const WAIT_INTERRUPTED = 'the wait for the engine was interrupted'
-
-const unconfirmedRevokeWarning = (but: string): string =>
-  `warning: the password may still work. The revocation is stored, but ${visible(but)}`
-
-const uncheckedWarning = (replicas: readonly string[]): string =>
-  `warning: the password is revoked on the primary. ${visible(describeUnchecked(replicas))}`
 
 const putOffNotice = (name: string): string =>
   `Another command still uses ${name}. Its password remains valid.`

@@ -1,7 +1,8 @@
-import type { Client, Credential, Issued } from '../client/client.ts'
+import type { Client, Condition, Credential, Issued } from '../client/client.ts'
 import { own, parseJson } from '../core/json.ts'
 import { createAlarm, timeLimit } from '../core/time-limit.ts'
 import { EXIT, type ExitCode } from './exit-codes.ts'
+import { lacksAccountSet } from './obstacle.ts'
 
 /** The operator needs only tens of milliseconds, and the Role of a team does not allow a watch. */
 const FIRST_PAUSE_MS = 20
@@ -152,18 +153,18 @@ export const replacedBy = ({ status }: Credential): Waited => ({
   but: `${status.password.by ?? 'somebody'} has replaced it since`,
 })
 
-const appliedStatus = ({ status }: Credential) =>
-  status.conditions?.find(({ type }) => type === 'Applied')?.status
+export const findApplied = ({ status }: Credential): Condition | undefined =>
+  status.conditions?.find(({ type }) => type === 'Applied')
 
-export const isApplied = (credential: Credential): boolean => appliedStatus(credential) === 'True'
+export const isApplied = (credential: Credential): boolean => findApplied(credential)?.status === 'True'
 
 /** Not the opposite of `isApplied`: many engines report nothing. */
-export const isUnapplied = (credential: Credential): boolean => appliedStatus(credential) === 'False'
+export const isUnapplied = (credential: Credential): boolean => findApplied(credential)?.status === 'False'
 
 /** The result of waiting for the stored value, or the reason to keep waiting. */
-export function judgeApplied({ status }: Credential, accountSet: string | undefined): Waited | string {
-  const { conditions, keepsSessions, missingRights } = status
-  const applied = conditions?.find(({ type }) => type === 'Applied')
+export function judgeApplied(credential: Credential, accountSet: string | undefined): Waited | string {
+  const { keepsSessions, missingRights } = credential.status
+  const applied = findApplied(credential)
   if (applied === undefined) return cannotTell('the server is older than this plugin')
   if (applied.status === 'True')
     return {
@@ -174,7 +175,7 @@ export function judgeApplied({ status }: Credential, accountSet: string | undefi
     }
   // Other operators may report a failure of the previous password.
   const isFinal = applied.reason === 'Stale' || (accountSet && applied.reason === 'Failed')
-  if (isFinal) return { code: EXIT.notApplied, but: applied.message }
+  if (isFinal || lacksAccountSet(applied)) return { code: EXIT.notApplied, but: applied.message }
   return applied.status === 'Unknown' && applied.reason !== 'Unreadable'
     ? cannotTell(applied.message)
     : applied.message

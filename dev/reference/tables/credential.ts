@@ -21,6 +21,10 @@ export const APPLIED_REASONS: Readonly<Record<Applied['reason'], Row>> = {
     'The account was revoked after this password was minted, and its Secret has been [restored](../operations/backup-and-restore.md#revoked-passwords) since. The AccountSet operator never applies it. Mint a new password, or revoke this one.',
   ],
   Superseded: ['False', 'Another request replaced the password while you were waiting.'],
+  AccountSetMissing: [
+    'False',
+    'A revocation is stored, but the AccountSet does not exist, so nothing applies the revocation. Create the AccountSet again, or lock the user manually.',
+  ],
   NotReferenced: [
     'False',
     'The change is stored but has no effect, because `spec.valuesFrom` of the HelmRelease does not name the Secret. Only a CredentialRequest has this reason, even without a wait.',

@@ -70,7 +70,7 @@ async function checkCredential(
   } else if (reason === 'Stale') {
     const newer = report?.hasOtherPassword ? ' The user can still log in with a newer one.' : ''
     const problem = `the password is not applied, because it was minted before a revocation.${newer} Mint a new password, or revoke the account (docs/operations/backup-and-restore.md#revoked-passwords)`
-    found.push(error(object, problem, `kubectl revoke -n ${stored.namespace} ${view.metadata.name}`))
+    found.push(error(object, problem, `kubectl revoke -n ${stored.namespace} ${view.metadata.name} --wait`))
   } else if (reason === 'Pending' && stored.at && age(stored.at) > PATIENCE_MS) {
     const remedy =
       'check that the operator and the database are running (docs/people/password-status.md#the-applied-condition)'

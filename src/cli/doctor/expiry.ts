@@ -2,10 +2,13 @@
 
 import type { V1CronJob } from '@kubernetes/client-node'
 import { findScheduleProblem, nextScheduled } from '../../controllers/logins/schedule.ts'
+import { textAt } from '../../core/json.ts'
+import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
 import { shellWord } from '../../core/text.ts'
 import { credentialNamedBy } from '../../credentials/naming.ts'
 import { readExpiryTime, readMaxTtl } from '../../credentials/secret/expiry-time.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
+import { waitFlag } from '../../kubectl/revoke-command.ts'
 import { age, type ClusterReader } from '../shared/cluster/reader.ts'
 import { type CheckResult, error, fine, warning } from './finding.ts'
 import {
@@ -118,7 +121,9 @@ export const checkOverdue = (secrets: readonly StoredSecret[]): readonly CheckRe
     if (!deadline || !name || age(deadline) < SLACK_MS) return []
     const { namespace } = secret.metadata
     const problem = `its password should have expired at ${deadline}, but still works`
-    return error(`credential/${name} in ${namespace}`, problem, `kubectl revoke -n ${namespace} ${name}`, [
+    const wait = waitFlag(textAt(secret.metadata.labels, ACCOUNT_SET_LABEL))
+    const remedy = ['kubectl revoke -n', namespace, name, ...wait].join(' ')
+    return error(`credential/${name} in ${namespace}`, problem, remedy, [
       ...SERVING,
       'api',
       'namespaces',

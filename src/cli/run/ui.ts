@@ -1,16 +1,18 @@
 /** `mintonce ui`: connects the web UI to a cluster, to the mint service at `--server`, or to both. */
 
-import { createClient } from '../../client/client.ts'
+import { type Credential, createClient } from '../../client/client.ts'
 import type { Fetch } from '../../core/deps.ts'
 import { visible } from '../../core/text.ts'
 import { KUBE_ORIGIN } from '../../k8s/send.ts'
+import { openKubectlOrDirect } from '../../kubectl/open.ts'
 import { isServerFailure } from '../../kubectl/server/error.ts'
+import { findNamedCluster } from '../../kubectl/server/named-cluster.ts'
 import { AGGREGATED_GROUP } from '../../kubectl/server/options.ts'
 import type { UiCommand } from '../flags/local.ts'
 import { serveUi } from '../local-server/ui.ts'
-import { type ClusterOptions, openCluster } from '../shared/cluster/connect.ts'
+import { type ClusterOptions, openCluster, toKubectlFlags } from '../shared/cluster/connect.ts'
 import { openServer, printKnativeAdvice, readServer } from './mint-service.ts'
-import { exitOnSignal, print, printError } from './process.ts'
+import { exitOnSignal, print, printError, UsageError } from './process.ts'
 
 /** Resolves when the server listens. */
 export async function runUi(command: UiCommand): Promise<void> {
@@ -36,7 +38,12 @@ export async function runUi(command: UiCommand): Promise<void> {
   const group = command.group ?? choice.group
   const mintService: Fetch = (request) => server.fetch(request)
   try {
-    await requireWorkingServer(mintService, group, command.namespace)
+    const credentials = await requireWorkingServer(
+      mintService,
+      group,
+      command.namespace ?? cluster?.namespace,
+    )
+    if (!server.isTunneled) await checkNamedCluster(command, choice.url, credentials)
     const caller = { from: 'server', url: choice.url, context: cluster?.context } as const
     await serveUi({ ...common, group, caller, mintService, cluster: cluster?.fetch })
   } catch (error) {
@@ -45,10 +52,33 @@ export async function runUi(command: UiCommand): Promise<void> {
   }
 }
 
-/** Reports a wrong address or token in the terminal, where it was given. A missing permission is left to the web UI. */
-async function requireWorkingServer(fetch: Fetch, group: string, namespace = 'default'): Promise<void> {
-  const listed = await createClient({ baseUrl: KUBE_ORIGIN, fetch, group }).list(namespace, { limit: 1 })
+/**
+ * Reports a wrong address or token in the terminal, where it was given. A missing permission is left to the web UI.
+ * Returns the first Credentials of the namespace.
+ */
+async function requireWorkingServer(fetch: Fetch, group: string, namespace = 'default') {
+  const listed = await createClient({ baseUrl: KUBE_ORIGIN, fetch, group }).list(namespace, { limit: 5 })
   if (!listed.ok && isServerFailure(listed.failure)) throw new Error(visible(listed.failure.message))
+  return listed.ok ? listed.value.items : []
+}
+
+/** Stops if a flag names another cluster than that of the server, to which the web UI sends every revocation. */
+async function checkNamedCluster(command: UiCommand, url: string, credentials: readonly Credential[]) {
+  const flags = toKubectlFlags(command.cluster)
+  const open = () => openKubectlOrDirect(flags)
+  const named = findNamedCluster({ url, given: command.server, env: process.env, flags, open })
+  const warning = await named
+    ?.check(async () => credentials)
+    .catch((error: Error) => {
+      throw new UsageError(
+        error.message
+          .replace(/^error: /, '')
+          .split('\n')
+          .map(visible)
+          .join('\n'),
+      )
+    })
+  if (warning) printError(visible(warning))
 }
 
 /** The accounts need only the server. A cluster that the user has named must work. */

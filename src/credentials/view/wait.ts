@@ -3,7 +3,7 @@ import type { Deps } from '../../core/deps.ts'
 import { createQuota } from '../../core/quota.ts'
 import { createAlarm, whenAborted } from '../../core/time-limit.ts'
 import type { Applied, Engines } from '../../engines/applied.ts'
-import type { Stored } from '../../engines/engine.ts'
+import type { DatabaseReport, Stored } from '../../engines/engine.ts'
 import type { Kube } from '../../k8s/kube.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
 import { changes } from '../../k8s/watch.ts'
@@ -17,11 +17,17 @@ interface Options extends Pick<Deps, 'now'>, Partial<Pick<Deps, 'metrics'>> {
   readonly canShareWatches: boolean
 }
 
+/** The last report of the engine. */
+export interface WaitResult {
+  readonly applied: Applied
+  readonly report?: DatabaseReport | undefined
+}
+
 /** Never rejects: the password must reach the caller. The caller fires `signal` at `until`, and also when the wait has ended. */
 export type Wait = (
   written: StoredSecret,
   caller: { readonly user: string; readonly until: number; readonly signal: AbortSignal },
-) => Promise<Applied>
+) => Promise<WaitResult>
 
 interface Written extends Stored {
   /**
@@ -86,11 +92,15 @@ export function createWait({ kube, engines, now, metrics, maxWaits, canShareWatc
   async function check(stored: Stored | undefined, maxAgeMs: number) {
     const [checked] = await engines.check(stored ? [{ stored }] : [], maxAgeMs)
     if (!checked) return { applied: SUPERSEDED, isOver: true }
-    const { applied, isFinal } = checked
-    return { applied, isOver: isFinal || !isUnsettled(applied) }
+    const { applied, report, isFinal } = checked
+    return { applied, report, isOver: isFinal || !isUnsettled(applied) }
   }
 
-  async function* conditions(written: Written, until: number, signal: AbortSignal): AsyncGenerator<Applied> {
+  async function* conditions(
+    written: Written,
+    until: number,
+    signal: AbortSignal,
+  ): AsyncGenerator<WaitResult> {
     const alarm = createAlarm()
     const secret = track(written, alarm.ring, signal)
     engines.follow(written.namespace, alarm.ring, signal)
@@ -101,7 +111,7 @@ export function createWait({ kube, engines, now, metrics, maxWaits, canShareWatc
       // Shared reads can predate this write. A success is checked again unless it came from a watch.
       if (seen.isOver && !(isApplied && secret.watch.isLive))
         seen = await check(await secret.current(0), isApplied ? pace.pauseMs(round()) : 0)
-      yield seen.applied
+      yield seen
       if (seen.isOver) return
       await alarm.sleep(pace.pauseMs(round()))
     }
@@ -109,13 +119,13 @@ export function createWait({ kube, engines, now, metrics, maxWaits, canShareWatc
 
   return async (secret, { user, until, signal }) => {
     const credential = readCredential(secret)
-    if (!credential) return UNLISTED
+    if (!credential) return { applied: UNLISTED }
     const { view, stored } = credential
     const written = { ...stored, isRelease: view.spec.slot !== undefined && stored.isRevoked === true }
-    if (signal.aborted) return PENDING
+    if (signal.aborted) return { applied: PENDING }
     const slot = quota.acquire(user, until)
-    if (!slot) return BUSY
-    let last = PENDING
+    if (!slot) return { applied: BUSY }
+    let last: WaitResult = { applied: PENDING }
     const follow = async () => {
       for await (last of conditions(written, until, signal));
     }
@@ -192,4 +202,4 @@ function shareSecretWatches(kube: Options['kube']) {
 
 /** Whether it is worth asking again soon. */
 export const isUnsettled = ({ reason }: Applied): boolean =>
-  reason === 'Pending' || reason === 'Failed' || reason === 'Unreadable'
+  reason === 'Pending' || reason === 'Failed' || reason === 'AccountSetMissing' || reason === 'Unreadable'

@@ -38,6 +38,22 @@ export function passwordStateOf(credential: Credential, subject: Subject): Passw
 export const needsRepeat = (credential: Credential, subject: Subject): boolean =>
   passwordStateOf(credential, subject) === 'revoked' && credential.spec.deliverTo === undefined
 
+/**
+ * Orders Credentials for the comparison with another cluster, which needs an account that both have. Accounts that
+ * manifests declare come before those that a member's first password creates, and the subject's come before the others.
+ */
+export function orderForComparison(listed: readonly Credential[], subject: Subject): Credential[] {
+  const chosen = listed.filter((each) => passwordStateOf(each, subject) !== 'unrelated')
+  const related = new Set(
+    chosen.map(({ metadata, spec }) => `${metadata.namespace}/${spec.team ?? metadata.name}`),
+  )
+  const rank = ({ metadata, spec }: Credential) => {
+    if (spec.person !== undefined) return 2
+    return related.has(`${metadata.namespace}/${metadata.name}`) ? 0 : 1
+  }
+  return listed.toSorted((one, other) => rank(one) - rank(other))
+}
+
 function isOwnAccount({ spec }: Credential, subject: Subject): boolean {
   if ('person' in subject) return spec.person === subject.person
   return spec.team === subject.team && spec.person !== undefined
@@ -75,8 +91,19 @@ export const isKnown = (person: string, names: readonly string[]): boolean =>
 
 /** `oidc:Jane@example.org` and `jane` are probably one person. */
 export const isOtherSpelling = (one: string, other: string): boolean =>
-  one !== other && bareName(one) === bareName(other)
+  one !== other && identityOf(one) === identityOf(other)
 
+/**
+ * The name of a ServiceAccount, or the subject of a GitHub or GitLab job, after any prefix. Every part of it matters:
+ * many repositories have the same owner or branch, and many namespaces have a ServiceAccount of the same name.
+ */
+const WORKLOAD = /(?:^|[:#])((?:system:serviceaccount|repo|repository\w*|job_workflow_ref|project_path):.+)/
+
+const findWorkload = (name: string): string | undefined => WORKLOAD.exec(name.trim().toLowerCase())?.[1]
+
+const identityOf = (name: string): string => findWorkload(name) ?? bareName(name)
+
+/** A name without its issuer's prefix and its email domain. */
 function bareName(name: string): string {
   const [withoutDomain = ''] = name.trim().toLowerCase().split('@')
   return withoutDomain.split(/[:#/|\\]/).at(-1) ?? ''

@@ -70,6 +70,12 @@ export function warnOfDoubts(search: Search, listed: readonly Credential[]): str
 export const explainDelivered = ({ spec }: Credential): string =>
   `Login ${spec.deliverTo} holds this password, and revoking it would lock the application out. Rotate the Login, or revoke the account by name`
 
+/** For a person or a team that mints again after each revocation. */
+export const explainNewPasswords = (search: Search): string[] => [
+  'it was minted while this command ran',
+  `New passwords keep appearing. Remove the permission to mint from ${describeSubject(search)}, and then run this command again.`,
+]
+
 export const warnOfLogin = (credential: Credential): string =>
   `warning: Login ${credential.spec.deliverTo} uses ${fullName(credential)}. If the Login now reports Revoked, change its spec.rotation.request`
 

@@ -59,8 +59,11 @@ function howToTerminate(search: Search, credential: Credential): string[] {
   // The revocation is stored but has not been applied yet.
   if (status.password.origin === 'Revoked') return []
   const loser = spec.deliverTo ? `Login ${spec.deliverTo}` : (status.password.by ?? 'its holder')
-  const command = `  ${revokeCommand([metadata.name], { ...search, namespace: metadata.namespace })}`
-  if (spec.accountSet && !status.keepsSessions)
+  const terminatesSessions = spec.accountSet !== undefined && !status.keepsSessions
+  // A wait must not delay the manual termination of sessions.
+  const args = terminatesSessions ? [metadata.name, '--wait'] : [metadata.name]
+  const command = `  ${revokeCommand(args, { ...search, namespace: metadata.namespace })}`
+  if (terminatesSessions)
     return [
       `To terminate all sessions of ${fullName(credential)} and revoke the password of ${loser}, run:`,
       command,

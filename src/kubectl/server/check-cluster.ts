@@ -1,66 +1,85 @@
-/** With `--server`, keeps a plugin from taking the password of one cluster to another. */
+/** With `--server`, keeps a plugin from mixing up the account of one cluster with its namesake in another. */
 import type { Credential } from '../../client/client.ts'
-import type { Called } from '../calls.ts'
+import { visible } from '../../core/text.ts'
+import type { Called, Calls } from '../calls.ts'
 import type { Issue } from '../command-line.ts'
 import type { Connection } from '../connection.ts'
 import { EXIT, KubectlError } from '../exit-codes.ts'
-import { flagValues } from '../flags.ts'
 import { type Comparison, compareWithCluster, describeComparison } from './same-cluster.ts'
 
-type Read = () => Promise<Called<Credential>>
+/** The Credential, if the command has read it already. */
+type EarlierRead = Called<Credential> | undefined
 
-/**
- * Call this before opening a tunnel to a database. Many servers trust a connection from loopback, so a command could
- * otherwise run against the wrong database. Throws a KubectlError if the clusters differ. If that cannot be checked,
- * returns the error to throw once the tunnel has turned out to be possible.
- */
-export async function checkClusterOfTunnel(
-  command: Issue,
-  connection: Connection,
-  read: Read,
-): Promise<KubectlError | undefined> {
-  const comparison = await compare(command, connection, read).catch((error: unknown) => {
-    if (!(error instanceof KubectlError)) throw error
-    const why =
-      'The database is reached through a tunnel, which requires kubectl and a kubeconfig. Nothing was minted.'
-    throw new KubectlError(error.exitCode, `${error.message}\n${why}`)
-  })
-  if (comparison.is === 'same') return undefined
-  // One cluster may manage the accounts of a database that runs in another.
-  if (comparison.is === 'absent' && command.run?.forward) return undefined
-  const error = toError(connection, comparison, 'The tunnel could lead to the wrong database')
-  if (comparison.is !== 'unknown') throw error
-  // Members of a team may not read Secrets. By naming a cluster, they confirm that it is the right one.
-  const isNamed = ['context', 'cluster', 'kubeconfig'].some(
-    (flag) => flagValues(command.target.flags, flag).length > 0,
-  )
-  return isNamed ? undefined : error
+/** The checks of one command, which compares the clusters at most once. Each throws a KubectlError to stop it. */
+export interface ClusterCheck {
+  /**
+   * Many servers trust a connection from loopback, so a command could run against the wrong database. If the clusters
+   * cannot be compared, this returns the error to throw once the tunnel has turned out to be possible.
+   */
+  readonly beforeTunnel: (read: EarlierRead) => Promise<KubectlError | undefined>
+  /** `--to-secret` may write to any cluster, except to one that has its own account of the same name. */
+  readonly beforeSecret: () => Promise<void>
+  /** Checks a cluster that a flag names. */
+  readonly beforeWrite: (read: EarlierRead) => Promise<void>
 }
 
-/** `--to-secret` may write to any cluster, except to one that has its own account of the same name. */
-export async function checkClusterOfSecret(
-  command: Issue,
-  connection: Connection,
-  read: Read,
-): Promise<void> {
-  const comparison = await compare(command, connection, read)
-  if (comparison.is === 'different')
-    throw toError(connection, comparison, '--to-secret would store the password of the wrong database')
+interface Context {
+  readonly connection: Connection
+  readonly calls: Calls
+  readonly say: (line: string) => void
 }
 
-async function compare(
-  { timeoutMs }: Issue,
-  { server, cluster }: Connection,
-  read: Read,
-): Promise<Comparison> {
-  if (!server || server.isTunneled) return { is: 'same' }
-  const credential = await read()
-  if (!credential.ok) return { is: 'unknown', why: 'the Credential cannot be read' }
-  return compareWithCluster((request) => cluster.fetch(request, timeoutMs), credential.value)
+export function createClusterCheck(command: Issue, { connection, calls, say }: Context): ClusterCheck {
+  const { server, cluster, namedCluster } = connection
+  const { timeoutMs } = command
+  let compared: Comparison | undefined
+
+  /** The command needs the cluster anyway, so this may prompt for a login and take its time. */
+  async function compare(read?: EarlierRead): Promise<Comparison> {
+    if (server?.isTunneled) return { is: 'same' }
+    const credential = read ?? (await calls.get(timeoutMs))
+    compared = credential.ok
+      ? await compareWithCluster((request) => cluster.fetch(request, timeoutMs), credential.value)
+      : { is: 'unknown', why: 'the Credential cannot be read' }
+    return compared
+  }
+
+  const toError = (comparison: Exclude<Comparison, { is: 'same' }>, risk: string) =>
+    new KubectlError(
+      EXIT.usage,
+      `error: ${describeComparison(server?.options.url ?? '', comparison)}. ${risk}, so nothing was minted.\nName the cluster of this server with --context.`,
+    )
+
+  return {
+    async beforeTunnel(read) {
+      const comparison = await compare(read).catch(explainTunnel)
+      if (comparison.is === 'same') return undefined
+      // One cluster may manage the accounts of a database that runs in another.
+      if (comparison.is === 'absent' && command.run?.forward) return undefined
+      const error = toError(comparison, 'The tunnel could lead to the wrong database')
+      if (comparison.is !== 'unknown') throw error
+      // Members of a team may not read Secrets. By naming a cluster, they confirm that it is the right one.
+      return namedCluster ? undefined : error
+    },
+    async beforeSecret() {
+      const comparison = await compare()
+      if (comparison.is === 'different')
+        throw toError(comparison, '--to-secret would store the password of the wrong database')
+    },
+    async beforeWrite(read) {
+      const readCredentials = async (signal: AbortSignal) => {
+        const credential = read ?? (await calls.get(undefined, { signal }))
+        return credential.ok ? [credential.value] : []
+      }
+      const warning = await namedCluster?.check(readCredentials, compared)
+      if (warning) say(visible(warning))
+    },
+  }
 }
 
-const toError = ({ server }: Connection, comparison: Exclude<Comparison, { is: 'same' }>, risk: string) =>
-  new KubectlError(
-    EXIT.usage,
-    `error: ${describeComparison(server?.options.url ?? '', comparison)}. ${risk}, so nothing was minted.\nName the cluster of this server with --context.`,
-  )
+function explainTunnel(error: unknown): never {
+  if (!(error instanceof KubectlError)) throw error
+  const why =
+    'The database is reached through a tunnel, which requires kubectl and a kubeconfig. Nothing was minted.'
+  throw new KubectlError(error.exitCode, `${error.message}\n${why}`)
+}

@@ -40,7 +40,8 @@ export function describeWorks(credential: Credential): Labelled {
   if (applied?.status === 'True')
     return isRevoked ? { tone: 'neutral', label: 'Rejected' } : { tone: 'good', label: 'Works' }
   if (applied?.status === 'False') {
-    if (applied.reason !== 'Pending') return { tone: 'bad', label: 'Not applied' }
+    if (!['Pending', 'AccountSetMissing'].includes(applied.reason))
+      return { tone: 'bad', label: 'Not applied' }
     return { tone: 'waiting', label: isRevoked ? 'May still work' : 'Pending' }
   }
   if (isWholeTeam(credential)) return { tone: 'neutral', label: 'Per person' }

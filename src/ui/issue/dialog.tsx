@@ -47,6 +47,7 @@ export function IssueDialog({ request, live, onAnswer, onClose }: DialogProps) {
     onAnswer()
   }
 
+  const progress = answer?.ok && describeProgress({ ...request, issued: answer.value.status }, live.value)
   const close = () => dialog.current?.close()
   /** Pressing Escape during a request would lose the response. */
   const closed = () => (stage.current === 'sending' ? dialog.current?.showModal() : onClose())
@@ -57,12 +58,12 @@ export function IssueDialog({ request, live, onAnswer, onClose }: DialogProps) {
         <Confirm request={request} isSent={isSent} onConfirm={send} onCancel={close} />
       )}
       {answer?.ok === false && <Rejected verb={verb} failure={answer.failure} onClose={close} />}
-      {answer?.ok && (
+      {answer?.ok && progress && (
         <Result
-          title={titleAfter(verb, shown)}
+          title={titleAfter(verb, shown, progress.isIneffective)}
           issued={answer.value}
           warnings={answer.warnings.filter((warning) => !warning.startsWith(ONLY_OWN_PASSWORD))}
-          progress={describeProgress({ ...request, issued: answer.value.status }, live.value)}
+          progress={progress}
           isStale={live.failure !== undefined}
           onClose={close}
         />

@@ -13,9 +13,11 @@ export function titleBefore(verb: Verb, shown: Credential): string {
   return verb === 'mint' ? `Mint a password for ${name}` : `Revoke the password for ${name}`
 }
 
-export function titleAfter(verb: Verb, shown: Credential): string {
+/** `isIneffective`: the change is stored, but is known not to have taken effect. */
+export function titleAfter(verb: Verb, shown: Credential, isIneffective = false): string {
   const { name } = shown.metadata
   if (verb === 'mint') return `Your password for ${name}`
+  if (isIneffective) return `The revocation of ${name} has not taken effect`
   return hasTeamsName(shown) ? `Revoked your password for ${name}` : `Revoked the password for ${name}`
 }
 

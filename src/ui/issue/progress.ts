@@ -5,24 +5,34 @@ import type { Labelled } from '../tone.ts'
 
 export interface Progress extends Labelled {
   readonly detail?: string | undefined
+  /** The change is known not to have taken effect. */
+  readonly isIneffective?: true
 }
 
 interface Change {
   readonly verb: 'mint' | 'revoke'
   /** The account before the change. */
   readonly shown: Credential
-  readonly issued: Pick<Issued['status'], 'id' | 'issuedAt' | 'applied'>
+  readonly issued: Pick<Issued['status'], 'id' | 'issuedAt' | 'applied' | 'conditions'>
 }
 
 const WAITING: Progress = { tone: 'waiting', label: 'Waiting for the database' }
+const NO_EFFECT: Progress = { tone: 'bad', label: 'Stored, but it has no effect', isIneffective: true }
+const NOT_APPLIED: Progress = { tone: 'bad', label: 'Not applied', isIneffective: true }
+const STILL_WORKS: Progress = {
+  ...NOT_APPLIED,
+  label: 'Not applied: assume that the old password still works',
+}
 
 /** `current` is undefined if the account can no longer be read. */
 export function describeProgress({ verb, shown, issued }: Change, current: Credential | undefined): Progress {
   // The Credential cannot show this. The dialog has a warning with the cause.
-  if (issued.applied === false) return { tone: 'bad', label: 'Stored, but it has no effect' }
+  if (issued.applied === false) return NO_EFFECT
   if (!current) return { tone: 'neutral', label: 'Stored, but the account can no longer be read' }
   const isOldRead = current.metadata.resourceVersion === shown.metadata.resourceVersion
-  if (isOldRead) return WAITING
+  // Without a wait, a response has a condition only if something blocks the revocation.
+  const isBlocked = issued.conditions !== undefined
+  if (isOldRead) return isBlocked ? STILL_WORKS : WAITING
 
   const { id, at, by, origin, overdue } = current.status.password
   const isOurs = at === issued.issuedAt && id === issued.id
@@ -33,13 +43,16 @@ export function describeProgress({ verb, shown, issued }: Change, current: Crede
   if (overdue) return { tone: 'bad', label: 'The password has expired' }
 
   const { status, reason, message: detail } = findApplied(current) ?? {}
-  if (status === 'True')
-    return {
-      tone: 'good',
-      label: verb === 'mint' ? 'The password works' : 'The old password is rejected',
-      detail,
-    }
+  if (status === 'True') return { ...describeApplied(verb, current), detail }
   if (status !== 'False')
     return { tone: 'neutral', label: 'Stored, but the engine does not report its status', detail }
-  return reason === 'Pending' ? { ...WAITING, detail } : { tone: 'bad', label: 'Not applied', detail }
+  if (isBlocked || reason === 'AccountSetMissing') return { ...STILL_WORKS, detail }
+  return { ...(reason === 'Pending' ? WAITING : NOT_APPLIED), detail }
+}
+
+function describeApplied(verb: Change['verb'], { status }: Credential): Labelled {
+  if (verb === 'mint') return { tone: 'good', label: 'The password works' }
+  return status.keepsSessions
+    ? { tone: 'waiting', label: 'The old password is rejected, but open sessions stay' }
+    : { tone: 'good', label: 'The old password is rejected' }
 }

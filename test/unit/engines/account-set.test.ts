@@ -1,6 +1,7 @@
 /** What a Credential says about an account that the operator serves. */
 import { expect, test } from 'vitest'
 import { ACCOUNT_SET_LABEL } from '../../../src/core/labels.ts'
+import { UNKNOWN_SESSIONS } from '../../../src/core/recognized-phrases.ts'
 import { completeView, readCredential, type StoredCredential } from '../../../src/credentials/view/view.ts'
 import { judge } from '../../../src/engines/index.ts'
 import type { StoredSecret } from '../../../src/k8s/objects.ts'
@@ -194,6 +195,10 @@ test.for<[string, readonly Anything[], RegExp | undefined, string?]>([
   ['an outage', reporting({ secretVersion: '6' }, notReady('Unreachable')), /cannot apply changes now: its words/],
   ['a user that is not in the status', reporting({ credential: 'other' }), /does not report on the user "web"/],
   ['a user that has failed', reporting(FAILED), /failure for the user "web": a superuser/],
+  ['a replica that the operator cannot reach', reporting({ secretVersion: '6', warnings: [`${UNKNOWN_SESSIONS} Refused.`] }), /cannot reach a replica/],
+  ['a replica that lacks an earlier revocation', reporting({ secretVersion: '6', uncheckedReplicas: ['standby:5432'] }), /may still work on the replica standby:5432/],
+  ['any other warning', reporting({ secretVersion: '6', warnings: ['Run: GRANT'] }), undefined],
+  ['a team whose replica the operator cannot reach', ofTeam({ warnings: [UNKNOWN_SESSIONS] }), /cannot reach a replica/, 'orders.analysts'],
   ['a person that the operator has yet to see', ofTeam({}), undefined, 'orders.analysts'],
   ['a team that is not in the status', ofTeam({}), /does not report/, 'orders.other'],
   ['a team that has failed', ofTeam(FAILED), /a superuser/, 'orders.analysts'],

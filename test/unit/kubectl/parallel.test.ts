@@ -69,7 +69,7 @@ test.each([
 test("after a failure, the advice names the slot, because the team's name would mean the ordinary account", async () => {
   const { stderr } = await runJob(refusal(403, 'Forbidden'))
   expect(stderr).toMatch(/REVOCATION FAILED.*\n/)
-  expect(stderr).toContain(`  kubectl revoke ${SLOT.credential} -n db\n`)
+  expect(stderr).toContain(`  kubectl revoke ${SLOT.credential} --wait -n db\n`)
 })
 
 test('if the team was removed meanwhile, it explains that, and recommends no command', async () => {

@@ -56,7 +56,10 @@ test.each([
     expect(failure).toContain(
       `REVOCATION FAILED: the password of ${name} may still work until ${minted.status.expiresAt}.`,
     )
-    expect([advice, more]).toEqual([`  kubectl revoke --person=${FIRST} -n ${TENANT} --group=${group}`, []])
+    expect([advice, more]).toEqual([
+      `  kubectl revoke --person=${FIRST} --wait -n ${TENANT} --group=${group}`,
+      [],
+    ])
     expect((await findAccount()).status.password.origin).toBe('Minted')
 
     await revoke(`--person=${FIRST}`)
@@ -94,14 +97,4 @@ test('a deleted Secret is reported as a failed revocation instead of a newer pas
   const { metadata } = await findAccount()
   await cluster.admin.remove(`/api/v1/namespaces/${TENANT}/secrets/${metadata.name}.account`)
   expect(await endCommand()).toMatch(/has lost the password.*\n.*REVOCATION FAILED: .* may still work\. Mint/)
-})
-
-test('every way to revoke reports that the AccountSet was deleted, and exits with 0', async () => {
-  const { mint, endCommand, revoke } = await start()
-  const warning = expect.stringMatching(/may still work: AccountSet tenant-acme\/orders does not exist/)
-  expect(await endCommand()).toEqual(warning)
-  for (const args of [[name], ['--everyone', name], ['--person', FIRST]]) {
-    await mint()
-    expect(await revoke(...args)).toMatchObject({ code: 0, stderr: warning })
-  }
 })

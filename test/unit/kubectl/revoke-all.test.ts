@@ -26,7 +26,7 @@ describe('--person', () => {
       stderr: [
         'warning: jane has minted db/taken-over, and somebody has replaced that password since. They may still have a session, which can set a new password.',
         'To terminate all sessions of db/taken-over and revoke the password of bob, run:',
-        '  kubectl revoke taken-over -n db',
+        '  kubectl revoke taken-over --wait -n db',
         'The password stops working once the engine applies the change.',
         'Revoked 3 passwords of jane in the namespace db, but a way in may be left: see above.\n',
       ].join('\n'),
@@ -132,7 +132,7 @@ describe('an account that somebody else has minted after the person', () => {
       code: 0,
       live: ['web'],
       stderr: expect.stringMatching(
-        /^warning: jane has minted shop\/web,.*\n.* of li, run:\n {2}kubectl revoke web -n shop --context=prod\nNothing new .* a way in may be left/,
+        /^warning: jane has minted shop\/web,.*\n.* of li, run:\n {2}kubectl revoke web --wait -n shop --context=prod\nNothing new .* a way in may be left/,
       ),
     })
   })
@@ -250,11 +250,21 @@ describe('--wait with an account that is already revoked', () => {
     expect(await revokeAmong([item], [...args, '--wait'])).toMatchObject({
       code: 0,
       stdout: '',
-      stderr: expect.stringContaining(
-        `db/a: ${ENDED}.\nRepeated 1 earlier revocation. Nothing new to revoke`,
-      ),
+      stderr: expect.stringMatching(/^Repeated 1 earlier revocation. Nothing new to revoke.*\n$/),
     })
     expect(operations(item)).toEqual(['Revoke', 'Revoke', 'Mint'])
+  })
+
+  test('summarizes many repeated revocations in one line, and still mentions their pooler', async () => {
+    const slots = [...Array(32).keys()].map((slot) => write(member('jane', `slot-${slot}`), 'Revoke', 'jane'))
+    for (const { status } of slots) status.clientHost = 'pooler'
+    const { stderr } = await revokeAmong([...slots, member('jane', 'live')], [...JANE, '--wait'])
+    expect(stderr.split('\n')).toEqual([
+      `db/live: ${ENDED}.`,
+      expect.stringContaining('If pooler is a connection pooler'),
+      'Repeated 32 earlier revocations. Revoked 1 password of jane in the namespace db.',
+      '',
+    ])
   })
 
   test("fails with the operator's message if the user cannot be locked", async () => {
@@ -286,7 +296,8 @@ describe('--wait with an account that is already revoked', () => {
 
   test("leaves a Login's account alone, and changes nothing in a dry run", async () => {
     const ofLogin = write(mintedBy('jane', 'web-a', { deliverTo: 'shop/orders' }), 'Revoke', 'helper')
-    expect((await revokeAmong([ofLogin], [...JANE, '--wait'])).requests).toHaveLength(1)
+    await revokeAmong([ofLogin], [...JANE, '--wait'])
+    expect(operations(ofLogin)).toEqual(['Revoke', 'Mint'])
     expect(
       (await revokeAmong([revokedMember()], [...JANE, '--wait', '--dry-run=server'])).requests,
     ).toHaveLength(1)
@@ -345,8 +356,8 @@ describe('--everyone', () => {
     const { code, live, stderr, requests } = await revokeAmong(items, ['--everyone', TEAM, '--wait'])
     expect({ code, live }).toEqual({ code: 0, live: ['other', 'web', 'same-name'] })
     expect(stderr).toMatch(/\nRevoked 1000 passwords of the team orders.analysts in the namespace db.\n$/)
-    // Three pages to find them, and three for the wait. The team's name would mean the caller's account.
-    expect(requests).toHaveLength(1006)
+    // Three pages each to find them, to wait and to list again. The team's name would mean the caller's account.
+    expect(requests).toHaveLength(1009)
     expect(items[0].status.history).toEqual([])
   })
 
@@ -431,6 +442,29 @@ describe('failures', () => {
   })
 })
 
+const GITHUB = 'github:repo:acme@1/shop@11:ref:refs/heads/main'
+
+test.each([
+  [GITHUB, 'github:repo:acme@1/blog@12:ref:refs/heads/main', false],
+  [GITHUB, 'github:repo:acme@1/shop@11:environment:production', false],
+  ['repo:acme/shop:ref:refs/heads/main', 'repo:acme/blog:ref:refs/heads/main', false],
+  [
+    'gitlab:project_path:acme/shop:ref_type:branch:ref:main',
+    'gitlab:project_path:acme/blog:ref_type:branch:ref:main',
+    false,
+  ],
+  ['system:serviceaccount:shop:default', 'system:serviceaccount:blog:default', false],
+  ['jane@example.org', 'system:serviceaccount:ci:jane', false],
+  [GITHUB, 'https://token.actions.githubusercontent.com#repo:acme@1/shop@11:ref:refs/heads/main', true],
+  ['jane@example.org', 'oidc:Jane@example.com', true],
+])('--person=%s suspects that %s is the same person: %s', async (person, other, isSuspected) => {
+  const { stderr, live } = await revokeAmong(
+    [member(person, 'a'), member(other, 'b')],
+    [`--person=${person}`],
+  )
+  expect([live, stderr.includes('If that is the same person')]).toEqual([['b'], isSuspected])
+})
+
 describe('--wait', () => {
   const setApplied = (item: Anything, status: string, message = 'its words') => {
     item.status.conditions = [{ type: 'Applied', status, message }]
@@ -447,7 +481,7 @@ describe('--wait', () => {
       return lists === 3 ? statusOf(503, 'Unavailable', 'later') : undefined
     }
     const { code, stderr } = await revokeAmong(items, [...JANE, '--wait=1h'], { onList })
-    expect([code, lists]).toEqual([0, 4])
+    expect([code, lists]).toEqual([0, 5])
     expect(stderr).toMatch(/^warning: db\/a: the user is locked, but its open sessions stay/)
     expect(stderr).toContain(`\ndb/b: ${ENDED}.\n`)
   })
@@ -463,13 +497,72 @@ describe('--wait', () => {
     expect(await revokeAmong(items, [...JANE, '--wait=1ms'])).toMatchObject({ ...failure, stdout: '' })
   })
 
-  test('fails if the person mints again meanwhile', async () => {
+  /** Runs `change` just before the list with this number. */
+  const beforeList = (number: number, change: () => unknown) => {
+    let lists = 0
+    return () => void (++lists === number && change())
+  }
+
+  describe.each([[JANE], [['--everyone', TEAM]]])('%j revokes a password that arrives', (args) => {
+    const mintAgain = (items: Anything[]) => write(items[0], 'Mint', 'jane')
+    const addSlot = (items: Anything[]) => items.push(member('jane', 'slot'))
+
+    test.each([
+      ['during the wait, for the same account', 2, mintAgain],
+      ['during the wait, for a new account', 2, addSlot],
+      ['after the engine has applied the first revocation', 3, mintAgain],
+    ])('%s', async (_, list, mint) => {
+      const items = [member('jane', 'a')]
+      const onList = beforeList(list, () => mint(items))
+      const { code, live, stdout, stderr } = await revokeAmong(items, [...args, '--wait=1h'], { onList })
+      expect({ code, live }, stderr).toEqual({ code: 0, live: [] })
+      expect(stdout.match(/ revoked for jane/g)).toHaveLength(2)
+    })
+
+    test('late, and waits for that revocation too', async () => {
+      const items = [member('jane', 'a')]
+      const onList = beforeList(2, () => addSlot(items) && setApplied(items[1], 'False'))
+      expect(await revokeAmong(items, [...args, '--wait=1ms'], { onList })).toMatchObject({
+        code: 8,
+        live: [],
+        stderr: expect.stringContaining('the revocation of db/slot is stored, but the engine has not'),
+      })
+    })
+  })
+
+  test('leaves a password alone that somebody else mints meanwhile', async () => {
+    const item = mintedBy('jane', 'shared')
+    const onList = beforeList(2, () => write(item, 'Mint', 'bob'))
+    expect(await revokeAmong([item], [...JANE, '--wait=1h'], { onList })).toMatchObject({
+      code: 8,
+      live: ['shared'],
+      stderr: expect.stringContaining('bob has replaced it since'),
+    })
+  })
+
+  test('fails if the person mints again after every revocation', async () => {
     const [item] = two()
     const onList = () => void (item.status.password.origin === 'Revoked' && write(item, 'Mint', 'jane'))
     expect(await revokeAmong([item], [...JANE, '--wait=1h'], { onList })).toMatchObject({
       code: 8,
-      stderr: expect.stringContaining('jane has replaced it since'),
+      stderr: expect.stringMatching(
+        /^error: db\/a may still work: .*\n.*Remove the permission to mint from jane/,
+      ),
     })
+  })
+
+  test.each([
+    ['fails once', 503, '1h', 3, 0],
+    ['fails until the time is over', 503, '1ms', Number.POSITIVE_INFINITY, 9],
+    ['is denied', 403, '1h', 3, 9],
+  ])('if the list after the wait %s', async (_, status, time, lastFailure, code) => {
+    let lists = 0
+    const onList = () => (++lists >= 3 && lists <= lastFailure ? statusOf(status, 'No', 'no') : undefined)
+    const ended = await revokeAmong(two(), [...JANE, `--wait=${time}`], { onList })
+    expect([ended.code, ended.stderr.includes('cannot tell whether a password was minted')]).toEqual([
+      code,
+      code !== 0,
+    ])
   })
 })
 

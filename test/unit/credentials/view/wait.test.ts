@@ -83,9 +83,8 @@ function start(watchable: readonly string[], canShareWatches = true) {
     },
     async wait(user = 'jane', waitMs = 30_000) {
       const { signal, abort } = timeLimit(waitMs)
-      heard.push(
-        (await waitFor(secretAt('7'), { user, until: Date.now() + waitMs, signal }).finally(abort)).reason,
-      )
+      const waiting = waitFor(secretAt('7'), { user, until: Date.now() + waitMs, signal })
+      heard.push((await waiting.finally(abort)).applied.reason)
     },
     async watch() {
       const options: Anything = { namespace: 'a', reserve: () => true, signal: timeLimit(600_000).signal }

@@ -52,6 +52,29 @@ test.each(['mint', 'revoke'] as const)(
       expect(describeProgress(change, current)).toEqual({
         tone: 'bad',
         label: 'Stored, but it has no effect',
+        isIneffective: true,
       })
   },
 )
+
+const REVOKED = { ...OURS, origin: 'Revoked' }
+
+test('an obstacle to a revocation is shown at once, and until the revocation is applied', () => {
+  const conditions = [{ type: 'Applied', status: 'False', reason: 'Pending', message: 'down' }] as const
+  const change = { verb: 'revoke', shown, issued: { ...mint.issued, conditions } } as const
+  for (const current of [shown, later({ password: REVOKED, applied: ['False', 'Pending'] })])
+    expect(describeProgress(change, current)).toMatchObject({
+      label: expect.stringContaining('still works'),
+      isIneffective: true,
+    })
+  expect(describeProgress(change, later({ password: REVOKED, applied: WORKS })).tone).toBe('good')
+})
+
+test('a revocation that leaves the sessions open does not turn green', () => {
+  const { status, ...rest } = later({ password: REVOKED, applied: WORKS })
+  const current = { ...rest, status: { ...status, keepsSessions: true } } as const
+  expect(describeProgress({ ...mint, verb: 'revoke' }, current)).toMatchObject({
+    tone: 'waiting',
+    label: expect.stringContaining('open sessions stay'),
+  })
+})

@@ -1,0 +1,141 @@
+/** Finds out whether the revocations of `--person` or `--everyone` have taken effect, and reports those that have not. */
+import type { Condition, Credential } from '../../client/client.ts'
+import { SESSIONS_STAY } from '../../core/kept-sessions.ts'
+import { shortList } from '../../core/lists.ts'
+import { sleep } from '../../core/time-limit.ts'
+import { EXIT, type Exit, type ExitCode, WORTH_RETRYING } from '../exit-codes.ts'
+import { describeObstacle, lacksAccountSet } from '../obstacle.ts'
+import { adviseOnPoolers } from '../open-sessions.ts'
+import { findApplied, isApplied, isUnapplied, type Waited } from '../wait.ts'
+import { passwordStateOf } from './choose.ts'
+import type { Context } from './context.ts'
+import { type Counts, explainNewPasswords, fullName, warnOfUnconfirmed } from './messages.ts'
+import { type Progress, RETRY_PAUSE_MS, ROUNDS } from './rounds.ts'
+import { waitForAll } from './wait-for-all.ts'
+
+/** A list that hangs must not make `--wait` endless. */
+const LIST_TIMEOUT_MS = 30_000
+
+/** The results that the engines report for revocations in this run and for earlier ones. */
+export interface Verdict extends Pick<Counts, 'doubtful' | 'hasWarned'> {
+  readonly exits: readonly ExitCode[]
+}
+
+/** Prints one line for each distinct obstacle, because it usually blocks every account of an AccountSet. */
+export function reportObstacles(obstacles: ReadonlyMap<string, Condition>, { say }: Context): void {
+  for (const blocked of Map.groupBy(obstacles, ([, { message }]) => message).values()) {
+    const [, obstacle] = blocked[0] as [string, Condition]
+    say(describeObstacle(shortList(blocked.map(([name]) => name).sort()), obstacle))
+  }
+}
+
+/** Judges by the responses, and by the list from before them. `earlier` has the unfinished revocations of other runs. */
+export function judgeWithoutWait(
+  { revoked, obstacles }: Progress,
+  earlier: readonly Credential[],
+  context: Context,
+): Verdict {
+  const { search, say } = context
+  // A second run must not pass merely because the first one has stored the revocation.
+  const orphaned = search.dryRun ? [] : earlier.filter((each) => lacksAccountSet(findApplied(each)))
+  const all = new Map(obstacles)
+  for (const each of earlier) {
+    if (orphaned.includes(each)) all.set(fullName(each), findApplied(each) as Condition)
+    else say(isApplied(each) ? `warning: ${fullName(each)}: ${SESSIONS_STAY}` : warnOfUnconfirmed(each))
+  }
+  reportObstacles(all, context)
+  // An engine that was behind before the revocation has not applied the revocation either.
+  const doubtful = [...revoked].filter(([name, before]) => obstacles.has(name) || isUnapplied(before))
+  return {
+    exits: [...all.values()].some(lacksAccountSet) ? [EXIT.notApplied] : [],
+    doubtful: search.dryRun ? 0 : doubtful.length,
+    hasWarned: earlier.length > 0,
+  }
+}
+
+interface Waiting {
+  readonly progress: Progress
+  /** The revocations of other runs that this one has repeated, or that are unfinished. */
+  readonly earlier: readonly Credential[]
+  readonly waitMs: number
+  /** Revokes the passwords in a new list, and updates `progress`. */
+  readonly revokeListed: (listed: readonly Credential[]) => Promise<unknown>
+}
+
+/**
+ * Waits for the engines, and then lists again, because a mint request may have been under way during the first list.
+ * New passwords are revoked and awaited in the same way. One timeout covers all of the waits.
+ */
+export async function awaitEngines(waiting: Waiting, context: Context): Promise<Verdict> {
+  const { progress, earlier, waitMs, revokeListed } = waiting
+  const { search, list, say } = context
+  const until = performance.now() + waitMs
+  const results = new Map<string, Waited>()
+  let pending = [...progress.revoked.values(), ...earlier]
+  for (let round = 1; ; round += 1) {
+    const leftMs = Math.max(0, until - performance.now())
+    for (const [name, result] of await waitForAll(pending, () => list(LIST_TIMEOUT_MS), leftMs))
+      results.set(name, result)
+
+    const listed = await listPatiently(context, until)
+    if (!listed.ok) {
+      const verdict = reportResults(results, waiting, context)
+      say(`error: cannot tell whether a password was minted during the wait: ${firstLineOf(listed)}`)
+      return { ...verdict, exits: [...verdict.exits, EXIT.notReported], hasWarned: true }
+    }
+    const minted = listed.value.filter(
+      (each) => passwordStateOf(each, search.subject) === 'live' && !progress.failed.has(fullName(each)),
+    )
+    for (const name of minted.map(fullName)) results.delete(name)
+    if (minted.length === 0 || round === ROUNDS) {
+      for (const name of minted.map(fullName)) giveUp(name, progress, context)
+      return reportResults(results, waiting, context)
+    }
+    await revokeListed(listed.value)
+    pending = listed.value.filter(
+      (each) => isStored(fullName(each), progress) && !results.has(fullName(each)),
+    )
+  }
+}
+
+const isStored = (name: string, { revoked, repeated }: Progress): boolean =>
+  revoked.has(name) || repeated.has(name)
+
+export const firstLineOf = ({ lines }: Exit): string => lines[0]?.replace(/^error: /, '') ?? ''
+
+/** Repeats a list that may succeed later, until the time is over. */
+async function listPatiently({ list }: Context, until: number) {
+  for (;;) {
+    const listed = await list(LIST_TIMEOUT_MS)
+    if (listed.ok || !WORTH_RETRYING.includes(listed.code) || performance.now() >= until) return listed
+    await sleep(RETRY_PAUSE_MS)
+  }
+}
+
+/** Records that an account gets new passwords as fast as they are revoked. */
+function giveUp(name: string, { revoked, repeated, failed }: Progress, { search }: Context): void {
+  revoked.delete(name)
+  repeated.delete(name)
+  failed.set(name, { code: EXIT.notApplied, lines: explainNewPasswords(search) })
+}
+
+/** Reports what happened to each user and its sessions. The summary counts the repeated revocations that succeeded. */
+function reportResults(
+  results: ReadonlyMap<string, Waited>,
+  { progress: { revoked, repeated }, earlier }: Waiting,
+  { say }: Context,
+): Verdict {
+  for (const [name, { but, keepsSessions, report }] of results) {
+    if (but) say(`error: the revocation of ${name} is stored, but ${but}`)
+    else if (keepsSessions) say(`warning: ${name}: ${SESSIONS_STAY}`)
+    else if (!repeated.has(name)) say(`${name}: ${report ?? 'the engine has applied the revocation'}.`)
+  }
+  const repeats = earlier.filter((each) => repeated.has(fullName(each)))
+  for (const line of adviseOnPoolers(repeats.map(({ status }) => status))) say(line)
+  const outcomes = [...results.values()]
+  return {
+    exits: outcomes.map(({ code }) => code).filter((code) => code !== EXIT.done),
+    doubtful: [...revoked.keys()].filter((name) => results.get(name)?.code !== EXIT.done).length,
+    hasWarned: outcomes.some(({ but, keepsSessions }) => but || keepsSessions),
+  }
+}

@@ -1,0 +1,64 @@
+/** The calls and the output of `--person` and `--everyone`. */
+import type { Credential, Issued } from '../../client/client.ts'
+import { visible } from '../../core/text.ts'
+import { type Called, createCalls } from '../calls.ts'
+import type { Io } from '../io.ts'
+import type { Transport } from '../transport.ts'
+import { findNoEffect } from '../wait.ts'
+import { fullName, type Search } from './messages.ts'
+
+export interface Context {
+  readonly search: Search
+  readonly list: (limitMs?: number) => Promise<Called<readonly Credential[]>>
+  readonly revoke: (credential: Credential) => Promise<Called<Issued>>
+  /** Whether the server has warned about any revocation so far. */
+  readonly hasServerWarned: () => boolean
+  /** Prints a line for a password that has been revoked. */
+  readonly report: (credential: Credential) => Promise<void>
+  /** Writes a line to standard error, unless it has been written before. */
+  readonly say: (line: string) => void
+}
+
+/** `onUnprinted` is called if standard output cannot be written. */
+export function createContext(
+  search: Search,
+  mintService: Transport,
+  io: Io,
+  onUnprinted: () => void,
+): Context {
+  const { group, namespace, allNamespaces, dryRun, reason, timeoutMs } = search
+  const said = new Set<string>()
+  let hasServerWarned = false
+  const say = (line: string) => {
+    if (!said.has(line)) io.say(visible(line))
+    said.add(line)
+  }
+  const callsFor = (address: { namespace: string; name: string }) =>
+    createCalls({ ...address, verb: 'revoke', group, dryRun }, mintService, say)
+  return {
+    search,
+    say,
+    list: (limitMs) => callsFor({ namespace, name: '' }).list(allNamespaces, timeoutMs ?? limitMs),
+    hasServerWarned: () => hasServerWarned,
+    async revoke({ metadata }) {
+      const { resourceVersion, uid } = metadata
+      const options = { preconditions: { resourceVersion, uid }, dryRun, reason }
+      const calls = callsFor(metadata)
+      const answer = await calls.issue('revoke', options, timeoutMs)
+      hasServerWarned ||= calls.hasWarned()
+      const noEffect = answer.ok && findNoEffect(answer.value)
+      return noEffect
+        ? { ok: false, code: noEffect.code, lines: [`the revocation is stored, but ${noEffect.but}`] }
+        : answer
+    },
+    async report(credential) {
+      const { person } = credential.spec
+      const line = `${fullName(credential)} revoked${person ? ` for ${person}` : ''}`
+      // A closed pipe must not leave the other passwords alive.
+      await io.print(`${visible(line)}${dryRun ? ' (server dry run)' : ''}\n`).catch(() => {
+        say('error: standard output cannot be written')
+        onUnprinted()
+      })
+    },
+  }
+}

@@ -1,0 +1,119 @@
+/** Revokes the passwords that a list shows, and retries the failures that may be transient. */
+import type { Condition, Credential } from '../../client/client.ts'
+import { forEachLimited } from '../../core/concurrency.ts'
+import { sleep } from '../../core/time-limit.ts'
+import { EXIT, type Exit, WORTH_RETRYING } from '../exit-codes.ts'
+import { findObstacle } from '../obstacle.ts'
+import { needsRepeat, passwordStateOf } from './choose.ts'
+import type { Context } from './context.ts'
+import { explainDelivered, fullName, type Search } from './messages.ts'
+
+const AT_ONCE = 4
+export const ROUNDS = 4
+export const RETRY_PAUSE_MS = 500
+
+/** By full name. A Credential is in at most one of `revoked`, `repeated` and `failed`. */
+export interface Progress {
+  readonly revoked: Map<string, Credential>
+  readonly repeated: Set<string>
+  readonly failed: Map<string, Exit>
+  /** Accounts that were revoked before this run, and still have to be revoked again. */
+  readonly toRepeat: Set<string>
+  /** What keeps an AccountSet from applying a revocation of this run. */
+  readonly obstacles: Map<string, Condition>
+}
+
+export function createProgress(listed: readonly Credential[], { subject, waitMs, dryRun }: Search): Progress {
+  const repeats = waitMs && !dryRun ? listed.filter((each) => needsRepeat(each, subject)) : []
+  return {
+    revoked: new Map(),
+    repeated: new Set(),
+    failed: new Map(),
+    toRepeat: new Set(repeats.map(fullName)),
+    obstacles: new Map(),
+  }
+}
+
+/**
+ * Updates `progress`, and returns the last list. Each round decides from a new list. A new password of the same person
+ * is therefore still revoked, but someone else's is not.
+ */
+export async function revokeInRounds(
+  first: readonly Credential[],
+  progress: Progress,
+  context: Context,
+): Promise<readonly Credential[]> {
+  let latest = first
+  await revokeListed(first, progress, context)
+  for (let round = 1; round < ROUNDS; round += 1) {
+    const transient = [...progress.failed.values()].filter(mayBeTransient)
+    if (transient.length === 0) break
+    if (transient.some(({ code }) => code === EXIT.unavailable)) await sleep(RETRY_PAUSE_MS * round)
+    const listed = await context.list()
+    if (!listed.ok) continue
+    latest = listed.value
+    await settleFailures(latest, progress, context)
+    await revokeListed(latest, progress, context)
+  }
+  return latest
+}
+
+/** After a 404, the next list shows whether the account is gone. */
+const mayBeTransient = ({ code }: Exit): boolean => WORTH_RETRYING.includes(code) || code === EXIT.notFound
+
+async function revokeListed(
+  listed: readonly Credential[],
+  { revoked, repeated, failed, toRepeat, obstacles }: Progress,
+  { search, revoke, report }: Context,
+): Promise<void> {
+  await forEachLimited(listed, AT_ONCE, async (credential) => {
+    const name = fullName(credential)
+    const passwordState = passwordStateOf(credential, search.subject)
+    if (passwordState === 'delivered')
+      failed.set(name, { code: EXIT.failed, lines: [explainDelivered(credential)] })
+    const isSettled = failed.has(name) || (search.dryRun && revoked.has(name))
+    const isRepeat = toRepeat.has(name) && needsRepeat(credential, search.subject)
+    if (isSettled || !(passwordState === 'live' || isRepeat)) return
+    revoked.delete(name)
+    repeated.delete(name)
+    obstacles.delete(name)
+    const answer = await revoke(credential)
+    if (!answer.ok) return void failed.set(name, answer)
+    toRepeat.delete(name)
+    const obstacle = findObstacle(answer.value)
+    if (obstacle) obstacles.set(name, obstacle)
+    if (isRepeat) return void repeated.add(name)
+    revoked.set(name, credential)
+    await report(credential)
+  })
+}
+
+/** Forgets the failures that are worth another attempt, and reports those that need none. */
+async function settleFailures(
+  listed: readonly Credential[],
+  { revoked, failed, toRepeat }: Progress,
+  { search, report, say }: Context,
+): Promise<void> {
+  const byName = new Map(listed.map((each) => [fullName(each), each]))
+  for (const [name, failure] of failed) {
+    if (!mayBeTransient(failure)) continue
+    const now = byName.get(name)
+    if (!now) {
+      failed.set(name, { code: EXIT.failed, lines: [GONE] })
+      continue
+    }
+    failed.delete(name)
+    // The account was revoked all along, so its state does not show whether the failed request was stored.
+    if (toRepeat.has(name) && needsRepeat(now, search.subject)) continue
+    const passwordState = passwordStateOf(now, search.subject)
+    if (passwordState === 'revoked') {
+      revoked.set(name, now)
+      await report(now)
+    } else if (passwordState !== 'live') {
+      say(`${name} is left alone: ${now.status.password.by ?? 'somebody'} has replaced the password since.`)
+    }
+  }
+}
+
+const GONE =
+  'its Credential was deleted before the password could be revoked. Check that the database has locked the user'

@@ -1,0 +1,102 @@
+/**
+ * Checks a cluster that `--context`, `--cluster` or `--kubeconfig` names, although the requests go to a server. With
+ * `MINTONCE_SERVER` exported for staging, `--context prod` would otherwise be ignored.
+ */
+import type { Credential } from '../../client/client.ts'
+import { timeLimit, whenAborted } from '../../core/time-limit.ts'
+import type { Env } from '../../k8s/node-files.ts'
+import { EXIT, KubectlError } from '../exit-codes.ts'
+import { flagValues } from '../flags.ts'
+import type { Transport } from '../transport.ts'
+import type { GivenServer } from './options.ts'
+import { type Comparison, compareWithCluster } from './same-cluster.ts'
+
+/** Reads the Credentials to compare, the most useful first. */
+type ReadCredentials = (signal: AbortSignal) => Promise<readonly Credential[]>
+
+export interface NamedCluster {
+  /**
+   * Compares the server with the cluster, without a prompt and within three seconds, unless the command has an `earlier`
+   * result. Throws a KubectlError if they differ. Returns a warning if they are not known to be the same.
+   */
+  readonly check: (read: ReadCredentials, earlier?: Comparison) => Promise<string | undefined>
+}
+
+interface Options {
+  readonly url: string
+  /** The server's flags, without the defaults from the environment. */
+  readonly given: GivenServer
+  readonly env: Env
+  /** The flags for kubectl. */
+  readonly flags: readonly string[]
+  /** Opens the cluster of the flags, without a prompt. */
+  readonly open: () => Promise<Pick<Transport, 'fetch'>>
+}
+
+const CLUSTER_FLAGS = ['context', 'cluster', 'kubeconfig']
+
+/** The check must not hold up an emergency. */
+const LIMIT_MS = 3000
+/** A cluster may lack some accounts of another one, and then only a different account can tell them apart. */
+const MAX_CREDENTIALS = 5
+
+/** Undefined if no flag names a cluster. */
+export function findNamedCluster(options: Options): NamedCluster | undefined {
+  const { url, flags } = options
+  const named = CLUSTER_FLAGS.filter((name) => flagValues(flags, name).length > 0)
+  if (named.length === 0) return undefined
+  const names = named.map((name) => `--${name}`).join(' and ')
+  return {
+    async check(read, earlier) {
+      const comparison = earlier ?? (await compareInTime(options, read))
+      if (comparison.is === 'same') return undefined
+      const server = `${url}${options.given.url === undefined ? ' (from MINTONCE_SERVER)' : ''}`
+      if (comparison.is !== 'different')
+        return `warning: using the server ${server}, which may not belong to the cluster of ${names}: ${comparison.why}`
+      const lines = [
+        `error: the server ${server} does not belong to the cluster of ${names}: ${comparison.why}. Nothing was changed.`,
+        `To use that cluster, ${describeRemoval(options)}, or name the cluster's own server. To use this server, remove ${names}.`,
+      ]
+      throw new KubectlError(EXIT.usage, lines.join('\n'))
+    },
+  }
+}
+
+/** How to stop using the server. */
+function describeRemoval({ given, env }: Options): string {
+  const values = { '--server': given.url, '--token-file': given.tokenFile, '--ca-file': given.caFile }
+  const flags = Object.entries(values).flatMap(([flag, value]) => (value === undefined ? [] : flag))
+  const steps = [
+    flags.length > 0 && `remove ${flags.join(' and ')}`,
+    env.MINTONCE_SERVER && 'unset MINTONCE_SERVER',
+  ]
+  return steps.filter(Boolean).join(' and ')
+}
+
+async function compareInTime(options: Options, read: ReadCredentials): Promise<Comparison> {
+  const { signal, abort } = timeLimit(LIMIT_MS)
+  try {
+    return await Promise.race([compareUntilKnown(options, read, signal), whenAborted(signal)])
+  } catch (error) {
+    if (signal.aborted) return { is: 'unknown', why: `the check took more than ${LIMIT_MS / 1000} seconds` }
+    const why = error instanceof KubectlError ? error.message.replace(/^error: /, '') : 'the check failed'
+    return { is: 'unknown', why }
+  } finally {
+    abort()
+  }
+}
+
+async function compareUntilKnown(
+  { open }: Options,
+  read: ReadCredentials,
+  signal: AbortSignal,
+): Promise<Comparison> {
+  const [cluster, credentials] = await Promise.all([open(), read(signal)])
+  const fetch = (request: Request) => cluster.fetch(new Request(request, { signal }))
+  let comparison: Comparison = { is: 'unknown', why: 'no Credential could be read to compare them' }
+  for (const credential of credentials.slice(0, MAX_CREDENTIALS)) {
+    comparison = await compareWithCluster(fetch, credential)
+    if (comparison.is !== 'absent') break
+  }
+  return comparison
+}

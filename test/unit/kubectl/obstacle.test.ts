@@ -1,0 +1,143 @@
+/** What the real mint service and the plugins report if an AccountSet cannot apply a revocation. No operator runs. */
+import { describe, expect, test } from 'vitest'
+import { callOver } from '../../support/in-memory/app-over.ts'
+import { syncCluster, TENANT } from '../../support/in-memory/sync-cluster.ts'
+import { declareTeam } from '../../support/in-memory/team-secret.ts'
+import type { Anything } from '../../support/kube.ts'
+import { runAgainst } from './fake-credentials.ts'
+import { statusOf } from './fake-kubectl.ts'
+
+const TEAM = 'orders.analysts'
+const DELIVERY = 'delivery.credentials.cozystack.io/v1alpha1'
+const SETS = `/apis/${DELIVERY}/namespaces/${TENANT}/accountsets`
+const HEALTHY = { teams: [{ credential: TEAM, state: 'Applied' }] }
+const CAUSE = 'the server rejected the admin user "jürgen"'
+const OUTAGE = {
+  ...HEALTHY,
+  conditions: [{ type: 'Ready', status: 'False', reason: 'LoginRejected', message: CAUSE }],
+}
+
+/** Jane has a password. Without a `status`, the AccountSet does not exist. */
+async function start(status?: object, answerForSets?: () => Response) {
+  const memory = await syncCluster()
+  const toKubernetes = async (request: Request) =>
+    (request.url.includes(SETS) && answerForSets?.()) || memory.way.fetch(request)
+  const cluster = { ...memory, way: { ...memory.way, fetch: toKubernetes }, caller: 'jane' }
+  await declareTeam(cluster)
+  if (status) {
+    await cluster.admin.create(SETS, {
+      apiVersion: DELIVERY,
+      kind: 'AccountSet',
+      metadata: { name: 'orders' },
+    })
+    await cluster.admin.change(`${SETS}/orders/status`, (set: Anything) => Object.assign(set, { status }))
+  }
+  const call = async (verb: string, spec?: object) =>
+    (await callOver(cluster, 'POST', `credentials/${TEAM}/${verb}`, TENANT, spec)).body.status
+  await call('mint')
+
+  async function toMintService(request: Request): Promise<Response> {
+    const [, path = ''] = request.url.split(`/namespaces/${TENANT}/`)
+    const { spec } = JSON.parse((await request.text()) || '{}')
+    const { status, body, warning } = await callOver(cluster, request.method, path, TENANT, spec)
+    return Response.json(body, { status, headers: warning ? { warning } : {} })
+  }
+  const revoke = (line: string) =>
+    runAgainst(toMintService, 'revoke', [...line.split(' '), '-n', TENANT, '--group=core.cozystack.io'])
+  const readReason = async () =>
+    (await callOver(cluster, 'GET', `credentials/${TEAM}`)).body.status.conditions[0].reason
+  return { call, revoke, readReason }
+}
+
+const FORBIDDEN = () => statusOf(403, 'Forbidden', 'no')
+const FAILED = () => statusOf(500, 'InternalError', 'etcd')
+const NOT_SERVED = () => new Response('404 page not found', { status: 404 })
+
+describe('the response to a revocation without a wait', () => {
+  test.each([
+    ['is missing', undefined, undefined, 'AccountSetMissing', /orders does not exist\. /],
+    ['has an outage', OUTAGE, undefined, 'Pending', new RegExp(CAUSE)],
+    ['may not be read', undefined, FORBIDDEN, 'Pending', /does not exist or cannot be read/],
+    ['cannot be read', undefined, FAILED, 'Pending', /was not checked/],
+    ['is of a kind that is not served', undefined, NOT_SERVED, 'Pending', /does not exist or cannot be read/],
+  ])(
+    'has a condition, but no field applied, if the AccountSet %s',
+    async (_, status, answer, reason, text) => {
+      const revoked = await (await start(status, answer)).call('revoke')
+      expect(revoked).not.toHaveProperty('applied')
+      expect(revoked.conditions).toEqual([
+        { type: 'Applied', status: 'False', reason, message: expect.stringMatching(text) },
+      ])
+      expect(revoked.warnings).toContainEqual(expect.stringContaining('the password may still work'))
+    },
+  )
+
+  test('has no condition if nothing is in the way', async () => {
+    expect(await (await start(HEALTHY)).call('revoke')).not.toHaveProperty('conditions')
+  })
+})
+
+test('a wait for a revocation ends at once if the AccountSet is missing', async () => {
+  expect(await (await start()).call('revoke', { waitSeconds: 30 })).toMatchObject({
+    applied: false,
+    conditions: [{ reason: 'AccountSetMissing' }],
+  })
+})
+
+test('only a revoked Credential has the reason AccountSetMissing, because a Login waits for Pending during a restore', async () => {
+  const { call, readReason } = await start()
+  expect(await readReason()).toBe('Pending')
+  await call('revoke')
+  expect(await readReason()).toBe('AccountSetMissing')
+})
+
+describe.each([TEAM, '--person=jane', `--everyone ${TEAM}`])('kubectl revoke %s', (line) => {
+  test.each(['', ' --wait=1h'])(
+    '%s exits with 8 if the AccountSet is missing, and so does a second run',
+    async (wait) => {
+      const { revoke } = await start()
+      const failure = {
+        code: 8,
+        stderr: expect.stringMatching(/^error: .* AccountSet \S+ does not exist\./m),
+      }
+      expect(await revoke(line + wait)).toMatchObject({
+        ...failure,
+        stdout: expect.stringContaining(' revoked '),
+      })
+      expect(await revoke(line + wait)).toMatchObject(failure)
+    },
+  )
+
+  test('exits with 0 during an outage, and states once that the password still works', async () => {
+    const { code, stdout, stderr } = await (await start(OUTAGE)).revoke(line)
+    expect([code, stdout]).toEqual([0, expect.stringContaining(' revoked ')])
+    expect(stderr).toMatch(new RegExp(`^warning: .* the password still works\\. .*${CAUSE}$`, 'm'))
+    expect(stderr.match(/cannot apply changes now/g)).toHaveLength(1)
+    expect(stderr).not.toContain('stops working')
+  })
+
+  test('exits with 8 if the outage outlasts the wait', async () => {
+    expect(await (await start(OUTAGE)).revoke(`${line} --wait=1ms`)).toMatchObject({ code: 8 })
+  })
+
+  test.each([FORBIDDEN, FAILED, NOT_SERVED])(
+    'exits with 0 if the AccountSet cannot be read (%#)',
+    async (answer) => {
+      expect(await (await start(undefined, answer)).revoke(line)).toMatchObject({
+        code: 0,
+        stderr: expect.stringContaining('assume that the password still works'),
+      })
+    },
+  )
+
+  test('raises no alarm if nothing is in the way', async () => {
+    const { code, stderr } = await (await start(HEALTHY)).revoke(line)
+    expect([code, stderr]).toEqual([0, expect.not.stringContaining('assume that')])
+  })
+
+  test('exits with 0 in a dry run, even if the AccountSet is missing', async () => {
+    const { call, revoke } = await start()
+    await call('revoke')
+    expect(await revoke(`${line} --dry-run=server`)).toMatchObject({ code: 0 })
+  })
+})

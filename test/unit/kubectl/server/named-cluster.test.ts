@@ -1,0 +1,150 @@
+/** A flag names a cluster, while the requests go to a server. */
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { EXIT, KubectlError } from '../../../../src/kubectl/exit-codes.ts'
+import type { PluginVerb } from '../../../../src/kubectl/flags.ts'
+import { run } from '../../../../src/kubectl/run.ts'
+import { findNamedCluster } from '../../../../src/kubectl/server/named-cluster.ts'
+import type { Anything } from '../../../support/kube.ts'
+import { answerJson, serve, temporaryFolder } from '../../../support/network/loopback.ts'
+import { member, mintedBy, TEAM, team } from '../fake-credentials.ts'
+import { statusOf } from '../fake-kubectl.ts'
+
+const apiVersion = 'core.cozystack.io/v1alpha1'
+const ITEMS = [mintedBy('li', 'only-here'), member('jane', 'janes'), team(), mintedBy('li', 'web')]
+
+type Cluster = (secret: string) => Response
+const withUid = (uid: string) => Response.json({ metadata: { uid } })
+const SAME: Cluster = (secret) => withUid(`uid-${secret.replace(/\.account$/, '')}`)
+const ABSENT: Cluster = () => statusOf(404, 'NotFound', 'no')
+/** It has the accounts of the same manifests, but not Jane's. */
+const OTHER: Cluster = (secret) =>
+  [`${TEAM}.account`, 'web.account'].includes(secret) ? withUid('other') : ABSENT(secret)
+
+/** In `line`, SERVER stands for the server's flags. Without it, the server comes from the environment. */
+async function runPlugin(line: string, cluster: Cluster) {
+  const { url, received } = await serve(({ method, url = '' }, response) => {
+    const { metadata, ...web } = ITEMS[3]
+    const status = { username: 'web', password: 'hunter2', issuedAt: 'now', id: web.status.password.id }
+    if (method === 'POST')
+      return answerJson(response, { apiVersion, kind: 'CredentialRequest', metadata, status }, 201)
+    if (url.includes('/credentials/'))
+      return answerJson(response, { apiVersion, kind: 'Credential', metadata, ...web })
+    answerJson(response, { apiVersion, kind: 'CredentialList', metadata: {}, items: ITEMS })
+  })
+  const tokenFile = join(await temporaryFolder(), 'token')
+  await writeFile(tokenFile, 'token')
+  const [verb, ...args] = `${line} `
+    .replace('SERVER', `--server=${url} --token-file=${tokenFile}`)
+    .trim()
+    .split(' ')
+  const [reads, said]: [Anything[], string[]] = [[], []]
+  const code = await run(verb as PluginVerb, ['-n', 'db', ...args], {
+    env: line.includes('SERVER') ? {} : { MINTONCE_SERVER: url, MINTONCE_TOKEN_FILE: tokenFile },
+    open: async (_flags, _needsProxy, options) => ({
+      namespace: 'db',
+      async fetch({ url }) {
+        reads.push(options)
+        return cluster(url.split('/').at(-1) ?? '')
+      },
+    }),
+    print: async () => undefined,
+    say: (text) => void said.push(text),
+    whyUnseen: () => undefined,
+    isTerminal: false,
+    whenInterrupted: () => () => undefined,
+  })
+  const writes = received.filter(({ method, url }) => method === 'POST' && !url.includes('dryRun'))
+  return { code, stderr: said.join('\n'), hasWritten: writes.length > 0, reads, url }
+}
+
+const COMMANDS = ['revoke web', 'revoke --person=jane', `revoke --everyone ${TEAM}`, 'mint web']
+
+describe.each(COMMANDS)('kubectl %s', (command) => {
+  test.each(['--context', '--cluster', '--kubeconfig'])('stops if %s names another cluster', async (flag) => {
+    const { code, stderr, hasWritten, url } = await runPlugin(`${command} ${flag}=prod`, OTHER)
+    expect({ code, hasWritten }).toEqual({ code: EXIT.usage, hasWritten: false })
+    expect(stderr).toContain(`${url} (from MINTONCE_SERVER) does not belong to the cluster of ${flag}`)
+    expect(stderr).toMatch(
+      new RegExp(`that cluster, unset MINTONCE_SERVER,.*this server, remove ${flag}\\.$`),
+    )
+  })
+
+  test('checks the right cluster once, without a prompt or a warning', async () => {
+    expect(await runPlugin(`${command} --context=staging`, SAME)).toMatchObject({
+      code: 0,
+      hasWritten: true,
+      reads: [{ isUnattended: true }],
+      stderr: expect.not.stringContaining('using the server'),
+    })
+  })
+
+  test.each<[string, Cluster]>([
+    ['lacks the Secret', ABSENT],
+    ['denies the read', () => statusOf(403, 'Forbidden', 'no')],
+    ['fails', () => statusOf(503, 'ServiceUnavailable', 'no')],
+    [
+      'is not in the kubeconfig',
+      () => {
+        throw new KubectlError(EXIT.usage, 'error: no such context')
+      },
+    ],
+  ])('continues, and names the server, if the cluster %s', async (_, cluster) => {
+    const { url, ...ended } = await runPlugin(`${command} --context=prod`, cluster)
+    expect(ended).toMatchObject({
+      code: 0,
+      hasWritten: true,
+      stderr: expect.stringContaining(
+        `warning: using the server ${url} (from MINTONCE_SERVER), which may not`,
+      ),
+    })
+  })
+
+  test('does not call the cluster unless a flag names it', async () => {
+    expect(await runPlugin(command, OTHER)).toMatchObject({ code: 0, hasWritten: true, reads: [] })
+  })
+})
+
+test.each(['revoke web --dry-run=server', 'revoke --person=nobody', 'mint web --wait=0 --ttl=1h'])(
+  'kubectl %s stops too, because its result would be about the wrong cluster',
+  async (command) => {
+    expect(await runPlugin(`${command} --context=prod`, OTHER)).toMatchObject({ code: EXIT.usage })
+  },
+)
+
+test('the error names the flags to remove if they have selected the server', async () => {
+  const { stderr } = await runPlugin('revoke web SERVER --context=prod --kubeconfig=file', OTHER)
+  expect(stderr).toMatch(/remove --server and --token-file,.*remove --context and --kubeconfig\.$/)
+  expect(stderr).not.toContain('MINTONCE_SERVER')
+})
+
+test('a command is checked before the password is minted, and not again in the cleanup', async () => {
+  const line = 'mint web --wait=0 --context=prod -- true'
+  expect(await runPlugin(line, OTHER)).toMatchObject({ code: EXIT.usage, hasWritten: false })
+  const { code, reads, stderr } = await runPlugin(line, SAME)
+  expect([code, reads.length], stderr).toEqual([0, 1])
+})
+
+test.each(['the kubeconfig', 'the server', 'the cluster'])(
+  'the check ends after three seconds if %s hangs',
+  async (slow) => {
+    vi.useFakeTimers()
+    onTestFinished(() => void vi.useRealTimers())
+    const step = <T>(name: string, result: T) => new Promise<T>((resolve) => name !== slow && resolve(result))
+    const open = () => step('the kubeconfig', { fetch: () => step('the cluster', withUid('other')) })
+    const named = findNamedCluster({
+      url: 'https://staging',
+      given: {},
+      env: {},
+      flags: ['--context=prod'],
+      open,
+    })
+    let warning: string | undefined
+    void named?.check(() => step('the server', ITEMS)).then((text) => (warning = text))
+    await vi.advanceTimersByTimeAsync(2999)
+    expect(warning).toBeUndefined()
+    await vi.advanceTimersByTimeAsync(1)
+    expect(warning).toMatch(/using the server https:\/\/staging .*more than 3 seconds/)
+  },
+)
