@@ -1,0 +1,136 @@
+/** What can keep a revocation from taking effect. */
+import { UNKNOWN_SESSIONS } from '../../../src/core/recognized-phrases.ts'
+import { eventually } from '../../support/eventually.ts'
+import type { Holder, Site, SiteOptions } from './site.ts'
+
+/**
+ * What mintonce knows when a revocation is stored. The first four are the rows of "What a revocation reports" in
+ * docs/reference/revocation.md.
+ */
+export type Knowledge = 'applied' | 'missing' | 'delayed' | 'nothing' | 'keepsSessions'
+
+export interface Obstacle extends Pick<SiteOptions, 'hasReplica' | 'server'> {
+  readonly name: string
+  readonly knows: Knowledge
+  /** What a report must name, if mintonce knows the cause. */
+  readonly cause?: RegExp
+  readonly survivors: { readonly password: boolean; readonly session: boolean }
+  /** Resolves when the obstacle is in place, and the operator has reported it if it can. Returns what removes it. */
+  readonly arrange: (site: Site, holders: readonly Holder[]) => Promise<() => unknown>
+  /** Whether it belongs to the usual run. */
+  readonly isSample?: boolean
+}
+
+const BOTH = { password: true, session: true }
+const ONLY_SESSION = { password: false, session: true }
+export const NEITHER = { password: false, session: false }
+
+const statusShows = ({ readStatus }: Site, text: string) =>
+  eventually(`the status shows ${text}`, async () => JSON.stringify(await readStatus()).includes(text))
+
+const END_ADMIN_SESSIONS = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'mintonce'"
+
+export const OBSTACLES: readonly Obstacle[] = [
+  { name: 'no obstacle', knows: 'applied', survivors: NEITHER, arrange: async () => () => undefined },
+  {
+    name: 'a deleted AccountSet',
+    knows: 'missing',
+    cause: /AccountSet \S+ does not exist\./,
+    survivors: BOTH,
+    isSample: true,
+    async arrange({ cluster, setPath, createSet }) {
+      await cluster.admin.remove(setPath)
+      return createSet
+    },
+  },
+  {
+    name: 'a stopped operator',
+    knows: 'nothing',
+    survivors: BOTH,
+    async arrange({ operator, startOperator }) {
+      await operator.stop()
+      return startOperator
+    },
+  },
+  {
+    name: 'a rejected admin user',
+    knows: 'delayed',
+    cause: /password authentication failed|rejected/,
+    survivors: BOTH,
+    async arrange(site) {
+      const { asAdmin, endpoint } = site.primary
+      await asAdmin("ALTER ROLE mintonce PASSWORD 'changed'")
+      await asAdmin(END_ADMIN_SESSIONS)
+      await site.becomesReady('False')
+      return () => asAdmin(`ALTER ROLE mintonce PASSWORD '${endpoint.password}'`)
+    },
+  },
+  {
+    name: 'an unreachable server',
+    knows: 'delayed',
+    cause: /127\.0\.0\.1:\d+/,
+    survivors: BOTH,
+    async arrange(site) {
+      site.toPrimary.set('resets')
+      await site.becomesReady('False')
+      return () => site.toPrimary.set('forwards')
+    },
+  },
+  {
+    name: 'a read-only server',
+    knows: 'delayed',
+    cause: /read.only/,
+    survivors: BOTH,
+    async arrange(site) {
+      async function setReadOnly(value: string): Promise<void> {
+        await site.primary.asAdmin(`ALTER SYSTEM SET default_transaction_read_only = ${value}`)
+        await site.primary.asAdmin('SELECT pg_reload_conf()')
+      }
+      await setReadOnly('on')
+      await site.becomesReady('False')
+      return () => setReadOnly('off')
+    },
+  },
+  {
+    name: 'a session that does not end',
+    knows: 'nothing',
+    survivors: ONLY_SESSION,
+    // A stopped process handles no signal, like one that is stuck in a write to its disk.
+    async arrange(_site, holders) {
+      for (const { pid } of holders) process.kill(pid, 'SIGSTOP')
+      return () => holders.map(({ pid }) => process.kill(pid, 'SIGCONT'))
+    },
+  },
+  {
+    name: 'an unreachable replica',
+    knows: 'delayed',
+    cause: /replica/,
+    hasReplica: true,
+    survivors: BOTH,
+    async arrange(site) {
+      await site.replica?.pause()
+      site.toReplica?.set('resets')
+      await statusShows(site, UNKNOWN_SESSIONS)
+      return async () => {
+        await site.replica?.resume()
+        site.toReplica?.set('forwards')
+      }
+    },
+  },
+  {
+    name: 'an admin user that may not terminate sessions',
+    knows: 'keepsSessions',
+    server: { allowOpenSessions: true },
+    survivors: ONLY_SESSION,
+    async arrange(site) {
+      const { asAdmin } = site.primary
+      await asAdmin('REVOKE pg_signal_backend FROM mintonce')
+      await asAdmin(END_ADMIN_SESSIONS)
+      await statusShows(site, 'keepsSessions')
+      return async () => {
+        await asAdmin('GRANT pg_signal_backend TO mintonce')
+        await asAdmin(END_ADMIN_SESSIONS)
+      }
+    },
+  },
+]

@@ -1,0 +1,110 @@
+/**
+ * Crosses every way to revoke with every obstacle, and compares each report with a real login and an open session. The
+ * API server, PostgreSQL, the controllers and the commands are real.
+ */
+import { afterAll, beforeAll, test } from 'vitest'
+import { IS_USUAL_RUN } from '../../sizes.ts'
+import type { Anything } from '../../support/kube.ts'
+import { type AtEnd, type Cluster, startCluster } from './cluster.ts'
+import { NEITHER, OBSTACLES, type Obstacle } from './obstacles.ts'
+import { startSite } from './site.ts'
+import { entriesFor, WAYS, type Way } from './ways.ts'
+
+/** A wait that has to fail is short. One that has to succeed must do so on a busy machine too. */
+const WAIT_SECONDS = { failing: 5, succeeding: 120 }
+const PASSWORD_WARNING = /still work|may work|not known to be applied/
+const SESSION_WARNING = /open sessions stay/
+
+let cluster: Cluster
+const stops: (() => unknown)[] = []
+
+beforeAll(async () => {
+  cluster = await startCluster((stop) => stops.push(stop))
+})
+afterAll(async () => {
+  for (const stop of stops.toReversed()) await stop()
+})
+
+let lastTurn: Promise<unknown> = Promise.resolve()
+
+/** Runs work that needs the CPU one at a time. The obstacles overlap only while they wait. */
+function inTurn<T>(work: () => Promise<T>): Promise<T> {
+  const turn = lastTurn.then(work)
+  lastTurn = turn.catch(() => undefined)
+  return turn
+}
+
+/** Gives each way a password with an open session, and then puts the obstacle in place. */
+async function prepare(obstacle: Obstacle, atEnd: AtEnd) {
+  const namespace = obstacle.name.toLowerCase().replaceAll(' ', '-')
+  const site = await startSite(cluster, { ...obstacle, namespace, entries: entriesFor(namespace) }, atEnd)
+  const cells = await Promise.all(
+    WAYS.map(async (way) => {
+      const prepared = await way.prepare(site)
+      return { way, ...prepared, holder: await site.hold(prepared.login) }
+    }),
+  )
+  const holders = cells.map(({ holder }) => holder)
+  return { site, cells, remove: await obstacle.arrange(site, holders) }
+}
+
+/** What the messages of a way must warn of. A way that does not wait can report only what is known beforehand. */
+function warningsOf({ waits }: Way, { knows }: Obstacle) {
+  return {
+    ofPassword: knows === 'missing' || knows === 'delayed' || (waits && knows === 'nothing'),
+    ofSessions: waits && knows === 'keepsSessions',
+  }
+}
+
+test.concurrent.for(OBSTACLES.filter(({ isSample }) => isSample || !IS_USUAL_RUN))(
+  'with $name, every way to revoke reports the truth, and the revocation finishes afterward',
+  { timeout: 900_000 },
+  async (obstacle, { expect, onTestFinished }) => {
+    const { knows, cause, survivors } = obstacle
+    const { site, cells, remove } = await inTurn(() =>
+      prepare(obstacle, (stop) => onTestFinished(async () => void (await stop()))),
+    )
+    const completes = knows === 'applied' || knows === 'keepsSessions'
+    const readCredential = async (name: string): Promise<Anything> =>
+      Object(await cluster.mintonce.get({ namespace: site.namespace, name })).value
+
+    async function checkCell({ way, revoke, holder }: (typeof cells)[number]): Promise<void> {
+      const { result, messages } = await revoke(completes ? WAIT_SECONDS.succeeding : WAIT_SECONDS.failing)
+      const atItsEnd = await holder.findSurvivors()
+      const about = `${way.name}:\n${messages}`
+      const reported = {
+        ofPassword: PASSWORD_WARNING.test(messages),
+        ofSessions: SESSION_WARNING.test(messages),
+      }
+      expect
+        .soft({ result, ...reported }, about)
+        .toEqual({ result: way.results[knows], ...warningsOf(way, obstacle) })
+      if (cause) expect.soft(messages, about).toMatch(cause)
+      if (way.waits && completes) expect.soft(atItsEnd, about).toEqual(survivors)
+      expect.soft(messages).not.toContain(holder.login.password)
+    }
+
+    try {
+      await Promise.all(cells.map(checkCell))
+      for (const { way, holder, credential } of cells) {
+        await expect.poll(holder.findSurvivors, { message: way.name }).toEqual(survivors)
+        const { conditions, keepsSessions, uncheckedReplicas } = (await readCredential(credential)).status
+        const isQuietlyApplied = conditions[0].status === 'True' && !keepsSessions && !uncheckedReplicas
+        if (survivors !== NEITHER)
+          expect.soft(isQuietlyApplied, `${way.name}: ${conditions[0].message}`).toBe(false)
+      }
+    } finally {
+      await remove()
+    }
+
+    for (const { way, holder, credential, expectRecovery } of cells) {
+      const about = { message: way.name }
+      await expect.poll(holder.findSurvivors, about).toEqual(NEITHER)
+      await expect(holder.session.query('SELECT 1'), way.name).rejects.toThrow()
+      await expectRecovery?.()
+      await expect
+        .poll(async () => (await readCredential(credential)).status.conditions[0], about)
+        .toMatchObject({ status: 'True' })
+    }
+  },
+)
