@@ -8,9 +8,9 @@ import type { Member } from '../credentials/team/member.ts'
 import { findRelease, listSlots } from '../credentials/team/slots.ts'
 import { warnOfUnsafeName } from '../credentials/team/unsafe-names.ts'
 import { readCredential } from '../credentials/view/view.ts'
+import type { WaitResult } from '../credentials/view/wait.ts'
 import type { IssueOptions } from '../credentials/write/issue.ts'
 import type { Applied, Engines } from '../engines/applied.ts'
-import type { DatabaseReport } from '../engines/engine.ts'
 import type { Kube } from '../k8s/kube.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
 
@@ -50,11 +50,14 @@ export async function warnOfSlotsInUse(
   return inUse.length > 0 ? [describeSlotsInUse(inUse.length)] : []
 }
 
-/** After a wait, `applied: true` must not suggest that a revocation has terminated the sessions too. */
-export const warnOfKeptSessions = (
-  operation: IssueOptions['operation'],
-  report: DatabaseReport | undefined,
-): readonly string[] => (operation === 'Revoke' && report?.keepsSessions ? [SESSIONS_STAY] : [])
+/** The condition and the warnings after a wait. Those of a revocation name what keeps the password or a session alive. */
+export function explainWait(operation: IssueOptions['operation'], { applied, obstacle, report }: WaitResult) {
+  if (operation !== 'Revoke') return { applied }
+  return {
+    applied: { ...applied, message: obstacle ?? applied.message },
+    warnings: report?.keepsSessions ? [SESSIONS_STAY] : [],
+  }
+}
 
 export interface RevokeCheck {
   readonly warnings: readonly string[]

@@ -25,8 +25,8 @@ import { authorize, toAuthor } from './identity.ts'
 import {
   checkIfUsed,
   checkRevoke,
+  explainWait,
   type RevokeCheck,
-  warnOfKeptSessions,
   warnOfSlotsInUse,
   warnOfTeamMint,
   warnOfTeamRevoke,
@@ -96,8 +96,8 @@ const issueHandler =
 
     // The process may be killed during the wait, so the log line comes first.
     c.get('logNow')(201)
-    const { applied, report } = await awaitEngine(services, c, secret, startedAt + waitMs)
-    return answer({ applied, warnings: warnOfKeptSessions(operation, report) })
+    const waited = await awaitEngine(services, c, secret, startedAt + waitMs)
+    return answer(explainWait(operation, waited))
   }
 
 /** Reads the request. Then runs the access review and the reads of the account in parallel. */

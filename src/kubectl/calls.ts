@@ -10,6 +10,7 @@ import {
   type Issued,
   type IssueOptions,
 } from '../client/client.ts'
+import { repeatsObstacle } from '../client/obstacle.ts'
 import { readPages } from '../client/pages.ts'
 import type { Fetch } from '../core/deps.ts'
 import { isLoginNotice } from '../core/login-notice.ts'
@@ -18,7 +19,6 @@ import { visible } from '../core/text.ts'
 import { type Attempt, chooseExit, EXIT, type Exit, KubectlError } from './exit-codes.ts'
 import type { PluginVerb } from './flags.ts'
 import { BASE_URL } from './kubectl.ts'
-import { repeatsObstacle } from './obstacle.ts'
 import type { Transport } from './transport.ts'
 import { type Waited, type WaitOptions, waitUntilApplied } from './wait.ts'
 

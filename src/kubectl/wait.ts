@@ -1,8 +1,8 @@
 import type { Client, Condition, Credential, Issued } from '../client/client.ts'
+import { lacksAccountSet } from '../client/obstacle.ts'
 import { own, parseJson } from '../core/json.ts'
 import { createAlarm, timeLimit } from '../core/time-limit.ts'
 import { EXIT, type ExitCode } from './exit-codes.ts'
-import { lacksAccountSet } from './obstacle.ts'
 
 /** The operator needs only tens of milliseconds, and the Role of a team does not allow a watch. */
 const FIRST_PAUSE_MS = 20

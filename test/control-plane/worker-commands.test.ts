@@ -19,13 +19,16 @@ import { makeClone } from '../support/pages/follow.ts'
 import { readObjects } from '../support/pages/page.ts'
 import { serveWorker } from '../support/processes/cli.ts'
 import { command } from '../support/processes/command.ts'
-import { startProgram } from '../support/processes/program.ts'
+import { NO_ABORT_TIMEOUT, startProgram } from '../support/processes/program.ts'
+import { isRunning } from '../support/tools/cache.ts'
 import { installEngines } from '../support/tools/debian.ts'
 import { builtFile, ownBuild } from '../support/tools/own-build.ts'
 import { type OidcIssuer, startIssuer } from './oidc-issuer.ts'
 import { type QuickStart, startQuickStart } from './quick-start.ts'
 
 const JANE = 'jane@example.org'
+/** On a busy machine, the check of a named cluster could run out of time. */
+const PATIENTLY = { NODE_OPTIONS: `--import "${NO_ABORT_TIMEOUT}"` }
 
 let site: QuickStart
 let plane: ControlPlane
@@ -368,9 +371,47 @@ describe('nothing is minted or revoked', () => {
       expect(stdout + stderr, line).toContain(`${server} belongs to another cluster than your kubeconfig`)
       expect(code, line).not.toBe(0)
     }
+    for (const line of [
+      'kubectl revoke -n db orders.web-a',
+      `kubectl revoke -A --person ${JANE} --wait`,
+      'kubectl revoke -n db --everyone orders.analysts',
+      'kubectl mint -n db orders.analysts',
+      'mintonce ui -n db --no-browser',
+    ]) {
+      const { code, stderr } = await inShell(
+        `${environment()}${line} --kubeconfig=${other.kubeconfig}`,
+        PATIENTLY,
+      )
+      expect(stderr, line).toContain(
+        `${server} (from MINTONCE_SERVER) does not belong to the cluster of --kubeconfig`,
+      )
+      expect(code, line).toBe(2)
+    }
     expect(await versionsOfSecrets()).toBe(before)
     expect(await kubectl('-n shop get login orders -o jsonpath={.metadata.generation}', other)).toBe('1')
   })
+})
+
+test('a login that hangs neither prompts nor holds up a revocation, and does not outlive it', async () => {
+  const plugin = join(plane.folder, 'login')
+  const [file, pidFile] = [`${plugin}.kubeconfig`, `${plugin}.pid`]
+  const script = `#!/bin/sh\necho $$ > ${pidFile}\necho PROMPT >&2\necho PROMPT > /dev/tty\nexec sleep 600\n`
+  await writeFile(plugin, script, { mode: 0o700 })
+  const config = JSON.parse(await readFile(plane.kubeconfig, 'utf8'))
+  config.users[0].user = {
+    exec: { apiVersion: 'client.authentication.k8s.io/v1', command: plugin, interactiveMode: 'IfAvailable' },
+  }
+  await writeFile(file, JSON.stringify(config))
+  const minted = await inShell(`${environment()}kubectl mint -n db orders.analysts --wait -o json`)
+
+  // `script` provides a terminal.
+  const revoke = `kubectl revoke -n db orders.analysts --wait --kubeconfig=${file}`
+  const { code, stdout } = await inShell(`${environment()}script -qec '${revoke}' /dev/null`)
+  expect([code, stdout]).toEqual([0, expect.stringContaining(`warning: using the server ${server}`)])
+  expect(stdout).not.toContain('PROMPT')
+  expect(await site.canLogIn(JSON.parse(minted.stdout).status)).toBe(false)
+  const pid = await readFile(pidFile, 'utf8').catch(() => '')
+  if (pid) await expect.poll(() => isRunning(Number(pid))).toBe(false)
 })
 
 test('without permission to read Secrets, rotate --leaked relies on the password that the Login recorded', async () => {

@@ -2,8 +2,8 @@
 import type { Deps } from '../../core/deps.ts'
 import { createQuota } from '../../core/quota.ts'
 import { createAlarm, whenAborted } from '../../core/time-limit.ts'
-import type { Applied, Engines } from '../../engines/applied.ts'
-import type { DatabaseReport, Stored } from '../../engines/engine.ts'
+import type { Applied, Checked, Engines } from '../../engines/applied.ts'
+import type { Stored } from '../../engines/engine.ts'
 import type { Kube } from '../../k8s/kube.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
 import { changes } from '../../k8s/watch.ts'
@@ -18,10 +18,7 @@ interface Options extends Pick<Deps, 'now'>, Partial<Pick<Deps, 'metrics'>> {
 }
 
 /** The last report of the engine. */
-export interface WaitResult {
-  readonly applied: Applied
-  readonly report?: DatabaseReport | undefined
-}
+export type WaitResult = Pick<Checked<object>, 'applied' | 'obstacle' | 'report'>
 
 /** Never rejects: the password must reach the caller. The caller fires `signal` at `until`, and also when the wait has ended. */
 export type Wait = (
@@ -92,8 +89,8 @@ export function createWait({ kube, engines, now, metrics, maxWaits, canShareWatc
   async function check(stored: Stored | undefined, maxAgeMs: number) {
     const [checked] = await engines.check(stored ? [{ stored }] : [], maxAgeMs)
     if (!checked) return { applied: SUPERSEDED, isOver: true }
-    const { applied, report, isFinal } = checked
-    return { applied, report, isOver: isFinal || !isUnsettled(applied) }
+    const { applied, obstacle, report, isFinal } = checked
+    return { applied, obstacle, report, isOver: isFinal || !isUnsettled(applied) }
   }
 
   async function* conditions(

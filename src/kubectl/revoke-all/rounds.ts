@@ -1,9 +1,9 @@
 /** Revokes the passwords that a list shows, and retries the failures that may be transient. */
 import type { Condition, Credential } from '../../client/client.ts'
+import { findObstacle } from '../../client/obstacle.ts'
 import { forEachLimited } from '../../core/concurrency.ts'
 import { sleep } from '../../core/time-limit.ts'
 import { EXIT, type Exit, WORTH_RETRYING } from '../exit-codes.ts'
-import { findObstacle } from '../obstacle.ts'
 import { needsRepeat, passwordStateOf } from './choose.ts'
 import type { Context } from './context.ts'
 import { explainDelivered, fullName, type Search } from './messages.ts'

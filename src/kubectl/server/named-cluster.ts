@@ -3,7 +3,7 @@
  * `MINTONCE_SERVER` exported for staging, `--context prod` would otherwise be ignored.
  */
 import type { Credential } from '../../client/client.ts'
-import { timeLimit, whenAborted } from '../../core/time-limit.ts'
+import { whenAborted } from '../../core/time-limit.ts'
 import type { Env } from '../../k8s/node-files.ts'
 import { EXIT, KubectlError } from '../exit-codes.ts'
 import { flagValues } from '../flags.ts'
@@ -74,15 +74,13 @@ function describeRemoval({ given, env }: Options): string {
 }
 
 async function compareInTime(options: Options, read: ReadCredentials): Promise<Comparison> {
-  const { signal, abort } = timeLimit(LIMIT_MS)
+  const signal = AbortSignal.timeout(LIMIT_MS)
   try {
     return await Promise.race([compareUntilKnown(options, read, signal), whenAborted(signal)])
   } catch (error) {
     if (signal.aborted) return { is: 'unknown', why: `the check took more than ${LIMIT_MS / 1000} seconds` }
     const why = error instanceof KubectlError ? error.message.replace(/^error: /, '') : 'the check failed'
     return { is: 'unknown', why }
-  } finally {
-    abort()
   }
 }
 

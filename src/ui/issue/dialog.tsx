@@ -2,6 +2,7 @@
 
 import { flushSync, useEffect, useLayoutEffect, useRef, useState } from 'hono/jsx/dom'
 import type { Answer, Credential, Failure, Issued } from '../../client/client.ts'
+import { repeatsObstacle } from '../../client/obstacle.ts'
 import { ONLY_OWN_PASSWORD } from '../../core/recognized-phrases.ts'
 import { useWebUi } from '../context.ts'
 import { explainWrite } from '../failures.ts'
@@ -62,7 +63,7 @@ export function IssueDialog({ request, live, onAnswer, onClose }: DialogProps) {
         <Result
           title={titleAfter(verb, shown, progress.isIneffective)}
           issued={answer.value}
-          warnings={answer.warnings.filter((warning) => !warning.startsWith(ONLY_OWN_PASSWORD))}
+          warnings={answer.warnings.filter((warning) => isWorthShowing(warning, answer.value))}
           progress={progress}
           isStale={live.failure !== undefined}
           onClose={close}
@@ -71,6 +72,10 @@ export function IssueDialog({ request, live, onAnswer, onClose }: DialogProps) {
     </dialog>
   )
 }
+
+/** The dialog has said whose password it revokes. Its status shows an obstacle, and only for as long as that lasts. */
+const isWorthShowing = (warning: string, issued: Issued): boolean =>
+  !warning.startsWith(ONLY_OWN_PASSWORD) && !repeatsObstacle(warning, issued)
 
 /** The second click of a double click lands on whatever has appeared under the pointer, such as Done. */
 function ignoreDoubleClick(event: MouseEvent): void {

@@ -1,5 +1,6 @@
 /** Tracks a new password or a revocation until the engine has applied it. */
 import type { Credential, Issued } from '../../client/client.ts'
+import { findObstacle, lacksAccountSet } from '../../client/obstacle.ts'
 import { findApplied } from '../accounts/summary.ts'
 import type { Labelled } from '../tone.ts'
 
@@ -30,9 +31,8 @@ export function describeProgress({ verb, shown, issued }: Change, current: Crede
   if (issued.applied === false) return NO_EFFECT
   if (!current) return { tone: 'neutral', label: 'Stored, but the account can no longer be read' }
   const isOldRead = current.metadata.resourceVersion === shown.metadata.resourceVersion
-  // Without a wait, a response has a condition only if something blocks the revocation.
-  const isBlocked = issued.conditions !== undefined
-  if (isOldRead) return isBlocked ? STILL_WORKS : WAITING
+  const obstacle = findObstacle({ status: issued })
+  if (isOldRead) return obstacle ? { ...STILL_WORKS, detail: obstacle.message } : WAITING
 
   const { id, at, by, origin, overdue } = current.status.password
   const isOurs = at === issued.issuedAt && id === issued.id
@@ -42,11 +42,12 @@ export function describeProgress({ verb, shown, issued }: Change, current: Crede
   }
   if (overdue) return { tone: 'bad', label: 'The password has expired' }
 
-  const { status, reason, message: detail } = findApplied(current) ?? {}
+  const applied = findApplied(current)
+  const { status, reason, message: detail } = applied ?? {}
   if (status === 'True') return { ...describeApplied(verb, current), detail }
   if (status !== 'False')
     return { tone: 'neutral', label: 'Stored, but the engine does not report its status', detail }
-  if (isBlocked || reason === 'AccountSetMissing') return { ...STILL_WORKS, detail }
+  if (obstacle || lacksAccountSet(applied)) return { ...STILL_WORKS, detail }
   return { ...(reason === 'Pending' ? WAITING : NOT_APPLIED), detail }
 }
 

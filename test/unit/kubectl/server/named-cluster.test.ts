@@ -1,7 +1,7 @@
 /** A flag names a cluster, while the requests go to a server. */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { EXIT, KubectlError } from '../../../../src/kubectl/exit-codes.ts'
 import type { PluginVerb } from '../../../../src/kubectl/flags.ts'
 import { run } from '../../../../src/kubectl/run.ts'
@@ -13,6 +13,14 @@ import { statusOf } from '../fake-kubectl.ts'
 
 const apiVersion = 'core.cozystack.io/v1alpha1'
 const ITEMS = [mintedBy('li', 'only-here'), member('jane', 'janes'), team(), mintedBy('li', 'web')]
+
+/** Stands in for the timer, which could otherwise fire on a busy machine. */
+let timeLimit: AbortController
+
+beforeEach(() => {
+  timeLimit = new AbortController()
+  return vi.spyOn(AbortSignal, 'timeout').mockReturnValue(timeLimit.signal).mockRestore
+})
 
 type Cluster = (secret: string) => Response
 const withUid = (uid: string) => Response.json({ metadata: { uid } })
@@ -129,9 +137,8 @@ test('a command is checked before the password is minted, and not again in the c
 test.each(['the kubeconfig', 'the server', 'the cluster'])(
   'the check ends after three seconds if %s hangs',
   async (slow) => {
-    vi.useFakeTimers()
-    onTestFinished(() => void vi.useRealTimers())
-    const step = <T>(name: string, result: T) => new Promise<T>((resolve) => name !== slow && resolve(result))
+    const step = <T>(name: string, result: T) =>
+      new Promise<T>((resolve) => (name === slow ? setImmediate(() => timeLimit.abort()) : resolve(result)))
     const open = () => step('the kubeconfig', { fetch: () => step('the cluster', withUid('other')) })
     const named = findNamedCluster({
       url: 'https://staging',
@@ -140,11 +147,9 @@ test.each(['the kubeconfig', 'the server', 'the cluster'])(
       flags: ['--context=prod'],
       open,
     })
-    let warning: string | undefined
-    void named?.check(() => step('the server', ITEMS)).then((text) => (warning = text))
-    await vi.advanceTimersByTimeAsync(2999)
-    expect(warning).toBeUndefined()
-    await vi.advanceTimersByTimeAsync(1)
-    expect(warning).toMatch(/using the server https:\/\/staging .*more than 3 seconds/)
+    expect(await named?.check(() => step('the server', ITEMS))).toMatch(
+      /using the server https:\/\/staging .*more than 3 seconds/,
+    )
+    expect(AbortSignal.timeout).toHaveBeenCalledExactlyOnceWith(3000)
   },
 )
