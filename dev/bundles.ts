@@ -71,7 +71,7 @@ const OPTIONS: Readonly<Record<BundleName, BuildOptions>> = {
     target: 'es2024',
     conditions: ['workerd', 'worker', 'browser'],
     mainFields: ['module', 'main'],
-    external: ['node:crypto'],
+    external: ['cloudflare:workers', 'node:crypto'],
     plugins: [embedPageFiles],
   },
   client: { entryPoints: ['src/client/client.ts'], platform: 'neutral', target: 'es2022' },

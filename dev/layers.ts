@@ -91,4 +91,5 @@ export const LAYERS: Readonly<Record<string, string>> = {
   'cli.ts': ANYTHING,
   'node.ts': ANYTHING,
   'worker.ts': ANYTHING,
+  'cloudflare-workers.d.ts': '',
 }

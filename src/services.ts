@@ -71,14 +71,15 @@ export function createServices(
     waitsFor = () => undefined,
   }: Runtime,
 ): PlatformServices {
-  const { now, log, metrics } = deps
+  const { now, log, metrics, keepAlive } = deps
   const { audiences, issuers, clockToleranceSeconds } = settings
   const timeoutMs = settings.kubeTimeoutMs
   const kube = createKube({ send, timeoutMs, reportingInstance: instance, now, metrics, log })
-  const engines = createEngines({ kube, now, metrics, timeoutMs, canShareWatches })
+  const engines = createEngines({ kube, now, metrics, keepAlive, timeoutMs, canShareWatches })
   const definitions = createDefinitionLookup({
     kube,
     now,
+    keepAlive,
     maxAgeMs: settings.definitionsMaxAgeMs,
     timeoutMs: settings.kubeTimeoutMs,
     webhooks: createWebhooks({
@@ -110,7 +111,7 @@ export function createServices(
     authenticate: createAuthenticate([
       ...authenticators,
       authorizationHeader,
-      createJwtAuthenticator({ issuers, getFor, now, log, clockToleranceSeconds }),
+      createJwtAuthenticator({ issuers, getFor, now, log, keepAlive, clockToleranceSeconds }),
       createTokenReviewAuthenticator({ kube, audiences, log }),
     ]),
     authorize: createAuthorize({ kube }),

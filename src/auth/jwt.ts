@@ -9,7 +9,7 @@ import { callerFrom, unverifiedClaims } from './claims.ts'
 import { withoutSlash } from './issuer-url.ts'
 import { createKeySet, type KeySet, type Keys } from './key-set.ts'
 
-export interface JwtAuthenticatorOptions extends Pick<Deps, 'now' | 'log'> {
+export interface JwtAuthenticatorOptions extends Pick<Deps, 'now' | 'log' | 'keepAlive'> {
   readonly issuers: readonly IssuerConfig[]
   /** Returns an HTTP client that trusts this CA (PEM), or by default the runtime's CAs. */
   readonly getFor: (certificateAuthority: string | undefined) => Get
@@ -35,11 +35,12 @@ const WRONG_ALGORITHM = unauthenticated('its algorithm is not accepted')
  * only from the configured URLs: `jku`, `x5u` and `jwk` in a token's header are ignored.
  */
 export function createJwtAuthenticator(options: JwtAuthenticatorOptions): Authenticator {
-  const { issuers, getFor, now, log, timeoutMs = TIMEOUT_MS } = options
+  const { issuers, getFor, now, log, keepAlive, timeoutMs = TIMEOUT_MS } = options
   const clockTolerance = Math.min(options.clockToleranceSeconds ?? 30, MAX_CLOCK_TOLERANCE_SECONDS)
   const verifiers = new Map(
     issuers.map((issuer) => {
-      const keySet = createKeySet({ issuer, get: getFor(issuer.certificateAuthority), now, log, timeoutMs })
+      const get = getFor(issuer.certificateAuthority)
+      const keySet = createKeySet({ issuer, get, now, log, keepAlive, timeoutMs })
       return [issuer.url, createVerifier(issuer, keySet, now, clockTolerance)]
     }),
   )

@@ -23,7 +23,7 @@ export interface KeySet {
   readonly newerThan: (keys: Keys, signal?: AbortSignal) => Promise<Result<Keys | undefined>>
 }
 
-interface KeySetOptions extends Pick<Deps, 'now' | 'log'> {
+interface KeySetOptions extends Pick<Deps, 'now' | 'log' | 'keepAlive'> {
   readonly issuer: Pick<IssuerConfig, 'url' | 'discoveryUrl' | 'keySetUrl'>
   readonly get: Get
   /** For the discovery document and the key set together. */
@@ -49,11 +49,11 @@ const MAX_BYTES = 256 * 1024
  * does not fit: it reads the system clock, has no discovery, and leaves redirects and size limits to `fetch`.
  */
 export function createKeySet(options: KeySetOptions): KeySet {
-  const { issuer, now, log, timeoutMs } = options
+  const { issuer, now, log, keepAlive, timeoutMs } = options
   let loaded: { readonly keys: Keys; readonly since: number } | undefined
   let failed: { readonly why: string; readonly since: number } | undefined
   let refreshedAt: number | undefined
-  const share = createShare<Result<Keys>>({ now, timeoutMs })
+  const share = createShare<Result<Keys>>({ now, keepAlive, timeoutMs })
   const unavailable = (why: string) => fail({ reason: 'issuer_unavailable', issuer: issuer.url, why })
   async function read(): Promise<Result<Keys>> {
     const since = now()

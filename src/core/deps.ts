@@ -9,6 +9,8 @@ export interface Deps {
   readonly randomBytes: (length: number) => Uint8Array<ArrayBuffer>
   readonly log: Log
   readonly metrics: Metrics
+  /** Lets work that has started outlive the current request. Only a worker has it, because a process cancels nothing. */
+  readonly keepAlive?: ((work: Promise<unknown>) => void) | undefined
 }
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'

@@ -1,4 +1,5 @@
 import { createShare } from '../core/concurrency.ts'
+import type { Deps } from '../core/deps.ts'
 import { own, textAt } from '../core/json.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import { isFresh } from '../core/time-limit.ts'
@@ -34,9 +35,8 @@ export interface DefinitionLookup {
   readonly wereNone: () => boolean
 }
 
-interface LookupOptions {
+interface LookupOptions extends Pick<Deps, 'now' | 'keepAlive'> {
   readonly kube: Pick<Kube, 'listDefinitions'>
-  readonly now: () => number
   readonly maxAgeMs: number
   readonly timeoutMs: number
   /** By default, no webhook is called. */
@@ -51,12 +51,13 @@ interface LookupOptions {
 export function createDefinitionLookup({
   kube,
   now,
+  keepAlive,
   maxAgeMs,
   timeoutMs,
   webhooks = NO_WEBHOOKS,
 }: LookupOptions): DefinitionLookup {
   let cached: { readonly listedAt: number; readonly definitions: Definitions } | undefined
-  const share = createShare<Result<Definitions>>({ now, timeoutMs })
+  const share = createShare<Result<Definitions>>({ now, keepAlive, timeoutMs })
 
   async function read(options?: KubeCallOptions): Promise<Result<Definitions>> {
     const listedAt = now()

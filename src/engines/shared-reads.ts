@@ -30,7 +30,7 @@ export const keyOfList = ({ kind, namespace = '', name = '' }: Selection): strin
 
 const toSelector = ({ name }: Selection) => (name ? { fieldSelector: `metadata.name=${name}` } : {})
 
-export interface SharedReadOptions extends Pick<Deps, 'now'> {
+export interface SharedReadOptions extends Pick<Deps, 'now' | 'keepAlive'> {
   readonly kube: Pick<Kube, 'listEngineObjects' | 'watchEngineObjects' | 'getConfigMap' | 'serverNow'>
   readonly timeoutMs: number
   /** False in a worker, where a connection ends with the request that opened it. */
@@ -55,7 +55,8 @@ const REVIEW_MS = 30_000
 /** Each is a connection. */
 const MAX_WATCHES = 64
 
-export function createSharedReads({ kube, now, timeoutMs, canShareWatches }: SharedReadOptions) {
+export function createSharedReads({ kube, canShareWatches, ...sharing }: SharedReadOptions) {
+  const { now } = sharing
   const lists = new Map<string, Entry<Listed>>()
   const configMaps = new Map<string, Entry<Json | undefined>>()
   const followers = new Set<{ readonly scope: Scope; readonly onChange: () => void }>()
@@ -64,7 +65,7 @@ export function createSharedReads({ kube, now, timeoutMs, canShareWatches }: Sha
 
   function use<T>(entries: Map<string, Entry<T>>, key: string): Entry<T> {
     if (!entries.has(key)) dropIdle(entries, now() - IDLE_MS)
-    const entry = entries.get(key) ?? { usedAt: 0, readAt: 0, share: createShare({ now, timeoutMs }) }
+    const entry = entries.get(key) ?? { usedAt: 0, readAt: 0, share: createShare(sharing) }
     entry.usedAt = now()
     entries.set(key, entry)
     return entry

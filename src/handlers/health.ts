@@ -11,9 +11,9 @@ const PING_MS = 10_000
 export const livez = (): Response => text('ok')
 
 /** Ready when the runtime has loaded what it needs and the Kubernetes API responds. */
-export function readyz({ kube, waitsFor, deps: { now } }: Services) {
+export function readyz({ kube, waitsFor, deps: { now, keepAlive } }: Services) {
   // Probes are exempt from the request limit, so concurrent ones share one call.
-  const share = createShare<Awaited<ReturnType<Kube['ping']>>>({ now, timeoutMs: PING_MS })
+  const share = createShare<Awaited<ReturnType<Kube['ping']>>>({ now, keepAlive, timeoutMs: PING_MS })
   return async (c: Context<Env>): Promise<Response> => {
     const missing = waitsFor()
     if (missing !== undefined) return text(`not ready: ${missing}\n`, 503)

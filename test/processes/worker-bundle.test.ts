@@ -45,7 +45,7 @@ test('the worker has no front proxy code, and imports only node:crypto from Node
   expect(inputs).toContain('src/worker.ts')
   expect(inputs).toContain('src/auth/token-review.ts')
   expect(inputs.filter((path) => /front-proxy|request-header|node-|client-node/.test(path))).toEqual([])
-  expect(externals).toEqual(['dynamic-import node:crypto'])
+  expect(externals).toEqual(['dynamic-import node:crypto', 'import-statement cloudflare:workers'])
   expect(text).not.toMatch(/x-remote-/i)
 })
 

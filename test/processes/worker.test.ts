@@ -1,5 +1,4 @@
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import theWorker from '../../src/worker.ts'
 import { createAnchoring } from '../contract/anchoring.ts'
 import { createTenant, type Tenant } from '../contract/tenant.ts'
 import { startSandboxApiServer } from '../support/backends/sandbox-api-server.ts'
@@ -23,14 +22,19 @@ test('the worker loads without side effects, and its first request works', async
 })
 
 test('an invalid KUBE_TOKEN is reported without its value', async () => {
-  const logged = vi.spyOn(console, 'error').mockImplementation(() => undefined)
-  onTestFinished(() => logged.mockRestore())
+  const api = await startSandboxApiServer()
   const asked = vi.fn()
-  const env = { KUBE: { fetch: asked }, KUBE_TOKEN: 'c3RvcmVk\nc3RvcmVk' }
-  const context = { waitUntil: () => undefined }
-  const answer = await theWorker.fetch(new Request('https://mintonce.test/readyz'), env, context)
-  expect(answer.status).toBe(500)
-  expect(logged.mock.calls.flat().map((line) => JSON.parse(line))).toEqual([
+  const broken = await workerd({ ...api, asFunction: asked }, { KUBE_TOKEN: 'c3RvcmVk\nc3RvcmVk' })
+  onTestFinished(broken.stop)
+  expect((await broken.call('/readyz')).status).toBe(500)
+  await expect.poll(broken.logged).not.toBe('')
+  expect(
+    broken
+      .logged()
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line)),
+  ).toEqual([
     {
       level: 'error',
       event: 'misconfigured',

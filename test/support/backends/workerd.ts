@@ -3,6 +3,7 @@ import { bundleWorker, RUNTIME } from '../../../dev/bundle-worker.ts'
 import { fireCron } from '../../../dev/cron.ts'
 import { bindingTo } from '../../../dev/kube-binding.ts'
 import { ISOLATED, workerConfig } from '../../../dev/worker-config.ts'
+import type { Fetch } from '../../../src/core/deps.ts'
 import type { Backend } from '../../contract/backend.ts'
 import type { ApiServer } from './api-server.ts'
 import { sendLines } from './send-lines.ts'
@@ -14,10 +15,11 @@ export interface Workerd extends Backend {
   readonly cron: () => Promise<string>
 }
 
-/** Runs the bundled worker in workerd, with `KUBE` bound to a function in this process. */
+/** Runs the bundled worker in workerd, with `KUBE` bound to a function in this process. `internet` answers its other calls. */
 export async function workerd(
   api: ApiServer,
   settings: Readonly<Record<string, string>> = {},
+  internet?: Fetch,
 ): Promise<Workerd> {
   let output = ''
   const config = workerConfig({
@@ -28,7 +30,9 @@ export async function workerd(
     services: { KUBE: { type: 'fetcher', handler: bindingTo(api.asFunction) } },
   })
   const worker = new Miniflare({
-    workers: [{ config }],
+    workers: [
+      { config, dev: internet && { outboundService: { type: 'fetcher', handler: bindingTo(internet) } } },
+    ],
     ...ISOLATED,
     handleStructuredLogs: ({ message }) => {
       output += `${message}\n`
