@@ -4,6 +4,7 @@ metadata:
   name: mintonce
 spec:
   groups:
+    # knative/monitoring replaces the rules of this group. The other groups must not use metrics of the mint service.
     - name: mintonce
       rules:
         - alert: MintonceDown

@@ -24,6 +24,7 @@ const ADDITIONS = {
   'logins-knative': ['knative/logins'],
   operator: ['deploy/operator'],
   monitoring: ['deploy/monitoring'],
+  'monitoring-knative': ['knative/monitoring'],
 }
 
 const INSTALL_FILES = { ...VARIANTS, ...ADDITIONS }

@@ -49,6 +49,16 @@ test('on Knative, the mint service can neither create Secrets nor read HelmRelea
   await expect.poll(rights).toEqual([...COMMON, 'secrets [get list watch update]'].sort())
 })
 
+test('on Knative, the monitoring manifests install the alerts, and scrape only the controllers', async () => {
+  await page.run('#knative-monitoring')
+  const names = await succeed(plane, 'get servicemonitors,prometheusrules -n mintonce -o name'.split(' '))
+  expect(names.trim().split('\n')).toEqual([
+    'servicemonitor.monitoring.coreos.com/mintonce-logins',
+    'servicemonitor.monitoring.coreos.com/mintonce-operator',
+    'prometheusrule.monitoring.coreos.com/mintonce',
+  ])
+})
+
 test('for CredentialTemplates, the mint service can create Secrets and read HelmReleases, but cannot delete', async () => {
   await page.run('#install-on-cozystack')
   const more = [

@@ -1,7 +1,7 @@
 /** The chart's objects for monitoring, and its alerts in promtool. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, describe, expect, test } from 'vitest'
 import { DEGRADED_REASONS } from '../../dev/reference/tables/login.ts'
 import { scratchFolder } from '../../dev/release/common.ts'
 import { createLoginMetrics } from '../../src/controllers/logins/metrics.ts'
@@ -17,7 +17,15 @@ afterAll(() => scratch.remove())
 const render = await buildChart(scratch.path)
 const objects = await render(EVERYTHING)
 const plain = await render({})
-await writeFile(join(scratch.path, 'rules.json'), JSON.stringify(ofKind(objects, 'PrometheusRule')[0].spec))
+const onKnative = await render({ ...EVERYTHING, variant: 'knative' })
+
+const readInstallFile = async (name: string) =>
+  objectsIn(await readFile(join(scratch.path, `install-${name}.yaml`), 'utf8'))
+const writeRules = (file: string, from: readonly Anything[]) =>
+  writeFile(join(scratch.path, file), JSON.stringify(ofKind(from, 'PrometheusRule')[0].spec))
+await writeRules('rules.json', objects)
+await writeRules('knative-chart.json', onKnative)
+await writeRules('knative-kustomize.json', await readInstallFile('monitoring-knative'))
 
 const nameOf = ({ kind, metadata }: Anything) => `${kind}/${metadata.name}`
 const promtool = (line: string) => command('promtool', line.split(' '), { cwd: scratch.path })
@@ -33,7 +41,7 @@ test.each([
 })
 
 test('the chart has the objects of install-monitoring.yaml, with the templates of Prometheus intact', async () => {
-  const shipped = objectsIn(await readFile(join(scratch.path, 'install-monitoring.yaml'), 'utf8'))
+  const shipped = await readInstallFile('monitoring')
   expect(shipped).toHaveLength(7)
   expect(objects).toEqual(expect.arrayContaining([...shipped]))
 })
@@ -59,20 +67,16 @@ test.each(['standalone', 'platform-cert-manager'])('%s: each Deployment is scrap
   ])
 })
 
-test.each(['knative', 'platform-knative'])('%s rejects alerts', async (variant) => {
-  await expect(render({ variant, monitoring: { alerts: true } })).rejects.toThrow('remove monitoring.alerts')
-})
-
 test('every alert is valid, includes a remedy, and is documented', async () => {
-  expect(await promtool('check rules rules.json')).toMatchObject({ code: 0, stderr: '' })
-  const alerts = alertsIn(objects)
+  expect(await promtool('check rules rules.json knative-chart.json')).toMatchObject({ code: 0, stderr: '' })
+  const alerts = [...alertsIn(objects), ...alertsIn(onKnative)]
   for (const { labels, annotations } of alerts) {
     expect(['warning', 'critical']).toContain(labels.severity)
     expect(annotations.summary).toBeTruthy()
     expect(annotations.description).toMatch(/`mintonce doctor`.*troubleshooting.md/)
   }
   const documented = keysOf(await readPage('docs/reference/alerts.md'), /^`Mintonce/)
-  expect(alerts.map(({ alert }) => alert)).toEqual(documented)
+  expect([...new Set(alerts.map(({ alert }) => alert))]).toEqual(documented)
 })
 
 const DAY = 86_400
@@ -104,7 +108,9 @@ const certificate = (ends: string, lifetime: number, name = 'serving', pod = 'a'
 })
 
 /** What happens in 30 minutes, with one sample a minute, and the only alert that fires at the end. */
-const CASES: readonly (readonly [what: string, series: Record<string, string>, alert?: string])[] = [
+type Case = readonly [what: string, series: Record<string, string>, alert?: string]
+
+const CASES: readonly Case[] = [
   ['all pods go', { [INFO]: '1x20 stale' }, 'Down'],
   ['all pods go for three minutes', { [INFO]: '1x26 stale' }],
   ['one of two pods goes', pods('build_info', '1x10 stale')],
@@ -193,17 +199,26 @@ const CASES: readonly (readonly [what: string, series: Record<string, string>, a
 ]
 
 /** Asserts which alerts fire after 30 minutes. Each expected item has the values of `labels`, in Prometheus syntax. */
-async function expectFiring(series: object, labels: string, expected: readonly string[]): Promise<void> {
+async function expectFiringIn(
+  file: string,
+  series: object,
+  labels: string,
+  expected: readonly string[],
+): Promise<void> {
   const firing = {
     expr: `count by (${labels}) (ALERTS{alertstate="firing"})`,
     eval_time: '30m',
     exp_samples: expected.map((values) => ({ labels: `{${values}}`, value: 1 })),
   }
-  const input = Object.entries({ [INFO]: '1x30', ...series }).map(([series, values]) => ({ series, values }))
+  const input = Object.entries(series).map(([series, values]) => ({ series, values }))
   const tests = [{ interval: '1m', input_series: input, promql_expr_test: [firing] }]
-  await writeFile(join(scratch.path, 'test.json'), JSON.stringify({ rule_files: ['rules.json'], tests }))
+  await writeFile(join(scratch.path, 'test.json'), JSON.stringify({ rule_files: [file], tests }))
   expect(await promtool('test rules test.json')).toMatchObject({ code: 0, stderr: '' })
 }
+
+/** The same for the standard rules, while a pod of the mint service is running. */
+const expectFiring = (series: object, labels: string, expected: readonly string[]) =>
+  expectFiringIn('rules.json', { [INFO]: '1x30', ...series }, labels, expected)
 
 test.for(CASES)('%s', ([, series, alert]) =>
   expectFiring(series, 'alertname', alert ? [`alertname="Mintonce${alert}"`] : []),
@@ -251,3 +266,159 @@ test('only the alerts for an outage of the mint service or an application are cr
     'MintonceLoginOutage',
   ])
 })
+
+/**
+ * The series of kube-state-metrics for a CronJob. Their names and labels are from
+ * https://github.com/kubernetes/kube-state-metrics/blob/main/docs/metrics/workload/cronjob-metrics.md.
+ * `info` is 1 while the CronJob exists. `succeeded` is `status.lastSuccessfulTime` in seconds, which a new CronJob lacks.
+ */
+function cronJob(
+  info: string,
+  succeeded?: string,
+  { namespace = 'mintonce', name = 'mintonce-expiry', pod = 'a' } = {},
+) {
+  const labels = `namespace="${namespace}",cronjob="${name}",pod="${pod}"`
+  return {
+    [`kube_cronjob_info{${labels},schedule="* * * * *",concurrency_policy="Forbid",timezone="local"}`]: info,
+    ...(succeeded && { [`kube_cronjob_status_last_successful_time{${labels}}`]: succeeded }),
+  }
+}
+
+const EVERY_MINUTE = '0+60x30'
+const CONTROLLERS = {
+  [OPERATOR]: '1x30',
+  [WATCHES]: '1x30',
+  [helper('a')]: '1x30',
+  ...pods('login_helper_ready', '1x30'),
+}
+
+/** The mint service has no series, unless a case gives it some. */
+const KNATIVE_CASES: readonly Case[] = [
+  ['the mint service is scaled to zero', { ...CONTROLLERS, ...cronJob('1x30', EVERY_MINUTE) }],
+  [
+    'the mint service had its own scrape job, and scales to zero',
+    { [INFO]: '1x5 stale', ...TIMER, ...looks('0x5 stale') },
+  ],
+  ['neither controller is installed', cronJob('1x30', EVERY_MINUTE)],
+  ['only the operator is installed', { [OPERATOR]: '1x30', [WATCHES]: '1x30' }],
+  [
+    'the operator is scaled to zero',
+    { ...CONTROLLERS, [OPERATOR]: '1x5 stale', [WATCHES]: '1x5 stale' },
+    'OperatorDown',
+  ],
+  [
+    'the operator crashes',
+    { ...CONTROLLERS, [OPERATOR]: '1x5 0x24', [WATCHES]: '1x5 stale' },
+    'OperatorDown',
+  ],
+  ['the operator has never started', { [OPERATOR]: '0x30' }, 'OperatorDown'],
+  ['the Login controller crashes', { [helper('a')]: '1x5 0x24' }, 'LoginsDown'],
+  ['the CronJob keeps failing', cronJob('1x30', '0+60x10 600x19'), 'ExpiryJobFailing'],
+  ['the CronJob has never succeeded', cronJob('1x30'), 'ExpiryJobFailing'],
+  ['the CronJob was installed five minutes ago, and has not run yet', cronJob('_x25 1x5')],
+  ['the CronJob has failed for five minutes', cronJob('1x30', '0+60x25 1500x4')],
+  ['the CronJob recovers', cronJob('1x30', '0x28 1740 1800')],
+  ['each run of the CronJob takes two minutes', cronJob('1x30', '-120+60x30')],
+  ['kube-state-metrics is not installed', CONTROLLERS],
+  ['kube-state-metrics stops', cronJob('1x5 stale', '0+60x5 stale')],
+  [
+    'kube-state-metrics gets a new pod while the CronJob fails',
+    { ...cronJob('1x25 stale', '0x25 stale'), ...cronJob('_x26 1x4', '_x26 0x4', { pod: 'b' }) },
+    'ExpiryJobFailing',
+  ],
+  [
+    'another CronJob fails',
+    { ...cronJob('1x30', EVERY_MINUTE), ...cronJob('1x30', '0x30', { name: 'backup' }) },
+  ],
+  [
+    'only a CronJob with the same name in another namespace succeeds',
+    { ...cronJob('1x30'), ...cronJob('1x30', EVERY_MINUTE, { namespace: 'shop' }) },
+    'ExpiryJobFailing',
+  ],
+]
+
+describe('on Knative', () => {
+  test.for(KNATIVE_CASES)('%s', async ([, series, alert]) => {
+    for (const file of ['knative-kustomize.json', 'knative-chart.json'])
+      await expectFiringIn(file, series, 'alertname', alert ? [`alertname="Mintonce${alert}"`] : [])
+  })
+
+  test('the alerts of the controllers are the standard ones, at the same indexes', () => {
+    const [standard, knative] = [objects, onKnative].map((each) =>
+      ofKind(each, 'PrometheusRule')[0].spec.groups.slice(1),
+    )
+    expect(knative).toEqual(standard)
+  })
+
+  test('the alert for the CronJob names the one that is installed', () => {
+    const [{ metadata }] = ofKind(onKnative, 'CronJob')
+    expect(alertsIn(onKnative)[0].expr).toContain(
+      `{namespace="${metadata.namespace}",cronjob="${metadata.name}"}`,
+    )
+  })
+
+  test.for(['knative', 'platform-knative'])(
+    'the chart for %s adds the objects of install-monitoring-knative.yaml',
+    async (variant) => {
+      const before = (await render({ ...EVERYTHING, variant, monitoring: null })).map(nameOf)
+      const added = (await render({ ...EVERYTHING, variant })).filter(
+        (each) => !before.includes(nameOf(each)),
+      )
+      expect(new Set(added)).toEqual(new Set(await readInstallFile('monitoring-knative')))
+    },
+  )
+
+  test('the chart scrapes no controller that it does not install', async () => {
+    const rendered = await render({ ...EVERYTHING, variant: 'knative', logins: { enabled: false } })
+    expect(ofKind(rendered, 'ServiceMonitor').map(nameOf)).toEqual(['ServiceMonitor/mintonce-operator'])
+  })
+
+  const withKustomize = async () =>
+    (
+      await Promise.all(['knative', 'logins-knative', 'operator', 'monitoring-knative'].map(readInstallFile))
+    ).flat()
+
+  describe.for([
+    ['the chart', async () => onKnative],
+    ['kustomize', withKustomize],
+  ] as const)('with %s', ([, install]) => {
+    test('only the two controllers are scraped', async () => {
+      const installed = await install()
+      expect(jobsIn([...installed, ...knativeRevision(installed)])).toEqual([
+        { job: 'mintonce-logins-metrics', deployment: 'mintonce-logins', honorLabels: true },
+        { job: 'mintonce-operator-metrics', deployment: 'mintonce-operator', honorLabels: true },
+      ])
+    })
+
+    test('the NetworkPolicy of each controller admits the monitoring namespace to its metrics', async () => {
+      const installed = await install()
+      for (const { metadata, spec } of ofKind(installed, 'Deployment')) {
+        const policy = ofKind(installed, 'NetworkPolicy').find((each) => each.metadata.name === metadata.name)
+        const namespaceSelector = {
+          matchExpressions: [{ operator: 'In', values: expect.arrayContaining(['monitoring']) }],
+        }
+        expect(spec.template.metadata.labels).toMatchObject(policy.spec.podSelector.matchLabels)
+        expect(policy.spec.ingress).toMatchObject([
+          { from: [{ namespaceSelector }], ports: [{ port: 'metrics' }] },
+        ])
+      }
+      expect.assertions(4)
+    })
+  })
+})
+
+/** A Service and a Deployment with the labels of the Knative Service, and a port that a ServiceMonitor could select. */
+function knativeRevision(installed: readonly Anything[]): readonly Anything[] {
+  const { metadata, spec } = installed.find(({ apiVersion }) => apiVersion === 'serving.knative.dev/v1')
+  const { labels } = spec.template.metadata
+  const revision = { ...metadata, labels: { ...metadata.labels, ...labels } }
+  const ports = [{ name: 'metrics', targetPort: 'metrics' }]
+  return [
+    { kind: 'Service', metadata: revision, spec: { selector: labels, ports } },
+    {
+      kind: 'Deployment',
+      metadata: revision,
+      spec: { template: { metadata: { labels }, spec: { containers: [{ ports }] } } },
+    },
+  ]
+}

@@ -22,11 +22,19 @@ import { succeed } from '../support/control-plane/stand-ins.ts'
 import type { Anything } from '../support/kube.ts'
 import { readText } from '../support/pages/page.ts'
 import { type RunningEntry, startEntry } from '../support/processes/entry.ts'
-import { inPlaceAsCurrentUser } from '../support/processes/place.ts'
 import { freePorts } from '../support/processes/ports.ts'
 import { startProgram } from '../support/processes/program.ts'
 import { builtFile } from '../support/tools/own-build.ts'
-import { alertsIn, buildChart, EVERYTHING, installPrometheus, jobsIn, ofKind } from './prometheus.ts'
+import {
+  alertsIn,
+  buildChart,
+  EVERYTHING,
+  installPrometheus,
+  jobsIn,
+  ofKind,
+  type Prometheus,
+  startPrometheus,
+} from './prometheus.ts'
 
 const SOON = { timeout: 60_000, interval: 250 }
 const SETTINGS = { MINTONCE_METRICS_PORT: '0', MINTONCE_EXPIRY: 'timer' }
@@ -35,19 +43,12 @@ const running = new AsyncDisposableStack()
 let place: Place
 let shop: Shop
 let objects: readonly Anything[]
-let address: string
+let prometheus: Prometheus
 
 const inFolder = (name: string) => join(place.plane.folder, name)
 const metricsPort = ({ output }: RunningEntry) => /"metrics_listening".*?"port":(\d+)/.exec(output())?.[1]
 
-async function ask(path: string): Promise<Anything> {
-  const { data, error }: Anything = await (await fetch(`http://${address}/api/v1/${path}`)).json()
-  if (error) throw new Error(error)
-  return data
-}
-const query = async (expr: string): Promise<readonly Anything[]> =>
-  (await ask(`query?${new URLSearchParams({ query: expr })}`)).result
-const values = async (expr: string) => (await query(expr)).map(({ value }) => Number(value[1]))
+const values = (expr: string) => prometheus.values(expr)
 
 /** A replica that signs its own certificates, each for a minute. */
 async function startSelfSigned(tokenFile: string): Promise<RunningEntry> {
@@ -77,9 +78,9 @@ async function startController(command: string, kubeconfig: string) {
 }
 
 const startedAlerts = async () =>
-  (await ask('alerts')).alerts.map(({ annotations }: Anything) => annotations.summary)
+  (await prometheus.alerts()).map(({ annotations }: Anything) => annotations.summary)
 
-async function startPrometheus(ports: Anything, tokenFile: string) {
+function startScraping(ports: Anything, tokenFile: string) {
   const jobs = jobsIn(objects).map(({ job, deployment, honorLabels }) => ({
     job_name: job,
     honor_labels: honorLabels,
@@ -96,19 +97,8 @@ async function startPrometheus(ports: Anything, tokenFile: string) {
     bearer_token_file: tokenFile,
     static_configs: [{ targets: [new URL(place.plane.url).host] }],
   }
-  await writeFile(inFolder('rules.json'), JSON.stringify(ofKind(objects, 'PrometheusRule')[0].spec))
-  const config = {
-    global: { scrape_interval: '2s', evaluation_interval: '1s' },
-    rule_files: [inFolder('rules.json')],
-    scrape_configs: [...jobs, kubeApiServer],
-  }
-  await writeFile(inFolder('prometheus.json'), JSON.stringify(config))
-  address = `127.0.0.1:${(await freePorts(1))[0]}`
-  await inPlaceAsCurrentUser('prometheus', ({ serve, close }) => {
-    running.defer(close)
-    const flags = [`--config.file=${inFolder('prometheus.json')}`, `--web.listen-address=${address}`]
-    return serve('prometheus', [...flags, '--storage.tsdb.path=data'], { answers: () => query('1') })
-  })
+  const rules = ofKind(objects, 'PrometheusRule')[0].spec
+  return startPrometheus({ folder: place.plane.folder, rules, jobs: [...jobs, kubeApiServer] }, running)
 }
 
 beforeAll(async () => {
@@ -135,7 +125,7 @@ beforeAll(async () => {
     'mintonce-logins': [await startController('deliver', place.kubeconfig)],
     'mintonce-operator': [await startController('operator', plane.kubeconfig)],
   }
-  await startPrometheus(ports, tokenFile)
+  prometheus = await startScraping(ports, tokenFile)
   await vi.waitFor(async () => expect(await values('sum(up)')).toEqual([5]), SOON)
 })
 afterAll(() => running.disposeAsync())

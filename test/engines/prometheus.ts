@@ -1,10 +1,13 @@
 /** What the chart renders for monitoring, and the programs that read it. */
-import { dirname } from 'node:path'
+import { writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
 import { vi } from 'vitest'
 import { IMAGE, writeManifests } from '../../dev/release/manifests.ts'
 import { objectsIn } from '../support/control-plane/shipped.ts'
 import type { Anything } from '../support/kube.ts'
 import { succeed } from '../support/processes/command.ts'
+import { inPlaceAsCurrentUser } from '../support/processes/place.ts'
+import { freePorts } from '../support/processes/ports.ts'
 import { fromDebian } from '../support/tools/debian.ts'
 import { installed } from '../support/tools/path.ts'
 import { program } from '../support/tools/programs.ts'
@@ -18,6 +21,49 @@ export const EVERYTHING = {
 /** From Debian, because conda-forge's package has no promtool. */
 export async function installPrometheus(): Promise<void> {
   if (!installed('prometheus') || !installed('promtool')) await fromDebian(['prometheus'])
+}
+
+interface Setup {
+  /** Where the configuration is written. */
+  readonly folder: string
+  /** The `spec` of a PrometheusRule. */
+  readonly rules: object
+  readonly jobs: readonly object[]
+}
+
+export type Prometheus = Awaited<ReturnType<typeof startPrometheus>>
+
+/** Starts Prometheus on loopback. It stops when `running` is disposed of. */
+export async function startPrometheus({ folder, rules, jobs }: Setup, running: AsyncDisposableStack) {
+  const [rulesFile, configFile] = [join(folder, 'rules.json'), join(folder, 'prometheus.json')]
+  const global = { scrape_interval: '2s', evaluation_interval: '1s' }
+  await writeFile(rulesFile, JSON.stringify(rules))
+  await writeFile(configFile, JSON.stringify({ global, rule_files: [rulesFile], scrape_configs: jobs }))
+  const address = `127.0.0.1:${(await freePorts(1))[0]}`
+
+  async function ask(path: string): Promise<Anything> {
+    const { data, error }: Anything = await (await fetch(`http://${address}/api/v1/${path}`)).json()
+    if (error) throw new Error(error)
+    return data
+  }
+  async function values(query: string): Promise<readonly number[]> {
+    const { result } = await ask(`query?${new URLSearchParams({ query })}`)
+    return result.map(({ value }: Anything) => Number(value[1]))
+  }
+
+  await inPlaceAsCurrentUser('prometheus', ({ serve, close }) => {
+    running.defer(close)
+    const flags = [`--config.file=${configFile}`, `--web.listen-address=${address}`]
+    return serve('prometheus', [...flags, '--storage.tsdb.path=data'], { answers: () => values('vector(1)') })
+  })
+  /** The alerts that are pending or firing. */
+  const alerts = async (): Promise<readonly Anything[]> => (await ask('alerts')).alerts
+  /** The time by which every group of rules was last evaluated. */
+  async function evaluatedAt(): Promise<number> {
+    const { groups } = await ask('rules')
+    return Math.min(...groups.map(({ lastEvaluation }: Anything) => Date.parse(lastEvaluation)))
+  }
+  return { values, alerts, evaluatedAt }
 }
 
 /** Builds the chart in `folder`. Returns a function that renders it. */

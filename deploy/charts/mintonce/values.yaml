@@ -109,6 +109,7 @@ ui:
 
 monitoring:
   # serviceMonitor and alerts require the Prometheus Operator. The dashboard is a ConfigMap for the Grafana sidecar.
+  # On Knative, they cover the controllers and the expiry CronJob, but not the mint service.
   serviceMonitor: false
   alerts: false
   dashboard: false

@@ -1,4 +1,4 @@
-/** The `expr` of each alert in deploy/monitoring/alerts.yaml, in words. The page takes `for` and the severity from that file. */
+/** The `expr` of each alert in deploy/monitoring and knative/monitoring, in words. The page takes `for` and the severity from there. */
 export const ALERT_CONDITIONS: Readonly<Record<string, string>> = {
   MintonceDown: 'Prometheus cannot scrape any mint service pod',
   MintonceUnavailable:
@@ -31,4 +31,6 @@ export const ALERT_CONDITIONS: Readonly<Record<string, string>> = {
     'The schedule of a Login should have replaced its password more than 7 days ago, even if the schedule is suspended. Logins without a schedule never trigger it',
   MintonceAdminPasswordOld:
     '[`mintonce rotate-admin`](../databases/rotating-the-admin-password.md) last changed an admin password more than 35 days ago. Passwords that it has never rotated do not trigger it',
+  MintonceExpiryJobFailing:
+    'Only on Knative. The `mintonce-expiry` CronJob exists, but has not succeeded in the last 3 minutes. This alert requires kube-state-metrics',
 }

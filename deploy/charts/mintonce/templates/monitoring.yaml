@@ -1,16 +1,14 @@
-{{- /* Selects objects from the kustomize output for deploy/monitoring. After --reuse-values, any key may be missing. */}}
+{{- /* Selects objects from the kustomize output for deploy/monitoring or knative/monitoring. After --reuse-values, any key may be missing. */}}
 {{- $monitoring := .Values.monitoring | default dict }}
 {{- $installed := dict "logins" (.Values.logins | default dict).enabled "operator" (.Values.operator | default dict).enabled }}
 {{- $switches := dict "Service" "serviceMonitor" "ServiceMonitor" "serviceMonitor" "PrometheusRule" "alerts" "ConfigMap" "dashboard" }}
+{{- $manifests := .Files.Get (hasSuffix "knative" .Values.variant | ternary "manifests/monitoring-knative.yaml" "manifests/monitoring.yaml") }}
 
-{{- range .Files.Get "manifests/monitoring.yaml" | splitList "\n---\n" }}
+{{- range splitList "\n---\n" $manifests }}
 {{- with fromYaml . }}
   {{- $switch := get $switches .kind }}
   {{- $program := .metadata.name | trimPrefix "mintonce-" | trimSuffix "-metrics" }}
   {{- if and (get $monitoring $switch) (or (not (hasKey $installed $program)) (get $installed $program)) }}
-    {{- if hasSuffix "knative" $.Values.variant }}
-      {{- fail (printf "the variant %s scales to zero and serves no metrics: remove monitoring.%s, or choose a variant without Knative" $.Values.variant $switch) }}
-    {{- end }}
     {{- if eq .kind "ServiceMonitor" "PrometheusRule" }}
       {{- $_ := mergeOverwrite .metadata.labels ($monitoring.labels | default dict) }}
     {{- end }}

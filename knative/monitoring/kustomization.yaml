@@ -1,0 +1,13 @@
+# Scraping, alerts and a dashboard for mintonce on Knative: kubectl apply -k knative/monitoring
+# Requires the Prometheus operator. Use an overlay to add the labels that your Prometheus selects. See docs/operations/monitoring.md.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - ../../deploy/monitoring
+patches:
+  # The mint service scales to zero, so only the controllers are scraped.
+  - target: {kind: ServiceMonitor, name: mintonce-apiserver}
+    patch: |
+      {$patch: delete, kind: Any, metadata: {name: any}}
+  - target: {kind: PrometheusRule, name: mintonce}
+    path: alerts.patch.yaml
