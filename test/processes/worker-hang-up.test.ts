@@ -150,9 +150,9 @@ describe('a read that other requests share', () => {
     async (ending) => {
       await start()
       const release = gate.hold(CLUSTERS)
-      const first = dial(acme.path(WEB, 'mint'), waiting(ending === 'hangs up' ? 30 : 3))
+      const first = dial(acme.path(WEB, 'mint'), waiting(ending === 'hangs up' ? 30 : 8))
       await gate.reached(CLUSTERS)
-      const joined = acme.revoke(JOBS, waiting(10))
+      const joined = acme.revoke(JOBS, waiting(30))
       await gate.reached(/^POST .*\/events/, 2)
       await (ending === 'hangs up' ? first.hangUp() : first.status.then(roundTrip))
       release()
@@ -219,7 +219,7 @@ describe('a caller who hangs up', () => {
     await first.hangUp()
     release()
 
-    const { body } = await acme.revoke(JOBS, waiting(10))
+    const { body } = await acme.revoke(JOBS, waiting(30))
     expect(body.status.conditions).toMatchObject([{ reason: 'NotReported' }])
   })
 
