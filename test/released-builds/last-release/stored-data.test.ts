@@ -4,7 +4,7 @@ import { startMariadb } from '../../support/databases/mysql.ts'
 import { startPostgresql } from '../../support/databases/postgresql.ts'
 import { LAST_RELEASE } from '../../support/tools/releases.ts'
 import { buildReleases } from '../builds.ts'
-import { checkFormat10 } from '../checks/format-10.ts'
+import { checkFormat11 } from '../checks/format-11.ts'
 import { startRealCluster } from '../control-plane.ts'
 import { onDemand } from '../on-demand.ts'
 
@@ -16,4 +16,4 @@ const servers = {
   mariadb: onDemand(startMariadb),
 }
 
-describe('format 10', () => checkFormat10(LAST_RELEASE, cluster, servers))
+describe('format 11', () => checkFormat11(LAST_RELEASE, cluster, servers))
