@@ -37,7 +37,7 @@ export const USUAL_FILES: Readonly<Record<string, readonly string[]>> = {
   unit: ['**/*'],
   sandbox: ['**/*'],
   processes: ['**/!(overload|dev-worker)'],
-  'released-builds': ['last-release/!(stored-data)', 'upgrading/from-0.9.0'],
+  'released-builds': ['last-release/!(stored-data)', 'upgrading/from-0.10.0'],
   'control-plane': [
     ...LOCAL_FILES['control-plane'].filter((name) => !['logins-process', 'operations'].includes(name)),
     'availability/outcomes/single-events',
@@ -67,7 +67,7 @@ export const LONGEST_FILES: readonly string[] = [
   'engines/import/clients',
   'engines/remedies',
   'released-builds/earlier-releases/formats-8-and-9',
-  'released-builds/upgrading/from-0.9.0',
+  'released-builds/upgrading/from-0.10.0',
   'control-plane/contract-bundle',
   'control-plane/availability/outcomes/single-events',
   'control-plane/availability/outcomes/pairs',

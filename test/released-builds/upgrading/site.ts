@@ -82,7 +82,11 @@ export async function changeSpec(site: Site, change: (spec: Anything) => void): 
   await expect.poll(() => readReady(site, pathOf(site)), SOON).toMatchObject({ status: 'True' })
 }
 
-export async function mint({ cluster, name }: Site, entry: string, flags = ''): Promise<Login> {
+export async function mint(
+  { cluster, name }: Site,
+  entry: string,
+  flags = '',
+): Promise<Login & { readonly id: string }> {
   return JSON.parse(await cluster.run(`kubectl mint -n db ${name}.${entry} ${flags} --wait -o json`)).status
 }
 
