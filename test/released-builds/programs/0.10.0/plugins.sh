@@ -11,8 +11,8 @@ holds '.status.slot > 0'
 expect 0 "^$PASSWORD$" kubectl mint store.support --parallel --wait=0 -- printenv PGPASSWORD
 slots_are '["Minted", "Revoked"]'
 
-echo root >token
-expect 0 '' kubectl revoke --person jane@example.org --server "$HTTP" --token-file token
+echo root >caller.token
+expect 0 '' kubectl revoke --person jane@example.org --server "$HTTP" --token-file caller.token
 slots_are '["Revoked", "Revoked"]'
 
 # The release does not name this account Secret in valuesFrom.

@@ -4,12 +4,12 @@ web=(-n tenant-acme orders.web)
 secure=(--server "$HTTPS" --group credentials.cozystack.io)
 mints() { expect 0 "^$PASSWORD$" kubectl-mint "${web[@]}" -o password "$@"; }
 utf16() { node -p 'fs.writeFileSync(process.argv[2], `\ufeff${fs.readFileSync(process.argv[1])}`.replaceAll("\n", "\r\n"), "utf16le")' "$@" >stderr; }
-echo tenant-admin >token
+echo tenant-admin >caller.token
 
 printf '\xef\xbb\xbftenant-admin\r\n' >token.windows
 { echo 'subject=CN = ca'; sed 's/$/\r/' ca.crt; } >ca.windows
 mints "${secure[@]}" --token-file token.windows --ca-file ca.windows
-utf16 token token.utf16
+utf16 caller.token token.utf16
 utf16 ca.crt ca.utf16
 MINTONCE_SERVER=$HTTPS MINTONCE_TOKEN_FILE=token.utf16 MINTONCE_CA_FILE=ca.utf16 MINTONCE_API_GROUP=credentials.cozystack.io mints
 MINTONCE_SERVER=$SILENT MINTONCE_TOKEN_FILE=absent mints --server "$HTTP//" --token-file <(echo tenant-admin)
@@ -17,16 +17,16 @@ MINTONCE_TOKEN_FILE=absent MINTONCE_CA_FILE=absent mints --kubeconfig tenant.yam
 
 # fails CODE FLAGS...
 fails() { expect "$1" '^$' kubectl-revoke "${web[@]}" "${@:2}"; }
-fails 2 --server "${HTTP#http://}" --token-file token
-fails 2 --server "$HTTP/apis/core.cozystack.io/v1alpha1" --token-file token
+fails 2 --server "${HTTP#http://}" --token-file caller.token
+fails 2 --server "$HTTP/apis/core.cozystack.io/v1alpha1" --token-file caller.token
 fails 2 --server "$HTTP" --token-file absent
 fails 3 --server "$HTTP" --token-file /dev/null
 fails 3 --server "$HTTP" --token-file <(echo unknown)
-fails 1 "${secure[@]}" --token-file token
-expect 0 revoked kubectl-revoke "${web[@]}" "${secure[@]}" --token-file token --ca-file ca.crt
+fails 1 "${secure[@]}" --token-file caller.token
+expect 0 revoked kubectl-revoke "${web[@]}" "${secure[@]}" --token-file caller.token --ca-file ca.crt
 
 # Exit code 1 shows that the flags were accepted, because a usage error has code 2. cluster/ has rotate and doctor.
-direct=(--server "$HTTP" --token-file token --ca-file ca.crt)
+direct=(--server "$HTTP" --token-file caller.token --ca-file ca.crt)
 for step in prepare finish; do expect 1 '' mintonce import $step absent "${direct[@]}" --kubeconfig cluster.yaml; done
 
 exec {log}< <(exec mintonce ui "${direct[@]}" -n tenant-acme --no-browser 2>&1)
