@@ -44,6 +44,7 @@ export const USUAL_FILES: Readonly<Record<string, readonly string[]>> = {
     'availability/restore',
     'leak',
     'operator-process',
+    'revocations/revocations',
   ],
   engines: ['account-sets/*', 'import/{mysql,postgresql}', 'kubectl-clients', 'minted'],
   browser: ['bundles', 'sandbox'],
@@ -73,6 +74,7 @@ export const LONGEST_FILES: readonly string[] = [
   'control-plane/availability/outcomes/pairs',
   'control-plane/availability/restore',
   'control-plane/leak',
+  'control-plane/revocations/revocations',
   'control-plane/unavailable-replica',
   'processes/client-package',
 ].map((name) => `test/${name}.test.ts`)
