@@ -23,10 +23,12 @@ export function createChangeLog() {
   /** By username: the version of the user's Secrets (`versionOf`) that a sweep could not apply. */
   const unfinished = new Map<string, string>()
   let lastGeneration: number | undefined
+  /** Whether the last sweep had to revoke a dual password, whose user may therefore still be locked. */
+  let hadLockout = false
 
   /**
    * Chooses the priority of a sweep. Only the first attempt at a change is urgent, so that retries that keep failing do not
-   * overtake other work.
+   * overtake other work. The exception is a retry during a lockout, which would otherwise wait for as long as neighbors mint.
    */
   function prioritize(
     users: readonly DesiredUser[],
@@ -39,7 +41,12 @@ export function createChangeLog() {
     const hasNewPassword =
       stopWaiting?.aborted && unapplied.some((user) => unfinished.get(user.username) !== versionOf(user))
     const hasNewSpec = lastGeneration !== undefined && generation !== lastGeneration
-    return hasNewPassword || hasNewSpec ? 'change' : 'routine'
+    return hasNewPassword || hasNewSpec || hadLockout ? 'change' : 'routine'
+  }
+
+  function recordLocks(users: readonly DesiredUser[], hasLockout: boolean): void {
+    record(locked, listRevokes(users))
+    hadLockout = hasLockout
   }
 
   function recordAttempt({ users, results }: Swept, { generation }: ReconcileOptions): void {
@@ -54,7 +61,7 @@ export function createChangeLog() {
   return {
     prioritize,
     recordAttempt,
-    recordLocks: (users: readonly DesiredUser[]) => record(locked, listRevokes(users)),
+    recordLocks,
     needsConfirmation: (swept: Swept) => lacksAny(confirmed, appliedRevokes(swept)),
     recordConfirmation: (swept: Swept) => record(confirmed, appliedRevokes(swept)),
   }

@@ -14,14 +14,15 @@ function serveAll(tickets: Record<string, Partial<Ticket>>): readonly string[] {
   return served
 }
 
-test('locks come first, then changes, and then routine work from the oldest to the newest', () => {
+test('locks come first, then unlocks and changes, and then routine work from the oldest to the newest', () => {
   const tickets = {
     older: {},
     change: { priority: 'change' },
     retry: {},
+    unlock: { priority: 'unlock' },
     lock: { priority: 'lock' },
   } as const
-  expect(serveAll(tickets)).toEqual(['lock', 'change', 'older', 'retry'])
+  expect(serveAll(tickets)).toEqual(['lock', 'unlock', 'change', 'older', 'retry'])
 })
 
 test('work inherits the priority of the reconciliation that waits for it', () => {

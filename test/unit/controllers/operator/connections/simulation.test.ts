@@ -3,7 +3,13 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { sampled } from '../../../../sizes.ts'
 import { pick, type Random, seeded } from '../../../../support/fuzz/http.ts'
 import { sized } from '../../../../support/soak.ts'
-import { RESYNC_MS, type SimulatedSet, type Simulation, startSimulation } from './simulation/operator.ts'
+import {
+  RESYNC_MS,
+  type SetOptions,
+  type SimulatedSet,
+  type Simulation,
+  startSimulation,
+} from './simulation/operator.ts'
 import { REJECTION_MS } from './simulation/server.ts'
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }))
@@ -17,9 +23,13 @@ const pass = (milliseconds: number) => vi.advanceTimersByTimeAsync(milliseconds)
 const times = <T>(length: number, create: (index: number) => T) =>
   Array.from({ length }, (_, index) => create(index))
 
-function addWorking({ server, addSet }: Simulation, username = 'mintonce', hasReplica = false): SimulatedSet {
+function addWorking(
+  { server, addSet }: Simulation,
+  username = 'mintonce',
+  options?: SetOptions,
+): SimulatedSet {
   server.passwords.set(username, 'right')
-  return addSet({ username, password: 'right' }, hasReplica)
+  return addSet({ username, password: 'right' }, options)
 }
 
 async function expectLock(set: SimulatedSet, withinMs = LOCK_MS.usual): Promise<void> {
@@ -101,11 +111,16 @@ describe('beside 20 neighbors whose logins fail slowly and who have revoked a pa
 })
 
 describe('on a full server', () => {
-  test.each([4, 20])(
-    'a lock waits neither for %i stuck neighbors nor behind its own check',
-    async (count) => {
+  test.each([
+    [4, false],
+    [20, false],
+    [20, true],
+  ])(
+    'a lock waits neither for %i stuck neighbors (dual passwords: %s) nor behind its own check',
+    async (count, isDual) => {
       const simulation = startSimulation()
-      const [set, neighbors] = [addWorking(simulation), times(count, () => addWorking(simulation))]
+      const set = addWorking(simulation, 'mintonce', { engine: 'mariadb' })
+      const neighbors = times(count, () => addWorking(simulation, 'mintonce', { engine: 'mariadb', isDual }))
       await pass(10_000)
       simulation.server.isFull = true
       for (const neighbor of neighbors) {
@@ -171,6 +186,88 @@ test('connections that were dropped silently delay a lock by at most five second
   expect(sets.filter((set) => set.isOverdue())).toEqual([])
 })
 
+describe('on a distant server, the lockout of a dual password', () => {
+  const DELAYS = { callMs: 100, loginMs: 700 }
+  const POLL_MS = 50
+  /** The times between the start of the neighbors' work and the revocation. */
+  const PHASES_MS = [0, 300, 1100, 2600]
+  const LIMIT_MS = 60_000
+
+  interface Scene {
+    readonly neighbors: number
+    readonly isFull?: boolean
+    /** Runs every `POLL_MS`, with the time since the neighbors began. */
+    readonly act: (neighbors: readonly SimulatedSet[], elapsedMs: number) => void
+    /** The user's session survives its termination for this long after the revocation. */
+    readonly stuckMs?: number
+  }
+
+  const keepMinting: Scene['act'] = (neighbors) => {
+    for (const neighbor of neighbors) if (neighbor.isIdle()) neighbor.mint()
+  }
+  const revokeEvery =
+    (intervalMs: number): Scene['act'] =>
+    (neighbors, elapsedMs) =>
+      neighbors[elapsedMs / intervalMs]?.revoke()
+
+  /** Revokes one of two passwords, and returns for how long the user was locked. Expects prompt locks throughout. */
+  async function measureLockout({ neighbors: count, isFull = false, act, stuckMs = 0 }: Scene, phaseMs = 0) {
+    const simulation = startSimulation()
+    const { server, locks } = simulation
+    const set = addWorking(simulation, 'mintonce', { engine: 'mariadb', isDual: true })
+    const neighbors = times(count, () => addWorking(simulation, 'mintonce', { engine: 'mariadb' }))
+    await pass(10_000)
+    Object.assign(server, { delays: DELAYS, isFull })
+
+    let lockedMs = 0
+    for (let ms = 0; ms < LIMIT_MS && (lockedMs === 0 || set.isLocked()); ms += POLL_MS) {
+      act(neighbors, ms)
+      if (ms === phaseMs) set.revoke()
+      if (ms < phaseMs + stuckMs) server.stuckUsers.add(set.username)
+      else server.stuckUsers.clear()
+      await pass(POLL_MS)
+      if (set.isLocked()) lockedMs += POLL_MS
+    }
+    simulation.stop()
+    expect(lockedMs).toBeGreaterThan(0)
+    expect(locks.filter(({ tookMs }) => tookMs > LOCK_MS.usual)).toEqual([])
+    return lockedMs
+  }
+
+  async function measureWorstRatio(scene: Scene): Promise<number> {
+    const aloneMs = await measureLockout({ ...scene, neighbors: 0 })
+    const samples: number[] = []
+    for (const phaseMs of PHASES_MS) samples.push(await measureLockout(scene, phaseMs))
+    return Math.max(...samples) / aloneMs
+  }
+
+  test.each([
+    { neighbors: 3, isFull: false },
+    { neighbors: 3, isFull: true },
+    { neighbors: 20, isFull: false },
+    { neighbors: 20, isFull: true },
+  ])('grows by at most half while neighbors keep minting: %o', async (scene) => {
+    expect(await measureWorstRatio({ ...scene, act: keepMinting })).toBeLessThanOrEqual(1.5)
+  })
+
+  test.each([false, true])(
+    'at most doubles if it needs a retry while neighbors keep minting (full server: %s)',
+    async (isFull) => {
+      const scene = { neighbors: 6, isFull, stuckMs: 6000, act: keepMinting }
+      expect(await measureWorstRatio(scene)).toBeLessThanOrEqual(2)
+    },
+  )
+
+  // A lock never waits for the lockout to end, so it may cause a restart. The lockout must not last as long as the locks do.
+  test.each([
+    { intervalMs: 300, isFull: false },
+    { intervalMs: 2000, isFull: true },
+  ])('at most quadruples while neighbors keep revoking: %o', async ({ intervalMs, isFull }) => {
+    const scene = { neighbors: 30, isFull, act: revokeEvery(intervalMs) }
+    expect(await measureWorstRatio(scene)).toBeLessThanOrEqual(4)
+  })
+})
+
 const REPLAYED = process.env.MINTONCE_FUZZ_SEED
 const SEEDS = REPLAYED
   ? [Number(REPLAYED)]
@@ -216,7 +313,7 @@ const anyOf = <T>(random: Random, all: readonly T[]): T | undefined => all[Math.
 function populate(simulation: Simulation, random: Random) {
   const adminUsers = 1 + upTo(random, 3)
   const working = times(5 + upTo(random, 25), (index) =>
-    addWorking(simulation, `admin-${index % adminUsers}`, random() < 0.3),
+    addWorking(simulation, `admin-${index % adminUsers}`, { hasReplica: random() < 0.3 }),
   )
   const wrongPasswords = pick(random, [1, 3, 20])
   const rejected = times(upTo(random, 20), (index) =>

@@ -4,14 +4,43 @@ import { openDatabase } from '../../../../../../src/controllers/operator/connect
 import { createQueue } from '../../../../../../src/controllers/runtime/queue.ts'
 import { backOff } from '../../../../../../src/core/back-off.ts'
 import { sleep } from '../../../../../../src/core/time-limit.ts'
-import type { DesiredPassword, Endpoint } from '../../../../../../src/databases/database.ts'
+import {
+  type DesiredPassword,
+  type DesiredUser,
+  type Endpoint,
+  lastRevokeOf,
+  versionOf,
+} from '../../../../../../src/databases/database.ts'
 import type { Anything } from '../../../../../support/kube.ts'
 import { createSimulatedServer } from './server.ts'
 
 export const RESYNC_MS = 30_000
 const RETRY_MS = { first: 200, longest: 10_000 }
 const KUBERNETES_MS = 5
-const verifier = `SCRAM-SHA-256$4096:${'A'.repeat(22)}==$${'A'.repeat(43)}=:${'A'.repeat(43)}=`
+const VERIFIERS = {
+  postgresql: `SCRAM-SHA-256$4096:${'A'.repeat(22)}==$${'A'.repeat(43)}=:${'A'.repeat(43)}=`,
+  mariadb: `*${'A'.repeat(40)}`,
+}
+
+export interface SetOptions {
+  readonly engine?: keyof typeof VERIFIERS
+  readonly hasReplica?: boolean
+  /** On MariaDB: the user also has a second password, which stays valid. */
+  readonly isDual?: boolean
+}
+
+type Secret = Pick<DesiredUser, 'password' | 'secretVersion'>
+
+/** Makes the Secret one of the two accounts of a user with `dualPassword`. */
+function withOtherPassword(secret: Secret): Secret {
+  const other = { is: 'live', id: 'other', verifier: `*${'B'.repeat(40)}` } as const
+  const accounts = [
+    { credential: 'a', ...secret, fullRevokeId: lastRevokeOf(secret.password) },
+    { credential: 'b', password: other, secretVersion: '0' },
+  ]
+  const password = { is: 'dual', accounts } as const
+  return { password, secretVersion: versionOf({ ...secret, password }) }
+}
 
 export type Simulation = ReturnType<typeof startSimulation>
 export type SimulatedSet = ReturnType<Simulation['addSet']>
@@ -35,22 +64,28 @@ export function startSimulation(namespaceOf = (id: number) => `namespace-${id}`)
   server.onLock = recordLock
 
   /** An AccountSet with one user, which has a password and a session. */
-  function addSet(admin: Pick<Endpoint, 'username' | 'password' | 'wasRejected'>, hasReplica = false) {
+  function addSet(
+    admin: Pick<Endpoint, 'username' | 'password' | 'wasRejected'>,
+    { engine = 'postgresql', hasReplica, isDual }: SetOptions = {},
+  ) {
     const id = reconcilers.size
     const [username, owner] = [`user-${id}`, `${namespaceOf(id)}/orders-${id}`]
+    const verifier = VERIFIERS[engine]
     const marker = { owner, passwordId: 'p0' }
     server.catalog.users.set(username, { isLocked: false, marker, actsAs: [], privileges: [] })
     server.catalog.sessions.push({ id, username, address: '10.0.0.7' })
-    const address = { engine: 'postgresql', host: 'primary', port: 5432, tls: { mode: 'disable' } } as const
+    const address = { engine, host: 'primary', port: 5432, tls: { mode: 'disable' } } as const
     const replicas = hasReplica ? [{ host: 'replica', port: 5432 }] : []
     const database = openDatabase(
       { ...address, replicas, ...admin, onQueued: () => queue.releaseSlot(owner) },
       { pool: server.pool, resolve: async (host) => [host] },
     )
 
-    let secret = { password: { is: 'live', id: 'p0', verifier } as DesiredPassword, secretVersion: '0' }
+    const toSecret = isDual ? withOtherPassword : (secret: Secret) => secret
+    let secret = toSecret({ password: { is: 'live', id: 'p0', verifier }, secretVersion: '0' })
     let waiting = { outdated: new AbortController(), revocation: new AbortController() }
-    let [appliedVersion, retries, lastRevokeId] = ['0', 0, undefined as string | undefined]
+    let appliedVersion = secret.secretVersion
+    let [writes, writtenAt, retries, lastRevokeId] = [0, 0, 0, undefined as string | undefined]
     const reread = () => sleep(KUBERNETES_MS).then(() => secret)
 
     async function reconcile(): Promise<number> {
@@ -70,8 +105,9 @@ export function startSimulation(namespaceOf = (id: number) => `namespace-${id}`)
     }
 
     function write(toPassword: (version: string) => DesiredPassword): void {
-      const secretVersion = String(Number(secret.secretVersion) + 1)
-      secret = { password: toPassword(secretVersion), secretVersion }
+      const secretVersion = String(++writes)
+      secret = toSecret({ password: toPassword(secretVersion), secretVersion })
+      writtenAt = performance.now()
       waiting.outdated.abort()
       queue.add(owner, true)
     }
@@ -80,6 +116,8 @@ export function startSimulation(namespaceOf = (id: number) => `namespace-${id}`)
       username,
       reconciledAt: [] as number[],
       isApplied: () => retries === 0 && appliedVersion === secret.secretVersion,
+      /** A reconciliation has ended since the last write. */
+      isIdle: () => Number(set.reconciledAt.at(-1)) > writtenAt,
       isLocked: () => server.catalog.users.get(username)?.isLocked === true,
       /** The lock is still due. */
       isOverdue: () => revokedAt.has(username),
@@ -88,7 +126,7 @@ export function startSimulation(namespaceOf = (id: number) => `namespace-${id}`)
       revoke() {
         if (!set.isLocked() && !set.isOverdue()) revokedAt.set(username, performance.now())
         waiting.revocation.abort()
-        lastRevokeId = `r${secret.secretVersion}`
+        lastRevokeId = `r${writes}`
         write(() => ({ is: 'revoked', id: lastRevokeId ?? '' }))
       },
     }
@@ -97,5 +135,5 @@ export function startSimulation(namespaceOf = (id: number) => `namespace-${id}`)
     return set
   }
 
-  return { server, addSet, locks, problems }
+  return { server, addSet, locks, problems, stop: () => stop.abort() }
 }

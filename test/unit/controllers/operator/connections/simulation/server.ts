@@ -6,8 +6,6 @@ import { NoFreeConnection, Outage, WrongPassword } from '../../../../../../src/d
 import type { Anything } from '../../../../../support/kube.ts'
 import { type MemoryConnection, poolOf, serverInMemory } from '../../server.ts'
 
-const LOGIN_MS = 20
-const CALL_MS = 2
 /** The replica is far away, so that a sweep that uses it is slow enough to be preempted. */
 const REPLICA_CALL_MS = 40
 export const REJECTION_MS = 5000
@@ -27,6 +25,8 @@ export function createSimulatedServer() {
     catalog,
     /** By admin username. */
     passwords: new Map<string, string>(),
+    /** How long a call and an accepted login take. */
+    delays: { callMs: 2, loginMs: 20 },
     /** Applications take every connection that becomes free. */
     isFull: false,
     /** The users whose sessions ignore attempts to terminate them. */
@@ -52,13 +52,13 @@ export function createSimulatedServer() {
   async function logIn({ username, password }: Endpoint): Promise<MemoryConnection> {
     server.logins += 1
     if (server.isFull) {
-      await sleep(LOGIN_MS)
+      await sleep(server.delays.loginMs)
       throw new NoFreeConnection('Unreachable', 'too many clients')
     }
     const isRight = server.passwords.get(username) === password
     loginsInProgress += 1
     server.peakConnections = Math.max(server.peakConnections, server.countConnections())
-    await sleep(isRight ? LOGIN_MS : REJECTION_MS)
+    await sleep(isRight ? server.delays.loginMs : REJECTION_MS)
     loginsInProgress -= 1
     if (!isRight) throw new WrongPassword('LoginRefused', 'wrong password')
     return connect()
@@ -82,7 +82,7 @@ export function createSimulatedServer() {
     }
     const socket: Socket = { state: 'open', lastCallAt: performance.now(), mutexes: new Set(), close }
     sockets.add(socket)
-    const connection = mapCalls(callsOf(socket), (call) => overNetwork(socket, call))
+    const connection = mapCalls(callsOf(socket), (call) => overNetwork(socket, call, server))
     return { ...connection, close, closed: closed.promise }
   }
 
@@ -118,14 +118,14 @@ const mapCalls = (connection: MemoryConnection, wrap: (call: Anything) => unknow
   )
 
 const overNetwork =
-  (socket: Socket, call: Anything) =>
+  (socket: Socket, call: Anything, server: { readonly delays: { readonly callMs: number } }) =>
   async (...args: unknown[]) => {
     socket.lastCallAt = performance.now()
     if (socket.state === 'silent') {
       await sleep(QUERY_MS)
       throw new Outage('TimedOut', 'no answer')
     }
-    await sleep(CALL_MS)
+    await sleep(server.delays.callMs)
     if (socket.state === 'closed') throw new Outage('Unreachable', 'connection lost')
     return call(...args)
   }
