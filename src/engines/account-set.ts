@@ -6,7 +6,7 @@ import { UNKNOWN_SESSIONS } from '../core/recognized-phrases.ts'
 import { oncePerList, oncePerObject, read, type Shaped } from '../core/shape.ts'
 import { STALE_PASSWORD } from '../core/stale-password.ts'
 import { describeUnchecked } from '../core/unchecked-replicas.ts'
-import { ACCOUNT_SET_API_VERSION, ACCOUNT_SETS } from '../k8s/crds/account-set.ts'
+import { ACCOUNT_SET_API_VERSION, ACCOUNT_SETS, MAX_UNAPPLIED } from '../k8s/crds/account-set.ts'
 import {
   ACCOUNT_SET_CONDITION,
   SERVER_SPEC,
@@ -142,11 +142,20 @@ function judgeStatus(who: string, found: Status, stored: Stored): EngineVerdict 
   const user = findUser(found, stored)
   if (user?.secretVersion === stored.resourceVersion)
     return withUnchecked(withRotationRisks(judgeUser(who, user, stored)), user)
-  const why = user?.message || found.outage
-  return pending(
+  const mayHaveFailed = mayBeUnlistedFailure(found, stored, user)
+  const why = user?.message || found.outage || (mayHaveFailed && UNLISTED_FAILURE)
+  const verdict = pending(
     who,
     `has not applied the ${stored.value ? 'password' : 'account'} yet${why ? `: ${why}` : ''}`,
   )
+  return mayHaveFailed ? { ...verdict, report: { mayHaveFailed } } : verdict
+}
+
+const UNLISTED_FAILURE = `it may have failed, but the status lists only ${MAX_UNAPPLIED} failures of the team. Fix those first`
+
+/** Whether a team member has no row, while the failures of other members take all rows. */
+function mayBeUnlistedFailure({ teams }: Status, { team = '' }: Stored, user: User | undefined): boolean {
+  return !user?.state && teams.get(team)?.unapplied[MAX_UNAPPLIED - 1]?.state === 'Failed'
 }
 
 /** A watch sends a Credential again only if this message changes, and the Login controller should not wait for its resync. */

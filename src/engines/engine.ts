@@ -188,6 +188,8 @@ export interface DatabaseReport {
   readonly keepsSessions?: true
   /** The replicas on which a revoked password and its sessions may still work, although the primary is up to date. */
   readonly uncheckedReplicas?: readonly string[]
+  /** The change is not applied, and the status has no room to show whether it has failed. */
+  readonly mayHaveFailed?: true
   /** The AccountSet's `spec.server.clientHost`, which may be a connection pooler. */
   readonly clientHost?: string
   readonly sessions?: {

@@ -69,7 +69,8 @@ async function chooseSlot(
 
 /**
  * Sorts the released slots by the state of their revocation, and leaves out those where it has failed. It need not be
- * applied yet, because the operator finishes a revocation before it sets a later password.
+ * applied yet, because the operator finishes a revocation before it sets a later password. One that may have failed counts
+ * as delayed.
  */
 async function sortReleased({ kube, engines }: SlotServices, slots: readonly StoredSlot[]) {
   const released = slots.flatMap((slot) => {
@@ -84,7 +85,8 @@ async function sortReleased({ kube, engines }: SlotServices, slots: readonly Sto
     if (applied.reason === 'Failed') continue
     // A replica that is down holds up the revocations of all slots alike.
     const isDone = applied.status === 'True' || report?.uncheckedReplicas !== undefined
-    if (isDone || kube.serverNow() - releasedAt < DELAYED_AFTER_MS) ready.push(slot)
+    const isAboutToBeDone = kube.serverNow() - releasedAt < DELAYED_AFTER_MS && !report?.mayHaveFailed
+    if (isDone || isAboutToBeDone) ready.push(slot)
     else delayed.push(slot)
   }
   return { ready, delayed }

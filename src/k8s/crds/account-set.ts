@@ -11,6 +11,9 @@ export const ACCOUNT_SET_API_VERSION = `${GROUP}/${ACCOUNT_SETS.version}` as con
 /** On an account Secret that shares its user with another one. It outlasts the account's entry in the list. */
 export const DUAL_PASSWORD = `${GROUP}/dual-password`
 
+/** The most rows that `status.teams[].unapplied` has. The failures come first. */
+export const MAX_UNAPPLIED = 20
+
 export type AccountSet = CustomResource<AccountSetSpec, AccountSetStatus>
 
 /** What an account may do in the application's database. Each access level includes the one before. */

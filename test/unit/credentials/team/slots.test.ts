@@ -74,6 +74,21 @@ async function withTeam() {
         set.status = { teams: [{ credential: 'orders.analysts', state: 'Applied', ...row }] }
       })
     },
+    /** Writes a report that lists the first 20 of these slots, as the operator does. `applied` is done. */
+    async reportMany(rows: readonly (readonly [minted: Anything, state: string])[], applied?: Anything) {
+      const unapplied = await Promise.all(
+        rows.slice(0, 20).map(async ([minted, state]) => {
+          const { name, resourceVersion: secretVersion } = (await secretOf(minted)).metadata
+          return { credential: name.replace(/\.account$/, ''), secretVersion, state, message: 'no' }
+        }),
+      )
+      const appliedVersions = applied && (await secretOf(applied)).metadata.resourceVersion
+      await cluster.admin.change(`${SETS}/orders/status`, (set: Anything) => {
+        set.status = {
+          teams: [{ credential: 'orders.analysts', state: 'Applied', unapplied, appliedVersions }],
+        }
+      })
+    },
     /** Returns a connection on which the cache of the API server stays as it is now. */
     async freezeCache(): Promise<Fetch> {
       const list = { kind: 'SecretList', metadata: { resourceVersion: '1' }, items: await stored() }
@@ -157,6 +172,50 @@ describe('a slot that was revoked long ago', () => {
     await team.report(failed, 'Failed')
     expect((await team.mint()).username).toBe(delayed.username)
     expect(codeOf(await team.tryMint())).toEqual([429, 'NoFreeSlot'])
+  })
+})
+
+describe('a slot that was just revoked, and for which the status has no room', () => {
+  /** Revokes 21 slots. The status lists 20 of them, and the first `failures` of those as failed. */
+  async function withUnlistedSlot(failures: number, inUse = 0) {
+    const team = await withTeam()
+    await team.mintMany(inUse)
+    const slots = await team.mintMany(21)
+    for (const minted of slots) await team.revoke(minted)
+    const rows = slots.map((minted, index) => [minted, index < failures ? 'Failed' : 'Pending'] as const)
+    for (const minted of slots.slice(failures, 20)) await team.rewrite(minted, { at: LONG_AGO })
+    await team.reportMany(rows)
+    return { team, rows, unlisted: slots[20] }
+  }
+
+  test('gives way to an unused slot, because its revocation may have failed too', async () => {
+    const { team } = await withUnlistedSlot(20)
+    await team.mint()
+    expect(await team.stored()).toHaveLength(22)
+  })
+
+  test('has an Applied condition that does not rule out a failure', async () => {
+    const { team, unlisted } = await withUnlistedSlot(20)
+    const { body } = await callOver(team.cluster, 'GET', `${TEAM}?id=${unlisted.id}`)
+    expect(body.status.conditions).toContainEqual(
+      expect.objectContaining({ reason: 'Pending', message: expect.stringContaining('may have failed') }),
+    )
+  })
+
+  test('is the last resort', async () => {
+    const { team, unlisted } = await withUnlistedSlot(20, 11)
+    expect((await team.mint()).username).toBe(unlisted.username)
+  })
+
+  test('is reused once its revocation is applied', async () => {
+    const { team, rows, unlisted } = await withUnlistedSlot(20)
+    await team.reportMany(rows, unlisted)
+    expect((await team.mint()).username).toBe(unlisted.username)
+  })
+
+  test('is reused if the status lists every failure', async () => {
+    const { team, unlisted } = await withUnlistedSlot(19)
+    expect((await team.mint()).username).toBe(unlisted.username)
   })
 })
 

@@ -8,12 +8,10 @@ import { parseStoredPerson } from '../../../../core/person-names.ts'
 import { tidy } from '../../../../core/text.ts'
 import { teamCredential } from '../../../../credentials/team/names.ts'
 import type { TeamResult } from '../../../../databases/database.ts'
-import type { AccountSet, TeamStatus } from '../../../../k8s/crds/account-set.ts'
+import { type AccountSet, MAX_UNAPPLIED, type TeamStatus } from '../../../../k8s/crds/account-set.ts'
 import { type Problem, withLastFindings } from '../status.ts'
 import { type Finding, hasUnknownWarnings, type Member } from './members.ts'
 import type { ListedTeam } from './team-secret.ts'
-
-const MAX_UNAPPLIED = 20
 
 type OwnStatus = Omit<TeamStatus, 'name' | 'credential' | 'people'>
 
