@@ -2,6 +2,7 @@
  * Finds the users that have a grant on a missing or hidden database. MySQL and MariaDB accept a grant on a database that
  * does not exist yet, or that the admin user cannot see.
  */
+import { matchesPattern, partsOf, withoutEscapes } from './patterns.ts'
 import { findUsers } from './read-users.ts'
 import type { Server } from './server.ts'
 
@@ -18,10 +19,9 @@ type State = 'missing' | 'hidden' | 'listed'
  */
 function matches({ hasWildcards }: Server, pattern: string, database: string, state: State): boolean {
   if (!hasWildcards) return pattern === database
-  const source = pattern.replace(/\\?(.)/gsu, (whole, character: string) =>
-    whole === '%' && state === 'listed' ? '.*' : RegExp.escape(character),
-  )
-  return new RegExp(`^${source}$`, 's').test(database)
+  if (state !== 'listed') return withoutEscapes(pattern) === database
+  const escaped = partsOf(pattern).map((part) => (part === '_' ? '\\_' : part))
+  return matchesPattern(escaped.join(''), database)
 }
 
 /**

@@ -53,6 +53,8 @@ export function testGrantees({ account, asAdmin, forThisTest, open }: Kit): void
       const user = await userWith('SELECT ON `depot\\_%`.*')
       expect((await survey('depot_prod', [user])).usersWithGrant).toEqual([user.username])
       expect((await survey('depot_prdo', [user])).usersWithGrant).toEqual([])
+      const unescaped = [await userWith('SELECT ON `depot_%`.*'), await userWith('SELECT ON `dep_t%`.*')]
+      expect((await survey('depot_prod', unescaped)).usersWithGrant).toEqual([unescaped[0]?.username])
     })
 
     test("does not count the operator's own grant on a misspelled name", async () => {

@@ -3,10 +3,11 @@ import { isOwnDatabase } from '../../../databases/access.ts'
 import { Denied } from '../../../databases/errors.ts'
 import type { Query } from '../../../databases/mysql/client.ts'
 import { accountOf, PRIVILEGES } from '../../../databases/mysql/names.ts'
+import { matchesPattern } from '../../../databases/mysql/patterns.ts'
 import { ImportError } from '../findings.ts'
 import { type MysqlAccount, readAccounts, toSql } from './accounts.ts'
 import { type AccountName, type Grants, parseGrants } from './grants.ts'
-import { type HostRules, type MysqlEngine, matchesPattern } from './patterns.ts'
+import type { HostRules, MysqlEngine } from './patterns.ts'
 
 export interface Catalog extends HostRules {
   readonly query: Query

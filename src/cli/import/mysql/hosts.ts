@@ -2,8 +2,10 @@
  * Finds the account that a pod logs in as. A test login would not reveal it, because a tunnel has a different source
  * address.
  */
+
+import { hasWildcard } from '../../../databases/mysql/patterns.ts'
 import type { AccountName } from './grants.ts'
-import { bestOf, type HostRules, hasWildcard, matchesHost, rankHost } from './patterns.ts'
+import { bestOf, type HostRules, matchesHost, rankHost } from './patterns.ts'
 
 type Login = AccountName & { readonly isLocked: boolean }
 

@@ -1,33 +1,8 @@
-/** How MySQL and MariaDB match the patterns in accounts and grants, and which of several matches they use. */
+/** How MySQL and MariaDB match the host of an account, and which of several matching accounts or grants they use. */
 import { BlockList, isIP, isIPv4 } from 'node:net'
+import { isWildcard, matchesPattern, partsOf } from '../../../databases/mysql/patterns.ts'
 
 export type MysqlEngine = 'mysql' | 'mariadb'
-
-/** The parts of a pattern: a wildcard, or one character with or without its backslash. */
-const partsOf = (pattern: string): readonly string[] => pattern.match(/\\.|./gsu) ?? []
-const isWildcard = (part: string): boolean => part === '%' || part === '_'
-
-export const hasWildcard = (pattern: string): boolean => partsOf(pattern).some(isWildcard)
-
-export const withoutEscapes = (pattern: string): string => pattern.replace(/\\(.)/gsu, '$1')
-
-/** Like SQL's LIKE. A regular expression could take exponential time on a pattern with many wildcards. */
-export function matchesPattern(pattern: string, text: string): boolean {
-  const characters = [...text]
-  // The lengths of the prefixes of the text that the parts so far can match.
-  let lengths = [0]
-  for (const part of partsOf(pattern)) {
-    const [shortest] = lengths
-    if (shortest === undefined) return false
-    const fits = (length: number) =>
-      length < characters.length && (part === '_' || [...part].at(-1) === characters[length])
-    lengths =
-      part === '%'
-        ? Array.from({ length: characters.length - shortest + 1 }, (_, more) => shortest + more)
-        : lengths.filter(fits).map((length) => length + 1)
-  }
-  return lengths.includes(characters.length)
-}
 
 const EXACT = 1_000_000
 

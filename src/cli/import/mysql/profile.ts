@@ -2,12 +2,13 @@
 import { isOwnDatabase } from '../../../databases/access.ts'
 import { identifier } from '../../../databases/mysql/client.ts'
 import { PRIVILEGES, patternOf } from '../../../databases/mysql/names.ts'
+import { hasWildcard, withoutEscapes } from '../../../databases/mysql/patterns.ts'
 import { distinct, distinctBy } from '../wording.ts'
 import { expandRoles, isAdministrator, isSameAccount, type MysqlAccount, toTitle } from './accounts.ts'
 import { type Catalog, coversDatabase } from './catalog.ts'
 import type { AccountName, Grant, Grants } from './grants.ts'
 import { findRemoteAccounts, matchAccounts } from './hosts.ts'
-import { bestOf, hasWildcard, matchesHost, rankHost, rankPattern, withoutEscapes } from './patterns.ts'
+import { bestOf, matchesHost, rankHost, rankPattern } from './patterns.ts'
 
 export interface Profile extends Grants, Pick<MysqlAccount, 'defaultRoles' | 'tls' | 'limits'> {
   /** The account that the sessions log in to. */

@@ -5,6 +5,7 @@ import type { Privilege } from '../../connection.ts'
 import { rolesAmong } from '../../privilege.ts'
 import { identifier } from '../client.ts'
 import { accountOf, patternOf } from '../names.ts'
+import { matchesPattern, withoutEscapes } from '../patterns.ts'
 import type { Server } from '../server.ts'
 import type { Grant } from './grants.ts'
 
@@ -52,8 +53,6 @@ const toGrants = (server: Naming, grantee: string, privileges: readonly Privileg
     return { grantee, level: 'DATABASE', database, object: '', column: '', privilege: each.privilege }
   })
 
-const withoutEscapes = (pattern: string): string => pattern.replace(/\\(.)/g, '$1')
-
 const isOnOneDatabase = (server: Naming, { level, database }: Grant): boolean =>
   level === 'DATABASE' && (!server.hasWildcards || patternOf(server, withoutEscapes(database)) === database)
 
@@ -67,14 +66,8 @@ function isHidden(server: Naming, grant: Grant, privileges: readonly Privilege[]
   return privileges.some((each) => 'database' in each && each.database === grant.database)
 }
 
-function matches({ hasWildcards }: Naming, pattern: string, database: string): boolean {
-  if (!hasWildcards) return pattern === database
-  const source = pattern.replace(/\\?(.)/gsu, (whole, character: string) => {
-    if (whole === '%') return '.*'
-    return whole === '_' ? '.' : RegExp.escape(character)
-  })
-  return new RegExp(`^${source}$`, 'su').test(database)
-}
+const matches = ({ hasWildcards }: Naming, pattern: string, database: string): boolean =>
+  hasWildcards ? matchesPattern(pattern, database) : pattern === database
 
 /** Whether a user with `wide` can do everything that `narrow` allows. */
 function includes(server: Naming, wide: Grant, narrow: Grant): boolean {

@@ -6,24 +6,13 @@ import {
   findShadowingAccounts,
   matchAccounts,
 } from '../../../../src/cli/import/mysql/hosts.ts'
-import { matchesHost, matchesPattern } from '../../../../src/cli/import/mysql/patterns.ts'
+import { matchesHost } from '../../../../src/cli/import/mysql/patterns.ts'
 import { toPrintable } from '../../../../src/cli/import/mysql/sql.ts'
 
 const MYSQL = { engine: 'mysql', resolvesNames: false } as const
 const MARIADB = { engine: 'mariadb', resolvesNames: false } as const
 const POD = '10.244.0.7'
 const VERIFIER = '*7B9EBEED26AA52ED10C0F549FA863F13C39E0209'
-
-test.each([
-  ['cms%', 'cms_db', true],
-  ['cms_db', 'cms-db', true],
-  ['cms\\_db', 'cms_db', true],
-  ['cms\\_db', 'cms-db', false],
-  ['cms', 'cms_db', false],
-  [`${'%a'.repeat(30)}b`, 'a'.repeat(64), false],
-])('the pattern %s against %s is %s', (pattern, name, expected) => {
-  expect(matchesPattern(pattern, name)).toBe(expected)
-})
 
 describe('hosts', () => {
   const at = (...hosts: readonly string[]) => hosts.map((host) => ({ name: 'app', host }))
