@@ -10,7 +10,7 @@ import { findDefiners } from './definers.ts'
 import { findDifferences, listGrantees } from './differences/differences.ts'
 import { type GrantRow, queryGrants, readGrants } from './differences/grants.ts'
 import { findUsersWithGrant } from './grantees.ts'
-import { bytes } from './names.ts'
+import { HAS_PUBLIC, warnOfPublicWrites } from './public-grants.ts'
 import type { Dialect, Server } from './server.ts'
 
 interface Row {
@@ -20,31 +20,19 @@ interface Row {
   readonly anonymousHosts: string | null
   /** Nonzero if the server expires the admin password by age. */
   readonly adminHasLifetime: number | null
-  /** A pattern of database names on which PUBLIC can write, and which matches one of the application's databases. */
-  readonly writableByPublic: string | null
+  /** Nonzero if PUBLIC may have privileges, which take further queries to check. */
+  readonly hasPublic: number
 }
-
-const CAN_WRITE =
-  "User = 'PUBLIC' AND Host = '' AND 'Y' IN (Insert_priv, Update_priv, Delete_priv, Create_priv, Drop_priv, Alter_priv)"
-
-/**
- * Builds the query for `Row.writableByPublic`, with one parameter for each database. From MariaDB 10.11 on, every user
- * has the privileges of PUBLIC.
- */
-const writableByPublic = (databases: readonly string[]): string => `
-  SELECT CONVERT(MIN(pattern) USING utf8mb4) FROM (
-    SELECT ${bytes('Db')} AS pattern FROM mysql.db WHERE ${CAN_WRITE} UNION ALL SELECT ${bytes("'%'")} FROM mysql.user WHERE ${CAN_WRITE}) granted
-  WHERE ${['FALSE', ...databases.map(() => `${bytes('?')} LIKE pattern`)].join(' OR ')}`
 
 /**
  * Builds the query for a `Row`. Anonymous users matter because the server picks the account with the most specific host,
  * so an anonymous user at a named host takes precedence over NAME@'%'.
  */
-const surveyWith = ({ accounts, hasLifetime }: Dialect, databases: readonly string[]): string => `
+const surveyWith = ({ engine, accounts, hasLifetime }: Dialect): string => `
   SELECT (SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%') AS replicas,
     (SELECT GROUP_CONCAT(Host ORDER BY Host SEPARATOR '\n') FROM mysql.user WHERE LENGTH(User) = 0 AND Host NOT IN ('%', '')) AS anonymousHosts,
     (SELECT ${hasLifetime} FROM ${accounts} AND User = ? AND Host = ?) AS adminHasLifetime,
-    (${writableByPublic(databases)}) AS writableByPublic`
+    ${engine === 'mariadb' ? HAS_PUBLIC : 'FALSE'} AS hasPublic`
 
 interface Statement {
   readonly sql: string
@@ -57,24 +45,19 @@ const join = (survey: Statement, more: Statement): Statement => ({
   values: [...survey.values, ...more.values],
 })
 
+/** Returns an empty list if the server rejects a query. A warning must not prevent a revocation from being reported. */
+const unlessRejected = <T>(reading: Promise<readonly T[]>): Promise<readonly T[]> =>
+  reading.catch((error: unknown) => {
+    if (error instanceof Rejection) return []
+    throw error
+  })
+
 /** Implements `Connection.survey`. The grants for the comparisons are joined to the main query, which saves a statement. */
 export function createSurvey(server: Server): Connection['survey'] {
   const { query, dialect, adminUser } = server
-  const databases = listDatabasesOf(server.endpoint, server.lowersDatabaseNames)
-  const basic = {
-    sql: surveyWith(dialect, databases),
-    values: [adminUser.name, adminUser.host, ...databases],
-  }
+  const basic = { sql: surveyWith(dialect), values: [adminUser.name, adminUser.host] }
 
-  /**
-   * Runs a query, and returns no rows if the server rejects it. A warning must not prevent a revocation from being
-   * reported.
-   */
-  const tryQuery = <More>({ sql, values }: Statement) =>
-    query<Row & More>(sql, values).catch((error: unknown) => {
-      if (error instanceof Rejection) return []
-      throw error
-    })
+  const tryQuery = <More>({ sql, values }: Statement) => unlessRejected(query<Row & More>(sql, values))
 
   async function readRows(grantees: readonly string[]): Promise<readonly (Row & Partial<GrantRow>)[]> {
     const withGrants =
@@ -101,13 +84,12 @@ export function createSurvey(server: Server): Connection['survey'] {
 }
 
 async function toSurvey(server: Server, database: string | undefined, row: Row): Promise<Survey> {
-  const { replicas, anonymousHosts, adminHasLifetime } = row
+  const { replicas, anonymousHosts, adminHasLifetime, hasPublic } = row
+  const databases = listDatabasesOf(server.endpoint, server.lowersDatabaseNames)
   const warnings: string[] = []
   if (anonymousHosts !== null) warnings.push(warnOfAnonymousUsers(anonymousHosts.split('\n').map(identifier)))
-  if (row.writableByPublic !== null)
-    warnings.push(
-      `PUBLIC can change data in the databases that match ${identifier(row.writableByPublic)}, and so can this user, whatever its entry says. Grant those privileges to the users that need them, and revoke them from PUBLIC.`,
-    )
+  if (hasPublic && databases.length > 0)
+    warnings.push(...(await unlessRejected(warnOfPublicWrites(server, databases))))
   if (adminHasLifetime) warnings.push(warnOfLifetime(server.adminUser.account))
   for (const name of server.endpoint.additionalDatabases ?? []) {
     if ((await findDatabaseState(server, name)) === 'missing')

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import { addLevels, allowedOf, createShop, superuserOf } from './access-kit.ts'
 import { type Kit, sqlIn } from './kit.ts'
+import { testPublicGrants } from './public-grants.ts'
 
 export function testMysqlAccess(kit: Kit): void {
   const { account, asAdmin, forThisTest, open, problemOf } = kit
@@ -120,16 +121,7 @@ export function testMysqlAccess(kit: Kit): void {
     )
   })
 
-  test('the status warns while PUBLIC lets a reader write', async ({ skip }) => {
-    skip(kit.engine !== 'mariadb')
-    const shop = await createShop(kit, { createDatabase: true })
-    const read = await shop.add({ access: 'read' })
-    expect(await shop.warnings()).toEqual([])
-    await shop.asAdmin('CREATE TABLE t (a INT)')
-    await forThisTest(`GRANT INSERT ON ${shop.sql}.* TO PUBLIC`, `REVOKE INSERT ON ${shop.sql}.* FROM PUBLIC`)
-    await (await shop.enter(read)).query('INSERT INTO t VALUES (1)')
-    expect(await shop.warnings()).toEqual([expect.stringContaining('PUBLIC can change data')])
-  })
+  if (kit.engine === 'mariadb') testPublicGrants(kit)
 
   test('an adopted user keeps what a wildcard has given it', async () => {
     const shop = await createShop(kit, { database: 'cms_db', createDatabase: true })

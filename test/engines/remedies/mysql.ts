@@ -110,6 +110,13 @@ export const MYSQL_REMEDIES: readonly Remedy[] = [
       kit.forThisTest("CREATE USER ''@localhost, ''@db1", "DROP USER IF EXISTS ''@localhost, ''@db1"),
   },
   {
+    title: 'PUBLIC can write',
+    printedBy: 'mysql/public-grants.ts warnOfPublicWrites',
+    says: 'PUBLIC can change data',
+    only: 'mariadb',
+    cause: 'GRANT INSERT ON $DB.* TO PUBLIC',
+  },
+  {
     title: 'both users have an expiry interval',
     printedBy: 'mysql/read-users.ts readLifetime',
     says: 'its own PASSWORD EXPIRE INTERVAL',

@@ -7,7 +7,7 @@ import { identifier } from '../client.ts'
 import { accountOf, patternOf } from '../names.ts'
 import { matchesPattern, withoutEscapes } from '../patterns.ts'
 import type { Server } from '../server.ts'
-import type { Grant } from './grants.ts'
+import { type Grant, listPrivileges, targetOf } from './grants.ts'
 
 type Naming = Pick<Server, 'hasWildcards'>
 
@@ -105,8 +105,7 @@ function toDifference(
     const statements = [`GRANT ${role} TO ${account}`, `SET DEFAULT ROLE ${role} FOR ${account}`]
     return [{ holder, what: `the default role ${role}`, statements }]
   }
-  const column = first.level === 'COLUMN' ? ` (${identifier(first.column)})` : ''
-  const privileges = grants.map(({ privilege }) => `${privilege}${column}`).join(', ')
+  const privileges = listPrivileges(grants)
   const target = targetOf(first)
   const statements = [`GRANT ${privileges} ON ${target} TO ${account}`]
   const manualStep = isOnOneDatabase(server, first) ? LIST_GRANT : undefined
@@ -116,13 +115,6 @@ function toDifference(
 /** The manual step for a grant on one database. `planGrants` warns about such a grant unless the entry covers it. */
 const LIST_GRANT =
   'The status warns about a grant on a database until the entry covers it, with access, privileges or server.additionalDatabases. On MySQL, you can also move the grant to a role in memberOf.'
-
-function targetOf({ level, database, object }: Grant): string {
-  if (level === 'GLOBAL') return '*.*'
-  if (level === 'DATABASE') return `${identifier(database)}.*`
-  const name = `${identifier(database)}.${identifier(object)}`
-  return level === 'TABLE' || level === 'COLUMN' ? name : `${level} ${name}`
-}
 
 /**
  * Replaces SQL that contains an unprintable character with a manual step. A status cannot show such a character, and

@@ -1,4 +1,5 @@
-/** Reads the grants of some users and roles at the host '%', from global to column level. PROXY grants are left out. */
+/** Reads and prints the grants of some users and roles, from global to column level. PROXY grants are left out. */
+import { identifier } from '../client.ts'
 import { bytes, COLUMNS, DB_HOST_IS_ANY } from '../names.ts'
 import type { GrantSource, Server } from '../server.ts'
 
@@ -60,15 +61,33 @@ const SOURCES: readonly GrantSource[] = [
 /** Converts an expression to one common collation, because a UNION would reject the different ones of the system tables. */
 const text = (expression = "''"): string => `CONVERT(${bytes(expression)} USING utf8mb4)`
 
-const select = ({ table, level, database, object, column, privileges }: GrantSource): string => `
+/** The grantees to read: `accounts` have the host '%', and the `roles` of MariaDB have none. */
+type GranteeKind = 'accounts' | 'roles'
+
+function hostCondition(kind: GranteeKind, table: string): string {
+  if (kind === 'roles') return "Host = ''"
+  return table === 'mysql.db' ? DB_HOST_IS_ANY : "Host = '%'"
+}
+
+const select = (
+  kind: GranteeKind,
+  { table, level, database, object, column, privileges }: GrantSource,
+): string => `
   SELECT ${text('User')} AS grantee, ${text(level)} AS grantLevel, ${text(database)} AS grantDatabase,
     ${text(object)} AS grantObject, ${text(column)} AS grantColumn, ${text(privileges)} AS grantPrivileges
-  FROM ${table} WHERE ${table === 'mysql.db' ? DB_HOST_IS_ANY : "Host = '%'"} AND User IN (?) AND LENGTH(${privileges}) > 0`
+  FROM ${table} WHERE ${hostCondition(kind, table)} AND User IN (?) AND LENGTH(${privileges}) > 0`
 
 /** A query for `GrantRow`s. */
-export function queryGrants({ dialect }: Server, grantees: readonly string[]) {
+export function queryGrants(
+  { dialect }: Server,
+  grantees: readonly string[],
+  kind: GranteeKind = 'accounts',
+) {
   const sources = [...SOURCES, dialect.otherGrants]
-  return { sql: sources.map(select).join(' UNION ALL '), values: sources.map(() => grantees) }
+  return {
+    sql: sources.map((source) => select(kind, source)).join(' UNION ALL '),
+    values: sources.map(() => grantees),
+  }
 }
 
 /** Whether the row holds a grant. The survey's join returns one row of nulls if it finds no grant. */
@@ -91,3 +110,19 @@ export function readGrants(rows: readonly Partial<GrantRow>[]): readonly Grant[]
   const byText = new Map(grants.map((grant) => [JSON.stringify(grant), grant]))
   return [...byText.keys()].sort().flatMap((key) => byText.get(key) ?? [])
 }
+
+/** Returns what follows ON in a GRANT or a REVOKE. */
+export function targetOf({ level, database, object }: Grant): string {
+  if (level === 'GLOBAL') return '*.*'
+  if (level === 'DATABASE') return `${identifier(database)}.*`
+  const name = `${identifier(database)}.${identifier(object)}`
+  return level === 'TABLE' || level === 'COLUMN' ? name : `${level} ${name}`
+}
+
+/** Returns what precedes ON in a GRANT or a REVOKE. The grants must have the same target. */
+export const listPrivileges = (grants: readonly Grant[]): string =>
+  grants
+    .map(({ level, privilege, column }) =>
+      level === 'COLUMN' ? `${privilege} (${identifier(column)})` : privilege,
+    )
+    .join(', ')
