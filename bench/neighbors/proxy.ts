@@ -13,13 +13,16 @@ export async function startProxy(port: number, delayOf: DelayOf = () => 0) {
   const clients = new Set<Socket>()
   /** The connection to the server, for each client that has not been dropped. */
   const upstreams = new Map<Socket, Socket>()
+  let latencyMs = 0
 
+  /** Keeps the order of the messages. Each delay counts from the message's arrival, so that delays do not add up. */
   async function forwardResponses(server: Socket, client: Socket): Promise<void> {
+    let forwarded: Promise<unknown> = Promise.resolve()
     for await (const message of server) {
-      const delay = delayOf(message)
-      if (delay > 0) await sleep(delay)
-      client.write(message)
+      const delay = latencyMs + delayOf(message)
+      forwarded = Promise.all([forwarded, delay > 0 && sleep(delay)]).then(() => client.write(message))
     }
+    await forwarded
   }
 
   function relay(client: Socket): void {
@@ -41,6 +44,15 @@ export async function startProxy(port: number, delayOf: DelayOf = () => 0) {
   await once(listener.listen(0, HOST), 'listening')
   return {
     port: (listener.address() as AddressInfo).port,
+    /** Lengthens each round trip, until the result is disposed of. */
+    addLatency(milliseconds: number): Disposable {
+      latencyMs += milliseconds
+      return {
+        [Symbol.dispose]() {
+          latencyMs -= milliseconds
+        },
+      }
+    },
     /** Stops answering on the open connections without closing them, and returns their number. New ones work. */
     dropSilently(): number {
       const dropped = [...upstreams.values()]

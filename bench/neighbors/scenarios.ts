@@ -22,9 +22,9 @@ export interface Scenario {
 /** Routine checks become due during the samples, and a revocation may find its own check in the queue. */
 const FREQUENT_CHECKS = '5s'
 /** No routine check replaces a lost connection before the revocation needs it. */
-const NO_CHECKS = '1h'
+export const NO_CHECKS = '1h'
 /** Long enough for the operator to finish the previous sample and to close its spare connections. */
-const QUIET_MS = 4000
+export const QUIET_MS = 4000
 
 const FAILING_NEIGHBORS = 20
 const STUCK_NEIGHBORS = 4
@@ -35,7 +35,11 @@ const afterPhase =
     sleep(phaseMs).then(() => measure(account))
 
 /** Their names sort before that of the measured AccountSet, so an operator that starts sees them first. */
-async function createNeighbors(site: Site, count: number, adminSecret?: string): Promise<readonly Account[]> {
+export async function createNeighbors(
+  site: Site,
+  count: number,
+  adminSecret?: string,
+): Promise<readonly Account[]> {
   const accounts: Account[] = []
   await forEach(numbered('neighbor', count), async (set) =>
     accounts.push(...(await site.createSet(set, 1, adminSecret))),

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { AccountSetPlace } from '../../test/support/control-plane/account-set-place.ts'
 import { type Login, newPassword } from '../../test/support/databases/server.ts'
 import { type Running, startProgram } from '../../test/support/processes/program.ts'
-import { forEach, numbered, until } from '../measure.ts'
+import { forEach, numbered, timed, until } from '../measure.ts'
 import { startProxy } from './proxy.ts'
 import type { Server } from './servers.ts'
 
@@ -25,6 +25,8 @@ export interface SiteOptions {
 export interface Account extends Login {
   readonly revoke: () => Promise<void>
   readonly mintAgain: () => Promise<Account>
+  /** Like `mintAgain`, but does not fail if the wait for the operator times out. */
+  readonly requestMint: () => Promise<unknown>
 }
 
 export type Site = Awaited<ReturnType<typeof openSite>>
@@ -61,15 +63,19 @@ export async function openSite({ place, server, folder, resync, limitMs }: SiteO
   async function mint(name: string): Promise<Account> {
     const address = { namespace, name }
     await until(`the Credential ${name} exists`, async () => (await place.mintonce.get(address)).ok)
-    const minted = await place.mintonce.mint(address, { waitSeconds: 30 })
-    if (!minted.ok) throw new Error(minted.failure.message)
-    const { username, password, applied } = minted.value.status
+    async function requestMint() {
+      // A dual password is meant for a Login, so minting it takes `force`.
+      const minted = await place.mintonce.mint(address, { waitSeconds: 30, force: true })
+      if (!minted.ok) throw new Error(minted.failure.message)
+      return minted.value.status
+    }
+    const { username, password, applied } = await requestMint()
     if (!applied) throw new Error(`the operator has not applied the password of ${namespace}/${name}`)
     async function revoke(): Promise<void> {
-      const revoked = await place.mintonce.revoke(address)
+      const revoked = await place.mintonce.revoke(address, { force: true })
       if (!revoked.ok) throw new Error(revoked.failure.message)
     }
-    return { username, password, revoke, mintAgain: () => mint(name) }
+    return { username, password, revoke, requestMint, mintAgain: () => mint(name) }
   }
 
   /** Creates an AccountSet, and mints a password for each of its accounts. */
@@ -80,6 +86,13 @@ export async function openSite({ place, server, folder, resync, limitMs }: SiteO
     const accounts: Account[] = []
     await forEach(names, async (name) => accounts.push(await mint(`${set}.${name}`)))
     return accounts
+  }
+
+  /** Creates an AccountSet whose two accounts share a user, and mints both passwords. */
+  async function createDualSet(set: string): Promise<readonly [Account, Account]> {
+    const entry = { name: 'web', username: `${namespace}_${set}`, deliverTo: 'shop/web', dualPassword: true }
+    await place.createSet(namespace, set, [entry], server.spec)
+    return [await mint(`${set}.web-a`), await mint(`${set}.web-b`)]
   }
 
   /** The milliseconds from the start of `trigger` until the user is locked. Infinite if that exceeds the limit. */
@@ -99,9 +112,17 @@ export async function openSite({ place, server, folder, resync, limitMs }: SiteO
     proxy,
     createAdmin,
     createSet,
+    createDualSet,
 
     /** From the request. */
     timeRevocation: (account: Account) => timeLock(account, account.revoke),
+
+    /** Revokes one of two passwords, and returns for how many milliseconds the user was locked. */
+    async timeLockout({ username, revoke }: Account): Promise<number> {
+      await revoke()
+      await until(`${username} is locked`, () => server.isLocked(username))
+      return timed(() => until(`${username} is unlocked`, async () => !(await server.isLocked(username))))
+    },
 
     /** Revokes while the operator is down. The time begins when the new process logs that it has started. */
     async timeRevocationAcrossRestart(account: Account): Promise<number> {

@@ -1,8 +1,12 @@
-/** How long a revoked user stays unlocked while other AccountSets or the connection have problems. Needs Linux. */
+/**
+ * How long a revoked user stays unlocked while other AccountSets or the connection have problems, and how long a user with
+ * a dual password stays locked while they mint. Needs Linux.
+ */
 import { startAccountSetPlace } from '../../test/support/control-plane/account-set-place.ts'
 import { buildRelease, LAST_RELEASE } from '../../test/support/tools/releases.ts'
-import { type Finding, median } from '../figures.ts'
+import { type Finding, type Line, median } from '../figures.ts'
 import { type Bench, type Row, say, whenBoth } from '../measure.ts'
+import { measureLockout } from '../neighbors/lockout.ts'
 import { SCENARIOS, type Scenario } from '../neighbors/scenarios.ts'
 import { SERVERS, type Server } from '../neighbors/servers.ts'
 import { openSite, type SiteOptions } from '../neighbors/site.ts'
@@ -14,7 +18,7 @@ export const neighbors: Row = async (bench) => measureBuild(bench, await workFol
 
 export const neighborsOfRelease: Row = async (bench) => measureBuild(bench, await buildRelease(LAST_RELEASE))
 
-async function measureBuild(bench: Bench, folder: string): Promise<readonly Finding[]> {
+async function measureBuild(bench: Bench, folder: string): Promise<readonly Line[]> {
   const place = await startAccountSetPlace()
   bench.atEnd(place.stop)
   const limitMs = bench.isQuick ? LIMIT_MS.quick : LIMIT_MS.full
@@ -39,9 +43,17 @@ async function measureBuild(bench: Bench, folder: string): Promise<readonly Find
     return findings
   }
 
+  async function measureDistantServer(isFull: boolean): Promise<Line> {
+    const server = await SERVERS.mariadb()
+    bench.atEnd(server.stop)
+    return measureLockout(bench, { place, server, folder, limitMs }, isFull)
+  }
+
   bench.doing('revoking')
   // The scenarios mostly wait, so the two servers hardly affect each other.
-  return (await whenBoth(measureServer(SERVERS.postgresql), measureServer(SERVERS.mariadb))).flat()
+  const locks = await whenBoth(measureServer(SERVERS.postgresql), measureServer(SERVERS.mariadb))
+  const lockouts = await whenBoth(measureDistantServer(false), measureDistantServer(true))
+  return [...locks.flat(), ...lockouts]
 }
 
 /** Stops at the first sample that exceeds the limit, because its revocation would still be pending in the next one. */
