@@ -29,10 +29,13 @@ export interface SetOptions {
   readonly isDual?: boolean
 }
 
-type Secret = Pick<DesiredUser, 'password' | 'secretVersion'>
+interface Secret {
+  readonly password: DesiredPassword
+  readonly secretVersion: string
+}
 
 /** Makes the Secret one of the two accounts of a user with `dualPassword`. */
-function withOtherPassword(secret: Secret): Secret {
+function withOtherPassword(secret: Secret): Pick<DesiredUser, 'password' | 'secretVersion'> {
   const other = { is: 'live', id: 'other', verifier: `*${'B'.repeat(40)}` } as const
   const accounts = [
     { credential: 'a', ...secret, fullRevokeId: lastRevokeOf(secret.password) },
