@@ -144,11 +144,13 @@ function judgeStatus(who: string, found: Status, stored: Stored): EngineVerdict 
     return withUnchecked(withRotationRisks(judgeUser(who, user, stored)), user)
   const mayHaveFailed = mayBeUnlistedFailure(found, stored, user)
   const why = user?.message || found.outage || (mayHaveFailed && UNLISTED_FAILURE)
-  const verdict = pending(
-    who,
-    `has not applied the ${stored.value ? 'password' : 'account'} yet${why ? `: ${why}` : ''}`,
-  )
+  const verdict = pending(who, `has not applied the ${nameChange(stored)} yet${why ? `: ${why}` : ''}`)
   return mayHaveFailed ? { ...verdict, report: { mayHaveFailed } } : verdict
+}
+
+function nameChange({ value, isRevoked }: Stored): string {
+  if (isRevoked) return 'revocation'
+  return value ? 'password' : 'account'
 }
 
 const UNLISTED_FAILURE = `it may have failed, but the status lists only ${MAX_UNAPPLIED} failures of the team. Fix those first`

@@ -201,8 +201,10 @@ function describeWait(
   verb: Issue['verb'],
   { but, missingRights, keepsSessions, report }: Waited,
 ): readonly string[] {
-  if (but) return [`error: the change is stored, but ${but}`]
+  const failure = `error: the change is stored, but ${but}`
+  if (verb === 'mint' && but) return [failure]
   if (verb === 'mint') return missingRights ? [`warning: ${missingRights}`] : []
+  if (but) return [failure, 'The old password and its sessions may still work.']
   if (keepsSessions) return [`warning: ${SESSIONS_STAY}`]
   return report ? [`${report}.`] : []
 }
