@@ -1,6 +1,7 @@
 /** Lists and terminates PostgreSQL sessions, and implements the operator's mutexes as advisory locks. */
 import { fingerprint } from '../../core/text.ts'
 import type { Connection, Peer, Session } from '../connection.ts'
+import { TRY_LOCK, UNLOCK } from './advisory-locks.ts'
 import type { Query } from './client.ts'
 
 /** A query for the sessions of the users $1. It omits parallel workers, which terminate with their leader. */
@@ -54,7 +55,7 @@ export function sessionCalls(query: Query) {
       await query('SELECT pg_terminate_backend(pid) FROM unnest($1::int[]) pid', [ids])
     },
     async tryMutex(name) {
-      const taken = await query('SELECT WHERE pg_try_advisory_lock($1, $2)', mutexKey(name))
+      const taken = await query(TRY_LOCK, mutexKey(name))
       if (taken.length > 0) return { is: 'taken' }
       const holders = await query<Holder>(MUTEX_HOLDER, mutexKey(name))
       // `held` means that an operator has the mutex, or has just released it. `unavailable` means that some other user has
@@ -64,7 +65,7 @@ export function sessionCalls(query: Query) {
         : { is: 'unavailable' }
     },
     async releaseMutex(name) {
-      await query('SELECT pg_advisory_unlock($1, $2)', mutexKey(name))
+      await query(UNLOCK, mutexKey(name))
     },
   } satisfies Partial<Connection>
 }

@@ -18,7 +18,6 @@ const COMMENT = /^\s*(\/\/|\/?\*)/
 /** The SQL that another test runs. */
 const WITHOUT_ROW: readonly (readonly [Remedy['printedBy'], string])[] = [
   ['converge/plan.ts withLockAdvice', 'repairs.ts runs it. It locks a user that no application has'],
-  ['postgresql/search-path.ts requireSafeSearchPath', 'session-settings.test.ts runs it, behind PgBouncer'],
   ['reconcile/strays.ts describeForeign', 'unlisted-users.ts runs it, for a removed user'],
   ['reconcile/strays.ts describeForeign', 'unlisted-users.ts runs it, for a name at another host'],
   [

@@ -1,16 +1,23 @@
-/** The settings of the operator's own PostgreSQL sessions, which a database's owner or a pooler could change. */
+/**
+ * The settings of the admin user's PostgreSQL sessions, which a database's owner or a pooler could change. Here a proxy drops
+ * them. ../behind-pooler.test.ts has a real PgBouncer.
+ */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { asAdmin as inspect } from '../../../src/cli/import/postgresql/connection.ts'
+import { type AdminUser, READ_ADMIN_USER } from '../../../src/databases/postgresql/admin-user.ts'
 import { literal, openClient } from '../../../src/databases/postgresql/client.ts'
+import { overrideOwnerSettings } from '../../../src/databases/postgresql/owner-settings.ts'
 import { IS_USUAL_RUN } from '../../sizes.ts'
-import { startPgbouncer } from '../../support/databases/pgbouncer.ts'
+import { LOOK_ALIKES } from '../../support/databases/look-alikes.ts'
 import { startPostgresql } from '../../support/databases/postgresql.ts'
-import { type DatabaseServer, HOST, type Login } from '../../support/databases/server.ts'
+import type { DatabaseServer } from '../../support/databases/server.ts'
 import { allowedOf, createShop, superuserOf } from './access-kit.ts'
-import { createKit, isAlive, sqlIn } from './kit.ts'
+import { createKit, isAlive } from './kit.ts'
+import { startProxy } from './proxy.ts'
 
 let server: DatabaseServer
 const kit = createKit('postgresql', () => server)
-const { account, asAdmin, forThisTest, open, problemOf } = kit
+const { asAdmin, forThisTest, problemOf } = kit
 
 const SOURCES = IS_USUAL_RUN ? (['conda-forge'] as const) : (['conda-forge', 'debian'] as const)
 
@@ -21,7 +28,8 @@ describe.each(SOURCES)('PostgreSQL from %s', (source) => {
   afterAll(() => server?.stop())
 
   describe("a database's owner", testOwnerSettings)
-  describe.skipIf(IS_USUAL_RUN)('through a PgBouncer that ignores options', testPooler)
+  describe('a proxy that drops settings', testDroppedSettings)
+  describe('the inspection of import', testImport)
 })
 
 /** For each setting that any user may change: the opposite, the smallest positive value, or the last choice. */
@@ -94,75 +102,76 @@ function testOwnerSettings(): void {
   })
 }
 
-function testPooler(): void {
-  async function startPooler(mode: string) {
-    const adminUser: Login = await superuserOf(kit)
-    const ini = `[databases]
-* = host=${HOST} port=${server.endpoint.port}
-[pgbouncer]
-listen_addr = *
-listen_port = 6432
-auth_type = scram-sha-256
-auth_file = /etc/pgbouncer/userlist.txt
-pool_mode = ${mode}
-ignore_startup_parameters = options
-`
-    const config = { users: [adminUser], ini } as const
-    const pooler = await startPgbouncer(server, config)
-    onTestFinished(pooler.stop)
-    const endpoint = { ...adminUser, port: pooler.port, tls: { mode: 'disable' } } as const
-    return { endpoint, restart: () => pooler.restart(config) }
+/** Starts a proxy that removes the matching settings from each login. */
+async function startDropping(settings: RegExp) {
+  const proxy = await startProxy(server.endpoint.port)
+  proxy.edit = (data) => {
+    // Only the startup message begins with its length.
+    if (data[0] !== 0) return data
+    const text = data
+      .toString('latin1')
+      .replace(/-c (\w+)=(\\ |[^ \0])*/g, (option, name) => (settings.test(name) ? '' : option))
+    const edited = Buffer.from(text, 'latin1')
+    edited.writeInt32BE(edited.length)
+    return edited
   }
+  return { proxy, endpoint: { port: proxy.port, tls: { mode: 'disable' } } as const }
+}
 
-  test.each(['session', 'transaction'])(
-    "in %s mode, passwords work if only administrators can create objects, and the pooler's sessions stay as they are",
-    async (mode) => {
-      const { endpoint } = await startPooler(mode)
-      const user = account({}, open(endpoint))
-      const session = await user.connect(await user.live())
-      user.revoke()
-      await user.apply()
-      expect(await isAlive(session)).toBe(false)
-
-      const { username, password, port } = endpoint
-      const other = await kit.connect(username, password, { port, database: 'postgres' })
-      expect(await other.query('SHOW search_path')).toEqual([{ search_path: '"$user", public' }])
-    },
-  )
-
-  test.each([
-    ['CREATE ON SCHEMA public', 'PUBLIC', 'every user'],
-    ['CREATE ON SCHEMA public', 'app', 'the role "app"'],
-    ['CREATE ON DATABASE postgres', 'app', 'the role "app"'],
-  ])('the operator stops after GRANT %s TO %s', async (privilege, role, who) => {
-    const { endpoint } = await startPooler('session')
-    await forThisTest(`GRANT ${privilege} TO ${role}`, `REVOKE ${privilege} FROM ${role}`)
-    expect(await problemOf(endpoint)).toMatchObject({
-      reason: 'NotPrepared',
-      message: expect.stringContaining(`${who} could run code`),
-    })
-  })
-
-  test("the owner's functions never run, and the printed SQL lets the operator continue", async () => {
-    const { endpoint, restart } = await startPooler('transaction')
-    const { username, password } = endpoint
-    const shop = await createShop(kit, { username, password, createDatabase: true })
+function testDroppedSettings(): void {
+  test("does not stop a grant or a revocation, and the owner's functions never run", async () => {
+    const { endpoint } = await startDropping(/./)
+    const shop = await createShop(kit, { ...endpoint, createDatabase: true })
     const owner = await shop.add({ access: 'owner' })
     await shop.apply()
-    const trap = (signature: string, type: string) =>
-      `CREATE FUNCTION ${signature} RETURNS ${type} LANGUAGE plpgsql AS 'BEGIN RAISE ''trapped''; END';`
-    await (await shop.enter(owner)).query(`CREATE TABLE t (a INT);
-      ${trap('quote_ident(name)', 'text')} ${trap('format(text, name, name)', 'text')}
-      ${trap('starts_with(name, text)', 'boolean')} ${trap('equals(text, text)', 'boolean')}
-      CREATE OPERATOR = (LEFTARG = text, RIGHTARG = text, FUNCTION = equals);
+    const session = await shop.enter(owner)
+    await session.query(`CREATE TABLE t (a INT); ${LOOK_ALIKES};
       ALTER DATABASE ${shop.sql} SET search_path = public, pg_catalog`)
 
-    await shop.add({ access: 'read' })
-    const pooled = shop.open(endpoint)
-    const message = (await shop.reconcile(pooled)).results[1]?.message
-    expect(message).toContain(`could run code as the admin user in the database "${shop.name}"`)
-    await asAdmin(sqlIn(message, 'ALTER ROLE'))
-    await restart()
-    await shop.apply(pooled)
+    const reader = await shop.add({ access: 'read' })
+    owner.revoke()
+    await shop.apply()
+    expect(await isAlive(session)).toBe(false)
+    expect(await allowedOf(await shop.enter(reader), ['TABLE t', 'DELETE FROM t'])).toEqual(['TABLE t'])
+  })
+
+  test('is noticed if it drops only one', async () => {
+    const { endpoint } = await startDropping(/synchronous_commit/)
+    const proxied = { ...server.endpoint, ...endpoint }
+    const { query, close } = await openClient(proxied, proxied, { commitsLocally: true })
+    onTestFinished(close)
+    expect(await query('SHOW synchronous_commit')).toEqual([{ synchronous_commit: 'local' }])
+  })
+
+  test('costs no round trip if it drops none', async () => {
+    const { proxy, endpoint } = await startDropping(/^$/)
+    const proxied = { ...server.endpoint, ...endpoint }
+    const overrides = overrideOwnerSettings((await asAdmin(READ_ADMIN_USER))[0] as unknown as AdminUser)
+    const options = { ...overrides, keepsPlans: true, commitsLocally: true, firstQuery: 'SELECT 1 AS one' }
+    const { query, firstRows, close } = await openClient(proxied, proxied, options)
+    onTestFinished(close)
+    expect(firstRows).toEqual([{ one: 1 }])
+    await query('SELECT $1::int', [1])
+    // The startup message, two for SCRAM, and one for each of the two queries.
+    expect(proxy.messages).toBe(5)
+  })
+}
+
+function testImport(): void {
+  test.each([
+    ['a direct connection', /^$/],
+    ['dropped settings', /./],
+  ])("cannot write, and ignores the owner's settings, with %s", async (_, dropped) => {
+    const shop = await createShop(kit)
+    await asAdmin(`CREATE DATABASE ${shop.sql}`)
+    await asAdmin(`ALTER DATABASE ${shop.sql} SET quote_all_identifiers = on`)
+    const proxied = (await startDropping(dropped)).endpoint
+    const endpoint = { ...server.endpoint, ...(await superuserOf(kit)), ...proxied }
+    const run = (database: string | undefined, sql: string) =>
+      inspect({ endpoint, host: endpoint }, database, (query) => query(sql))
+
+    for (const database of [undefined, shop.name])
+      await expect(run(database, 'CREATE TABLE written ()')).rejects.toThrow('read-only transaction')
+    expect(await run(shop.name, "SELECT quote_ident('a') AS name")).toEqual([{ name: 'a' }])
   })
 }

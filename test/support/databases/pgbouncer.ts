@@ -37,6 +37,24 @@ export const pgbouncerIniFor = ({ endpoint }: DatabaseServer): string =>
     `host=${HOST} port=${endpoint.port}`,
   )
 
+/** A pgbouncer.ini that drops the settings that clients send at login, as CloudNativePG's and Zalando's poolers do. */
+export const iniIgnoringOptions = (
+  { endpoint }: DatabaseServer,
+  lines: readonly string[],
+): string => `[databases]
+* = host=${HOST} port=${endpoint.port}
+[pgbouncer]
+listen_addr = *
+listen_port = 6432
+auth_type = scram-sha-256
+auth_file = /etc/pgbouncer/userlist.txt
+client_tls_sslmode = prefer
+client_tls_cert_file = /etc/pgbouncer/tls.crt
+client_tls_key_file = /etc/pgbouncer/tls.key
+ignore_startup_parameters = options
+${lines.join('\n')}
+`
+
 export type Pgbouncer = Awaited<ReturnType<typeof startPgbouncer>>
 
 export const userlistOf = (users: readonly Login[]): string =>

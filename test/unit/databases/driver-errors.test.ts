@@ -7,7 +7,6 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { textAt } from '../../../src/core/json.ts'
 import type { Endpoint } from '../../../src/databases/database.ts'
 import { SERVERS } from '../../../src/databases/index.ts'
-import { READ_SEARCH_PATH, SEARCH_PATH } from '../../../src/databases/postgresql/search-path.ts'
 import { createScans } from '../../../src/databases/scans.ts'
 import { serve } from '../../support/network/loopback.ts'
 
@@ -29,9 +28,8 @@ function fakeDrivers(fields: object): void {
     vi.spyOn(pg.Client.prototype, 'query').mockImplementation(async (query) => {
       const sql = textAt(query, 'text') ?? ''
       const result = { rows: answer(sql, fields) }
-      return sql.startsWith(READ_SEARCH_PATH)
-        ? [{ rows: [{ setting: SEARCH_PATH, source: 'client' }] }, { rows: [] }, result]
-        : result
+      // The first round trip finds no pooler.
+      return sql.startsWith('SET TRANSACTION') ? [{ rows: [] }, { rows: [] }, result] : result
     }),
     vi.spyOn(mysql2, 'createConnection').mockImplementation(() => {
       const client = { end: async () => undefined, query: async (sql: string) => [answer(sql, fields)] }

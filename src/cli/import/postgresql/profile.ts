@@ -58,9 +58,10 @@ const SESSION = `
       SELECT name FROM pg_catalog.pg_settings UNION ALL SELECT pg_catalog.unnest($1::pg_catalog.text[])
     ) names) AS settings`
 
-const PIN_SETTINGS = `
-  SET search_path = pg_catalog, pg_temp; SET default_transaction_read_only = on;
-  SET statement_timeout = 0; SET lock_timeout = 0; SET jit = off`
+/** Begins the transaction that reads the catalog. Its settings are local, because a pooler may give the session to the application next. */
+const BEGIN_READING = `
+  BEGIN ISOLATION LEVEL READ COMMITTED, READ ONLY; SET LOCAL search_path = pg_catalog, pg_temp; SET LOCAL jit = off;
+  SET LOCAL statement_timeout = 0; SET LOCAL lock_timeout = 0; SET LOCAL idle_in_transaction_session_timeout = 0`
 
 interface SessionRow extends Pick<Profile, 'username' | 'role' | 'schemas'> {
   readonly settings: Readonly<Record<string, string | null>>
@@ -70,8 +71,8 @@ interface SessionRow extends Pick<Profile, 'username' | 'role' | 'schemas'> {
 export async function readSessionProfile(query: Query, ownSettings: readonly string[]): Promise<Profile> {
   const [row] = await query<SessionRow>(SESSION, [ownSettings])
   const { username, role, schemas, settings } = row as SessionRow
-  await query(PIN_SETTINGS)
-  return {
+  await query(BEGIN_READING)
+  const profile = {
     username,
     role,
     schemas,
@@ -80,6 +81,8 @@ export async function readSessionProfile(query: Query, ownSettings: readonly str
     traits: await query<Trait>(TRAITS, [role, username, false]),
     usernameReaders: await query<UsernameReader>(USERNAME_READERS),
   }
+  await query('COMMIT')
+  return profile
 }
 
 /** A user as the catalog describes it in one database. */

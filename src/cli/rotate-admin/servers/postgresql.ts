@@ -1,6 +1,7 @@
 /** Changes the admin user's own password on PostgreSQL. */
 import { fingerprint } from '../../../core/text.ts'
 import { requireWritable } from '../../../databases/postgresql/admin-user.ts'
+import { TRY_LOCK, UNLOCK } from '../../../databases/postgresql/advisory-locks.ts'
 import { literal, openClient, type Query } from '../../../databases/postgresql/client.ts'
 import { describeHolder, type LockHolder, type OpenSession } from './session.ts'
 
@@ -25,10 +26,10 @@ const lockKey = (username: string) => [0x6d696e61, Number.parseInt(fingerprint(u
  */
 async function tryLock(query: Query, username: string): Promise<string | undefined> {
   const key = lockKey(username)
-  const isTaken = (await query('SELECT WHERE pg_try_advisory_lock($1, $2)', key)).length > 0
+  const isTaken = (await query(TRY_LOCK, key)).length > 0
   const [holder] = await query<LockHolder>(OTHER_HOLDERS, key)
   if (isTaken && holder === undefined) return undefined
-  if (isTaken) await query('SELECT pg_advisory_unlock($1, $2)', key)
+  if (isTaken) await query(UNLOCK, key)
   return describeHolder(holder)
 }
 

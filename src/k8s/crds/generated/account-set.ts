@@ -63,7 +63,7 @@ export interface ServerSpec {
    */
   readonly adminUser?: string
   /**
-   * The host of the primary server. It must not be a connection pooler such as PgBouncer. Defaults to
+   * The host of the primary server. It should not be a connection pooler such as PgBouncer. Defaults to
    * the host in the admin Secret. A name without a dot, other than `localhost`, refers to a Service in
    * the same namespace. For example, `orders-rw` in the namespace `db` resolves to `orders-rw.db.svc`.
    */
