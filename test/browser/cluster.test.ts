@@ -11,11 +11,15 @@ import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { launchChromium } from '../support/browser/chromium.ts'
 import { listedNames, PATIENCE_MS, startVisit, type Visit } from '../support/browser/visit.ts'
-import { type AccountSetPlace, startAccountSetPlace } from '../support/control-plane/account-set-place.ts'
+import {
+  type AccountSetPlace,
+  setsIn,
+  startAccountSetPlace,
+} from '../support/control-plane/account-set-place.ts'
 import { GROUP } from '../support/control-plane/aggregated.ts'
 import { build, objectsIn } from '../support/control-plane/shipped.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'
-import type { DatabaseServer } from '../support/databases/server.ts'
+import { type DatabaseServer, runOnce } from '../support/databases/server.ts'
 import { eventually } from '../support/eventually.ts'
 import { codeOf } from '../support/pages/code.ts'
 import { readText } from '../support/pages/page.ts'
@@ -172,6 +176,42 @@ describe('mintonce ui', () => {
     await sees('Reason: Done for today')
     await expect(logIn(uri)).rejects.toThrow(/"jane"/)
     await expectNoTrace(new URL(uri).password, visit)
+  })
+
+  test('a revocation that nothing applies is shown as such, until the AccountSet is back', async () => {
+    const createSet = () => place.createSet('restored', 'orders', [{ name: 'report', role: 'app' }])
+    await place.createNamespace('restored', postgres.endpoint)
+    await createSet()
+    const account = { namespace: 'restored', name: 'orders.report' }
+    await eventually('the account exists', async () => (await place.mintonce.get(account)).ok)
+    const { username, password } = Object(await place.mintonce.mint(account)).value.status
+    const logsIn = () =>
+      postgres
+        .connect(username, password)
+        .then(runOnce)
+        .then(
+          () => true,
+          () => false,
+        )
+    await eventually('the password works', logsIn)
+    await place.admin.remove(`${setsIn('restored')}/orders`)
+
+    const { page, button, dialog } = await startVisit(browser)
+    await page.goto(`${address.href}?namespace=restored&account=orders.report`)
+    await button('Revoke…').click()
+    await button('Revoke').click()
+    await dialog
+      .getByRole('heading', { name: 'The revocation of orders.report has not taken effect' })
+      .waitFor()
+    await dialog.locator('.mark.bad', { hasText: 'assume that the old password still works' }).waitFor()
+    await dialog.getByRole('status').getByText('AccountSet restored/orders does not exist').waitFor()
+    expect(await logsIn()).toBe(true)
+
+    await createSet()
+    await dialog.locator('.mark.good', { hasText: 'The old password is rejected' }).waitFor()
+    await dialog.getByRole('heading', { name: 'Revoked the password for orders.report' }).waitFor()
+    expect(await logsIn()).toBe(false)
+    expect(await dialog.textContent()).not.toContain('still work')
   })
 
   test("passes a single-use URL on the browser's command line", async () => {

@@ -16,14 +16,14 @@ import { ROOT } from '../../support/root.ts'
 import type { Knowledge } from './obstacles.ts'
 import type { Site } from './site.ts'
 
-export interface Report {
+interface Report {
   /** The exit code. For the client, `status.applied` and the reason of the condition. */
   readonly result: number | string
   /** Everything that the caller has been told. */
   readonly messages: string
 }
 
-export interface Prepared {
+interface Prepared {
   readonly login: Login
   /** The Credential whose condition Applied reports on the revocation. */
   readonly credential: string
