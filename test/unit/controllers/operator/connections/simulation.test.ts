@@ -134,6 +134,32 @@ describe('on a full server', () => {
     },
   )
 
+  test('a lock behind its own check does not wait for a stuck neighbor that has another lock due', async () => {
+    const simulation = startSimulation()
+    const [set, neighbor] = [addWorking(simulation), addWorking(simulation)]
+    await pass(10_000)
+    simulation.server.isFull = true
+    simulation.server.stuckUsers.add(neighbor.username)
+    neighbor.revoke()
+    await pass(100)
+    neighbor.revoke()
+    set.check()
+    await pass(100)
+    await expectLock(set)
+  })
+
+  test('two slow checks, each with a lock behind it, do not keep restarting each other', async () => {
+    const simulation = startSimulation()
+    const sets = times(2, () => addWorking(simulation))
+    await pass(10_000)
+    Object.assign(simulation.server, { isFull: true, delays: { callMs: 200, loginMs: 20 } })
+    for (const set of sets) set.check()
+    await pass(100)
+    for (const set of sets) set.revoke()
+    await pass(RESYNC_MS)
+    expect(sets.filter((set) => !set.isLocked())).toEqual([])
+  })
+
   test('a lock uses the connection that has replaced a closed one', async () => {
     const simulation = startSimulation()
     const set = addWorking(simulation)
