@@ -5,6 +5,7 @@ import { readSessionProfile } from '../../src/cli/import/postgresql/profile.ts'
 import { openPostgresql } from '../../src/cli/import/postgresql/server.ts'
 import { TRY_LOCK, UNLOCK } from '../../src/databases/postgresql/advisory-locks.ts'
 import { type ClientOptions, openClient, type Query } from '../../src/databases/postgresql/client.ts'
+import { sessionCalls } from '../../src/databases/postgresql/sessions.ts'
 import { LOOK_ALIKES } from '../support/databases/look-alikes.ts'
 import { iniIgnoringOptions, startPgbouncer } from '../support/databases/pgbouncer.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'
@@ -49,17 +50,21 @@ async function startPooler(lines: readonly string[]) {
   const { port, stop } = await startPgbouncer(server, { users: [lookupUser], ini })
   onTestFinished(stop)
 
-  /** Occupies every session of a pool at once, as the pooler's other clients. That also fills the pool. */
+  /**
+   * Occupies every session of a pool at once, as the pooler's other clients. That also fills the pool. Statement mode allows
+   * no open transaction, so the clients wait for a lock instead.
+   */
   async function readSessions({ username, password }: Login, database: string) {
-    const clients = []
-    for (let count = 0; count < POOL_SIZE; count++) {
+    const gate = await kit.connect(lookupUser.username, lookupUser.password, { database })
+    await gate.query('SELECT pg_catalog.pg_advisory_lock(0)')
+    const states = Array.from({ length: POOL_SIZE }, async () => {
       const client = await kit.connect(username, password, { port, database })
-      await client.query('BEGIN')
-      clients.push(client)
-    }
-    const states = await Promise.all(clients.map((client) => client.query(SESSION_STATE)))
-    for (const client of clients) await runOnce(client, 'COMMIT')
-    return states
+      const sql = `${SESSION_STATE} FROM pg_catalog.pg_advisory_xact_lock_shared(0)`
+      return client.query(sql).finally(() => client.close())
+    })
+    await expect.poll(listLocks, { timeout: 30_000 }).toHaveLength(POOL_SIZE + 1)
+    await runOnce(gate, 'SELECT pg_catalog.pg_advisory_unlock(0)')
+    return Promise.all(states)
   }
   return { port, readSessions }
 }
@@ -71,7 +76,10 @@ describe.each([
     'transaction mode, with some settings tracked',
     ['pool_mode = transaction', 'track_extra_parameters = search_path, default_transaction_read_only'],
   ],
-])('in %s', (_, lines) => {
+  ['statement mode', ['pool_mode = statement']],
+])('in %s', (mode, lines) => {
+  const hasTransactions = mode !== 'statement mode'
+
   /** A pooler, and a new superuser with a new admin database, in which `prepare` has run. */
   async function setUp(prepare: (names: { user: string; database: string }) => string = () => '') {
     const adminUser = await superuserOf(kit)
@@ -155,7 +163,7 @@ describe.each([
   describe('a client', () => {
     /** For each setting: a hostile default, and the value in the client's transactions. */
     const SETTINGS = {
-      search_path: ['public', 'pg_catalog, pg_temp'],
+      search_path: ['public', expect.stringMatching(/^pg_catalog, ?pg_temp$/)],
       role: ['app', 'none'],
       transaction_isolation: ['serializable', 'read committed'],
       jit: ['on', 'off'],
@@ -198,12 +206,15 @@ describe.each([
 
         expect(firstRows).toEqual(EXPECTED)
         await expectSettings()
-        await query(TRY_LOCK, [1, 1])
-        await expectSettings()
-        await query(UNLOCK, [1, 1])
-        await query('BEGIN READ ONLY')
-        expect(await query(READ)).toEqual(EXPECTED)
-        await query('COMMIT')
+        if (hasTransactions) {
+          await query(TRY_LOCK, [1, 1])
+          await expectSettings()
+          await query(UNLOCK, [1, 1])
+          await query('BEGIN READ ONLY')
+          expect(await query(READ)).toEqual(EXPECTED)
+          await query('COMMIT')
+        }
+        await expect(query('SELECT 1 / $1', [0])).rejects.toThrow('division by zero')
         await expectSettings()
         close()
         expect(await readSessions()).toEqual(before)
@@ -217,9 +228,13 @@ describe.each([
           .join('; '),
       )
       await direct.query('BEGIN ISOLATION LEVEL SERIALIZABLE; CREATE TABLE t ()')
-      expect(await (await open()).query('SELECT 1 AS one')).toEqual([{ one: 1 }])
+      const { query } = await open()
+      expect(await query('SELECT 1 AS one')).toEqual([{ one: 1 }])
+      expect(await query('SELECT $1::int AS one', [1])).toEqual([{ one: 1 }])
     })
+  })
 
+  describe.runIf(hasTransactions)('a client that reserves its session', () => {
     test('keeps the locks of a transaction that it has begun', async () => {
       const { open, direct } = await setUp(() => 'CREATE TABLE t ()')
       const { query } = await open()
@@ -272,8 +287,13 @@ describe.each([
       for (const adminDatabase of ['postgres', database]) {
         const connected = { endpoint: { ...endpoint, adminDatabase }, host: endpoint }
         await openPostgresql(connected, [database])
-        const write = inspect(connected, database, (query) => query('CREATE TABLE public.written ()'))
-        await expect(write).rejects.toThrow('read-only transaction')
+        for (const [sql, values] of [
+          ['CREATE TABLE public.written ()', []],
+          ['CREATE TABLE public.written AS SELECT $1::int', [1]],
+        ] as const) {
+          const write = inspect(connected, database, (query) => query(sql, values))
+          await expect(write).rejects.toThrow('read-only transaction')
+        }
       }
       expect(await readSessions()).toEqual(before)
     })
@@ -288,7 +308,7 @@ describe.each([
 
       const attempt = await logIn({ endpoint, host: { ...endpoint, port } }, user, { database })
       if (attempt.failure) throw new Error(attempt.failure.message)
-      const profile = await readSessionProfile(attempt.session.query, []).finally(attempt.session.close)
+      const profile = await readSessionProfile(attempt.session, []).finally(attempt.session.close)
       expect(profile).toMatchObject({ username: user.username, schemas: ['public', 'pg_catalog'] })
       expect(await readSessions(user, database)).toEqual(before)
     })
@@ -308,17 +328,31 @@ describe.each([
   })
 })
 
-test('in transaction mode, a pool with one session is enough for a revocation', async () => {
-  const { port } = await startPooler(['pool_mode = transaction', 'max_user_connections = 1'])
-  const user = kit.account({}, kit.open({ ...(await superuserOf(kit)), port }))
+test.each(['transaction', 'statement'])(
+  'in %s mode, one session is enough for a revocation',
+  async (mode) => {
+    const { port } = await startPooler([`pool_mode = ${mode}`, 'max_user_connections = 1'])
+    const user = kit.account({}, kit.open({ ...(await superuserOf(kit)), port }))
+    const password = await user.live()
+    const session = await user.connect(password)
+    user.revoke()
+    await user.apply()
+    expect([await user.admits(password), await isAlive(session)]).toEqual([false, false])
+  },
+)
+
+test('in statement mode, a revocation does not wait for a mutex that was left in a session', async () => {
+  const { port } = await startPooler(['pool_mode = statement'])
+  const adminUser = await superuserOf(kit)
+  const user = kit.account({}, kit.open({ ...adminUser, port }))
   const password = await user.live()
   const session = await user.connect(password)
+  const endpoint = { ...server.endpoint, ...adminUser }
+  const { query, close } = await openClient(endpoint, endpoint)
+  onTestFinished(close)
+  expect(await sessionCalls(query, true).tryMutex(user.username)).toEqual({ is: 'taken' })
+
   user.revoke()
   await user.apply()
   expect([await user.admits(password), await isAlive(session)]).toEqual([false, false])
-})
-
-test('in statement mode, the operator advises a direct connection', async () => {
-  const { port } = await startPooler(['pool_mode = statement'])
-  expect((await kit.problemOf({ ...(await superuserOf(kit)), port }))?.message).toContain('server.clientHost')
 })

@@ -6,21 +6,29 @@
  * - No statement is prepared under a name.
  * - While the client holds an advisory lock, it begins the next transaction together with each commit. The pooler then
  *   reserves the session for this client, and closes it if the client disconnects, which releases the lock.
+ *
+ * Statement mode allows no BEGIN: see `statement-mode.ts`.
  */
 import type { Client, QueryResult } from 'pg'
 import { TRY_LOCK, UNLOCK } from './advisory-locks.ts'
-
-interface Statement {
-  readonly text: string
-  readonly values: unknown[]
-}
+import type { Statement } from './pipeline.ts'
 
 /** Resolves to several results if the text has several statements. */
 export type Send = (statement: Statement) => Promise<QueryResult | QueryResult[]>
 
 /** It cannot be part of a transaction. It calls no function, so it is safe with any search path. */
-const CREATES_DATABASE = /^CREATE DATABASE\b/
+export const CREATES_DATABASE = /^CREATE DATABASE\b/
 const BEGINS_TRANSACTION = /^BEGIN\b/
+
+/** Makes each query wait for the previous one. Callers may overlap their queries, which must run in order and apart. */
+export function oneAtATime(send: Send): Send {
+  let lastInLine: Promise<unknown> = Promise.resolve()
+  return (statement) => {
+    const result = lastInLine.then(() => send(statement))
+    lastInLine = result.catch(() => undefined)
+    return result
+  }
+}
 
 /** `setUp` are the first statements of each transaction. `close` closes the client. */
 export function sendBehindPooler(client: Client, close: () => void, setUp: readonly string[]): Send {
@@ -28,7 +36,6 @@ export function sendBehindPooler(client: Client, close: () => void, setUp: reado
   let heldLocks = 0
   /** Whether the caller has sent BEGIN, and so decides when the transaction ends. */
   let isCallersTransaction = false
-  let lastInLine: Promise<unknown> = Promise.resolve()
 
   /** Begins or ends a transaction. A failure closes the client, which may have lost its settings or its locks. */
   async function control(sql: string): Promise<void> {
@@ -63,10 +70,5 @@ export function sendBehindPooler(client: Client, close: () => void, setUp: reado
     return result
   }
 
-  // Callers may overlap their queries, which must not share a transaction.
-  return (statement) => {
-    const result = lastInLine.then(() => runInTransaction(statement))
-    lastInLine = result.catch(() => undefined)
-    return result
-  }
+  return oneAtATime(runInTransaction)
 }

@@ -43,6 +43,21 @@ export const toSetLocally = (settings: Settings): readonly string[] =>
   )
 
 /**
+ * Like `toSetLocally`, but for a pipeline without BEGIN, where the server would log a warning for each SET LOCAL. The modes of
+ * the transaction must precede any query, and end with it even without LOCAL.
+ */
+export function toSetWithoutBegin(settings: Settings): readonly string[] {
+  const modes: string[] = []
+  const calls: string[] = []
+  for (const [name, value] of Object.entries(settings)) {
+    const localName = WITHIN_TRANSACTION[name] ?? name
+    if (name.startsWith('default_transaction_')) modes.push(`SET ${localName} = '${value}'`)
+    else calls.push(`pg_catalog.set_config('${localName}', '${value}', true)`)
+  }
+  return [...modes, `SELECT ${calls.join(', ')}`]
+}
+
+/**
  * The rows of pg_settings, which a hardened server may not let the admin user select from. The queries that read them can
  * run before the search path is set, so they qualify every function and operator.
  */

@@ -43,7 +43,7 @@ interface Holder {
   readonly silentSeconds: number
 }
 
-export function sessionCalls(query: Query) {
+export function sessionCalls(query: Query, canHoldLocks: boolean) {
   return {
     findSessions: (usernames) => query<Session>(SESSIONS, [usernames]),
     async findPeers({ needsOnlyKnown } = {}) {
@@ -55,6 +55,7 @@ export function sessionCalls(query: Query) {
       await query('SELECT pg_terminate_backend(pid) FROM unnest($1::int[]) pid', [ids])
     },
     async tryMutex(name) {
+      if (!canHoldLocks) return { is: 'unavailable' }
       const taken = await query(TRY_LOCK, mutexKey(name))
       if (taken.length > 0) return { is: 'taken' }
       const holders = await query<Holder>(MUTEX_HOLDER, mutexKey(name))

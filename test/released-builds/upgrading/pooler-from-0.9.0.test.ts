@@ -16,7 +16,7 @@ await buildReleases([OLD])
 // One test may apply all manifests and restart all three components.
 vi.setConfig({ testTimeout: 600_000 })
 
-const MODES = ['session', 'transaction'] as const
+const MODES = ['session', 'transaction', 'statement'] as const
 type Mode = (typeof MODES)[number]
 
 let cluster: Cluster

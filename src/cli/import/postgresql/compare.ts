@@ -169,7 +169,7 @@ async function profileSession(
   const attempt = await logIn(connected, credentials, connection)
   if (attempt.failure) return attempt.failure
   try {
-    return await readSessionProfile(attempt.session.query, ownSettings)
+    return await readSessionProfile(attempt.session, ownSettings)
   } finally {
     attempt.session.close()
   }

@@ -6,6 +6,7 @@ import type { Query } from '../../../databases/postgresql/client.ts'
 import { splitList } from '../../../databases/postgresql/settings.ts'
 import type { Difference } from '../server.ts'
 import type { AdminPower } from './admin-powers.ts'
+import type { TestSession } from './connection.ts'
 import { GRANTS, TRAITS, USABLE_SCHEMAS, USERNAME_READERS } from './profile-sql.ts'
 
 export interface Grant {
@@ -58,31 +59,26 @@ const SESSION = `
       SELECT name FROM pg_catalog.pg_settings UNION ALL SELECT pg_catalog.unnest($1::pg_catalog.text[])
     ) names) AS settings`
 
-/** Begins the transaction that reads the catalog. Its settings are local, because a pooler may give the session to the application next. */
-const BEGIN_READING = `
-  BEGIN ISOLATION LEVEL READ COMMITTED, READ ONLY; SET LOCAL search_path = pg_catalog, pg_temp; SET LOCAL jit = off;
-  SET LOCAL statement_timeout = 0; SET LOCAL lock_timeout = 0; SET LOCAL idle_in_transaction_session_timeout = 0`
-
 interface SessionRow extends Pick<Profile, 'username' | 'role' | 'schemas'> {
   readonly settings: Readonly<Record<string, string | null>>
 }
 
 /** `ownSettings` are the names of the applications' own settings. */
-export async function readSessionProfile(query: Query, ownSettings: readonly string[]): Promise<Profile> {
+export async function readSessionProfile(
+  { query, queryCatalog }: TestSession,
+  ownSettings: readonly string[],
+): Promise<Profile> {
   const [row] = await query<SessionRow>(SESSION, [ownSettings])
   const { username, role, schemas, settings } = row as SessionRow
-  await query(BEGIN_READING)
-  const profile = {
+  return {
     username,
     role,
     schemas,
     settings: withoutIgnored(Object.entries(settings)),
-    grants: await query<Grant>(GRANTS, [role]),
-    traits: await query<Trait>(TRAITS, [role, username, false]),
-    usernameReaders: await query<UsernameReader>(USERNAME_READERS),
+    grants: await queryCatalog<Grant>(GRANTS, [role]),
+    traits: await queryCatalog<Trait>(TRAITS, [role, username, false]),
+    usernameReaders: await queryCatalog<UsernameReader>(USERNAME_READERS),
   }
-  await query('COMMIT')
-  return profile
 }
 
 /** A user as the catalog describes it in one database. */

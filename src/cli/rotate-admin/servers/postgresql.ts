@@ -34,13 +34,13 @@ async function tryLock(query: Query, username: string): Promise<string | undefin
 }
 
 export const openPostgresqlSession: OpenSession = async (endpoint, host) => {
-  const { query, close } = await openClient(endpoint, host)
+  const { query, canHoldLocks, close } = await openClient(endpoint, host)
   return {
     async inspect() {
       await requireWritable(query, host)
       return { isSuperuser: (await query(IS_SUPERUSER)).length > 0, warnings: [] }
     },
-    tryLock: () => tryLock(query, endpoint.username),
+    tryLock: async () => (canHoldLocks ? tryLock(query, endpoint.username) : undefined),
     async setVerifier(verifier) {
       await query(`ALTER ROLE SESSION_USER PASSWORD ${literal(verifier)}`, [], verifier)
     },

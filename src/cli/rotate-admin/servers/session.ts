@@ -13,7 +13,7 @@ export interface AdminAccount {
 export interface Session {
   /** Rejects if the password cannot be changed safely through this connection. */
   readonly inspect: () => Promise<AdminAccount>
-  /** Resolves to undefined if it took the lock, and otherwise to a description of the holder. */
+  /** Resolves to undefined if it took the lock or a pooler rules locks out, and otherwise to a description of the holder. */
   readonly tryLock: () => Promise<string | undefined>
   readonly setVerifier: (verifier: string) => Promise<void>
   readonly close: () => void
