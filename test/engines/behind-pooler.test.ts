@@ -355,4 +355,6 @@ test('in statement mode, a revocation does not wait for a mutex that was left in
   user.revoke()
   await user.apply()
   expect([await user.admits(password), await isAlive(session)]).toEqual([false, false])
+  // An operator that had waited would have terminated the holder as abandoned.
+  expect(await listLocks()).toHaveLength(1)
 })
