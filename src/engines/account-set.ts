@@ -127,7 +127,7 @@ function judgeUnread(stored: Stored, { reason }: Failure): EngineVerdict {
  */
 function judgeAbsent(stored: Stored, isCertain: boolean): EngineVerdict {
   const state = isCertain ? 'does not exist' : 'does not exist or cannot be read'
-  const obstacle = `${qualify(stored)} ${state}. Without it, nothing will apply the change: create it again, or lock the user in the database yourself`
+  const obstacle = `${qualify(stored)} ${state}. Without it, nothing will apply the change: create it again, or lock the user in the database yourself and then delete its account Secret`
   if (isCertain && stored.isRevoked) return { ...cannotWork(obstacle), reason: 'AccountSetMissing', obstacle }
   const consequence = 'so nothing applies the password: run "mintonce doctor"'
   return { ...pending(`AccountSet ${stored.accountSet}`, `${state}, ${consequence}`), obstacle }

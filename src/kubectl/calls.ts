@@ -60,8 +60,8 @@ export function createCalls(attempt: Attempt, mintService: Transport, say: (line
       })
     const answer = await ask(createClient({ baseUrl: BASE_URL, fetch, group }), fetch)
     for (const warning of answer.warnings) {
-      const isQuiet = warned.has(warning) || (answer.ok && isLeftToCaller?.(warning, answer.value))
-      if (!isQuiet) say(`Warning: ${visible(warning)}`)
+      if (answer.ok && isLeftToCaller?.(warning, answer.value)) continue
+      if (!warned.has(warning)) say(`Warning: ${visible(warning)}`)
       warned.add(warning)
     }
     if (answer.ok) return answer

@@ -4,5 +4,5 @@ import { lacksAccountSet } from '../client/obstacle.ts'
 /** Explains on standard error why a stored revocation is not applied. `subject` names the accounts. */
 export function describeObstacle(subject: string, obstacle: Condition): string {
   const severity = lacksAccountSet(obstacle) ? 'error' : 'warning'
-  return `${severity}: the revocation of ${subject} is stored but not applied, so assume that the password still works. ${obstacle.message}`
+  return `${severity}: the revocation of ${subject} is stored but not known to be applied, so assume that the password still works. ${obstacle.message}`
 }

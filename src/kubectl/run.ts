@@ -21,7 +21,7 @@ import { adviseOnOpenSessions, adviseOnPoolers } from './open-sessions.ts'
 import { hadNoAccount, renderText, WHAT_NEXT } from './output.ts'
 import type { ClusterCheck } from './server/check-cluster.ts'
 import type { Session } from './session.ts'
-import { findNoEffect, type Waited } from './wait.ts'
+import { ASK_DOCTOR, findNoEffect, type Waited } from './wait.ts'
 
 /** Runs `kubectl mint` or `kubectl revoke` and returns the exit code. Never retries a mint request. */
 export async function run(verb: PluginVerb, args: readonly string[], io: Io): Promise<number> {
@@ -204,7 +204,7 @@ function describeWait(
   const failure = `error: the change is stored, but ${but}`
   if (verb === 'mint' && but) return [failure]
   if (verb === 'mint') return missingRights ? [`warning: ${missingRights}`] : []
-  if (but) return [failure, 'The old password and its sessions may still work.']
+  if (but) return [failure, `The old password and its sessions may still work. ${ASK_DOCTOR}`]
   if (keepsSessions) return [`warning: ${SESSIONS_STAY}`]
   return report ? [`${report}.`] : []
 }
@@ -246,7 +246,7 @@ function adviceAfter(
 ): readonly string[] {
   if (dryRun || hadNoAccount(issued, dryRun) || findNoEffect(issued)) return []
   // A warning from the server might mean that the user can still log in.
-  const isInDoubt = verb === 'revoke' && hasWarned
+  const isInDoubt = verb === 'revoke' && (hasWarned || findObstacle(issued) !== undefined)
   const next = hasFormat || waitMs || isInDoubt ? [] : [WHAT_NEXT[verb]]
   if (verb === 'mint') return issued.status.slot && next.length > 0 ? [SLOT_HELD] : next
   const { status } = issued

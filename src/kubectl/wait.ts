@@ -112,6 +112,8 @@ export function describeNameChange({ person }: Issued['status'], { spec }: Crede
   return `your name in Kubernetes has changed from ${person} to ${spec.person}, so the team's name now means another account`
 }
 
+export const ASK_DOCTOR = 'If you do not know the cause, run "mintonce doctor".'
+
 export const notYet = (why: string): Waited => ({
   code: EXIT.notApplied,
   but: `the engine has not applied it yet: ${why}`,
@@ -141,8 +143,11 @@ function outcomeOf(
   const hasIds = id !== undefined && password.id !== undefined
   // The next job may take a released slot at once. The operator finishes the revocation before it sets that password.
   const isRelease = issued.slot !== undefined && issued.password === undefined
-  if (!isRelease && (password.at !== issuedAt || (hasIds && password.id !== id))) return replacedBy(now)
-  if (!hasIds && writesIn(now) > writesIn(before) + 1)
+  // A later revocation has the same effect, and during an outage, people repeat the command.
+  const isStillRevoked = issued.password === undefined && password.origin === 'Revoked'
+  if (!isRelease && !isStillRevoked && (password.at !== issuedAt || (hasIds && password.id !== id)))
+    return replacedBy(now)
+  if (!hasIds && !isStillRevoked && writesIn(now) > writesIn(before) + 1)
     return { code: EXIT.notApplied, but: 'another call in the same second may have replaced it' }
   if (skipsReplicas && uncheckedReplicas) return { code: EXIT.done, uncheckedReplicas }
   return judgeApplied(now, accountSet)

@@ -29,7 +29,7 @@ export async function findClusterProblem(
 
   const other = doubts.find(({ is }) => is === 'different') ?? doubts.find(({ is }) => is === 'absent')
   if (other)
-    return `${describeComparison(serverCheck.url, other)}. Correct --server, or name its cluster with --context`
+    return `${describeComparison(serverCheck.url, other)}. Correct --server or MINTONCE_SERVER, or name the cluster of that server with --context`
   const [unknown] = doubts
   if (!unknown || !isLeaked) return undefined
   return `${describeComparison(serverCheck.url, unknown)}, and no account has a password that the Login recorded. If the server is the right one, revoke each account with "kubectl revoke NAME", and then run this command without --leaked`

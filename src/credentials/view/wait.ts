@@ -73,14 +73,15 @@ export function createWait({ kube, engines, now, metrics, maxWaits, canShareWatc
       watch.isLive ? quota.count() * REREAD_MS.watched : (quota.count() - 1) * REREAD_MS.unwatched
     return {
       watch,
-      /** Undefined once the value has been replaced, except after a release. */
+      /** Undefined once the value has been replaced, except after a release, or if one revocation follows another. */
       async current(maxAgeMs = Math.max(interval(), REREAD_MS.least)): Promise<Stored | undefined> {
         if (now() - readAt >= maxAgeMs) {
           const secret = await kube.getSecret(written.namespace, written.secretName, { signal })
           readAt = now()
           if (secret.ok) update(secret.value)
         }
-        return written.isRelease || stored?.value === written.value ? stored : undefined
+        const isStillRevoked = written.isRevoked && stored?.isRevoked
+        return written.isRelease || isStillRevoked || stored?.value === written.value ? stored : undefined
       },
     }
   }

@@ -7,7 +7,7 @@ import { sleep } from '../../core/time-limit.ts'
 import { EXIT, type Exit, type ExitCode, WORTH_RETRYING } from '../exit-codes.ts'
 import { describeObstacle } from '../obstacle.ts'
 import { adviseOnPoolers } from '../open-sessions.ts'
-import { findApplied, isApplied, isUnapplied, type Waited } from '../wait.ts'
+import { ASK_DOCTOR, findApplied, isApplied, isUnapplied, type Waited } from '../wait.ts'
 import { passwordStateOf } from './choose.ts'
 import type { Context } from './context.ts'
 import { type Counts, explainNewPasswords, fullName, warnOfUnconfirmed } from './messages.ts'
@@ -23,7 +23,7 @@ export interface Verdict extends Pick<Counts, 'doubtful' | 'hasWarned'> {
 }
 
 /** Prints one line for each distinct obstacle, because it usually blocks every account of an AccountSet. */
-export function reportObstacles(obstacles: ReadonlyMap<string, Condition>, { say }: Context): void {
+export function reportObstacles(obstacles: Iterable<[string, Condition]>, { say }: Context): void {
   for (const blocked of Map.groupBy(obstacles, ([, { message }]) => message).values()) {
     const [, obstacle] = blocked[0] as [string, Condition]
     say(describeObstacle(shortList(blocked.map(([name]) => name).sort()), obstacle))
@@ -120,20 +120,22 @@ function giveUp(name: string, { revoked, repeated, failed }: Progress, { search 
   failed.set(name, { code: EXIT.notApplied, lines: explainNewPasswords(search) })
 }
 
-/** Reports what happened to each user and its sessions. The summary counts the repeated revocations that succeeded. */
+/** Reports what happened to each user and its sessions. The summary covers the repeated revocations that had no obstacle. */
 function reportResults(
   results: ReadonlyMap<string, Waited>,
-  { progress: { revoked, repeated }, earlier }: Waiting,
+  { progress: { revoked, repeated, obstacles }, earlier }: Waiting,
   { say }: Context,
 ): Verdict {
   for (const [name, { but, keepsSessions, report }] of results) {
     if (but) say(`error: the revocation of ${name} is stored, but ${but}`)
     else if (keepsSessions) say(`warning: ${name}: ${SESSIONS_STAY}`)
-    else if (!repeated.has(name)) say(`${name}: ${report ?? 'the engine has applied the revocation'}.`)
+    else if (!repeated.has(name) || obstacles.has(name))
+      say(`${name}: ${report ?? 'the engine has applied the revocation'}.`)
   }
   const repeats = earlier.filter((each) => repeated.has(fullName(each)))
   for (const line of adviseOnPoolers(repeats.map(({ status }) => status))) say(line)
   const outcomes = [...results.values()]
+  if (outcomes.some(({ code }) => code === EXIT.notApplied)) say(ASK_DOCTOR)
   return {
     exits: outcomes.map(({ code }) => code).filter((code) => code !== EXIT.done),
     doubtful: [...revoked.keys()].filter((name) => results.get(name)?.code !== EXIT.done).length,

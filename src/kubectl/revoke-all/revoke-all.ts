@@ -1,5 +1,6 @@
 /** `kubectl revoke --person` and `--everyone`: lists the Credentials, and revokes each that matches under its own name. */
 import type { Credential } from '../../client/client.ts'
+import { lacksAccountSet } from '../../client/obstacle.ts'
 import type { Connection } from '../connection.ts'
 import { EXIT, type ExitCode } from '../exit-codes.ts'
 import type { Io } from '../io.ts'
@@ -75,8 +76,12 @@ async function revokeAndConfirm(first: readonly Credential[], context: Context) 
     const doubts = [...warnOfDoubts(search, listed), ...warnOfSessions(search, latest)]
     hasDoubts ||= doubts.length > 0
     for (const line of [...doubts, ...(dryRun ? [] : adviceAfter(progress, context))]) say(line)
-    // The reader may be able to remove an obstacle during the wait.
-    if (isWaiting) reportObstacles(obstacles, context)
+    // The reader may be able to remove an obstacle during the wait. A missing AccountSet ends the wait at once.
+    if (isWaiting)
+      reportObstacles(
+        [...obstacles].filter(([, each]) => !lacksAccountSet(each)),
+        context,
+      )
   }
 
   await revokeListed(first)

@@ -79,8 +79,9 @@ async function compareInTime(options: Options, read: ReadCredentials): Promise<C
     return await Promise.race([compareUntilKnown(options, read, signal), whenAborted(signal)])
   } catch (error) {
     if (signal.aborted) return { is: 'unknown', why: `the check took more than ${LIMIT_MS / 1000} seconds` }
-    const why = error instanceof KubectlError ? error.message.replace(/^error: /, '') : 'the check failed'
-    return { is: 'unknown', why }
+    // The other lines of a KubectlError are about the request, and would be mistaken for the result of the command.
+    const cause = error instanceof KubectlError ? /^error: (.*)/.exec(error.message)?.[1] : undefined
+    return { is: 'unknown', why: cause ?? 'kubectl cannot use that cluster. Check your kubeconfig' }
   }
 }
 

@@ -36,7 +36,8 @@ export function describeProgress({ verb, shown, issued }: Change, current: Crede
 
   const { id, at, by, origin, overdue } = current.status.password
   const isOurs = at === issued.issuedAt && id === issued.id
-  if (!isOurs) {
+  const isStillRevoked = verb === 'revoke' && origin === 'Revoked'
+  if (!isOurs && !isStillRevoked) {
     const label = origin === 'Revoked' ? 'Revoked afterward' : 'Replaced afterward'
     return { tone: 'bad', label, detail: by && `by ${by}` }
   }

@@ -24,13 +24,15 @@ async function start(status?: object, answerForSets?: () => Response) {
     (request.url.includes(SETS) && answerForSets?.()) || memory.way.fetch(request)
   const cluster = { ...memory, way: { ...memory.way, fetch: toKubernetes }, caller: 'jane' }
   await declareTeam(cluster)
+  const setStatus = (status: object) =>
+    cluster.admin.change(`${SETS}/orders/status`, (set: Anything) => Object.assign(set, { status }))
   if (status) {
     await cluster.admin.create(SETS, {
       apiVersion: DELIVERY,
       kind: 'AccountSet',
       metadata: { name: 'orders' },
     })
-    await cluster.admin.change(`${SETS}/orders/status`, (set: Anything) => Object.assign(set, { status }))
+    await setStatus(status)
   }
   const call = async (verb: string, spec?: object) =>
     (await callOver(cluster, 'POST', `credentials/${TEAM}/${verb}`, TENANT, spec)).body.status
@@ -46,7 +48,22 @@ async function start(status?: object, answerForSets?: () => Response) {
     runAgainst(toMintService, 'revoke', [...line.split(' '), '-n', TENANT, '--group=core.cozystack.io'])
   const readReason = async () =>
     (await callOver(cluster, 'GET', `credentials/${TEAM}`)).body.status.conditions[0].reason
-  return { call, revoke, readReason }
+  async function readOwn() {
+    const { items } = await cluster.admin.get(`/api/v1/namespaces/${TENANT}/secrets`)
+    return items.find(({ metadata }: Anything) => metadata.name.startsWith(`${TEAM}.jane`))
+  }
+  const isRevoked = () =>
+    expect
+      .poll(async () => (await callOver(cluster, 'GET', `credentials/${TEAM}`)).body.status.password.origin)
+      .toBe('Revoked')
+  /** Reports as the operator would after the outage. */
+  const recover = async () =>
+    setStatus({
+      teams: [{ ...HEALTHY.teams[0], appliedVersions: (await readOwn()).metadata.resourceVersion }],
+    })
+  const deleteSecret = async () =>
+    cluster.admin.remove(`/api/v1/namespaces/${TENANT}/secrets/${(await readOwn()).metadata.name}`)
+  return { call, revoke, readReason, isRevoked, recover, deleteSecret }
 }
 
 const FORBIDDEN = () => statusOf(403, 'Forbidden', 'no')
@@ -84,6 +101,22 @@ test('a wait for a revocation ends at once if the AccountSet is missing', async 
   })
 })
 
+test('a wait for a revocation follows a later revocation', async () => {
+  const { call, isRevoked, recover } = await start(OUTAGE)
+  const waiting = call('revoke', { waitSeconds: 30 })
+  await isRevoked()
+  await call('revoke')
+  await recover()
+  expect(await waiting).toMatchObject({ applied: true })
+})
+
+test('deleting the account Secret, as the error advises, ends the reports about a missing AccountSet', async () => {
+  const { revoke, deleteSecret } = await start()
+  expect((await revoke(`--everyone ${TEAM}`)).stderr).toContain('and then delete its account Secret')
+  await deleteSecret()
+  expect(await revoke(`--everyone ${TEAM}`)).toMatchObject({ code: 0 })
+})
+
 test('only a revoked Credential has the reason AccountSetMissing, because a Login waits for Pending during a restore', async () => {
   const { call, readReason } = await start()
   expect(await readReason()).toBe('Pending')
@@ -104,7 +137,9 @@ describe.each([TEAM, '--person=jane', `--everyone ${TEAM}`])('kubectl revoke %s'
         ...failure,
         stdout: expect.stringContaining(' revoked '),
       })
-      expect(await revoke(line + wait)).toMatchObject(failure)
+      const second = await revoke(line + wait)
+      expect(second).toMatchObject(failure)
+      expect(second.stderr.match(/does not exist/g)).toHaveLength(1)
     },
   )
 
@@ -114,6 +149,17 @@ describe.each([TEAM, '--person=jane', `--everyone ${TEAM}`])('kubectl revoke %s'
     expect(stderr).toMatch(new RegExp(`^warning: .* the password still works\\. .*${CAUSE}$`, 'm'))
     expect(stderr.match(/cannot apply changes now/g)).toHaveLength(1)
     expect(stderr).not.toContain('stops working')
+  })
+
+  test('ends without a doubt if the outage ends during the wait, even after a second revocation', async () => {
+    const { call, revoke, isRevoked, recover } = await start(OUTAGE)
+    const waiting = revoke(`${line} --wait=1h`)
+    await isRevoked()
+    await call('revoke')
+    await recover()
+    const { code, stderr } = await waiting
+    expect([code, stderr]).toEqual([0, expect.stringContaining('has locked the user')])
+    expect(stderr).not.toContain('may be left')
   })
 
   test('exits with 8 if the outage outlasts the wait', async () => {

@@ -127,6 +127,13 @@ test('the error names the flags to remove if they have selected the server', asy
   expect(stderr).not.toContain('MINTONCE_SERVER')
 })
 
+test('a warning does not repeat that nothing was sent, because the command continues', async () => {
+  const { stderr } = await runPlugin('revoke web --cluster=typo', () => {
+    throw new KubectlError(EXIT.usage, 'Nothing was sent.')
+  })
+  expect(stderr).toMatch(/^warning: .* --cluster: kubectl cannot use that cluster/)
+})
+
 test('a command is checked before the password is minted, and not again in the cleanup', async () => {
   const line = 'mint web --wait=0 --context=prod -- true'
   expect(await runPlugin(line, OTHER)).toMatchObject({ code: EXIT.usage, hasWritten: false })
