@@ -1,3 +1,4 @@
+import { repeatsObstacle } from '../client/applied.ts'
 import { send } from '../client/call.ts'
 import {
   type Answer,
@@ -10,7 +11,6 @@ import {
   type Issued,
   type IssueOptions,
 } from '../client/client.ts'
-import { repeatsObstacle } from '../client/obstacle.ts'
 import { readPages } from '../client/pages.ts'
 import type { Fetch } from '../core/deps.ts'
 import { isLoginNotice } from '../core/login-notice.ts'

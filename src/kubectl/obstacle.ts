@@ -1,5 +1,5 @@
+import { lacksAccountSet } from '../client/applied.ts'
 import type { Condition } from '../client/client.ts'
-import { lacksAccountSet } from '../client/obstacle.ts'
 
 /** Explains on standard error why a stored revocation is not applied. `subject` names the accounts. */
 export function describeObstacle(subject: string, obstacle: Condition): string {

@@ -3,8 +3,8 @@
  * minted or borrowed, and warns if that may still work.
  */
 import { setTimeout as pause } from 'node:timers/promises'
+import { findObstacle, lacksAccountSet } from '../client/applied.ts'
 import type { Credential, Issued } from '../client/client.ts'
-import { findObstacle, lacksAccountSet } from '../client/obstacle.ts'
 import { SESSIONS_STAY } from '../core/kept-sessions.ts'
 import { toMemberCredential, toStoredPerson } from '../core/person-names.ts'
 import { visible } from '../core/text.ts'

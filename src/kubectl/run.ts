@@ -1,5 +1,5 @@
+import { findObstacle, lacksAccountSet } from '../client/applied.ts'
 import type { Credential, Issued } from '../client/client.ts'
-import { findObstacle, lacksAccountSet } from '../client/obstacle.ts'
 import { toClientTls } from '../core/client-tls.ts'
 import { codeOf } from '../core/error-code.ts'
 import { SESSIONS_STAY } from '../core/kept-sessions.ts'

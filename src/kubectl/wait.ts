@@ -1,5 +1,5 @@
-import type { Client, Condition, Credential, Issued } from '../client/client.ts'
-import { lacksAccountSet } from '../client/obstacle.ts'
+import { findApplied, lacksAccountSet } from '../client/applied.ts'
+import type { Client, Credential, Issued } from '../client/client.ts'
 import { own, parseJson } from '../core/json.ts'
 import { createAlarm, timeLimit } from '../core/time-limit.ts'
 import { EXIT, type ExitCode } from './exit-codes.ts'
@@ -157,9 +157,6 @@ export const replacedBy = ({ status }: Credential): Waited => ({
   code: EXIT.notApplied,
   but: `${status.password.by ?? 'somebody'} has replaced it since`,
 })
-
-export const findApplied = ({ status }: Credential): Condition | undefined =>
-  status.conditions?.find(({ type }) => type === 'Applied')
 
 export const isApplied = (credential: Credential): boolean => findApplied(credential)?.status === 'True'
 

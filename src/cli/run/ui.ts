@@ -67,18 +67,13 @@ async function checkNamedCluster(command: UiCommand, url: string, credentials: r
   const flags = toKubectlFlags(command.cluster)
   const open = () => openKubectlOrDirect(flags)
   const named = findNamedCluster({ url, given: command.server, env: process.env, flags, open })
-  const warning = await named
-    ?.check(async () => credentials)
-    .catch((error: Error) => {
-      throw new UsageError(
-        error.message
-          .replace(/^error: /, '')
-          .split('\n')
-          .map(visible)
-          .join('\n'),
-      )
-    })
+  const warning = await named?.check(async () => credentials).catch(rethrowAsUsageError)
   if (warning) printError(visible(warning))
+}
+
+function rethrowAsUsageError({ message }: Error): never {
+  const lines = message.replace(/^error: /, '').split('\n')
+  throw new UsageError(lines.map(visible).join('\n'))
 }
 
 /** The accounts need only the server. A cluster that the user has named must work. */

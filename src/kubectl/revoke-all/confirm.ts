@@ -1,13 +1,14 @@
 /** Finds out whether the revocations of `--person` or `--everyone` have taken effect, and reports those that have not. */
+
+import { findApplied, lacksAccountSet } from '../../client/applied.ts'
 import type { Condition, Credential } from '../../client/client.ts'
-import { lacksAccountSet } from '../../client/obstacle.ts'
 import { SESSIONS_STAY } from '../../core/kept-sessions.ts'
 import { shortList } from '../../core/lists.ts'
 import { sleep } from '../../core/time-limit.ts'
 import { EXIT, type Exit, type ExitCode, WORTH_RETRYING } from '../exit-codes.ts'
 import { describeObstacle } from '../obstacle.ts'
 import { adviseOnPoolers } from '../open-sessions.ts'
-import { ASK_DOCTOR, findApplied, isApplied, isUnapplied, type Waited } from '../wait.ts'
+import { ASK_DOCTOR, isApplied, isUnapplied, type Waited } from '../wait.ts'
 import { passwordStateOf } from './choose.ts'
 import type { Context } from './context.ts'
 import { type Counts, explainNewPasswords, fullName, warnOfUnconfirmed } from './messages.ts'

@@ -1,6 +1,7 @@
 /** `kubectl revoke --person` and `--everyone`: lists the Credentials, and revokes each that matches under its own name. */
+
+import { lacksAccountSet } from '../../client/applied.ts'
 import type { Credential } from '../../client/client.ts'
-import { lacksAccountSet } from '../../client/obstacle.ts'
 import type { Connection } from '../connection.ts'
 import { EXIT, type ExitCode } from '../exit-codes.ts'
 import type { Io } from '../io.ts'

@@ -1,6 +1,7 @@
 /** Revokes the passwords that a list shows, and retries the failures that may be transient. */
+
+import { findObstacle } from '../../client/applied.ts'
 import type { Condition, Credential } from '../../client/client.ts'
-import { findObstacle } from '../../client/obstacle.ts'
 import { forEachLimited } from '../../core/concurrency.ts'
 import { sleep } from '../../core/time-limit.ts'
 import { EXIT, type Exit, WORTH_RETRYING } from '../exit-codes.ts'

@@ -1,5 +1,7 @@
 /** The detail view of an account or team. It requires only `get`, so it works with a Role limited to that Credential. */
+
 import { useState } from 'hono/jsx/dom'
+import { findApplied } from '../../client/applied.ts'
 import type { Address, Credential } from '../../client/client.ts'
 import { capitalize, visible } from '../../core/text.ts'
 import { useWebUi } from '../context.ts'
@@ -17,7 +19,7 @@ import { describePerson, hasPersonsName, hasTeamsName } from '../teams/people.ts
 import { exactly, plural } from '../time.ts'
 import { History } from './history.tsx'
 import { chooseOffers } from './offers.ts'
-import { describeState, describeWorks, findApplied, hasPassword, isPlaintext } from './summary.ts'
+import { describeState, describeWorks, hasPassword, isPlaintext } from './summary.ts'
 
 const PAUSE_MS = 2000
 

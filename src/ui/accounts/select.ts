@@ -1,10 +1,10 @@
 /** Searching, filtering and sorting for the accounts table. */
+import { findApplied } from '../../client/applied.ts'
 import type { Credential } from '../../client/client.ts'
 import { DAY, secondsUntil } from '../time.ts'
 import {
   describeState,
   describeWorks,
-  findApplied,
   findBirth,
   findMinter,
   findReason,

@@ -1,10 +1,8 @@
 /** The account summary that the web UI shows in the table and in the detail view. */
+import { findApplied, lacksAccountSet } from '../../client/applied.ts'
 import type { Credential } from '../../client/client.ts'
 import { isWholeTeam } from '../teams/people.ts'
 import type { Labelled } from '../tone.ts'
-
-export const findApplied = ({ status }: Credential) =>
-  status.conditions?.find(({ type }) => type === 'Applied')
 
 /** For an origin that a later version adds, assume that somebody knows the password. */
 export function hasPassword({ status: { password } }: Credential): boolean {
@@ -40,7 +38,7 @@ export function describeWorks(credential: Credential): Labelled {
   if (applied?.status === 'True')
     return isRevoked ? { tone: 'neutral', label: 'Rejected' } : { tone: 'good', label: 'Works' }
   if (applied?.status === 'False') {
-    if (!['Pending', 'AccountSetMissing'].includes(applied.reason))
+    if (applied.reason !== 'Pending' && !lacksAccountSet(applied))
       return { tone: 'bad', label: 'Not applied' }
     return { tone: 'waiting', label: isRevoked ? 'May still work' : 'Pending' }
   }

@@ -1,8 +1,8 @@
 /** The dialog for minting and revoking. The password is kept only in the dialog state and is discarded with it. */
 
 import { flushSync, useEffect, useLayoutEffect, useRef, useState } from 'hono/jsx/dom'
+import { repeatsObstacle } from '../../client/applied.ts'
 import type { Answer, Credential, Failure, Issued } from '../../client/client.ts'
-import { repeatsObstacle } from '../../client/obstacle.ts'
 import { ONLY_OWN_PASSWORD } from '../../core/recognized-phrases.ts'
 import { useWebUi } from '../context.ts'
 import { explainWrite } from '../failures.ts'

@@ -1,7 +1,7 @@
 /** Tracks a new password or a revocation until the engine has applied it. */
+
+import { findApplied, findObstacle, lacksAccountSet } from '../../client/applied.ts'
 import type { Credential, Issued } from '../../client/client.ts'
-import { findObstacle, lacksAccountSet } from '../../client/obstacle.ts'
-import { findApplied } from '../accounts/summary.ts'
 import type { Labelled } from '../tone.ts'
 
 export interface Progress extends Labelled {

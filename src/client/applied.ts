@@ -1,14 +1,17 @@
-/** Recognizes a revocation that is stored, although the mint service knows that its AccountSet cannot apply it now. */
+/** Reads the condition Applied of a Credential, or of the response to a mint or revoke request. */
 import { toHeaderText } from '../core/warning-header.ts'
 import type { Condition, Issued } from './api.ts'
 
-/** The condition Applied of a response. Without a wait, it is present only if something blocks the revocation. */
-export const findObstacle = ({
-  status,
-}: {
+interface WithConditions {
   readonly status: Pick<Issued['status'], 'applied' | 'conditions'>
-}): Condition | undefined =>
-  status.applied === undefined ? status.conditions?.find(({ type }) => type === 'Applied') : undefined
+}
+
+export const findApplied = ({ status }: WithConditions): Condition | undefined =>
+  status.conditions?.find(({ type }) => type === 'Applied')
+
+/** Finds what blocks a stored revocation. Without a wait, a response has the condition only in that case. */
+export const findObstacle = (issued: WithConditions): Condition | undefined =>
+  issued.status.applied === undefined ? findApplied(issued) : undefined
 
 /** Whether nothing will apply the revocation. Any other obstacle only delays it. */
 export const lacksAccountSet = (applied: Condition | undefined): boolean =>
