@@ -9,7 +9,11 @@ const ACCOUNTS = `${BASE} definitions credentials`
 const HANDLERS = `${ACCOUNTS} engines auth hono hono/*`
 const PLATFORM = 'platform/accounts platform/sync platform/trust-anchor'
 const CONTROLLER = 'core k8s k8s/client node:* hono prom-client'
-const DATABASE = 'core k8s/crds databases/database.ts'
+/** The interface through which the operator manages a server. It does not depend on a driver. */
+const DATABASE_TYPES = ['database', 'endpoint', 'desired-user', 'results'].map(
+  (name) => `databases/${name}.ts`,
+)
+const DATABASE = `core k8s/crds ${DATABASE_TYPES.join(' ')}`
 const RESOURCES = 'core k8s k8s/crds'
 const INSPECTION = `${RESOURCES} ${ACCOUNTS} engines handlers controllers/logins platform/accounts`
 const LOCAL = `${ACCOUNTS} client config k8s/node-* node sandbox version.ts node:* yaml`
@@ -49,7 +53,7 @@ export const LAYERS: Readonly<Record<string, string>> = {
   'controllers/logins': `${CONTROLLER} k8s/crds controllers/runtime client engines version.ts @kubernetes/* croner`,
 
   // The operator. Only `databases` logs in to a server, and nothing below `controllers/operator/kubernetes` calls Kubernetes.
-  'databases/database.ts': 'core k8s/crds',
+  ...Object.fromEntries(DATABASE_TYPES.map((file) => [file, DATABASE])),
   databases: `${DATABASE} formats credentials node:* pg mysql2 mysql2/*`,
   'databases/admin-secret': `${DATABASE} databases k8s node:*`,
   'controllers/operator/converge': `${DATABASE} databases credentials node:util`,

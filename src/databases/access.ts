@@ -3,7 +3,9 @@
  * work that creates the application's databases and, on PostgreSQL, the level roles and their grants.
  */
 import type { Access } from '../k8s/crds/account-set.ts'
-import type { Endpoint, LevelPrivileges, Repair } from './database.ts'
+import type { Repair } from './database.ts'
+import type { LevelPrivileges } from './desired-user.ts'
+import type { Endpoint } from './endpoint.ts'
 import { isTimeout, isUnreachable, Outage } from './errors.ts'
 
 /** What an AccountSet asks of the application's database. */

@@ -1,7 +1,7 @@
 /** Converts a driver's exception to an error that is safe to show. Each kind of server supplies an `ErrorTable`. */
 import { fieldAt, joinSentences, type Message, message } from '../core/message.ts'
 import { adviseOnRejectedToken } from './admin-token.ts'
-import type { Endpoint, HostAndPort } from './database.ts'
+import type { Endpoint, HostAndPort } from './endpoint.ts'
 import {
   Blocked,
   ConnectionLimit,

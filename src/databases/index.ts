@@ -3,7 +3,7 @@
  * the enum in the CRD.
  */
 import type { ServerSpec } from '../k8s/crds/account-set.ts'
-import type { Driver } from './connection.ts'
+import type { Driver } from './driver.ts'
 import { mariadb } from './mysql/mariadb.ts'
 import { mysql } from './mysql/mysql.ts'
 import { postgresql } from './postgresql/postgresql.ts'

@@ -2,7 +2,7 @@
  * Tries each password in the admin Secret, because only the server knows which is current. A rotation stores the new
  * password next to the old one, and a chart may store the superuser's password under several keys.
  */
-import type { AdminPasswords, Endpoint, HostAndPort } from './database.ts'
+import type { AdminPasswords, Endpoint, HostAndPort } from './endpoint.ts'
 import { ConnectionLimit, Outage, WrongPassword } from './errors.ts'
 
 /** The least time between two logins with a wrong password. Supabase bans an address after two or three of them. */

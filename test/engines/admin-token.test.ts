@@ -1,7 +1,7 @@
 /** `adminAuth: token` on real servers, with the AccountSet's Secrets and status in memory. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { openDatabase } from '../../src/controllers/operator/connections/open-database.ts'
-import type { Endpoint } from '../../src/databases/database.ts'
+import type { Endpoint } from '../../src/databases/endpoint.ts'
 import { SERVERS } from '../../src/databases/index.ts'
 import { createWorld, RESYNC_MS, secretWith } from '../support/in-memory/operator-world.ts'
 import { codeOf } from '../support/pages/code.ts'

@@ -2,7 +2,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { MAX_AGE_MS } from '../../src/controllers/operator/connections/member.ts'
-import type { Endpoint } from '../../src/databases/database.ts'
+import type { Endpoint } from '../../src/databases/endpoint.ts'
 import type { ServerSpec } from '../../src/k8s/crds/account-set.ts'
 import { issueDated } from '../support/databases/dated-certificates.ts'
 import { startMariadb } from '../support/databases/mysql.ts'

@@ -1,7 +1,7 @@
 /** Checks the Service in `spec.server.clientHost`. The operator publishes that address without connecting to it. */
 import type { V1Service } from '@kubernetes/client-node'
 import { readClientHost } from '../../databases/admin-secret/endpoint.ts'
-import { EndpointError } from '../../databases/admin-secret/keys.ts'
+import { EndpointError } from '../../databases/admin-secret/endpoint-error.ts'
 import type { AccountSet } from '../../k8s/crds/account-set.ts'
 import type { ClusterReader } from '../shared/cluster/reader.ts'
 import { lookUpServiceHost } from '../shared/cluster/service-host.ts'

@@ -1,5 +1,5 @@
 /** The data from which `import` writes the folder and prints the steps. */
-import type { Endpoint } from '../../databases/database.ts'
+import type { Endpoint } from '../../databases/endpoint.ts'
 import { resourceOf } from './cluster/workloads.ts'
 import type { Deployment } from './deployment/deployments.ts'
 import type { DeployedApplication } from './deployment/secret-keys.ts'

@@ -1,6 +1,6 @@
 /** The interface through which `import`, `verify` and `finish` access a database server of any kind. */
 
-import type { Endpoint } from '../../databases/database.ts'
+import type { Endpoint } from '../../databases/endpoint.ts'
 import type { CheckPassword, UserCredentials } from './credentials.ts'
 import type { Findings, Sessions } from './findings.ts'
 import type { Connection, Plan, Request } from './plan.ts'

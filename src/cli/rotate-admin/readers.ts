@@ -1,8 +1,8 @@
 /** Checks, before anything changes, that every AccountSet that uses the admin Secret can follow the rotation. */
 
 import { readEndpoint } from '../../databases/admin-secret/endpoint.ts'
-import { EndpointError } from '../../databases/admin-secret/keys.ts'
-import type { Endpoint } from '../../databases/database.ts'
+import { EndpointError } from '../../databases/admin-secret/endpoint-error.ts'
+import type { Endpoint } from '../../databases/endpoint.ts'
 import { nameOf } from '../../databases/errors.ts'
 import { listPasswords } from '../../databases/passwords.ts'
 import type { AccountSet } from '../../k8s/crds/account-set.ts'

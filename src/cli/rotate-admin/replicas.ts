@@ -2,7 +2,7 @@
 
 import { resolveHost } from '../../controllers/operator/connections/replicas.ts'
 import { ExplainedError } from '../../core/message.ts'
-import type { Endpoint, HostAndPort } from '../../databases/database.ts'
+import type { Endpoint, HostAndPort } from '../../databases/endpoint.ts'
 import { nameOf } from '../../databases/errors.ts'
 import { isRejectedLogin } from '../../databases/passwords.ts'
 import { describeError } from '../../k8s/client/call-error.ts'

@@ -1,8 +1,9 @@
 /** Reads the passwords in an admin Secret, and computes the two updates of a rotation. No message quotes a value. */
 import { encodeData, toTimestamp } from '../../core/text.ts'
 import { looksGenerated } from '../../credentials/password.ts'
+import { readAdminCredentials } from '../../databases/admin-secret/credentials.ts'
 import { readText, readVerbatim } from '../../databases/admin-secret/decode.ts'
-import { OTHER_KEYS, readAdminCredentials, SUPERUSERS } from '../../databases/admin-secret/keys.ts'
+import { OTHER_KEYS, SUPERUSERS } from '../../databases/admin-secret/keys.ts'
 import {
   nextKeyOf,
   previousKeysOf,

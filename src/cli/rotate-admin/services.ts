@@ -1,6 +1,6 @@
 /** The process dependencies of `mintonce rotate-admin`. */
 import type { Deps } from '../../core/deps.ts'
-import type { Endpoint, HostAndPort } from '../../databases/database.ts'
+import type { Endpoint, HostAndPort } from '../../databases/endpoint.ts'
 import type { ServerSpec } from '../../k8s/crds/account-set.ts'
 import type { AdminCluster } from './cluster.ts'
 import type { OpenSession } from './servers/session.ts'

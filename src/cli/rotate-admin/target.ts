@@ -1,8 +1,8 @@
 /** Reads the AccountSet and its Secrets, and logs in with whichever password the server has. */
 import { isDeepStrictEqual } from 'node:util'
+import { readAdminCredentials } from '../../databases/admin-secret/credentials.ts'
 import { readEndpoint } from '../../databases/admin-secret/endpoint.ts'
-import { readAdminCredentials } from '../../databases/admin-secret/keys.ts'
-import type { AdminPasswords, Endpoint, HostAndPort } from '../../databases/database.ts'
+import type { AdminPasswords, Endpoint, HostAndPort } from '../../databases/endpoint.ts'
 import { tryEachPassword } from '../../databases/passwords.ts'
 import type { AccountSet, ServerSpec } from '../../k8s/crds/account-set.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'

@@ -6,10 +6,11 @@ import { fieldAt, type Message, message } from '../../core/message.ts'
 import { qualifyHost } from '../../core/service-host.ts'
 import type { AccountSet, ServerSpec } from '../../k8s/crds/account-set.ts'
 import type { Secret } from '../../k8s/objects.ts'
-import type { Endpoint, HostAndPort } from '../database.ts'
+import type { Endpoint, HostAndPort } from '../endpoint.ts'
 import { SERVERS } from '../index.ts'
+import { readAdminCredentials } from './credentials.ts'
 import { readPem } from './decode.ts'
-import { EndpointError, readAdminCredentials } from './keys.ts'
+import { EndpointError } from './endpoint-error.ts'
 
 /** Builds the `Endpoint` of an AccountSet. `ca` is the Secret that `tls.caSecret` names. Throws an `EndpointError`. */
 export function readEndpoint(

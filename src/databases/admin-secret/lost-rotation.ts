@@ -5,9 +5,9 @@
 import { joinSentences } from '../../core/message.ts'
 import type { AccountSet } from '../../k8s/crds/account-set.ts'
 import type { Secret } from '../../k8s/objects.ts'
-import type { Endpoint } from '../database.ts'
+import type { Endpoint } from '../endpoint.ts'
+import { readAdminCredentials } from './credentials.ts'
 import { readText } from './decode.ts'
-import { readAdminCredentials } from './keys.ts'
 import { previousKeysOf } from './rotation.ts'
 
 /** Adds the remedy to the message for a rejected password, if the Secret has an earlier password of this user. */

@@ -1,7 +1,8 @@
 /** The SQL for each change of a user. */
-import type { Change, Privilege } from '../connection.ts'
+import type { Change } from '../change.ts'
 import { Denied, Rejection } from '../errors.ts'
 import { writeMarker } from '../ownership-marker.ts'
+import type { Privilege } from '../privilege.ts'
 import { identifier } from './client.ts'
 import { forgetDefiners } from './definers.ts'
 import { accountOf, PRIVILEGES, patternOf } from './names.ts'

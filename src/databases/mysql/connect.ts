@@ -4,8 +4,9 @@
  */
 import { type Message, message } from '../../core/message.ts'
 import { runStep } from '../access.ts'
-import { type AdminClient, type Connection, IDLE_SECONDS, LOCK_WAIT_SECONDS } from '../connection.ts'
-import type { Endpoint, HostAndPort } from '../database.ts'
+import type { AdminClient, Connection } from '../connection.ts'
+import { IDLE_SECONDS, LOCK_WAIT_SECONDS } from '../driver.ts'
+import type { Endpoint, HostAndPort } from '../endpoint.ts'
 import { nameOf, notPrepared, Outage, Rejection } from '../errors.ts'
 import { tryEachPassword } from '../passwords.ts'
 import { accessCalls } from './access.ts'

@@ -3,9 +3,9 @@
  * set a password. The code keeps its definer when the operator locks that user.
  */
 import { listDatabasesOf } from '../access.ts'
-import type { Definer, DefinerRequest } from '../connection.ts'
 import { Rejection } from '../errors.ts'
 import { currentPeriod, RECHECK_MS } from '../scans.ts'
+import type { Definer, DefinerRequest } from '../survey.ts'
 import { identifier } from './client.ts'
 import { bytes } from './names.ts'
 import type { Server } from './server.ts'

@@ -3,7 +3,7 @@
  * privileges come from a role.
  */
 import { mysqlNative } from '../../formats/mysql-native.ts'
-import type { Driver } from '../connection.ts'
+import type { Driver } from '../driver.ts'
 import { connectWith } from './connect.ts'
 import { bytes, findNameProblem, lockSql, PRIVILEGES, printSql } from './names.ts'
 import type { Dialect } from './server.ts'

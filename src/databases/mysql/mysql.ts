@@ -1,7 +1,7 @@
 /** The driver for MySQL 8.0.22 and newer. */
 import { toHex, utf8 } from '../../core/text.ts'
 import { cachingSha2Password } from '../../formats/caching-sha2-password.ts'
-import type { Driver } from '../connection.ts'
+import type { Driver } from '../driver.ts'
 import { connectWith } from './connect.ts'
 import { findNameProblem, lockSql, PRIVILEGES, printSql } from './names.ts'
 import type { Dialect } from './server.ts'

@@ -2,7 +2,7 @@
  * Finds other users with access: the unlocked accounts without this AccountSet's ownership marker that may have a
  * privilege on the application's data. Also looks up accounts by name, for the search for stray users.
  */
-import type { AccountRow, OtherUserRow } from '../connection.ts'
+import type { AccountRow, OtherUserRow } from '../found-user.ts'
 import { MARKER_START, ownerInMarker } from '../ownership-marker.ts'
 import { bytes } from './names.ts'
 import type { Server } from './server.ts'

@@ -1,7 +1,8 @@
 /** Reads users, their ownership markers and their privileges from the server's own tables. */
 import { shortList } from '../../core/lists.ts'
-import { type FoundRole, type FoundUser, type Privilege, UNRETAINABLE } from '../connection.ts'
+import { type FoundRole, type FoundUser, UNRETAINABLE } from '../found-user.ts'
 import { type OwnershipMarker, readMarker } from '../ownership-marker.ts'
+import type { Privilege } from '../privilege.ts'
 import { identifier } from './client.ts'
 import { onReplicaWithoutTable } from './marker-table.ts'
 import { accountOf, COLUMNS, DB_HOST_IS_ANY, patternOf, printSql } from './names.ts'

@@ -1,7 +1,7 @@
 /** The server information that the files in this directory share. */
 
 import type { Binding, StoredCode } from '../connection.ts'
-import type { HostAndPort } from '../database.ts'
+import type { HostAndPort } from '../endpoint.ts'
 import type { Query } from './client.ts'
 
 /** A table of grants that has the columns `User` and `Host`, and an expression for each part of a grant that it has. */

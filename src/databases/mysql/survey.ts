@@ -4,9 +4,10 @@
  */
 import { listDatabasesOf } from '../access.ts'
 import { countAuroraReaders, type ReaderCount, STALE_SECONDS } from '../aurora.ts'
-import type { Connection, Survey } from '../connection.ts'
+import type { Connection } from '../connection.ts'
 import { Missing, Rejection } from '../errors.ts'
 import { PROBE_SECONDS } from '../probe.ts'
+import type { Survey } from '../survey.ts'
 import { identifier, type Query } from './client.ts'
 import { findDefiners } from './definers.ts'
 import { findDifferences, listGrantees } from './differences/differences.ts'

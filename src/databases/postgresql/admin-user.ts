@@ -1,7 +1,7 @@
 /** Reads the admin user, and checks whether it and the server are set up for revoking passwords. */
 
 import { fieldAt, message } from '../../core/message.ts'
-import type { Endpoint, HostAndPort } from '../database.ts'
+import type { Endpoint, HostAndPort } from '../endpoint.ts'
 import { cannotTerminateSessions, notPrepared, readOnly } from '../errors.ts'
 import { identifier, type Query } from './client.ts'
 import { printSql } from './printed-sql.ts'

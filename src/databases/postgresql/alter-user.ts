@@ -1,7 +1,7 @@
 /** Builds and runs the SQL for each `Change` of a user, such as creating it, setting its password or locking it. */
 
 import { toTimestamp } from '../../core/text.ts'
-import type { Change } from '../connection.ts'
+import type { Change } from '../change.ts'
 import { Blocked, Denied, Rejection, rejectionOf } from '../errors.ts'
 import { writeMarker } from '../ownership-marker.ts'
 import { rolesAmong } from '../privilege.ts'

@@ -1,5 +1,6 @@
 /** Finds the roles that can log in to the application's databases, except the users of this AccountSet and its neighbors. */
-import type { Connection, OtherUserRow } from '../connection.ts'
+import type { Connection } from '../connection.ts'
+import type { OtherUserRow } from '../found-user.ts'
 import { MARKER_START, ownerInMarker } from '../ownership-marker.ts'
 import type { Scans } from '../scans.ts'
 import type { Query } from './client.ts'

@@ -2,9 +2,10 @@
  * Finds the active jobs that the admin user can see: those of pg_cron, and those of TimescaleDB in the application's
  * databases. Both start a job by logging in as the role that has scheduled it.
  */
-import type { Connection, ScheduledJobs } from '../connection.ts'
+import type { Connection } from '../connection.ts'
 import { Outage, Rejection } from '../errors.ts'
 import { currentPeriod, RECHECK_MS, type Scans } from '../scans.ts'
+import type { ScheduledJobs } from '../survey.ts'
 import type { InDatabase, Query } from './client.ts'
 
 interface Scheduler {

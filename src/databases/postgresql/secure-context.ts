@@ -4,7 +4,7 @@
  */
 import { hash } from 'node:crypto'
 import { createSecureContext, type SecureContext } from 'node:tls'
-import type { Endpoint } from '../database.ts'
+import type { Endpoint } from '../endpoint.ts'
 
 type Certificates = Omit<Endpoint['tls'], 'mode'>
 

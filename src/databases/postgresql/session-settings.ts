@@ -2,7 +2,7 @@
  * The settings of the admin user's sessions, and the ways to apply them. A client sends them when it logs in. If a pooler
  * drops them, as PgBouncer does with `ignore_startup_parameters = options`, each transaction applies them instead.
  */
-import { IDLE_SECONDS, LOCK_WAIT_SECONDS, QUERY_MS } from '../connection.ts'
+import { IDLE_SECONDS, LOCK_WAIT_SECONDS, QUERY_MS } from '../driver.ts'
 
 /** By name. The values are constants without quotes or backslashes, and a comma separates the items of a list. */
 export type Settings = Readonly<Record<string, string>>

@@ -1,5 +1,7 @@
 /** The SQL for a role's settings. */
-import type { Setting, SettingSql } from '../connection.ts'
+
+import type { SettingSql } from '../driver.ts'
+import type { Setting } from '../setting.ts'
 import { identifier, literal } from './client.ts'
 import { isSetByExtension, toExtensionPath } from './extension-paths.ts'
 import { printSql } from './printed-sql.ts'

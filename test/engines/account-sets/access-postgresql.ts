@@ -1,7 +1,7 @@
 /** The roles behind `access` on PostgreSQL, in databases that the operator has not created. */
 import { expect, test } from 'vitest'
 import { RECHECK_INTERVAL_MS } from '../../../src/controllers/operator/converge/preparation.ts'
-import type { Endpoint } from '../../../src/databases/database.ts'
+import type { Endpoint } from '../../../src/databases/endpoint.ts'
 import { eventually } from '../../support/eventually.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import { sized } from '../../support/soak.ts'

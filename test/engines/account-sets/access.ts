@@ -1,7 +1,7 @@
 /** What `access` and `createDatabase` do on every kind of server. */
 import { describe, expect, test } from 'vitest'
 import { RECHECK_INTERVAL_MS } from '../../../src/controllers/operator/converge/preparation.ts'
-import type { Endpoint } from '../../../src/databases/database.ts'
+import type { Endpoint } from '../../../src/databases/endpoint.ts'
 import { eventually } from '../../support/eventually.ts'
 import { addLevels, allowedOf, createShop, may, type Shop, startListener, superuserOf } from './access-kit.ts'
 import { testMysqlAccess } from './access-mysql.ts'

@@ -7,14 +7,11 @@ import type { Resolve } from '../../../src/controllers/operator/connections/repl
 import type { Timing } from '../../../src/controllers/operator/converge/preparation.ts'
 import { valueId } from '../../../src/credentials/secret/value-location.ts'
 import type { Connection } from '../../../src/databases/connection.ts'
-import type {
-  Database,
-  DesiredPassword,
-  DesiredUser,
-  Endpoint,
-  UserResult,
-} from '../../../src/databases/database.ts'
+import type { Database } from '../../../src/databases/database.ts'
+import type { DesiredPassword, DesiredUser } from '../../../src/databases/desired-user.ts'
+import type { Endpoint } from '../../../src/databases/endpoint.ts'
 import { SERVERS } from '../../../src/databases/index.ts'
+import type { UserResult } from '../../../src/databases/results.ts'
 import { formats } from '../../../src/formats/index.ts'
 import { ROLE_KEYWORD } from '../../support/databases/role-keywords.ts'
 import {

@@ -3,7 +3,7 @@
 import { expect } from 'vitest'
 import { UNEQUAL_USERS } from '../../../src/core/recognized-phrases.ts'
 import { visible } from '../../../src/core/text.ts'
-import type { Endpoint } from '../../../src/databases/database.ts'
+import type { Endpoint } from '../../../src/databases/endpoint.ts'
 import { createShop, may } from './access-kit.ts'
 import type { Account, Kit } from './kit.ts'
 

@@ -1,6 +1,6 @@
 /** An AccountSet on a real server, with the operator's whole reconciliation and with Kubernetes in memory. */
 import { expect } from 'vitest'
-import type { Endpoint } from '../../../src/databases/database.ts'
+import type { Endpoint } from '../../../src/databases/endpoint.ts'
 import type { AccountSetStatus, AccountSpec } from '../../../src/k8s/crds/account-set.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import { RESYNC_MS } from '../../support/in-memory/operator-world.ts'

@@ -4,7 +4,8 @@
  */
 import type { Client } from '../../../src/client/client.ts'
 import { render } from '../../../src/controllers/logins/secret/secret.ts'
-import type { DesiredUser, Endpoint } from '../../../src/databases/database.ts'
+import type { DesiredUser } from '../../../src/databases/desired-user.ts'
+import type { Endpoint } from '../../../src/databases/endpoint.ts'
 import { listCredentials } from '../../../src/k8s/crds/account-set.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'

@@ -1,6 +1,6 @@
 /** A user's AccountSet on a managed service, with the operator's whole reconciliation and with Kubernetes in memory. */
 import { expect, onTestFinished } from 'vitest'
-import type { Endpoint } from '../../../src/databases/database.ts'
+import type { Endpoint } from '../../../src/databases/endpoint.ts'
 import type { PostgresqlServer } from '../../support/databases/postgresql.ts'
 import { scriptsIn } from '../../support/databases/printed-scripts.ts'
 import { type DatabaseServer, type Login, newPassword } from '../../support/databases/server.ts'

@@ -2,7 +2,7 @@
 import { expect } from 'vitest'
 import type { Pool } from '../../../src/controllers/operator/connections/pool.ts'
 import { visible } from '../../../src/core/text.ts'
-import type { Endpoint } from '../../../src/databases/database.ts'
+import type { Endpoint } from '../../../src/databases/endpoint.ts'
 import type { Access } from '../../../src/k8s/crds/account-set.ts'
 import { type Client, type Login, newPassword } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'

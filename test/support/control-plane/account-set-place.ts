@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createClient } from '../../../src/client/client.ts'
-import type { Endpoint } from '../../../src/databases/database.ts'
+import type { Endpoint } from '../../../src/databases/endpoint.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../../src/k8s/crds/account-set.ts'
 import { KUBE_ORIGIN } from '../../../src/k8s/send.ts'
 import { adminOf } from '../kube.ts'

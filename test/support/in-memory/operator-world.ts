@@ -10,16 +10,10 @@ import { encodeData, toTimestamp } from '../../../src/core/text.ts'
 import { FORMAT } from '../../../src/credentials/secret/ownership.ts'
 import { addEntry, readRecord, writeRecord } from '../../../src/credentials/secret/record.ts'
 import { valueId } from '../../../src/credentials/secret/value-location.ts'
-import type {
-  Converged,
-  Database,
-  DesiredUser,
-  DualPassword,
-  Endpoint,
-  ReconcileOptions,
-  ServerProblem,
-  UserResult,
-} from '../../../src/databases/database.ts'
+import type { Database, ReconcileOptions } from '../../../src/databases/database.ts'
+import type { DesiredUser, DualPassword } from '../../../src/databases/desired-user.ts'
+import type { Endpoint } from '../../../src/databases/endpoint.ts'
+import type { Converged, ServerProblem, UserResult } from '../../../src/databases/results.ts'
 import { CallError } from '../../../src/k8s/client/call-error.ts'
 import type { AccountSet, AccountSpec } from '../../../src/k8s/crds/account-set.ts'
 import type { KubeEvent } from '../../../src/k8s/objects.ts'

@@ -8,7 +8,7 @@ import { declaredByTeam } from '../../../src/credentials/find/declared-by-team.t
 import { addEntry, readRecord } from '../../../src/credentials/secret/record.ts'
 import { valueId } from '../../../src/credentials/secret/value-location.ts'
 import { namePerson } from '../../../src/credentials/team/names.ts'
-import type { Endpoint } from '../../../src/databases/database.ts'
+import type { Endpoint } from '../../../src/databases/endpoint.ts'
 import type { TeamSpec } from '../../../src/k8s/crds/account-set.ts'
 import type { Anything } from '../kube.ts'
 import { createWorld } from './operator-world.ts'

@@ -1,7 +1,7 @@
 /** The tables of the servers' errors. test/engines/account-sets provokes most of these on real servers. */
 import { expect, test } from 'vitest'
 import { explain } from '../../../src/databases/causes.ts'
-import type { Endpoint } from '../../../src/databases/database.ts'
+import type { Endpoint } from '../../../src/databases/endpoint.ts'
 import { ConnectionLimit, NoFreeConnection, Outage, WrongPassword } from '../../../src/databases/errors.ts'
 import { MYSQL_ERRORS } from '../../../src/databases/mysql/errors.ts'
 import { POSTGRESQL_ERRORS } from '../../../src/databases/postgresql/errors.ts'

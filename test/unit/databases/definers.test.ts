@@ -1,10 +1,10 @@
 /** When the search for definers runs. test/engines/account-sets/scans.ts runs it on real servers. */
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import type { DefinerRequest } from '../../../src/databases/connection.ts'
 import { Rejection } from '../../../src/databases/errors.ts'
 import { findDefiners } from '../../../src/databases/mysql/definers.ts'
 import type { Server } from '../../../src/databases/mysql/server.ts'
 import { createScans } from '../../../src/databases/scans.ts'
+import type { DefinerRequest } from '../../../src/databases/survey.ts'
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance', 'Date'], now: 0 }))
 afterEach(() => void vi.useRealTimers())

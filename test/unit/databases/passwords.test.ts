@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Connection } from '../../../src/databases/connection.ts'
-import type { Endpoint } from '../../../src/databases/database.ts'
+import type { Endpoint } from '../../../src/databases/endpoint.ts'
 import { ConnectionLimit, Outage, WrongPassword } from '../../../src/databases/errors.ts'
 import { tryEachPassword } from '../../../src/databases/passwords.ts'
 

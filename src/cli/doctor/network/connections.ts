@@ -1,7 +1,7 @@
 /** The connections that the components need (docs/installation/network-policies.md). */
 import { isIP } from 'node:net'
 import { readEndpoint } from '../../../databases/admin-secret/endpoint.ts'
-import { EndpointError } from '../../../databases/admin-secret/keys.ts'
+import { EndpointError } from '../../../databases/admin-secret/endpoint-error.ts'
 import type { AccountSet } from '../../../k8s/crds/account-set.ts'
 import type { Secret } from '../../../k8s/objects.ts'
 import type { ClusterReader } from '../../shared/cluster/reader.ts'

@@ -1,5 +1,5 @@
 /** Compares an old user with its successors: from the catalog before they exist, and in real sessions afterwards. */
-import type { Endpoint } from '../../../databases/database.ts'
+import type { Endpoint } from '../../../databases/endpoint.ts'
 import type { Query } from '../../../databases/postgresql/client.ts'
 import type { ConnectedServer } from '../connect.ts'
 import type { UserCredentials } from '../credentials.ts'

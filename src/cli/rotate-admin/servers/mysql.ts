@@ -1,7 +1,7 @@
 /** Changes the admin user's own password on MySQL and MariaDB. */
 import { fingerprint } from '../../../core/text.ts'
-import { IDLE_SECONDS, LOCK_WAIT_SECONDS } from '../../../databases/connection.ts'
-import type { Endpoint, HostAndPort } from '../../../databases/database.ts'
+import { IDLE_SECONDS, LOCK_WAIT_SECONDS } from '../../../databases/driver.ts'
+import type { Endpoint, HostAndPort } from '../../../databases/endpoint.ts'
 import { readOnly } from '../../../databases/errors.ts'
 import { openClient, type Query } from '../../../databases/mysql/client.ts'
 import { accountOf } from '../../../databases/mysql/names.ts'

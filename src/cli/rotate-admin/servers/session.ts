@@ -1,4 +1,4 @@
-import type { Endpoint, HostAndPort } from '../../../databases/database.ts'
+import type { Endpoint, HostAndPort } from '../../../databases/endpoint.ts'
 
 export interface AdminAccount {
   /** It is a superuser or a cloud provider's master user, whose password no other user may be able to reset. */

@@ -2,14 +2,15 @@
  * Remembers which changes of an AccountSet a sweep has attempted, and which revocations are confirmed. An open connection
  * stays with the old server when its hostname moves, so `sweeper.ts` confirms a revocation by sweeping on a new one.
  */
+
+import type { ReconcileOptions } from '../../../databases/database.ts'
 import {
   type DesiredUser,
   indexByUser,
   lastRevokeOf,
   passwordsOf,
-  type ReconcileOptions,
   versionOf,
-} from '../../../databases/database.ts'
+} from '../../../databases/desired-user.ts'
 import type { Swept } from '../converge/sweep.ts'
 import type { Priority } from './line.ts'
 

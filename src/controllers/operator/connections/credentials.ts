@@ -1,5 +1,5 @@
 /** Turns the admin credentials of one AccountSet into logins to one host, and decides which pooled clients it may use. */
-import type { Endpoint, HostAndPort } from '../../../databases/database.ts'
+import type { Endpoint, HostAndPort } from '../../../databases/endpoint.ts'
 import { isRejectedLogin, listPasswords } from '../../../databases/passwords.ts'
 import type { PooledClient } from './clients.ts'
 import type { SharedHost } from './hosts.ts'

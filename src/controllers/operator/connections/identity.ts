@@ -1,7 +1,7 @@
 /** Decides which AccountSets may use the same client. */
 import { hash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import type { Endpoint, HostAndPort } from '../../../databases/database.ts'
+import type { Endpoint, HostAndPort } from '../../../databases/endpoint.ts'
 import { listPasswords } from '../../../databases/passwords.ts'
 
 /**

@@ -2,7 +2,7 @@
 import { lookup } from 'node:dns/promises'
 import { isIPv4 } from 'node:net'
 import type { Connection } from '../../../databases/connection.ts'
-import type { Endpoint, HostAndPort } from '../../../databases/database.ts'
+import type { Endpoint, HostAndPort } from '../../../databases/endpoint.ts'
 import {
   connectionFailed,
   nameOf,

@@ -9,14 +9,13 @@ import {
 import {
   type DesiredTeam,
   type DesiredUser,
-  type Endpoint,
   indexByUser,
   isRevoked,
-  type TeamResult,
-  type UserResult,
-} from '../../../databases/database.ts'
+} from '../../../databases/desired-user.ts'
+import type { Endpoint } from '../../../databases/endpoint.ts'
 import { Rejection } from '../../../databases/errors.ts'
 import { findUsernameProblem } from '../../../databases/index.ts'
+import type { TeamResult, UserResult } from '../../../databases/results.ts'
 import { ACCESS_LEVELS, type Access, type PrivilegeSpec } from '../../../k8s/crds/account-set.ts'
 import { listDatabases, type SweepInput } from './context.ts'
 import type { Report, Task } from './preparation.ts'

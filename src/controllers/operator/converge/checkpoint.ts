@@ -5,8 +5,9 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { valueId } from '../../../credentials/secret/value-location.ts'
-import type { Connection, FoundUser } from '../../../databases/connection.ts'
+import type { Connection } from '../../../databases/connection.ts'
 import { Rejection } from '../../../databases/errors.ts'
+import type { FoundUser } from '../../../databases/found-user.ts'
 import type { Checkpoint, OwnershipMarker } from '../../../databases/ownership-marker.ts'
 
 /** Creates a checkpoint with the primary's replication position, if that is available. Call it after locking the user. */

@@ -4,10 +4,12 @@
  * ones are the held passwords that must keep working.
  */
 import { valueId } from '../../../credentials/secret/value-location.ts'
-import { type Change, type FoundUser, UNRETAINABLE } from '../../../databases/connection.ts'
-import type { AccountResult, DualAccount } from '../../../databases/database.ts'
+import type { Change } from '../../../databases/change.ts'
+import type { DualAccount } from '../../../databases/desired-user.ts'
+import { type FoundUser, UNRETAINABLE } from '../../../databases/found-user.ts'
 import { SERVERS } from '../../../databases/index.ts'
 import type { OwnershipMarker } from '../../../databases/ownership-marker.ts'
+import type { AccountResult } from '../../../databases/results.ts'
 import type { Finish, Plan, PlanInput, UserStep } from './plan-types.ts'
 
 const MAX_PASSWORDS = 2

@@ -3,9 +3,9 @@
  * name, so a typo would otherwise cost the user its privileges.
  */
 
-import type { FoundUser } from '../../../databases/connection.ts'
-import type { DesiredUser } from '../../../databases/database.ts'
+import type { DesiredUser } from '../../../databases/desired-user.ts'
 import { Rejection } from '../../../databases/errors.ts'
+import type { FoundUser } from '../../../databases/found-user.ts'
 import type { Sweep } from './context.ts'
 import { findReplacementDatabases } from './privileges.ts'
 

@@ -4,8 +4,8 @@
  * somebody else, and is left alone.
  */
 
-import type { FoundUser } from '../../../databases/connection.ts'
-import { isRevoked, passwordsOf } from '../../../databases/database.ts'
+import { isRevoked, passwordsOf } from '../../../databases/desired-user.ts'
+import type { FoundUser } from '../../../databases/found-user.ts'
 import { SERVERS } from '../../../databases/index.ts'
 import { type OwnershipMarker, withoutPassword } from '../../../databases/ownership-marker.ts'
 import { findNewRevoke } from './dual-password.ts'

@@ -3,11 +3,13 @@
  * and for the users that no AccountSet manages, which the status summarizes.
  */
 
-import type { AccountRow, Connection, OtherUserRow } from '../../../databases/connection.ts'
-import type { OpenUser, UserDirectory } from '../../../databases/database.ts'
+import type { Connection } from '../../../databases/connection.ts'
+import type { UserDirectory } from '../../../databases/database.ts'
 import { Outage, Rejection } from '../../../databases/errors.ts'
+import type { AccountRow, OtherUserRow } from '../../../databases/found-user.ts'
 import { findUsernameProblem, SERVERS } from '../../../databases/index.ts'
 import { listOpenUsers, readMarker, toOpenUser } from '../../../databases/ownership-marker.ts'
+import type { OpenUser } from '../../../databases/results.ts'
 import type { OtherUsers } from '../../../k8s/crds/account-set.ts'
 import { listDatabases, type Sweep, type SweepInput } from './context.ts'
 

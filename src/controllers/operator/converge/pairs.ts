@@ -3,8 +3,9 @@
  * revoked and gets changed privileges only with its next password, so the two are compared as they will be by then.
  */
 import type { Comparison } from '../../../databases/comparison.ts'
-import type { FoundUser, Privilege } from '../../../databases/connection.ts'
-import type { DesiredUser } from '../../../databases/database.ts'
+import type { DesiredUser } from '../../../databases/desired-user.ts'
+import type { FoundUser } from '../../../databases/found-user.ts'
+import type { Privilege } from '../../../databases/privilege.ts'
 import { desiredPrivileges, findPrivilegeSpecProblem, type Target, without } from './privileges.ts'
 import { isCustom, listSourceSettings } from './settings.ts'
 import type { SweptUser } from './user.ts'

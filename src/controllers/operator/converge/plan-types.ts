@@ -1,8 +1,10 @@
 /** The input and the result of planning one user. */
 
-import type { Change, FoundUser } from '../../../databases/connection.ts'
-import type { AccountResult, DesiredUser } from '../../../databases/database.ts'
+import type { Change } from '../../../databases/change.ts'
+import type { DesiredUser } from '../../../databases/desired-user.ts'
+import type { FoundUser } from '../../../databases/found-user.ts'
 import type { OwnershipMarker } from '../../../databases/ownership-marker.ts'
+import type { AccountResult } from '../../../databases/results.ts'
 import type { Target } from './privileges.ts'
 
 /**

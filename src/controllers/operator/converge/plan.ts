@@ -6,8 +6,8 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { parseTimestamp } from '../../../core/text.ts'
-import type { FoundUser } from '../../../databases/connection.ts'
-import { type DesiredPassword, isRevoked, passwordsOf } from '../../../databases/database.ts'
+import { type DesiredPassword, isRevoked, passwordsOf } from '../../../databases/desired-user.ts'
+import type { FoundUser } from '../../../databases/found-user.ts'
 import { findUsernameProblem, SERVERS } from '../../../databases/index.ts'
 import { type OwnershipMarker, withoutPassword } from '../../../databases/ownership-marker.ts'
 import { withoutUsedCheckpoint } from './checkpoint.ts'

@@ -1,8 +1,10 @@
 /** The privileges that a user should have, and the steps that apply them. */
 
 import { andMore } from '../../../core/lists.ts'
-import type { Change, FoundUser, Privilege } from '../../../databases/connection.ts'
-import type { DesiredUser, Endpoint, LevelPrivileges } from '../../../databases/database.ts'
+import type { Change } from '../../../databases/change.ts'
+import type { DesiredUser, LevelPrivileges } from '../../../databases/desired-user.ts'
+import type { Endpoint } from '../../../databases/endpoint.ts'
+import type { FoundUser } from '../../../databases/found-user.ts'
 import {
   expandPrivilege,
   findPrivilegeProblem,
@@ -10,6 +12,7 @@ import {
   SERVERS,
 } from '../../../databases/index.ts'
 import type { OwnershipMarker } from '../../../databases/ownership-marker.ts'
+import type { Privilege } from '../../../databases/privilege.ts'
 
 /** The settings of the server and its database that planning and warnings need. */
 export type Target = Pick<Endpoint, 'engine' | 'database' | 'createDatabase' | 'owners' | 'warning'>

@@ -4,9 +4,10 @@
  * restart, it relies on the status.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { FoundUser } from '../../../databases/connection.ts'
-import { type DesiredUser, isRevoked, type ReconcileOptions, versionOf } from '../../../databases/database.ts'
+import type { ReconcileOptions } from '../../../databases/database.ts'
+import { type DesiredUser, isRevoked, versionOf } from '../../../databases/desired-user.ts'
 import { Rejection } from '../../../databases/errors.ts'
+import type { FoundUser } from '../../../databases/found-user.ts'
 import type { Drift } from '../../../k8s/crds/account-set.ts'
 import type { Plan, UserStep } from './plan-types.ts'
 

@@ -9,9 +9,8 @@ import {
   type DualPassword,
   isRevoked,
   passwordsOf,
-  type TeamResult,
-  type UserResult,
-} from '../../../databases/database.ts'
+} from '../../../databases/desired-user.ts'
+import type { TeamResult, UserResult } from '../../../databases/results.ts'
 import { withPartnersSql } from './pairs.ts'
 import type { Plan } from './plan-types.ts'
 import { findPrivilegeSpecProblem } from './privileges.ts'

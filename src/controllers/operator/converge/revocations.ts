@@ -3,7 +3,7 @@
  * database knows for certain which passwords have been revoked. A Login's retirements are not listed.
  */
 import { toTimestamp } from '../../../core/text.ts'
-import { type Moment, passwordsOf, type Revocation } from '../../../databases/database.ts'
+import { type Moment, passwordsOf, type Revocation } from '../../../databases/desired-user.ts'
 import type { OwnershipMarker, RecordedRevocation } from '../../../databases/ownership-marker.ts'
 import type { PlanInput, UserStep } from './plan-types.ts'
 

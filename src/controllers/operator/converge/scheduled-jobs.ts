@@ -1,7 +1,8 @@
 /** PostgreSQL: warns about scheduled jobs that run as a role that cannot log in, or as a user that is or will be locked. */
 import { countOf } from '../../../core/text.ts'
-import type { FoundRole, ScheduledJobs } from '../../../databases/connection.ts'
-import { type DesiredTeam, type DesiredUser, isRevoked } from '../../../databases/database.ts'
+import { type DesiredTeam, type DesiredUser, isRevoked } from '../../../databases/desired-user.ts'
+import type { FoundRole } from '../../../databases/found-user.ts'
+import type { ScheduledJobs } from '../../../databases/survey.ts'
 import { rolesOf } from './privileges.ts'
 
 type Entry = DesiredUser | DesiredTeam

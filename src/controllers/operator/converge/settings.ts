@@ -4,10 +4,12 @@
  * can change both the role's and the user's settings, so the operator only warns of other differences.
  */
 import { shortDigest } from '../../../credentials/secret/value-location.ts'
-import type { Change, FoundUser, Setting } from '../../../databases/connection.ts'
-import type { LevelPrivileges } from '../../../databases/database.ts'
+import type { Change } from '../../../databases/change.ts'
+import type { LevelPrivileges } from '../../../databases/desired-user.ts'
+import type { FoundUser } from '../../../databases/found-user.ts'
 import { SERVERS } from '../../../databases/index.ts'
 import type { OwnershipMarker } from '../../../databases/ownership-marker.ts'
+import type { Setting } from '../../../databases/setting.ts'
 import type { Target } from './privileges.ts'
 
 export const idOf = ({ name, value, database }: Setting): string =>

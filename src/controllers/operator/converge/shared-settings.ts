@@ -3,9 +3,10 @@
  * role's databases. Any session of the user can change them, and revoking its password does not undo that.
  */
 
-import type { FoundRole, FoundUser, Setting } from '../../../databases/connection.ts'
-import { type DesiredUser, isRevoked } from '../../../databases/database.ts'
+import { type DesiredUser, isRevoked } from '../../../databases/desired-user.ts'
+import type { FoundRole, FoundUser } from '../../../databases/found-user.ts'
 import { SERVERS } from '../../../databases/index.ts'
+import type { Setting } from '../../../databases/setting.ts'
 import type { Target } from './privileges.ts'
 import { canBlockLogin, idOf, listSharedSettings, NAMED_SETTINGS, namesOf } from './settings.ts'
 

@@ -4,9 +4,9 @@
  * follow-up on unchecked replicas (`unchecked-replicas.ts`) write outside this loop.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { FoundUser } from '../../../databases/connection.ts'
-import { type DesiredUser, isRevoked } from '../../../databases/database.ts'
+import { type DesiredUser, isRevoked } from '../../../databases/desired-user.ts'
 import { Rejection } from '../../../databases/errors.ts'
+import type { FoundUser } from '../../../databases/found-user.ts'
 import { reread, type Sweep } from './context.ts'
 import { changeDespiteSessions } from './lock.ts'
 import { ABANDONED_SECONDS, withMutex } from './mutex.ts'

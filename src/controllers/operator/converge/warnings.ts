@@ -7,20 +7,15 @@ import { UNLISTED_REPLICAS } from '../../../core/recognized-phrases.ts'
 import { countOf } from '../../../core/text.ts'
 import { isOwnDatabase, warnOfDatabaseName } from '../../../databases/access.ts'
 import { warnOfBroadRole } from '../../../databases/broad-roles.ts'
-import type {
-  Definer,
-  DefinerRequest,
-  FoundRole,
-  ScheduledJobs,
-  Survey,
-} from '../../../databases/connection.ts'
 import {
   type DesiredTeam,
   type DesiredUser,
   isRevoked,
   passwordsOf,
   versionOf,
-} from '../../../databases/database.ts'
+} from '../../../databases/desired-user.ts'
+import type { FoundRole } from '../../../databases/found-user.ts'
+import type { Definer, DefinerRequest, ScheduledJobs, Survey } from '../../../databases/survey.ts'
 import type { PrivilegeSpec } from '../../../k8s/crds/account-set.ts'
 import type { Sweep } from './context.ts'
 import { type Pair, toComparison } from './pairs.ts'

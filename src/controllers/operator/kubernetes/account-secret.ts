@@ -18,7 +18,7 @@ import { TUNNEL, TUNNEL_ADDRESS, TUNNEL_TLS_CA, TUNNEL_TLS_MODE } from '../../..
 import { valueId } from '../../../credentials/secret/value-location.ts'
 import { MAX_PERSON_BYTES } from '../../../credentials/team/names.ts'
 import { PERSON, TEAM_FORMAT, TEAM_OWNER } from '../../../credentials/team/secrets.ts'
-import type { DesiredPassword } from '../../../databases/database.ts'
+import type { DesiredPassword } from '../../../databases/desired-user.ts'
 import { SERVERS } from '../../../databases/index.ts'
 import {
   type AccountSet,

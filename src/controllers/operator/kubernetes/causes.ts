@@ -1,5 +1,5 @@
 /** Classifies a watched change, to decide whether the reconciliation that it causes may have to lock a user. */
-import { lastRevokeOf } from '../../../databases/database.ts'
+import { lastRevokeOf } from '../../../databases/desired-user.ts'
 import type { AccountSet } from '../../../k8s/crds/account-set.ts'
 import type { AccountSecret } from './account-secret.ts'
 

@@ -2,7 +2,8 @@
 import { CA_KEY, checksCertificate, type PublicCa, toPublicCa } from '../../../core/client-tls.ts'
 import { readPem } from '../../../databases/admin-secret/decode.ts'
 import { readClientHost } from '../../../databases/admin-secret/endpoint.ts'
-import type { ClientTrust, Endpoint } from '../../../databases/database.ts'
+import type { ClientTrust } from '../../../databases/database.ts'
+import type { Endpoint } from '../../../databases/endpoint.ts'
 import type { AccountSet, ServerSpec } from '../../../k8s/crds/account-set.ts'
 import type { Secret } from '../../../k8s/objects.ts'
 

@@ -1,7 +1,7 @@
 /** Finds the position of a password or a revocation in the history of an account Secret, which is newest first. */
 import type { HistoryEntry } from '../../../credentials/secret/record.ts'
 import { shortDigest } from '../../../credentials/secret/value-location.ts'
-import type { Moment, Revocation } from '../../../databases/database.ts'
+import type { Moment, Revocation } from '../../../databases/desired-user.ts'
 
 type History = readonly HistoryEntry[]
 

@@ -4,7 +4,7 @@
  */
 import { checksCertificate, type PublicCa, type TlsMode, toPublicCa } from '../../../core/client-tls.ts'
 import { toAddress } from '../../../databases/admin-secret/endpoint.ts'
-import type { Endpoint } from '../../../databases/database.ts'
+import type { Endpoint } from '../../../databases/endpoint.ts'
 import type { AccountSet, ServerSpec } from '../../../k8s/crds/account-set.ts'
 
 export interface TunnelEnd {

@@ -2,15 +2,13 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { PublicCa } from '../../../core/client-tls.ts'
 import { isFresh } from '../../../core/time-limit.ts'
+import { findLegacyDatabaseName, findLegacyUsername } from '../../../databases/admin-secret/credentials.ts'
 import { readEndpoint, toAddress } from '../../../databases/admin-secret/endpoint.ts'
-import {
-  EndpointError,
-  findLegacyDatabaseName,
-  findLegacyUsername,
-} from '../../../databases/admin-secret/keys.ts'
+import { EndpointError } from '../../../databases/admin-secret/endpoint-error.ts'
 import { withLostRotationHint } from '../../../databases/admin-secret/lost-rotation.ts'
 import { type PasswordTime, readPasswordTime } from '../../../databases/admin-secret/rotation.ts'
-import type { AdminPasswords, Database, Endpoint, PasswordSource } from '../../../databases/database.ts'
+import type { Database } from '../../../databases/database.ts'
+import type { AdminPasswords, Endpoint, PasswordSource } from '../../../databases/endpoint.ts'
 import type { AccountSet } from '../../../k8s/crds/account-set.ts'
 import { isOperatorsCa, readClientCa } from '../kubernetes/client-ca.ts'
 import { describeTunnelEnd, type TunnelEnd } from '../kubernetes/tunnel.ts'

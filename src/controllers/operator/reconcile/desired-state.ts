@@ -1,7 +1,7 @@
 /** Derives the desired users from `spec.accounts` and the account Secrets. For team members, see `teams/person.ts`. */
 import { SECRET_SUFFIX } from '../../../credentials/naming.ts'
 import { shortDigest } from '../../../credentials/secret/value-location.ts'
-import type { DesiredPassword, DesiredUser, DualAccount } from '../../../databases/database.ts'
+import type { DesiredPassword, DesiredUser, DualAccount } from '../../../databases/desired-user.ts'
 import {
   type AccountSet,
   type AccountSpec,

@@ -3,7 +3,9 @@
  * 0.5.0 treated the mark as part of the name. Such a user or database may still be in use, so the operator asks the
  * server.
  */
-import type { Database, Endpoint, ServerProblem } from '../../../databases/database.ts'
+import type { Database } from '../../../databases/database.ts'
+import type { Endpoint } from '../../../databases/endpoint.ts'
+import type { ServerProblem } from '../../../databases/results.ts'
 
 /** The names including their byte order mark. Each is set only if it differs from the name in the endpoint. */
 export interface LegacyNames {

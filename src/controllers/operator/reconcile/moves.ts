@@ -5,7 +5,7 @@
  */
 
 import { andMore } from '../../../core/lists.ts'
-import type { Converged } from '../../../databases/database.ts'
+import type { Converged } from '../../../databases/results.ts'
 import { CallError } from '../../../k8s/client/call-error.ts'
 import { hasTwoUsers, listCredentials, type UserStatus } from '../../../k8s/crds/account-set.ts'
 import { addressIn, changesAddress, type Declared, isMoving, publishAddress } from '../kubernetes/address.ts'

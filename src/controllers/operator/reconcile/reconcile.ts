@@ -3,7 +3,8 @@
  * state), publishes new addresses, deletes the Secrets of removed accounts, and writes the status. `apply` lists the phases.
  */
 
-import type { Converged, Repair } from '../../../databases/database.ts'
+import type { Repair } from '../../../databases/database.ts'
+import type { Converged } from '../../../databases/results.ts'
 import { describeError, isConflict } from '../../../k8s/client/call-error.ts'
 import type { AccountSet, Removals, TeamStatus, UserStatus } from '../../../k8s/crds/account-set.ts'
 import { prepareConvergeRequest, type ServerMemory, type Work } from './converge-options.ts'

@@ -2,7 +2,7 @@
 
 import { tidy } from '../../../core/text.ts'
 import { SECRET_SUFFIX } from '../../../credentials/naming.ts'
-import type { UserResult } from '../../../databases/database.ts'
+import type { UserResult } from '../../../databases/results.ts'
 import { CallError } from '../../../k8s/client/call-error.ts'
 import type { AccountSet, UserStatus } from '../../../k8s/crds/account-set.ts'
 import { loginOf } from '../kubernetes/account-secret.ts'

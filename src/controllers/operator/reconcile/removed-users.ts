@@ -3,7 +3,7 @@
  * lock them again after a database restore.
  */
 
-import type { OpenUser } from '../../../databases/database.ts'
+import type { OpenUser } from '../../../databases/results.ts'
 import type { AccountSet, Removals, TeamStatus } from '../../../k8s/crds/account-set.ts'
 import type { Item } from './match.ts'
 

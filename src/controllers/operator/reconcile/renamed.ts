@@ -4,7 +4,8 @@
  */
 import { SECRET_SUFFIX } from '../../../credentials/naming.ts'
 import { readRecord } from '../../../credentials/secret/record.ts'
-import { type Identity, indexByUser, type OpenUser, type UserResult } from '../../../databases/database.ts'
+import { type Identity, indexByUser } from '../../../databases/desired-user.ts'
+import type { OpenUser, UserResult } from '../../../databases/results.ts'
 import type { OperatorCluster } from '../kubernetes/cluster.ts'
 import { isInUse, type Served, type StatusByCredential } from './desired-state.ts'
 

@@ -1,6 +1,7 @@
 /** The dependencies of a reconciliation. */
 import type { Deps } from '../../../core/deps.ts'
-import type { Database, Endpoint } from '../../../databases/database.ts'
+import type { Database } from '../../../databases/database.ts'
+import type { Endpoint } from '../../../databases/endpoint.ts'
 import type { ServerSpec } from '../../../k8s/crds/account-set.ts'
 import type { OperatorCluster } from '../kubernetes/cluster.ts'
 

@@ -3,12 +3,8 @@
 import { fitMessage } from '../../../core/fit-message.ts'
 import { withOthers } from '../../../core/lists.ts'
 import { countOf, toTimestamp, visible } from '../../../core/text.ts'
-import {
-  type Converged,
-  indexByUser,
-  type ServerProblem,
-  type UserResult,
-} from '../../../databases/database.ts'
+import { indexByUser } from '../../../databases/desired-user.ts'
+import type { Converged, ServerProblem, UserResult } from '../../../databases/results.ts'
 import type {
   AccountSet,
   AccountSetStatus,

@@ -7,13 +7,9 @@
 import { AT_OTHER_HOST, REMOVED_NAME } from '../../../core/recognized-phrases.ts'
 import { parseTimestamp } from '../../../core/text.ts'
 import { shortDigest } from '../../../credentials/secret/value-location.ts'
-import {
-  type DesiredUser,
-  indexByUser,
-  type OpenUser,
-  type Repair,
-  type UserResult,
-} from '../../../databases/database.ts'
+import type { Repair } from '../../../databases/database.ts'
+import { type DesiredUser, indexByUser } from '../../../databases/desired-user.ts'
+import type { OpenUser, UserResult } from '../../../databases/results.ts'
 import type { AccountSet, Removals, StrayUser } from '../../../k8s/crds/account-set.ts'
 import type { OperatorCluster } from '../kubernetes/cluster.ts'
 import { undatedRevocation } from '../kubernetes/history.ts'

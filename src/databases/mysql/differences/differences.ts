@@ -1,7 +1,7 @@
 /** Compares the grants of the two users of an entry. */
 import { visible } from '../../../core/text.ts'
 import type { Comparison, Difference } from '../../comparison.ts'
-import type { Privilege } from '../../connection.ts'
+import type { Privilege } from '../../privilege.ts'
 import { rolesAmong } from '../../privilege.ts'
 import { identifier } from '../client.ts'
 import { accountOf, patternOf } from '../names.ts'

@@ -3,8 +3,9 @@
  * into a table, from which PgBouncer reads it by logging in as the *lookup user* (`poolerAuth.user`).
  */
 
-import type { Change, Connection, PoolerRequest } from '../../connection.ts'
-import type { Endpoint } from '../../database.ts'
+import type { Change } from '../../change.ts'
+import type { Connection, PoolerRequest } from '../../connection.ts'
+import type { Endpoint } from '../../endpoint.ts'
 import { rejectionOf } from '../../errors.ts'
 import type { AdminUser } from '../admin-user.ts'
 import { applyChange } from '../alter-user.ts'

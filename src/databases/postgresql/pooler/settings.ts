@@ -1,6 +1,6 @@
 /** The PgBouncer settings that the status prints. docs/databases/pgbouncer.md explains each one. */
 import { visible } from '../../../core/text.ts'
-import type { Endpoint } from '../../database.ts'
+import type { Endpoint } from '../../endpoint.ts'
 import { LOOKUP_FUNCTION } from './names.ts'
 
 /** PgBouncer's name for the admin database. */

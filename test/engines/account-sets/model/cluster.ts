@@ -6,7 +6,7 @@ import { createDatabaseCache } from '../../../../src/controllers/operator/reconc
 import { type Memory, reconcileAccountSet } from '../../../../src/controllers/operator/reconcile/reconcile.ts'
 import { toTimestamp } from '../../../../src/core/text.ts'
 import { sleep } from '../../../../src/core/time-limit.ts'
-import type { Endpoint } from '../../../../src/databases/database.ts'
+import type { Endpoint } from '../../../../src/databases/endpoint.ts'
 import type { Access, AccountSet, AccountSetStatus } from '../../../../src/k8s/crds/account-set.ts'
 import type { Login } from '../../../support/databases/server.ts'
 import { createWorld, RESYNC_MS, secretWith } from '../../../support/in-memory/operator-world.ts'

@@ -1,8 +1,11 @@
 /** `kubectl create secret --from-file` stores a file's bytes, in whatever encoding the editor or shell chose. */
 import { describe, expect, test } from 'vitest'
 import { readClientCa } from '../../../../src/controllers/operator/kubernetes/client-ca.ts'
+import {
+  findLegacyDatabaseName,
+  findLegacyUsername,
+} from '../../../../src/databases/admin-secret/credentials.ts'
 import { readEndpoint } from '../../../../src/databases/admin-secret/endpoint.ts'
-import { findLegacyDatabaseName, findLegacyUsername } from '../../../../src/databases/admin-secret/keys.ts'
 import type { ServerSpec } from '../../../../src/k8s/crds/account-set.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { AUTHORITIES } from '../../../support/samples/authorities.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { readEndpoint, toAddress } from '../../../../src/databases/admin-secret/endpoint.ts'
-import { EndpointError } from '../../../../src/databases/admin-secret/keys.ts'
+import { EndpointError } from '../../../../src/databases/admin-secret/endpoint-error.ts'
 import { secretWith } from '../../../support/in-memory/operator-world.ts'
 import type { Anything } from '../../../support/kube.ts'
 

@@ -1,12 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { formatForStatus } from '../../../../src/core/message.ts'
-import {
-  EndpointError,
-  OTHER_KEYS,
-  readAdminCredentials,
-  SUPERUSERS,
-  USUAL_KEYS,
-} from '../../../../src/databases/admin-secret/keys.ts'
+import { readAdminCredentials } from '../../../../src/databases/admin-secret/credentials.ts'
+import { EndpointError } from '../../../../src/databases/admin-secret/endpoint-error.ts'
+import { OTHER_KEYS, SUPERUSERS, USUAL_KEYS } from '../../../../src/databases/admin-secret/keys.ts'
 import { secretWith } from '../../../support/in-memory/operator-world.ts'
 import { readText } from '../../../support/pages/page.ts'
 

@@ -2,7 +2,7 @@
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
 import { openDatabase } from '../../../../src/controllers/operator/connections/open-database.ts'
-import type { Endpoint } from '../../../../src/databases/database.ts'
+import type { Endpoint } from '../../../../src/databases/endpoint.ts'
 import { LOOP_STEP } from '../../../sizes.ts'
 import { pick, seeded } from '../../../support/fuzz/http.ts'
 import { callOver } from '../../../support/in-memory/app-over.ts'

@@ -1,5 +1,5 @@
 /** The team members of one AccountSet, and the last known database state of each. */
-import type { UserResult } from '../../../../databases/database.ts'
+import type { UserResult } from '../../../../databases/results.ts'
 import type { AccountSet, TeamStatus } from '../../../../k8s/crds/account-set.ts'
 import type { AccountSecret } from '../../kubernetes/account-secret.ts'
 import { haveSameUser, type Person, readPersonIn } from './person.ts'

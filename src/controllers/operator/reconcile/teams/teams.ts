@@ -6,15 +6,9 @@
 import { tidy } from '../../../../core/text.ts'
 import { SECRET_SUFFIX } from '../../../../credentials/naming.ts'
 import { teamCredential } from '../../../../credentials/team/names.ts'
-import {
-  type Converged,
-  type Database,
-  type DesiredTeam,
-  type DesiredUser,
-  indexByUser,
-  type TeamResult,
-  type UserResult,
-} from '../../../../databases/database.ts'
+import type { Database } from '../../../../databases/database.ts'
+import { type DesiredTeam, type DesiredUser, indexByUser } from '../../../../databases/desired-user.ts'
+import type { Converged, TeamResult, UserResult } from '../../../../databases/results.ts'
 import { CallError } from '../../../../k8s/client/call-error.ts'
 import type { AccountSet, TeamStatus } from '../../../../k8s/crds/account-set.ts'
 import type { AccountSecret } from '../../kubernetes/account-secret.ts'

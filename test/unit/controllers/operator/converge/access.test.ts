@@ -8,15 +8,13 @@ import {
   type LevelReports,
   OWN_DATABASES,
 } from '../../../../../src/databases/access.ts'
-import type {
-  Converged,
-  DesiredUser,
-  Endpoint,
-  ReconcileOptions,
-} from '../../../../../src/databases/database.ts'
+import type { ReconcileOptions } from '../../../../../src/databases/database.ts'
+import type { DesiredUser } from '../../../../../src/databases/desired-user.ts'
+import type { Endpoint } from '../../../../../src/databases/endpoint.ts'
 import { Outage, Rejection, WrongPassword } from '../../../../../src/databases/errors.ts'
 import { roleNameOf } from '../../../../../src/databases/level-role-names.ts'
 import { readMarker, writeDatabaseMarker } from '../../../../../src/databases/ownership-marker.ts'
+import type { Converged } from '../../../../../src/databases/results.ts'
 import { readText } from '../../../../support/pages/page.ts'
 import { OWNER, poolOf, serverInMemory } from '../server.ts'
 

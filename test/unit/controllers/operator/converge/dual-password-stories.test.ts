@@ -4,8 +4,8 @@ import { plan } from '../../../../../src/controllers/operator/converge/plan.ts'
 import type { UserStep } from '../../../../../src/controllers/operator/converge/plan-types.ts'
 import { toTimestamp } from '../../../../../src/core/text.ts'
 import { valueId } from '../../../../../src/credentials/secret/value-location.ts'
-import type { Change } from '../../../../../src/databases/connection.ts'
-import type { DesiredPassword, DualAccount } from '../../../../../src/databases/database.ts'
+import type { Change } from '../../../../../src/databases/change.ts'
+import type { DesiredPassword, DualAccount } from '../../../../../src/databases/desired-user.ts'
 import {
   type OwnershipMarker,
   readMarker,

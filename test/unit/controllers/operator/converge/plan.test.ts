@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { plan } from '../../../../../src/controllers/operator/converge/plan.ts'
 import type { PlanInput } from '../../../../../src/controllers/operator/converge/plan-types.ts'
-import type { FoundUser } from '../../../../../src/databases/connection.ts'
+import type { FoundUser } from '../../../../../src/databases/found-user.ts'
 import type { OwnershipMarker } from '../../../../../src/databases/ownership-marker.ts'
 
 const owner = 'db/orders'

@@ -4,14 +4,10 @@ import { MAX_AGE_MS } from '../../../../../src/controllers/operator/connections/
 import { openDatabase } from '../../../../../src/controllers/operator/connections/open-database.ts'
 import { REPLICA_WAIT_MS } from '../../../../../src/controllers/operator/connections/replicas.ts'
 import type { Connection } from '../../../../../src/databases/connection.ts'
-import type {
-  DesiredPassword,
-  DesiredUser,
-  Endpoint,
-  HostAndPort,
-  UserResult,
-} from '../../../../../src/databases/database.ts'
+import type { DesiredPassword, DesiredUser } from '../../../../../src/databases/desired-user.ts'
+import type { Endpoint, HostAndPort } from '../../../../../src/databases/endpoint.ts'
 import { ConnectionLimit, Outage, Rejection } from '../../../../../src/databases/errors.ts'
+import type { UserResult } from '../../../../../src/databases/results.ts'
 import { type MemoryConnection, OWNER, poolOf, serverInMemory } from '../server.ts'
 
 const verifier = `SCRAM-SHA-256$4096:${'A'.repeat(22)}==$${'A'.repeat(43)}=:${'A'.repeat(43)}=`

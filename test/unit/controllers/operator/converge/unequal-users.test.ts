@@ -5,7 +5,7 @@ import { listSettingIds } from '../../../../../src/controllers/operator/converge
 import { describeInequality } from '../../../../../src/controllers/operator/converge/unequal-users.ts'
 import { utf8 } from '../../../../../src/core/text.ts'
 import type { Difference } from '../../../../../src/databases/comparison.ts'
-import type { FoundUser } from '../../../../../src/databases/connection.ts'
+import type { FoundUser } from '../../../../../src/databases/found-user.ts'
 import { readyWorld, WEB } from '../../../../support/in-memory/operator-world.ts'
 
 const OWNER = 'db/orders'

@@ -1,6 +1,6 @@
 /** What the operator asks of the database for an entry with `dualPassword`, and what it reports. */
 import { expect, test } from 'vitest'
-import type { DualAccount } from '../../../../../src/databases/database.ts'
+import type { DualAccount } from '../../../../../src/databases/desired-user.ts'
 import { CallError } from '../../../../../src/k8s/client/call-error.ts'
 import { readyWorld, type World } from '../../../../support/in-memory/operator-world.ts'
 import { decode } from '../../../../support/kube.ts'

@@ -7,10 +7,10 @@ import { sleep } from '../../../../../../src/core/time-limit.ts'
 import {
   type DesiredPassword,
   type DesiredUser,
-  type Endpoint,
   lastRevokeOf,
   versionOf,
-} from '../../../../../../src/databases/database.ts'
+} from '../../../../../../src/databases/desired-user.ts'
+import type { Endpoint } from '../../../../../../src/databases/endpoint.ts'
 import type { Anything } from '../../../../../support/kube.ts'
 import { createSimulatedServer } from './server.ts'
 

@@ -1,7 +1,7 @@
 /** A server in memory whose calls take time, and whose logins, sessions and connections can go wrong. It needs fake timers. */
 import { sleep } from '../../../../../../src/core/time-limit.ts'
-import { QUERY_MS } from '../../../../../../src/databases/connection.ts'
-import type { Endpoint } from '../../../../../../src/databases/database.ts'
+import { QUERY_MS } from '../../../../../../src/databases/driver.ts'
+import type { Endpoint } from '../../../../../../src/databases/endpoint.ts'
 import { NoFreeConnection, Outage, WrongPassword } from '../../../../../../src/databases/errors.ts'
 import type { Anything } from '../../../../../support/kube.ts'
 import { type MemoryConnection, poolOf, serverInMemory } from '../../server.ts'
