@@ -42,7 +42,15 @@ export function parseCommandLine(args: readonly string[]): Parsed {
     if (error.code !== 'commander.help') text = error.message.replace(/^error: /, '')
   }
   const message = text || `a command is missing: ${parser.commands.map((each) => each.name()).join(', ')}`
-  return parsed ?? { is: 'mistake', message: `${message}\nSee '${pathOf(parser)} --help'.` }
+  const advice = `${adviseOnFileFlag(parser, message)}\nSee '${pathOf(parser)} --help'.`
+  return parsed ?? { is: 'mistake', message: message + advice }
+}
+
+/** Returns advice for someone who passes `-f`, as with kubectl, to a command that takes its files as operands. */
+function adviseOnFileFlag(parser: Parser, message: string): string {
+  const takesFiles = parser.registeredArguments.some((operand) => operand.name() === 'FILE')
+  const isFileFlag = /^unknown option '(-f|--filename)'$/.test(message)
+  return takesFiles && isFileFlag ? `: omit it, as in '${pathOf(parser)} FILE...'` : ''
 }
 
 const pointTo = (plugin: string): string =>
@@ -80,8 +88,11 @@ function normalise(program: Parser, args: readonly string[]): Normalised {
   if (wantsPath && parser.registeredArguments.length === 0) path ??= operands.shift()
   if (bare && path) flags.push({ ...bare, value: path.value, inlineValue: true })
   const words = [...Map.groupBy(flags, ({ name }) => name)].flatMap(([name, given]) => {
+    const option = parser.options.find((each) => each.name() === name)
+    // Commander rejects the flag of another command, and must quote it as it was typed.
+    if (!option) return given.map(({ rawName }) => rawName)
     const all = given.flatMap(({ value }) => (value === undefined ? [] : `--${name}=${value}`))
-    return parser.options.find((each) => each.name() === name)?.variadic ? all : (all.at(-1) ?? `--${name}`)
+    return option.variadic ? all : (all.at(-1) ?? `--${name}`)
   })
   return { parser, words: [...words, '--', ...operands.map(({ value }) => value)] }
 }
