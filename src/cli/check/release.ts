@@ -1,7 +1,8 @@
 /** Checks a HelmRelease against the definition of its kind. */
 
 import { formatColumns } from '../../core/columns.ts'
-import { isObject, type Json, textAt } from '../../core/json.ts'
+import { at, isObject, type Json, textAt } from '../../core/json.ts'
+import { read } from '../../core/shape.ts'
 import { toCredentialName } from '../../credentials/naming.ts'
 import {
   APPLICATION_GROUP,
@@ -132,10 +133,23 @@ export async function checkRelease(
     problems: messages,
     warnings: distinct([
       ...warnings,
+      ...warnOfNullUsers(object, rules),
       ...compareWhenWithValues(rules, release.spec.values),
       findReleaseNameProblem(object),
     ]),
   }
+}
+
+/** Warns about each user whose value is null, as in `app_rw:` with nothing after the colon. It gets no account. */
+export function warnOfNullUsers(release: Json, { sources, schema }: CredentialRules): readonly string[] {
+  const values = read(Object, at(release, 'spec', 'values'))
+  return sources
+    .flatMap((source) => source.entries?.({ values, schema }) ?? [])
+    .filter(({ within, username }) => at(values, ...within.split('.'), username) === null)
+    .map(
+      ({ within, username }) =>
+        `spec.values.${within}[${quote(username)}]: is null, which Helm reads as a removed user: write {} after the colon`,
+    )
 }
 
 const toTemplateRow = ({ name, object }: Entry): readonly string[] => [

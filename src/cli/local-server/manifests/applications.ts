@@ -2,7 +2,6 @@
 import { at, type Json, listAt, own } from '../../../core/json.ts'
 import { shortList } from '../../../core/lists.ts'
 import { fail } from '../../../core/result.ts'
-import { read } from '../../../core/shape.ts'
 import { credentialOfSecret } from '../../../credentials/naming.ts'
 import { readApplication } from '../../../credentials/secret/application.ts'
 import { readBlock } from '../../../definitions/block.ts'
@@ -11,7 +10,7 @@ import { resolveDeclared } from '../../../definitions/resolve.ts'
 import { type CredentialRules, countTenants } from '../../../definitions/rules.ts'
 import { DEFINITIONS, HELM_RELEASES, TEMPLATES } from '../../../sandbox/objects.ts'
 import type { Outcome } from '../../check/outcome.ts'
-import { describeLabels, toRelease } from '../../check/release.ts'
+import { describeLabels, toRelease, warnOfNullUsers } from '../../check/release.ts'
 import { definitionOf } from '../../shared/manifests/files.ts'
 import { quote } from '../../shared/manifests/sentences.ts'
 import { applicationKindOf, keyOf, type Manifest } from './manifest.ts'
@@ -79,14 +78,8 @@ async function warnOfMissingUsers(
   rules: CredentialRules,
   advice: string,
 ): Promise<readonly string[]> {
-  const values = read(Object, at(release, 'spec', 'values'))
-  const entries = rules.sources.flatMap((source) => source.entries?.({ values, schema: rules.schema }) ?? [])
-  const nulls = entries.filter(({ within, username }) => at(values, ...within.split('.'), username) === null)
-  if (nulls.length > 0)
-    return nulls.map(
-      ({ within, username }) =>
-        `spec.values.${within}[${quote(username)}]: is null, which Helm reads as a removed user: write {} after the colon`,
-    )
+  // `checkRelease` has already given a more precise warning.
+  if (warnOfNullUsers(release, rules).length > 0) return []
   // The checks do not call webhooks.
   if (rules.sources.some(({ kind }) => kind === 'Webhook')) return []
   const { accounts } = await resolveDeclared(rules, toRelease(release))

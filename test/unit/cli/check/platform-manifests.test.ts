@@ -28,6 +28,13 @@ describe('a HelmRelease among the files', () => {
     })
   })
 
+  test('gets a warning for a user without a value, which has no account', async () => {
+    expect(await check([BROKER.replace('producer: {}', 'producer:')])).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('warning: spec.values.users["producer"]: is null'),
+    })
+  })
+
   test('fails for the other problems that --release reports', async () => {
     expect(await check([BROKER.replace('producer: {}', 'producer: 1')])).toMatchObject({
       code: 1,
