@@ -1,4 +1,4 @@
-/** `owners` and `additionalDatabases` define the scope of an `access`. Finds lists that cover less than they appear to. */
+/** Warns if `owners` or `additionalDatabases`, which define the scope of an `access`, cover less than they appear to. */
 import type { Sentence } from '../../engines/engine.ts'
 import { quote } from '../shared/manifests/sentences.ts'
 import type { AccountSetManifest } from './account-set-manifest.ts'
@@ -28,7 +28,10 @@ function warnOfUnusedDatabases({ spec, mayCreateDatabase }: AccountSetManifest):
   )
 }
 
-/** psql shows pg_database_owner as the owner of the schema public, so people take it for the owner of the tables. */
+/**
+ * Warns about a predefined role in `owners`. psql shows pg_database_owner as the owner of the schema public, so people
+ * mistake it for the owner of the tables.
+ */
 const warnOfPredefinedOwner = (role: string): Sentence =>
   role.startsWith('pg_') &&
   `spec.server.owners has ${quote(role)}, but names that start with pg_ are PostgreSQL's predefined roles: name the role that owns the tables, which psql shows with \\dt`

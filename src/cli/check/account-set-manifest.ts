@@ -24,15 +24,21 @@ export interface DeclaredUser {
   readonly account: Account
   readonly server: ServerKind | undefined
   readonly serverSpec: Shaped<typeof ACCOUNT_SET_SPEC>['server']
-  /** Its clients check the server's certificate, so they may get a CA. */
+  /** Whether its clients may get a CA: the client TLS mode checks the server's certificate, or is a placeholder. */
   readonly mayHaveCa: boolean
 }
 
-/** A Login that lists this account revokes the adopted password at its first delivery, so no message may advise that. */
+/**
+ * Whether this Credential holds the adopted password of a dual-password account. A Login that lists it revokes that
+ * password at its first delivery, so no message may advise listing it.
+ */
 export const holdsAdoptedPassword = ({ credential, account }: Pick<DeclaredUser, 'credential' | 'account'>) =>
   account.adopt && account.dualPassword && credential.endsWith('-a')
 
-/** The APIService's group, or no group, is a mistake that the check names. */
+/**
+ * Whether the object is meant as an AccountSet. The APIService's group and an empty `apiVersion` also match, so that
+ * the check can report the mistake.
+ */
 export const isAccountSet = (object: Json): boolean =>
   object.kind === 'AccountSet' &&
   /^((delivery\.)?credentials\.cozystack\.io(\/|$)|$)/.test(textAt(object, 'apiVersion') ?? '')
@@ -97,7 +103,10 @@ function findPrivilegeProblems(
   )
 }
 
-/** The CRD's rules find only some of these, and cannot say which name it is. */
+/**
+ * Reports each Credential name or username that two accounts share. The CRD's rules find only some of these, and cannot
+ * name the duplicate.
+ */
 function findDuplicates(
   users: readonly DeclaredUser[],
   field: 'credential' | 'username',

@@ -74,7 +74,10 @@ function summarize({ spec, credentials, teams }: AccountSetManifest): string {
   return `${spec.server.engine}, credentials ${all.join(', ') || 'none'}`
 }
 
-/** With `access`, a user acts as the owner's role, or may not create tables. Nor do the roles of `read` and `write` allow that. */
+/**
+ * Whether the account's users may create tables that they own themselves. With `role` or `access`, a user acts as
+ * another role or may not create tables. The roles of `read` and `write` don't allow creating tables either.
+ */
 function ownsItsTables({ role, access, memberOf }: DeclaredUser['account'], database: string): boolean {
   const levelRoles = [roleNameOf(database, 'read'), roleNameOf(database, 'write')]
   const hasOnlyLevelRoles = memberOf.length > 0 && memberOf.every((name) => levelRoles.includes(name))
@@ -90,13 +93,16 @@ const warnOfNoPrivileges = (team: Team): Sentence =>
   !hasPrivileges(team) &&
   `team ${team.name} has no privileges, so its members cannot read any table: set access, such as access: read`
 
-/** An adopted user keeps its privileges. */
+/** Warns about an account without privileges, unless it adopts a user, which keeps the privileges that it has. */
 const warnOfAccountWithoutPrivileges = (account: DeclaredUser['account']): Sentence =>
   !account.adopt &&
   !hasPrivileges(account) &&
   `account ${account.name} has no privileges, so it cannot read any table until you grant them manually: set access, such as access: read`
 
-/** The Login controller cannot read AccountSets, so nothing would stop this rotation. */
+/**
+ * Warns if a Login rotates the admin Secret on a schedule, and nothing in the input applies the new password. The Login
+ * controller cannot read AccountSets, so nothing would stop this rotation.
+ */
 function warnOfRotatedAdminSecret({ spec, namespace }: AccountSetManifest, input: Input): Sentence {
   const [login] = input.loginsBySecret(spec.server.adminSecret, namespace, 1)
   if (!login?.spec.rotation.schedule) return undefined
@@ -141,7 +147,10 @@ function findSecretManifest(
   )
 }
 
-/** Only a warning: while an account is added or renamed, its Login does not list it yet. */
+/**
+ * Warns if the Login in `deliverTo` does not list this Credential, or looks for it in another namespace. This is not an
+ * error, because while an account is added or renamed, its Login does not list it yet.
+ */
 function findUnlisted({ credential, namespace, account }: DeclaredUser, input: Input): Sentence {
   if (holdsAdoptedPassword({ credential, account })) return undefined
   const [loginNamespace, name = ''] = account.deliverTo.split('/')
@@ -159,7 +168,7 @@ function findUnlisted({ credential, namespace, account }: DeclaredUser, input: I
 /** The problem of one of a Login's accounts, if an AccountSet in the input should have it. */
 export function findDeclarationProblem(login: LoginManifest, credential: string, input: Input): Sentence {
   const namespace = login.accountNamespace
-  // The Secret itself records its consent.
+  // If the account Secret is in the input, `findConsentProblem` checks which Login it names.
   if (input.secrets(credential + SECRET_SUFFIX, namespace, 1).length > 0) return undefined
   const users = input.declaredUsers(credential, namespace)
   const [user] = users

@@ -11,13 +11,16 @@ import type { DeclaredUser } from './account-set-manifest.ts'
 import type { Input } from './input.ts'
 import { toSecret } from './secret-manifest.ts'
 
-/** Only an account on PostgreSQL, MySQL or MariaDB that is known to ask for TLS has these settings. */
+/**
+ * The TLS settings of an account. Only an account on PostgreSQL, MySQL or MariaDB that is known to ask for TLS has
+ * them.
+ */
 export interface AccountTls {
   readonly engine: 'postgresql' | 'mysql' | 'mariadb'
   readonly mode: TlsMode
   /** The clients verify the server, and the account is known to have a CA of its own for that. */
   readonly hasPrivateCa: boolean
-  /** The options in an address take precedence over the mode and `caFile`. */
+  /** Whether the account's address has TLS options, which take precedence over the mode and `caFile`. */
   readonly hasOptionsInAddress: boolean
 }
 
@@ -29,7 +32,10 @@ export function readSecretTls(secret: Json): AccountTls | undefined {
   return toAccountTls(address.scheme, mode, ca !== undefined, hasTlsOption(address.rest))
 }
 
-/** Follows `readClientCa` of the operator. An admin Secret that is not in the input is assumed to have no CA. */
+/**
+ * Derives the TLS settings of a user from its AccountSet. It looks for the CA where the operator's `readClientCa` does,
+ * and assumes that an admin Secret that is not in the input has none.
+ */
 export function readDeclaredTls(
   { serverSpec, namespace }: DeclaredUser,
   input: Input,

@@ -6,7 +6,7 @@ import { readNamespace } from './namespaces.ts'
 
 export interface AdminRotation {
   readonly cronJob: string
-  /** The AccountSet's. */
+  /** The namespace of the AccountSet. */
   readonly namespace: string | undefined
   readonly accountSet: string
   /** Its last scheduled run has ended without success. */

@@ -27,7 +27,7 @@ function warnOfUnfinishedRotation({ name, namespace, spec }: AccountSetManifest,
   )
 }
 
-/** The cause, a colon and the remedy. */
+/** Explains why `rotate-admin` cannot rotate the admin password, as the cause, a colon and the remedy. */
 function findObstacle(set: AccountSetManifest, input: Input): Sentence {
   const { adminAuth, adminSecret } = set.spec.server
   if (adminAuth === 'token') return 'adminAuth is token: remove the CronJob'

@@ -6,7 +6,7 @@ import type { AccountSetManifest } from './account-set-manifest.ts'
 import { findKeySetByManifest } from './admin-rotation.ts'
 import type { Input } from './input.ts'
 
-/** A CronJob writes the password of the admin Secret. Nothing else may write it. */
+/** Warns if a manifest of the admin Secret sets the key that holds the token. Only the refreshing CronJob may write it. */
 export function warnOfOverwrittenToken(set: AccountSetManifest, input: Input): Sentence {
   const { adminAuth, adminSecret } = set.spec.server
   const key = adminAuth === 'token' && findKeySetByManifest(set, input)
@@ -16,7 +16,10 @@ export function warnOfOverwrittenToken(set: AccountSetManifest, input: Input): S
   )
 }
 
-/** Azure, Cloud SQL, or an IP address, which is not stable on RDS. Any other name may be an alias of an RDS endpoint. */
+/**
+ * Matches a host that is not Amazon RDS: Azure, Cloud SQL, or an IP address, which is not stable on RDS. Any other name
+ * may be an alias of an RDS endpoint.
+ */
 const NOT_RDS = /(\.database\.azure\.com|\.sql(-psa|-psc)?\.goog|^[\d.]+)\.?(:\d+)?$/i
 
 export function warnOfTokenWithReplicas({ spec: { server } }: AccountSetManifest): Sentence {

@@ -103,7 +103,10 @@ export async function runDefinitionCheck(options: DefinitionCheckOptions): Promi
 
 const isRelease = ({ object }: Found): boolean => object.kind === 'HelmRelease'
 
-/** Without such an object in the input, the accounts of a HelmRelease are unknown. */
+/**
+ * Whether the object is a definition or a template. Without one in the input, the accounts of a HelmRelease are
+ * unknown.
+ */
 const isOfPlatform = ({ object }: Found): boolean =>
   object.kind === 'ApplicationDefinition' || isTemplate(object)
 
@@ -117,7 +120,10 @@ function toRead(found: Found): Read {
   return { ...found, draft, entry: toEntry(found.object, draft) }
 }
 
-/** Of any other kind, the checks read only the fields that name a Secret. */
+/**
+ * Finds the placeholders and patch directives in a Secret, Login, AccountSet or CredentialTemplate. An object of any
+ * other kind is taken as it is.
+ */
 function draftOf(object: Json): Draft {
   if (object.kind === 'Secret') return readSecretDraft(object)
   return isLogin(object) || isAccountSet(object) || isTemplate(object)
@@ -134,7 +140,10 @@ function checkObject({ object, draft, entry }: Read, input: Input): Outcome {
   return login ? checkLogin(login, input) : checkWriter(object, input)
 }
 
-/** A definition's check stops at its first problem. If that is about a placeholder, the rest stays unknown. */
+/**
+ * Turns a definition's problem into a warning if its field has a placeholder. The check stops at its first problem, so
+ * the rest of the definition stays unchecked.
+ */
 function excusePlaceholder({ object }: Read, outcome: Outcome): Outcome {
   const [problem] = outcome.problems
   const withDots = (path: string) => path.replaceAll(/\["(.*?)"\]/g, '.$1')
@@ -148,7 +157,7 @@ function excusePlaceholder({ object }: Read, outcome: Outcome): Outcome {
   return { problems: [], warnings: [warning] }
 }
 
-/** Prints an error and returns undefined if a file is unreadable, or has nothing that the check can use. */
+/** Reads the objects that the checks can use. Prints an error and returns undefined if a file is unreadable or has none. */
 async function readInput(
   options: DefinitionFileOptions,
   files: readonly string[],
@@ -180,7 +189,10 @@ const isSubject = ({ object }: Read): boolean =>
 const isRelated = ({ entry: { kind, mentions, alteredRoles } }: Read): boolean =>
   NEIGHBORS.some(({ kinds }) => kinds.includes(kind)) || mentions.size > 0 || alteredRoles.size > 0
 
-/** Ordinary Secrets are checked only if there is nothing else. The result then explains what they lack. */
+/**
+ * Selects the account Secrets and the objects that write them. Ordinary Secrets are selected only if there is nothing
+ * else to check. The result then explains what they lack.
+ */
 function secretsToCheck(read: readonly Read[]): readonly Read[] {
   const secrets = read.filter(({ object }) => object.kind === 'Secret')
   const hasPlatform = read.some(isOfPlatform)

@@ -33,7 +33,7 @@ export function readContainerInputs(kind: string, object: Json): ContainerInputs
   }
 }
 
-/** Empty unless every file of the volume has the name of a Secret's key. */
+/** The names of the Secrets that a volume mounts. Empty unless every file of the volume has the name of a Secret's key. */
 function findWholeSecrets({ sources }: Volume): readonly string[] {
   const hasOnlyWholeSecrets = sources.every(
     ({ object, items }) => object?.kind === 'Secret' && items.length === 0,
@@ -41,7 +41,10 @@ function findWholeSecrets({ sources }: Volume): readonly string[] {
   return hasOnlyWholeSecrets ? sources.flatMap(({ object }) => object?.name ?? []) : []
 }
 
-/** Bitnami's charts mount the whole Secret, and name the password's file in a variable that ends with _FILE. */
+/**
+ * Finds the variables that end with _FILE and point into a volume of whole Secrets. Bitnami's charts pass the password
+ * this way.
+ */
 function findWantedFiles(
   { env, volumeMounts }: ContainerSpec,
   secretsByVolume: ReadonlyMap<string, readonly string[]>,

@@ -15,7 +15,7 @@ import { compareWhenWithSchema } from './when.ts'
 /** Which webhooks a definition may declare. */
 export type WebhookPolicy = Omit<Webhooks, 'ask'>
 
-/** The definitions never call their webhooks. */
+/** Indexes the definitions for an offline check, in which they never call their webhooks. */
 export const indexForCheck = (objects: readonly Json[], policy: WebhookPolicy): Definitions =>
   indexDefinitions(objects.map(definitionOf), { ...policy, ask: async () => ({ ok: false, why: NOT_ASKED }) })
 

@@ -21,7 +21,7 @@ const PHASES = [
 
 interface SyncStep {
   readonly phase: (typeof PHASES)[number]['name']
-  /** NaN for a placeholder, which is neither before nor after another wave. */
+  /** The sync wave. NaN for a placeholder, which is neither before nor after another wave. */
   readonly wave: number
 }
 
@@ -58,13 +58,19 @@ export function readDeploymentOrder(object: Json): DeploymentOrder {
 
 const toList = (text = ''): readonly string[] => text.split(',').flatMap((item) => item.trim() || [])
 
-/** Both tools ignore a malformed number. */
+/**
+ * Parses a weight or a wave. Returns NaN for a placeholder, and undefined for a malformed number, which both tools
+ * ignore.
+ */
 function toInteger(text = ''): number | undefined {
   if (hasPlaceholder(text)) return Number.NaN
   return /^[-+]?\d+$/.test(text) ? Number(text) : undefined
 }
 
-/** Argo CD ignores the Helm hooks of an object that has one of its own. */
+/**
+ * Returns the first phase in which Argo CD creates an object. It ignores the Helm hooks of one that has an Argo CD
+ * hook.
+ */
 function findPhase(
   argoHooks: readonly string[],
   helmHooks: readonly string[],
@@ -80,7 +86,10 @@ const rankOf = ({ phase }: SyncStep): number => PHASES.findIndex(({ name }) => n
 const isBefore = (one: SyncStep, other: SyncStep): boolean =>
   one.phase === other.phase ? one.wave < other.wave : rankOf(one) < rankOf(other)
 
-/** For a workload that cannot start without the Secret. The annotations show which tool deploys it. */
+/**
+ * Warns if Helm or Argo CD would wait for a workload that needs the Secret before it creates the Login. The annotations
+ * show which tool deploys them.
+ */
 export function warnOfLateLogin(workload: Workload, login: DeploymentOrder): Sentence {
   if (login.hasArgoAnnotation) return warnOfEarlySyncStep(workload, login)
   if (!workload.order.hasArgoAnnotation)
@@ -88,7 +97,10 @@ export function warnOfLateLogin(workload: Workload, login: DeploymentOrder): Sen
   return warnOfEarlySyncStep(workload, login) ?? warnOfEarlyHelmHook(workload, login)
 }
 
-/** Helm creates the ordinary objects of a release only after its pre-install Jobs and Pods have finished. */
+/**
+ * Warns about a pre-install Job or Pod that may run before the Login exists. Helm creates the later hooks and the
+ * ordinary objects of a release only after it has finished.
+ */
 function warnOfEarlyHelmHook({ kind, name, order }: Workload, login: DeploymentOrder): Sentence {
   const weight = order.preInstallWeight
   if (weight === undefined || (kind !== 'Job' && kind !== 'Pod')) return undefined
@@ -98,14 +110,20 @@ function warnOfEarlyHelmHook({ kind, name, order }: Workload, login: DeploymentO
   return `${kind} ${quote(name)} is a pre-install hook and reads the Secret, so if this Login is in the same chart, Helm waits for the hook and never creates the Login: make the Login a pre-install hook with a ${HELM_WEIGHT} below ${limit} ("With Helm" in ${GUIDE})`
 }
 
-/** With `--wait`, Helm runs the post-install hooks only when the ordinary workloads are ready. */
+/**
+ * Warns about a Login that is a post-install hook, although an ordinary workload needs its Secret. With `--wait`, Helm
+ * runs those hooks only when the ordinary workloads are ready.
+ */
 function warnOfLateHelmHook({ kind, name, order }: Workload, login: DeploymentOrder): Sentence {
   const isLate = login.syncStep?.phase === 'PostSync' && order.syncStep?.phase === 'Sync'
   if (!isLate || kind === 'CronJob' || kind === 'Job') return undefined
   return `${kind} ${quote(name)} reads the Secret, so if this post-install hook is in the same chart, "helm install --wait" waits for the ${kind} and never creates the Login: remove ${HELM_HOOK} from the Login ("With Helm" in ${GUIDE})`
 }
 
-/** Argo CD starts a phase or a wave only when the previous one is healthy. A CronJob is healthy without a pod. */
+/**
+ * Warns about a workload in an earlier phase or wave than its Login. Argo CD starts a phase or a wave only when the
+ * previous one is healthy. A CronJob is exempt, because it is healthy without a pod.
+ */
 function warnOfEarlySyncStep(
   { kind, name, order: { syncStep } }: Workload,
   login: DeploymentOrder,
@@ -129,7 +147,10 @@ function explainEarlyStep(
   return ['is in the Sync phase', 'remove the hook annotation from the Login']
 }
 
-/** The health check cannot see other objects. Only an annotation on the Login tells it that a later wave exists. */
+/**
+ * Warns about a workload in a later wave than a Login that has no hook or wave annotation. The health check cannot see
+ * other objects, so only an annotation on the Login tells it that a later wave exists.
+ */
 export function warnOfLaterWave({ kind, name, order }: Workload, login: DeploymentOrder): Sentence {
   const isLater = order.hasArgoAnnotation && order.syncStep?.phase === 'Sync' && order.syncStep.wave > 0
   if (!isLater || login.isOrdered) return undefined

@@ -14,12 +14,15 @@ import { FEW, type Input } from './input.ts'
 import { readNamespace } from './namespaces.ts'
 import type { Outcome } from './outcome.ts'
 
-/** Undefined stands for a reference that names no user. */
+/** The usernames whose references to look up. Undefined stands for a reference that names no user. */
 type Users = readonly (string | undefined)[]
 
 type Finding = Pick<Reference, 'problem' | 'warning'>
 
-/** `guesses` are the warnings of the mint service, which sees only the Secret. */
+/**
+ * Compares an account with the objects that reference its Secret. `guesses` are the warnings of the mint service, which
+ * sees only the Secret.
+ */
 export function compareWithOperators(
   account: DeclaredSecret,
   input: Input,
@@ -126,7 +129,7 @@ const withoutPrefixes = (name: string): readonly string[] =>
     (rest) => credentialNamedBy(rest) !== undefined,
   )
 
-/** For a Secret that no operator reads. */
+/** Suggests how to connect a Secret that no operator reads, such as through a field that is for the same user. */
 function findHints(account: DeclaredSecret, input: Input): readonly Sentence[] {
   const { username, format, secret } = account
   // mintonce's own operator reads it. A user of the same name in another object belongs to another database.
@@ -138,7 +141,7 @@ function findHints(account: DeclaredSecret, input: Input): readonly Sentence[] {
   ]
 }
 
-/** An "ok" result does not cover kinds that `src/engines` does not know. */
+/** Names the objects of unknown kinds that mention the Secret, because an "ok" result does not cover them. */
 export function describeUnknownReaders(secret: Secret, input: Input): Sentence {
   const readers = input.unknownReaders(secret.metadata.name, readNamespace(secret), FEW)
   const names = readers.map(({ kind, name, apiVersion }) => `${kind} ${JSON.stringify(name)} (${apiVersion})`)

@@ -22,7 +22,10 @@ export interface Entry {
   readonly kind: string
   readonly name: string
   readonly namespace: string | undefined
-  /** Of a workload, only the names are kept: there are many, and each can have a megabyte. */
+  /**
+   * The object itself. Of a workload, only the type and the names are kept: there are many, and each can have a
+   * megabyte.
+   */
   readonly object: Json
   readonly operator: EngineOperator | undefined
   /** It has a pod's spec. */
@@ -31,11 +34,11 @@ export interface Entry {
   /** For a workload: how it reads each Secret, by the Secret's name. */
   readonly consumers: ReadonlyMap<string, Consumer>
   readonly containerInputs: ContainerInputs | undefined
-  /** One for each container of a workload. */
+  /** The possible sources of TLS settings, with one entry for each container of a workload. */
   readonly tlsInputs: readonly TlsInputs[]
   readonly login: LoginManifest | undefined
   readonly accountSet: AccountSetManifest | undefined
-  /** For a CronJob that runs `mintonce rotate-admin`. */
+  /** The rotation that it runs, if it is a CronJob for `mintonce rotate-admin`. */
   readonly adminRotation: AdminRotation | undefined
   /** For an unknown kind: the account Secrets whose names occur in it. */
   readonly mentions: ReadonlySet<string>
@@ -46,7 +49,7 @@ export interface Entry {
 
 /** A reference, and the object that has it. Its namespace is the Secret's. */
 export interface Located extends Reference {
-  /** "<field> of <object>" */
+  /** The field and its object for messages, as "<field> of <object>". */
   readonly where: string
   readonly operator: EngineOperator
   readonly entry: Entry
@@ -98,7 +101,10 @@ export const configMapsOf = ({ containerInputs, tlsInputs }: Entry): readonly st
     .flatMap(({ object }) => (object.kind === 'ConfigMap' ? object.name : [])),
 ]
 
-/** A Deployment represents its ReplicaSets, and a terminated pod no longer uses any Secret. */
+/**
+ * Whether to ignore this workload as a consumer. A Deployment represents its ReplicaSets, and a terminated pod no
+ * longer uses any Secret.
+ */
 const isSpokenFor = (object: Json): boolean =>
   (object.kind === 'ReplicaSet' && findOwner(object) !== undefined) ||
   (object.kind === 'Pod' && ['Succeeded', 'Failed'].includes(textAt(object, 'status', 'phase') ?? ''))
@@ -116,12 +122,15 @@ function findTexts(object: Json): readonly string[] {
   return texts
 }
 
-/** RBAC, admission policies and kustomize name Secrets without reading them. */
+/** The API groups of RBAC, admission policies and kustomize, whose objects name Secrets without reading them. */
 const ONLY_NAMING = /^(rbac\.authorization|admissionregistration|kustomize\.config)\.k8s\.io$/
 
 const mayReadSecrets = (object: Json): boolean =>
   !isKnown(object) && object.kind !== 'Secret' && !ONLY_NAMING.test(groupOf(object))
 
-/** Some kinds write NAMESPACE/NAME or NAME/KEY. */
+/**
+ * Finds the names of account Secrets in a value. It splits at slashes, because some kinds write NAMESPACE/NAME or
+ * NAME/KEY.
+ */
 const findAccountSecret = (text: string): readonly string[] =>
   text.split('/', 3).filter((part) => credentialNamedBy(part) !== undefined)

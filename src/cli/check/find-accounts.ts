@@ -15,13 +15,16 @@ import type { LoginManifest } from './login-manifest.ts'
 import { toSecret } from './secret-manifest.ts'
 
 export interface DeclaredAccount {
-  /** If the Secret is not in the input, the Credential's name stands in: two accounts seldom share a user. */
+  /**
+   * The account's username. If the input does not show it, the Credential's name stands in: two accounts seldom share a
+   * user.
+   */
   readonly username: string
   /** The input has neither its Secret, nor its AccountSet, nor its role. */
   readonly isUnknown: boolean
   readonly format: string | undefined
   readonly address?: string | undefined
-  /** Its Login then writes the key ca.crt. */
+  /** Whether the account has or may have a CA. Its Login then writes the key ca.crt. */
   readonly hasCa: boolean
   readonly tls: AccountTls | undefined
   /** An AccountSet keeps this user, and decides its role. */
@@ -54,10 +57,10 @@ export const findAccounts = (
     }
   })
 
-/** Any address shows which keys the Login adds. */
+/** Returns a stand-in address, which is enough to show which keys the Login adds. */
 const anyAddress = (scheme: string): string => `${scheme}://host/database`
 
-/** The real address may be in the admin Secret. */
+/** Describes an account from its AccountSet. The address is a stand-in, because the real one may be in the admin Secret. */
 const fromAccountSet = (
   { username, server, mayHaveCa }: DeclaredUser,
   tls: AccountTls | undefined,

@@ -11,7 +11,10 @@ import type { Entry } from './entry.ts'
 import { ANY, SELF } from './role-statements.ts'
 import { isTemplate } from './template.ts'
 
-/** The limit for a question that many objects can answer. Without it, the messages would grow with the square of the input. */
+/**
+ * The most results to take from a lookup that many objects can match. Without it, the messages would grow with the
+ * square of the input.
+ */
 export const FEW = 4
 
 export type Input = ReturnType<typeof indexInput>
@@ -38,16 +41,16 @@ export function indexInput(entries: readonly Entry[], origin: Origin) {
 
   return {
     ...origin,
-    /** By name. */
+    /** The Secrets, by name. */
     secrets,
-    /** By kind. */
+    /** All objects, by kind. */
     ofKind: indexBy(entries, ({ kind }) => [kind]),
     configMaps: indexBy(entries, ({ kind, name }) => (kind === 'ConfigMap' ? [name] : [])),
     /** The objects of the operators, by `keyOf(kind, name)`. */
     objects: indexBy(entries, ({ operator, kind, name }) => (operator ? [keyOf(kind, name)] : [])),
     list: (operator: EngineOperator, kind: string): readonly Json[] => lists.get(operator)?.get(kind) ?? [],
 
-    // By the name of a Secret:
+    // The next four are indexed by the name of a Secret.
     references: indexBy(references, ({ name }) => [name]),
     workloads: indexBy(entries, ({ consumers }) => consumers.keys()),
     unknownReaders: indexBy(entries, ({ mentions }) => mentions),
@@ -62,7 +65,7 @@ export function indexInput(entries: readonly Entry[], origin: Origin) {
 
     /** The users of AccountSets, by the name of their Credential. */
     declaredUsers: indexBy(declaredUsers, ({ credential }) => [credential]),
-    /** The teams of AccountSets, likewise. */
+    /** The teams of AccountSets, by the name of their Credential. */
     declaredTeams: indexBy(declaredTeams, ({ credential }) => [credential]),
 
     /** The CredentialTemplates, by the name of their HelmRelease. */
@@ -72,20 +75,26 @@ export function indexInput(entries: readonly Entry[], origin: Origin) {
     /** The CronJobs that run `mintonce rotate-admin`, by the name of their AccountSet. */
     adminRotations: indexBy(rotations, ({ accountSet }) => [accountSet]),
 
-    // The valid Logins:
+    // The next three contain only valid Logins.
     loginsByName: indexBy(logins, ({ name }) => [name]),
     loginsBySecret: indexBy(logins, ({ secretName }) => [secretName]),
     loginsByAccount: indexBy(listings, ({ login }) => login.accounts),
   }
 }
 
-/** Only a template from a cluster has the annotation of Helm, but the name of each starts with that of the release. */
+/**
+ * Returns the release of a CredentialTemplate, from the start of its name. Only a template from a cluster has Helm's
+ * annotation.
+ */
 function findTemplateRelease({ object, name }: Entry): readonly string[] {
   const release = isTemplate(object) ? parseCredentialName(name)?.release : undefined
   return release === undefined ? [] : [release]
 }
 
-/** An operator object applies only to its own roles. A script in a ConfigMap may run as any account. */
+/**
+ * Returns the roles that a workload or a script alters. An operator's object has none, because it applies only to its
+ * own roles. A script outside a workload, such as in a ConfigMap, may run as any account.
+ */
 function findScriptedRoles({ operator, isWorkload, alteredRoles }: Entry): Iterable<string> {
   if (isWorkload) return alteredRoles
   return operator ? [] : [...alteredRoles].map((role) => (role === SELF ? ANY : role))

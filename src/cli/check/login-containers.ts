@@ -7,7 +7,10 @@ import type { Input } from './input.ts'
 import type { LoginManifest } from './login-manifest.ts'
 import { describeSavedPassword } from './saved-passwords.ts'
 
-/** `mayWrite` returns whether the Login may put a key into its Secret. */
+/**
+ * Warns about missing files and repeated variables in the workloads that use the Login's Secret. `mayWrite` returns
+ * whether the Login may put a key into its Secret.
+ */
 export function warnOfContainers(
   { secretName, namespace }: LoginManifest,
   mayWrite: (key: string) => boolean,

@@ -17,7 +17,10 @@ export const warnOfEngines = (login: LoginManifest, input: Input): readonly Sent
   warnOfKafkaUser(login, input),
 ]
 
-/** Any value in the spec is accepted, because an administrator can shorten these delays. */
+/**
+ * Warns if a password takes longer to reach a server than the Login waits by default. Any explicit `settleSeconds` is
+ * accepted, because an administrator can shorten these delays.
+ */
 function warnOfDelay({ object, accounts, accountNamespace }: LoginManifest, input: Input): Sentence {
   if (at(object, 'spec', 'settleSeconds') !== undefined) return undefined
   const servers = accounts.flatMap((name) => findServers(name + SECRET_SUFFIX, accountNamespace, input))
@@ -28,14 +31,17 @@ function warnOfDelay({ object, accounts, accountNamespace }: LoginManifest, inpu
   )
 }
 
-/** A pod counts as a server if the account's Secret holds a whole file of users. */
+/**
+ * Returns the references of servers to an account Secret. A pod counts as a server if the Secret holds a whole file of
+ * users.
+ */
 function findServers(secretName: string, namespace: string | undefined, input: Input): readonly Located[] {
   const [secret] = input.secrets(secretName, namespace, 1)
   const isFile = [TEMPLATE, HTPASSWD_KEY].some((key) => at(secret?.object, 'metadata', 'annotations', key))
   return input.references(secretName, namespace).filter(({ client }) => !client || isFile)
 }
 
-/** Not an error, because Strimzi can be told to give its Secrets a prefix. */
+/** Warns if a KafkaUser has the name of the Login's Secret. Not an error, because Strimzi can give its Secrets a prefix. */
 function warnOfKafkaUser({ secretName, namespace }: LoginManifest, input: Input): Sentence {
   const hasNamesake = input.objects(keyOf(KAFKA_USER, secretName), namespace, 1).length > 0
   return (

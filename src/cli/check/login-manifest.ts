@@ -11,7 +11,10 @@ import { distinct } from '../shared/manifests/sentences.ts'
 import { asFinished } from './draft/draft.ts'
 import { mayBeSame, readNamespace } from './namespaces.ts'
 
-/** Other projects have a kind Login, too. The APIService's group, or no group, is a mistake that the check names. */
+/**
+ * Whether the object is meant as a mintonce Login, because other projects have that kind too. The APIService's group
+ * and an empty `apiVersion` also match, so that the check can report the mistake.
+ */
 export const isLogin = (object: Json): boolean =>
   object.kind === 'Login' &&
   /^((delivery\.)?credentials\.cozystack\.io(\/|$)|$)/.test(textAt(object, 'apiVersion') ?? '')
@@ -38,7 +41,7 @@ export function readLogin(object: Json, { known, placeholders, isPatch } = asFin
 }
 export type LoginManifest = ReturnType<typeof readLogin>
 
-/** The API server drops a key whose value is null. */
+/** Converts a map's values to strings. Like the API server, it drops a key whose value is null. */
 function toStringMap(map: Json): Record<string, string> {
   const entries = Object.entries(map).filter(([, text]) => text !== null)
   return Object.fromEntries(entries.map(([key, text]) => [key, read(String, text)]))

@@ -82,8 +82,8 @@ function maySetTls(
 }
 
 /**
- * A container that takes the whole Secret may ignore any key. It is assumed to use those of `spec.secret.data`, unless it
- * selects others by name.
+ * Lists the keys of the Login's Secret that the container uses. One that takes the whole Secret may ignore any key. It
+ * is assumed to use those of `spec.secret.data`, unless it selects others by name.
  */
 function listUsedKeys(container: TlsInputs, { secretName, data }: LoginManifest): readonly string[] {
   const named = listNamedKeys(container, secretName).filter((key) => key !== CA_KEY)
@@ -114,7 +114,10 @@ function describeOwnKey(template: string, client: Client): string | undefined {
   return `which ${lack}, so the TLS mode ${tls.mode} has no effect unless the code configures TLS: ${adviseOnOwnKey(template, client)} (see ${RECIPES})`
 }
 
-/** With `require`, the default keys do not suit every library. */
+/**
+ * Advises how to enable TLS for a key of `spec.secret.data`. It suggests `uri` or `jdbc-uri` only for a PostgreSQL URI
+ * whose server is verified, because with `require`, those keys do not suit every library.
+ */
 function adviseOnOwnKey(template: string, { login, tls }: Client): string {
   if (!checksCertificate(tls.mode) || !POSTGRESQL_URI.test(template))
     return `${tls.hasPrivateCa ? `mount the key ${CA_KEY}, and ` : ''}add the TLS options of your library`
@@ -124,8 +127,8 @@ function adviseOnOwnKey(template: string, { login, tls }: Client): string {
 }
 
 /**
- * The MySQL recipes for Node.js and Laravel have a plain URI, and configure TLS in the code. The only visible sign of that
- * is the mounted CA, if there is one.
+ * Whether the key may follow the MySQL recipes for Node.js and Laravel, which have a plain URI and configure TLS in the
+ * code. The only visible sign of that is the mounted CA, if there is one.
  */
 function mayFollowMysqlRecipe(template: string, { login, tls, containers }: Client): boolean {
   if (!template.startsWith('mysql://') || hasTlsSetting(template)) return false

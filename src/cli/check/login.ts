@@ -64,7 +64,7 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
       ...tableOwner.warnings,
       ...obstacles.map(({ message }) => message),
       ...warnOfSavedPasswords(login, keys, input),
-      // Of a cluster's other Secrets, `doctor` does not know the keys.
+      // `doctor` does not read the keys of a cluster's other Secrets, which this check needs.
       ...(input.isLive ? [] : warnOfContainers(login, (key) => mayWrite(key, keys, accounts), input)),
       // In a cluster, the Login exists already.
       ...(input.isLive ? [] : warnOfOrder(login, clients)),
@@ -72,11 +72,14 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
   }
 }
 
-/** The real value of a placeholder in one of these fields could let the rotation go on. */
+/** Whether a field has a placeholder whose real value could remove the obstacles to a rotation. */
 const mayClearObstacles = ({ placeholders }: LoginManifest): boolean =>
   placeholders.some((path) => /^spec\.(restart|rotation\.(suspend|skipChecks)|secret\.data)/.test(path))
 
-/** The Login controller reads the number from JSON, where JavaScript rounds it. */
+/**
+ * Warns about a `rotation.request` that is not a safe integer. The Login controller reads it from JSON, which rounds
+ * it.
+ */
 function warnOfLargeRequest({ object }: LoginManifest): Sentence {
   const request = at(object, 'spec', 'rotation', 'request')
   return (
@@ -95,7 +98,7 @@ function findKeys({ spec, data }: LoginManifest, [account]: readonly DeclaredAcc
   return distinct(['username', 'password', ...binding, ...ofAddress, ...ca, ...Object.keys(data)])
 }
 
-/** An account that is not in the input may have an address and a CA. */
+/** Whether the Login may write this key. An account that is not in the input may have an address and a CA. */
 const mayWrite = (key: string, keys: readonly string[], [account]: readonly DeclaredAccount[]): boolean =>
   keys.some((written) => mayEqual(written, key)) ||
   (account?.format === undefined && [...ADDRESS_KEYS, CA_KEY].includes(key))
@@ -109,7 +112,10 @@ function findMissingKey(
   return `${where} reads the key ${quote(key)}, which this Login does not write: add it to spec.secret.data, or use one of ${keys.join(', ')}`
 }
 
-/** An account that is not in the input may have an address. */
+/**
+ * Checks the Login's templates against each account's address. It skips an account that is not in the input, which may
+ * have one.
+ */
 const findAddressProblems = (
   { data, accounts: names }: LoginManifest,
   accounts: readonly DeclaredAccount[],
@@ -165,7 +171,10 @@ function findOtherSources({ namespace, secretName }: LoginManifest, input: Input
 const warnOfOneAccount = (login: LoginManifest, accounts: readonly DeclaredAccount[], input: Input): string =>
   `it has a schedule and only one account, so logins fail during each rotation: ${adviseOnOneAccount(login, accounts, input)}`
 
-/** A second user does not help an application with a fixed username. */
+/**
+ * Advises how a Login with one account can avoid failed logins. A second user does not help an application with a fixed
+ * username.
+ */
 function adviseOnOneAccount(
   login: LoginManifest,
   accounts: readonly DeclaredAccount[],

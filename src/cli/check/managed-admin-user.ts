@@ -1,6 +1,6 @@
 /**
- * In PostgreSQL 16 and later, the admin user must be a member of a role to alter it. CloudNativePG removes the
- * memberships that a managed role does not list.
+ * Warns about an admin user that is a managed role of CloudNativePG. In PostgreSQL 16 and later, the admin user must be
+ * a member of a role to alter it. CloudNativePG removes the memberships that a managed role does not list.
  */
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import { cloudNativePg } from '../../engines/cloudnative-pg.ts'

@@ -12,10 +12,13 @@ const API_SERVICE_GROUP = 'credentials.cozystack.io'
 
 const OUR_KINDS = ['AccountSet', 'Login'] as const
 
-/** The core group, Cozystack's groups and guesses at ours. Other projects have a kind Login too. */
+/**
+ * Matches the core group, Cozystack's groups and guesses at ours. A Login in any other group may belong to another
+ * project.
+ */
 const LIKELY_MISTAKES = /^$|cozystack\.io$|mintonce/
 
-/** No other kind in these groups has a similar name. */
+/** The other kinds in which to detect typos. No other kind in these groups has a similar name. */
 const OTHER_KINDS = [
   { kind: 'Secret', group: '' },
   { kind: 'ApplicationDefinition', group: 'cozystack.io' },
@@ -39,7 +42,7 @@ export function findTypeProblem(object: Json): string | undefined {
   return hasOurGroup(object) ? 'kind: must be AccountSet or Login' : undefined
 }
 
-/** The version may be missing. */
+/** Whether `apiVersion` has mintonce's group or a misspelling of it, with or without a version. */
 const hasOurGroup = (object: Json): boolean =>
   isSimilar(textAt(object, 'apiVersion')?.split('/')[0] ?? '', OUR_GROUP)
 

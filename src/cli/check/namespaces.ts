@@ -3,6 +3,6 @@ import { mayEqual } from '../shared/manifests/placeholder.ts'
 
 export const readNamespace = (object: unknown) => filledAt(object, 'metadata', 'namespace')
 
-/** A manifest without a namespace could be applied to any. */
+/** Whether two namespaces may be the same. A manifest without a namespace could be applied to any. */
 export const mayBeSame = (one: string | undefined, other: string | undefined): boolean =>
   !one || !other || mayEqual(one, other)

@@ -3,7 +3,7 @@
 import type { Sentence } from '../../engines/engine.ts'
 import { distinct } from '../shared/manifests/sentences.ts'
 
-/** A problem or a warning gives the cause, a colon, and the remedy. */
+/** The result of a check. Each problem and warning gives the cause, a colon, and the remedy. */
 export interface Outcome {
   readonly problems: readonly string[]
   /** What the object declares, if it has no problem. */

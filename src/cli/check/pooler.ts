@@ -26,7 +26,10 @@ export function warnOfPooler({ spec: { server }, users }: AccountSetManifest): r
   ]
 }
 
-/** A self-managed server can give PgBouncer access to pg_shadow. A pooler on the server's own host is the provider's. */
+/**
+ * Whether the clients seem to use a separate PgBouncer in front of a managed service. A self-managed server can give
+ * PgBouncer access to pg_shadow. A pooler on the server's own host is the provider's.
+ */
 function needsPoolerAuth({ engine, host, clientHost }: Server): boolean {
   const isBuiltIn = clientHost.replace(/:\d+$/, '') === host
   return engine === 'postgresql' && MANAGED_HOST.test(host) && PGBOUNCER.test(clientHost) && !isBuiltIn

@@ -42,7 +42,10 @@ export const toRelease = ({ metadata, spec }: Json): HelmRelease => ({
 export const describeLabels = (kind = 'KIND'): string =>
   `"${GROUP_LABEL}: ${APPLICATION_GROUP}", "${KIND_LABEL}: ${kind}" and "${NAME_LABEL}: NAME"`
 
-/** The Cozystack API names a release correctly, but a manually written one can have accounts that are never listed. */
+/**
+ * Finds a release name with which its accounts are not served or not listed. The Cozystack API names a release
+ * correctly, but a manually written one may be wrong.
+ */
 export function findReleaseNameProblem(object: Json): string | undefined {
   const { metadata } = toRelease(object)
   const application = readApplication({ metadata })
@@ -65,7 +68,7 @@ export function whyUnserved(object: Json, { kinds, rulesFor }: Definitions): str
     : undefined
 }
 
-/** Undefined unless a valid definition declares accounts for the release. */
+/** The credential rules of the release's kind. Undefined unless a valid definition declares accounts for it. */
 export function rulesOfRelease(object: Json, { rulesFor }: Definitions): CredentialRules | undefined {
   const application = readApplication(toRelease(object))
   const rules = application && rulesFor(application.kind)

@@ -42,7 +42,7 @@ export function readSavingContainers(
 const mayComeFrom = (secret: string, source: KeyRef | undefined, literal: string): boolean =>
   source ? isSecret(source, secret) : literal.includes('$(')
 
-/** False if the database password is known to come from elsewhere, so that this Login serves another purpose. */
+/** Whether the Login's Secret may supply the database password. False if that is known to come from elsewhere. */
 function maySupplyPassword({ application, container }: SavingContainer, secret: string): boolean {
   const direct = container.env.filter(({ name }) => application.variables.includes(name))
   return direct.length === 0 || direct.some(({ source, value }) => mayComeFrom(secret, source, value))

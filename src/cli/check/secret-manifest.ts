@@ -11,18 +11,21 @@ import { metadataOf } from '../shared/manifests/files.ts'
 export const entriesAt = (object: Json, ...path: readonly string[]) =>
   Object.entries(read(Object, at(object, ...path)))
 
-/** As Go decodes it: with padding, and ignoring line breaks. */
+/** Whether Go would decode this as base64. It requires padding, and ignores line breaks. */
 const isBase64 = (text: string): boolean =>
   text.replace(/[\r\n]/g, '').length % 4 === 0 && fromBase64(text) !== undefined
 
-/** A chart renders other Secrets too. */
+/** Whether the name, a label or an annotation marks this as an account Secret. A chart renders other Secrets too. */
 export const isMeantAsAccount = (object: Json): boolean =>
   textAt(object, 'metadata', 'name')?.endsWith(SECRET_SUFFIX) ||
   ['labels', 'annotations'].some((map) =>
     entriesAt(object, 'metadata', map).some(([key]) => key.startsWith('credentials.cozystack.io/')),
   )
 
-/** An export from a cluster also has the Secrets of its releases and templates, which declare nothing. */
+/**
+ * Whether a release or a template owns this Secret. An export from a cluster includes such Secrets, which declare
+ * nothing.
+ */
 export const belongsToPlatform = (object: Json): boolean =>
   (identifyDeclarer(toSecret(object)) ?? 'secret') !== 'secret'
 

@@ -90,7 +90,10 @@ const RECORDING = ['origin', 'history', 'at', 'by', 'person']
 const OF_TUNNEL = ['tunnel', 'tunnel-address', 'tunnel-tls-mode', 'tunnel-tls-ca']
 const KNOWN = [...DECLARING, ...RECORDING, ...OF_TUNNEL]
 
-/** A misspelt `template` would write the bare value, and a misspelt `max-ttl` would limit nothing. */
+/**
+ * Warns about unknown annotations with mintonce's prefix. A misspelt `template` would write the bare value, and a
+ * misspelt `max-ttl` would limit nothing.
+ */
 const findUnknown = ({ metadata }: Secret): readonly string[] =>
   Object.keys(metadata.annotations ?? {})
     .filter((key) => key.startsWith(PREFIX) && !KNOWN.includes(key.slice(PREFIX.length)))
@@ -99,7 +102,10 @@ const findUnknown = ({ metadata }: Secret): readonly string[] =>
         `the annotation ${JSON.stringify(key)} is ignored: the known ones end in ${DECLARING.join(', ')}`,
     )
 
-/** kubectl apply takes a bare `data:` as "delete every key". `data: {}` and a bare `stringData:` do no harm. */
+/**
+ * Returns the fix for a manifest that would discard the minted password when it is applied again. kubectl apply takes a
+ * bare `data:` as "delete every key". `data: {}` and a bare `stringData:` do no harm.
+ */
 function findUndoing(object: Json, { data, metadata }: Secret, key: string): string | undefined {
   if (object.data === null) return 'remove the empty "data:" line'
   // A Secret with a UID was read from a cluster, and holds what was minted.

@@ -8,7 +8,7 @@ import type { LoginManifest } from './login-manifest.ts'
 const SECTION = /^ *\[.+\] *$/m
 const ENCODED_USER = /^ *user *= *\{username\} *$/m
 
-/** The clients that read such a file decode nothing. */
+/** Warns if {username} would percent-encode a username in a service file, because clients don't decode such a file. */
 export function warnOfEncodedUsername(
   { data }: LoginManifest,
   accounts: readonly DeclaredAccount[],

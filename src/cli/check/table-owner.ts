@@ -1,6 +1,6 @@
 /**
- * In PostgreSQL, a table belongs to the role that created it. Two alternating accounts must therefore act as the same
- * role (docs/databases/postgresql-roles.md).
+ * Checks that the accounts of a Login act as one role. In PostgreSQL, a table belongs to the role that created it, so
+ * two alternating accounts could not otherwise use each other's tables (docs/databases/postgresql-roles.md).
  */
 import { textAt } from '../../core/json.ts'
 import { parseServiceHost } from '../../core/service-host.ts'
@@ -16,7 +16,7 @@ import { ANY, SELF } from './role-statements.ts'
 
 const PAGE = '(docs/databases/postgresql-roles.md)'
 
-/** On a Login: the users whose role was set where no manifest shows it, with commas between them. */
+/** The annotation of a Login that lists, with commas, the users whose role was set outside any manifest. */
 const ROLE_SET_FOR = 'delivery.credentials.cozystack.io/role-set-for'
 
 export function checkTableOwner(
@@ -91,7 +91,10 @@ function readRoleSetFor({ object }: LoginManifest): readonly string[] {
 const POSTGRES_URL = /^(?:jdbc:)?postgres(?:ql)?(?:\+\w+)?:\/\/(?:[^/?]*@)?([^/?]*)/
 const SETS_ROLE = /(\b|%20|-c)role(=|%3D)/i
 
-/** A URI or a connection string has `options`. A value by itself, as for PGOPTIONS, starts with a dash. */
+/**
+ * Whether a connection option sets the role. A URI or a connection string has it in `options`. A value by itself, as
+ * for PGOPTIONS, starts with a dash.
+ */
 const hasRoleOption = (value: string): boolean => SETS_ROLE.test(value) && /options=|^\s*-/i.test(value)
 
 /** The hosts in a URI, a connection string, or a key such as PGHOST. */
@@ -112,7 +115,10 @@ function setsRoleOnConnect({ data }: LoginManifest): boolean {
   return hasOther || (urls.length > 0 && urls.every(hasRoleOption))
 }
 
-/** CloudNativePG tells PgBouncer to ignore `options`, so the client gets no error. */
+/**
+ * Describes each key whose role option goes through a Pooler. CloudNativePG tells PgBouncer to ignore `options`, so the
+ * client gets no error.
+ */
 function findDroppedOptions({ data, namespace }: LoginManifest, input: Input): readonly string[] {
   const allHosts = Object.entries(data).flatMap(([key, value]) => findHosts(key, value))
   const findCause = ([key, value]: readonly [string, string]): Sentence => {
@@ -128,7 +134,7 @@ function findDroppedOptions({ data, namespace }: LoginManifest, input: Input): r
   return distinct(Object.entries(data).map(findCause))
 }
 
-/** A Pooler has a Service with its name. */
+/** Finds the Pooler behind a host. A Pooler has a Service with its name. */
 function findPoolers(host: string, ownNamespace: string | undefined, input: Input): readonly Entry[] {
   const service = parseServiceHost(host)
   return service ? input.objects(keyOf('Pooler', service.name), service.namespace ?? ownNamespace, 1) : []

@@ -14,11 +14,17 @@ import { asFinished } from './draft/draft.ts'
 import { groupOf } from './kinds.ts'
 import { failed, type Outcome } from './outcome.ts'
 
-/** Other projects have a kind of this name too. A similar group is a mistake, which `checkTemplate` reports. */
+/**
+ * Whether the object is meant as a CredentialTemplate of Cozystack, because other projects have that kind too. A
+ * similar group also matches, so that `checkTemplate` can report the mistake.
+ */
 export const isTemplate = (object: Json): boolean =>
   object.kind === TEMPLATE_KIND.kind && /^$|cozystack\.io$/.test(groupOf(object))
 
-/** The platform accepts such a template, so it is not a problem. */
+/**
+ * Explains why mintonce cannot mint a template's account. The platform accepts such a template, so this is only a
+ * warning.
+ */
 export function whyUnsupported({ spec }: Json): string | undefined {
   if (own(spec, 'bucketAccess'))
     return "spec.bucketAccess is set, so an object store issues the keys: use the platform's own API"
@@ -35,7 +41,7 @@ const FIELDS: readonly { readonly path: string; readonly schema: Schema; readonl
   { path: 'spec.secret.labels', schema: { type: 'object', additionalProperties: TEXT } },
 ]
 
-/** A field with an example is required. */
+/** Validates the fields in `FIELDS`. Those with an example are required. */
 const findFieldProblems = (object: Json): readonly string[] =>
   FIELDS.flatMap(({ path, schema, example }) => {
     const value = at(object, ...path.split('.')) ?? ''

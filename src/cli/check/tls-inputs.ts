@@ -12,7 +12,7 @@ import {
 import { hasPlaceholder } from '../shared/manifests/placeholder.ts'
 import { hasTlsSetting, isTlsVariable } from '../shared/manifests/tls-settings.ts'
 
-/** The volume is undefined if the pod spec lacks it, as it does for a claim template of a StatefulSet. */
+/** A mount with its volume, which is undefined if the pod spec lacks it, as for a claim template of a StatefulSet. */
 type MountedVolume = Mount & { readonly volume: Volume | undefined }
 
 /** A container without the values of its variables. */
@@ -60,7 +60,7 @@ export const getsWithWholeSecret = ({ envFrom, variables, mounts }: TlsInputs, s
   envFrom.some(({ object, prefix }) => isSecret(object, secret) && !variables.has(prefix + key)) ||
   mounts.some((mount) => !mount.subPath && sourcesOf(mount, secret).some(({ items }) => items.length === 0))
 
-/** False only if no volume of the container can have this file. `keys` are all the keys of the Secret `secret`. */
+/** Whether a volume of the container may have this file. `keys` are all the keys of the Secret `secret`. */
 export function mayHaveFile(
   { mounts }: TlsInputs,
   file: string,

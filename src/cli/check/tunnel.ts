@@ -11,7 +11,7 @@ import { FEW, type Input } from './input.ts'
 const SERVICE = { spec: { type: String, ports: [{ port: Number }] } }
 
 interface Mismatch {
-  /** It follows the name of the Service. */
+  /** What is wrong, as a phrase that follows the name of the Service. */
   readonly problem: string
   readonly remedy: string
 }

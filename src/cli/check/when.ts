@@ -47,7 +47,10 @@ export function compareWhenWithSchema(rules: CredentialRules): readonly string[]
   })
 }
 
-/** Without a schema, only the values of a release can reveal the typo. */
+/**
+ * Finds a misspelled `when` by comparing it with the values of a release. Without a schema, only they can reveal the
+ * typo.
+ */
 export const compareWhenWithValues = (rules: CredentialRules, values: unknown): readonly string[] =>
   distinct(
     findUndescribed(rules).map(({ when, field }) => {

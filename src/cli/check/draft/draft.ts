@@ -1,6 +1,6 @@
 /**
- * `check` reads manifests before Flux, Helm, SOPS or kustomize has worked on them. It judges only the parts that these
- * tools leave as they are. `doctor` reads objects from a cluster, and judges every part.
+ * Finds the parts of a manifest that Flux, Helm, SOPS or kustomize will still change. `check` reads manifests before
+ * these tools have run, and judges only the other parts. `doctor` reads objects from a cluster, and judges every part.
  */
 import { isObject, type Json } from '../../../core/json.ts'
 import { ADDRESS } from '../../../credentials/secret/address.ts'
@@ -14,7 +14,7 @@ export interface Draft {
   readonly known: Json
   /** The paths of those values. */
   readonly placeholders: readonly string[]
-  /** kustomize merges it into another manifest, so any field may be missing. */
+  /** Whether it is a patch that kustomize merges into another manifest. Any field may then be missing. */
   readonly isPatch: boolean
 }
 
@@ -23,16 +23,19 @@ export const asFinished = (object: Json): Draft => ({ known: object, placeholder
 /** The keys that tell kustomize how to merge a patch. */
 const DIRECTIVE = /^\$(patch$|retainKeys$|setElementOrder\/|deleteFromPrimitiveList\/)/
 
-/** In a Login's `secret.data`, these are mistakes for {password} and its like. No tool will replace them. */
+/** Matches a misspelling such as `${password}` or `{{password}}` in a Login's `secret.data`. No tool will replace it. */
 const MISWRITTEN = /(\$\{|\{\{ *\.?)(username|rawUsername|password|host|port|dbname) *\}/
 
-/** Such as {pasword}: it has the form of the Login controller's placeholders, and is not one of them. */
+/** Matches text such as {pasword}, which has the form of the Login controller's placeholders but is not one of them. */
 const UNKNOWN_TO_CONTROLLER = /(?<![${])\{(?!(username|rawUsername|password|host|port|dbname)\}) *[-.\w]+ *\}/
 
-/** An address must not have a user or a password, whatever their values will be. */
+/** Matches an address with a username or password, which is a mistake whatever their values will be. */
 const WITH_LOGIN = /:\/\/[^/]*@/
 
-/** A value is not pending if it has a mistake that stays after its placeholders are replaced. */
+/**
+ * Whether a value cannot be judged until its placeholders are replaced. False if it has a mistake that replacing them
+ * would not fix.
+ */
 function isPending(value: string, path: string): boolean {
   if (!hasPlaceholder(value)) return false
   if (path.startsWith('spec.secret.data'))
@@ -42,7 +45,10 @@ function isPending(value: string, path: string): boolean {
   return !(path === pathTo('metadata.annotations', TEMPLATE) && value.includes('{value}'))
 }
 
-/** Each stand-in is an `Unknown`. The block of SOPS, the directives of kustomize and keys with a placeholder are left out. */
+/**
+ * Replaces each pending value with an `Unknown`. Leaves out the status, the block of SOPS, the directives of kustomize
+ * and keys with a placeholder.
+ */
 export function readDraft({ sops: _, status: __, ...object }: Json): Draft {
   const placeholders: string[] = []
   let hasDirective = false
@@ -75,7 +81,7 @@ export function readDraft({ sops: _, status: __, ...object }: Json): Draft {
   return { known, placeholders, isPatch: hasDirective && object.$patch !== 'replace' }
 }
 
-/** Such as `- $patch: replace`, which speaks of the whole list. */
+/** Whether a list item is a directive for the whole list, such as `- $patch: replace`. */
 const isDirectiveItem = (item: unknown): boolean =>
   isObject(item) && Object.keys(item).length === 1 && Object.hasOwn(item, '$patch')
 

@@ -1,4 +1,7 @@
-/** The mint service's own code validates the account Secret, so each placeholder here must be a valid value. */
+/**
+ * Replaces the placeholders in a Secret manifest with valid values, so that the mint service's own code can validate
+ * it.
+ */
 import { type Json, own } from '../../../core/json.ts'
 import { read } from '../../../core/shape.ts'
 import { encodeData } from '../../../core/text.ts'
@@ -10,7 +13,7 @@ import { type Draft, pathTo, readDraft } from './draft.ts'
 
 const ANY = 'unknown'
 
-/** Any other annotation is optional, and is left out. */
+/** The stand-ins for annotations with a placeholder. Any other such annotation is optional, and is left out. */
 const ANNOTATIONS: Json = { [FORMAT]: 'bcrypt', [KEY]: ANY, [HTPASSWD_KEY]: ANY, [USERNAME]: ANY }
 
 const annotationPath = (key: string): string => pathTo('metadata.annotations', key)
@@ -32,7 +35,7 @@ export function readSecretDraft(object: Json): Draft {
   if (draft.placeholders.length === 0) return draft
   const { metadata, data, stringData } = read(MAPS, draft.known)
   const annotations = { ...read(Object, metadata.annotations) }
-  // The mode verify-ca would miss the CA that is left out.
+  // A CA with a placeholder is left out, and the mode verify-ca would be invalid without it.
   if (annotations[TLS_CA] instanceof Unknown) delete annotations[TLS_MODE]
   // The key and the annotation must agree, and a stand-in would not.
   if (!knowsUser(draft) && (data.username ?? stringData.username)) delete annotations[USERNAME]
@@ -52,7 +55,7 @@ export function readSecretDraft(object: Json): Draft {
   return { ...draft, known }
 }
 
-/** Leaves out a key that has no stand-in. */
+/** Replaces each `Unknown` in a map with its stand-in, and leaves out a key that has none. */
 function fillIn(map: Json, standIn: (key: string) => unknown): Json {
   const entries = Object.entries(map).map(([key, value]) => [
     key,
