@@ -16,7 +16,10 @@ import type { Live } from './live.ts'
 import { toRemarks } from './remarks.ts'
 import { fitWarning } from './shared-reports.ts'
 
-/** `installation` is undefined if the user may not see it. */
+/**
+ * Checks the AccountSets, and finds account Secrets whose AccountSet is gone. `installation` is undefined if none was
+ * found, or the user may not see it.
+ */
 export function checkAccountSets(
   { accountSets, accounts, input, entries }: Live,
   installation: Installation | undefined,
@@ -70,7 +73,7 @@ function checkProgress(
   return [(mayPass ? warning : error)(object, fitFinding(problem), remedy), ...warnings]
 }
 
-/** Each warning appears once, after the Credentials that share it. */
+/** Lists the warnings in the status. Each appears once, after the Credentials that share it. */
 function listWarnings(status: AccountSet['status']): readonly string[] {
   const all = [...(status?.users ?? []), ...(status?.teams ?? [])].flatMap((row) =>
     (row.warnings ?? []).map((text) => ({ credential: row.credential, text: fitWarning(text, row) })),
@@ -83,7 +86,7 @@ function listWarnings(status: AccountSet['status']): readonly string[] {
 const fitFinding = (text: string): string =>
   fitMessage(text, MAX_TEXT_BYTES, "… The AccountSet's status has the whole message.")
 
-/** The operator's message has the remedy. */
+/** Warns about users that can still log in without an entry. The operator's message is used as the remedy. */
 const warnOfStrayUsers = ({ metadata, status }: AccountSet): readonly CheckResult[] =>
   (status?.strayUsers ?? []).map(({ username, message }) =>
     warning(nameOf(metadata), `its user ${quote(username)} can still log in, but has no entry`, message),
@@ -101,7 +104,10 @@ function warnOfRepeatedRepairs({ metadata, status }: AccountSet): readonly Check
   ]
 }
 
-/** Not a warning, because every server has some, and another cluster may manage those with an ownership marker. */
+/**
+ * Lists the server's other users that can log in. This is not a warning, because every server has some, and another
+ * cluster may manage those with an ownership marker.
+ */
 function listOtherUsers({ metadata, status }: AccountSet): readonly CheckResult[] {
   if (!status?.otherUsers) return []
   const { count, names = [], orphaned = [] } = status.otherUsers
@@ -140,7 +146,10 @@ function explainNoOperator(
   return error(object, `does not serve the AccountSets in namespace ${namespace}`, remedy)
 }
 
-/** Deleting an AccountSet leaves its users and their Secrets as they are. */
+/**
+ * Warns about account Secrets whose AccountSet is gone. Deleting an AccountSet leaves its users and their Secrets as
+ * they are.
+ */
 function findMissingSets(
   accounts: readonly StoredSecret[],
   sets: readonly AccountSet[],

@@ -33,7 +33,10 @@ export async function checkAccounts(reader: ClusterReader, live: Live): Promise<
   return orOk(`accounts: ${accounts.length}`, found)
 }
 
-/** Gives the engines what the server would read for them. All accounts of a namespace share its lists and ConfigMaps. */
+/**
+ * Gives the engines what the mint service would read for them. All accounts of a namespace share its lists and
+ * ConfigMaps.
+ */
 function serveObjects(reader: ClusterReader, { neighbors }: Live): (namespace: string) => Objects {
   const groups = Map.groupBy(neighbors, ({ namespace, apiVersion, kind }) =>
     keyOf(namespace, apiVersion, kind),
@@ -54,7 +57,10 @@ function serveObjects(reader: ClusterReader, { neighbors }: Live): (namespace: s
   })
 }
 
-/** The server's own verdict, from the objects that the user can read. This works on Knative too. */
+/**
+ * Reports a password that is not applied. It runs the mint service's own code on the objects that the user can read,
+ * which also works on Knative.
+ */
 async function checkCredential(
   { stored, view }: StoredCredential,
   objects: Objects,

@@ -6,7 +6,10 @@ import { age, type ClusterReader } from '../shared/cluster/reader.ts'
 import { quote } from '../shared/manifests/sentences.ts'
 import { type CheckResult, warning } from './finding.ts'
 
-/** A provider may return the same token until it is about to expire, and writing that changes nothing. */
+/**
+ * How long an admin Secret may stay unchanged before its token counts as stale. A provider may return the same token
+ * until it is about to expire, and writing that changes nothing.
+ */
 const STALE_HOURS = 2
 
 const WRITES = { managedFields: [{ time: String }] }

@@ -22,7 +22,10 @@ export interface Leftover {
 export const listServed = (controller: V1Deployment | undefined, copies: readonly V1Deployment[]) =>
   controller ? [...new Set([controller, ...copies].flatMap(servedNamespaces))] : []
 
-/** `inventory` must cover the whole cluster, because deleting a binding stops revocations where no other one replaces it. */
+/**
+ * Finds the leftover ClusterRoleBindings, each with the namespaces that still depend on it. `inventory` must cover the
+ * whole cluster, because deleting a binding stops revocations where no other one replaces it.
+ */
 export async function findLeftovers(
   reader: ClusterReader,
   { operator, loginController, copies }: Installation,

@@ -7,7 +7,10 @@ import type { ClusterReader } from '../shared/cluster/reader.ts'
 import { lookUpServiceHost } from '../shared/cluster/service-host.ts'
 import { type CheckResult, warning } from './finding.ts'
 
-/** Only warns, because the clients may resolve the name in another cluster. */
+/**
+ * Reports a `clientHost` whose Service or port is missing. It only warns, because the clients may resolve the name in
+ * another cluster.
+ */
 export async function checkClientHost(
   reader: ClusterReader,
   set: AccountSet,
@@ -33,7 +36,7 @@ export async function checkClientHost(
   )
 }
 
-/** The status of the AccountSet already reports an invalid value. */
+/** Parses `clientHost`. Returns undefined for an invalid value, which the status of the AccountSet already reports. */
 function readIfValid(set: AccountSet): ReturnType<typeof readClientHost> {
   try {
     return readClientHost(set)
@@ -43,7 +46,10 @@ function readIfValid(set: AccountSet): ReturnType<typeof readClientHost> {
   }
 }
 
-/** A headless or ExternalName Service only provides a DNS name, so its list of ports does not restrict clients. */
+/**
+ * Whether clients can use this port. A headless or ExternalName Service only provides a DNS name, so its list of ports
+ * does not restrict clients.
+ */
 const acceptsPort = ({ spec = {} }: V1Service, port: number): boolean =>
   spec.clusterIP === 'None' ||
   spec.type === 'ExternalName' ||

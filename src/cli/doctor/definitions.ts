@@ -29,7 +29,10 @@ const NOT_CALLED: Webhooks = {
   ask: async () => ({ ok: false, why: 'doctor does not call webhooks' }),
 }
 
-/** Reports nothing if the cluster has neither a definition with accounts nor a Secret of such an account. */
+/**
+ * Checks the ApplicationDefinitions and their releases. Reports nothing if the cluster has neither a definition with
+ * accounts nor a Secret of such an account.
+ */
 export async function checkDefinitions(
   reader: ClusterReader,
   live: Live,
@@ -87,7 +90,10 @@ function hasLostDefinition(secret: StoredSecret, { rulesFor }: Definitions): boo
   return rules.ok && rules.value === undefined
 }
 
-/** A CredentialTemplate serves the account of its name, and takes the Secret over at the next mint. */
+/**
+ * Returns the Secrets that have no CredentialTemplate. A template serves the account of its name, and takes the Secret
+ * over at the next mint.
+ */
 async function withoutTemplate(reader: ClusterReader, secrets: readonly StoredSecret[], namespace?: string) {
   const templates = await reader.list('cozystack.io/v1alpha1/credentialtemplates', namespace)
   const names = new Set(
@@ -96,7 +102,10 @@ async function withoutTemplate(reader: ClusterReader, secrets: readonly StoredSe
   return secrets.filter(({ metadata }) => !names.has(`${metadata.namespace}/${metadata.name}`))
 }
 
-/** Only a warning: during a conversion, the hook writes the Secrets before the definition has its block. */
+/**
+ * Reports the account Secrets of a kind whose definition declares no accounts. It only warns, because during a
+ * conversion, the hook writes the Secrets before the definition has its block.
+ */
 function describeLostBlock(kind: string, secrets: readonly StoredSecret[]): CheckResult {
   const { name, namespace } = secrets[0]?.metadata ?? {}
   const others = secrets.length > 1 ? ` ${andMore(secrets.length - 1)}` : ''
@@ -110,7 +119,7 @@ function describeLostBlock(kind: string, secrets: readonly StoredSecret[]): Chec
 function describeWrongDefinition(kind: string, { rulesFor }: Definitions): readonly CheckResult[] {
   const rules = rulesFor(kind)
   if (rules.ok || rules.failure.reason !== 'definition_wrong') return []
-  // The server may allow more hosts for webhooks than doctor assumes.
+  // The mint service may allow more hosts for webhooks than doctor assumes.
   if (rules.failure.field.includes('.webhook.')) return []
   const remedy = 'correct the definition, and try it with "mintonce check"'
   return [error(`kind ${kind}`, toStatus(rules.failure, '').message, remedy)]

@@ -95,7 +95,7 @@ function createReport() {
 type Report = ReturnType<typeof createReport>
 
 interface Options {
-  /** Set by `--server`. */
+  /** The mint service to call directly. Only set with `--server`. */
   readonly server?: DirectServer | undefined
   readonly isProduction?: boolean
 }
@@ -137,7 +137,10 @@ export async function examine(
   return arrange(findings)
 }
 
-/** `objects` is undefined if they come from only one namespace. */
+/**
+ * Warns about leftover cluster-wide bindings, and returns what is known about the restriction to namespaces. `objects`
+ * is undefined if they come from only one namespace.
+ */
 async function examineRestriction(
   reader: ClusterReader,
   { attempt, run }: Report,
@@ -152,7 +155,7 @@ async function examineRestriction(
   return { installation, inventory, leftovers }
 }
 
-/** `accountSets` is undefined if they could not be listed. */
+/** Runs the checks of the production checklist. `accountSets` is undefined if they could not be listed. */
 async function examineProduction(
   reader: ClusterReader,
   { run }: Report,
@@ -203,7 +206,10 @@ async function checkLeftovers(reader: ClusterReader): Promise<readonly CheckResu
   ]
 }
 
-/** A worker leaves no pods in the cluster, but it needs the ServiceAccount of the mint service. */
+/**
+ * Reports a skipped request if the mint service seems to run as a worker. A worker has no pods in the cluster, but it
+ * needs the ServiceAccount of the mint service.
+ */
 async function checkWorker(reader: ClusterReader): Promise<readonly CheckResult[]> {
   return (await reader.get('v1/serviceaccounts', 'mintonce', NAMESPACE)) ? skipServer(undefined) : []
 }
@@ -235,7 +241,7 @@ async function examineMintService(
     if (each) await run('operator', () => checkDeployment(reader, each))
 }
 
-/** A list that could not be read is undefined. */
+/** Reads the Secrets, Logins and AccountSets. A list that could not be read is undefined. */
 async function readObjects(reader: ClusterReader, { attempt }: Report, namespace: string | undefined) {
   return {
     secrets: await attempt('accounts', () => readSecrets(reader, namespace)),

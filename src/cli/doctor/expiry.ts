@@ -80,7 +80,10 @@ export async function checkExpiry(
   return found
 }
 
-/** `kn service update`, or a patch for the Service, leaves the CronJob with the old image. */
+/**
+ * Warns if a CronJob and the mint service have different images. `kn service update`, or a patch for the Service,
+ * leaves the CronJob with the old one.
+ */
 function checkImage({ metadata, spec }: V1CronJob, installation: Installation): readonly CheckResult[] {
   const job = toWorkload('cronjob', metadata, spec?.jobTemplate.spec?.template)
   const [own, wanted] = [mainContainer(job), mainContainer(installation)]

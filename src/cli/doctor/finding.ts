@@ -31,9 +31,12 @@ export interface CheckResult {
   readonly level: 'ok' | 'warning' | 'error' | 'skipped'
   readonly object: string
   readonly problem: string
-  /** Either one line for a shell, which starts with `kubectl` or `helm`, or words. */
+  /**
+   * How to fix the problem: either one line for a shell, which starts with `kubectl` or `helm`, or instructions in
+   * words.
+   */
   readonly remedy: string
-  /** An error of one of these checks would explain this one. */
+  /** The checks whose errors would explain this result. */
   readonly follows?: readonly Check[]
 }
 
@@ -41,10 +44,10 @@ export interface Finding extends CheckResult {
   readonly check: Check
 }
 
-/** An operator, a rollout or Helm may take this long. */
+/** How long an operator, a rollout or Helm may take before it counts as stuck. */
 export const PATIENCE_MS = 900_000
 
-/** The object, the problem and the remedy are each cut at this length. */
+/** The length at which the object, the problem and the remedy are each cut. */
 export const MAX_TEXT_BYTES = 2000
 
 export const fine = (object: string): CheckResult => ({ level: 'ok', object, problem: '', remedy: '' })

@@ -12,7 +12,10 @@ interface Revision {
   readonly createdAt: string | undefined
 }
 
-/** Without `release`, it checks all in mintonce's namespace: a failed installation may have left no Deployment. */
+/**
+ * Checks the last revision of a release. Without `release`, it checks all in mintonce's namespace, because a failed
+ * installation may have left no Deployment.
+ */
 export async function checkHelm(
   reader: ClusterReader,
   release: string | undefined,

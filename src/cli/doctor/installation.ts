@@ -6,7 +6,7 @@ import { BINDING } from '../../credentials/chosen-namespaces.ts'
 import { AGGREGATED_GROUP } from '../../kubectl/server/options.ts'
 import { type ClusterReader, isForbidden, type KnativeService } from '../shared/cluster/reader.ts'
 
-/** The shipped admission policies name this namespace. */
+/** The namespace in which `doctor` looks for mintonce. The shipped admission policies name it. */
 export const NAMESPACE = 'mintonce'
 export const API_SERVICES = 'apiregistration.k8s.io/v1/apiservices'
 
@@ -20,7 +20,7 @@ interface ChartRelease {
 
 /** An object that makes pods. */
 export interface Workload {
-  /** As kubectl takes it, such as deployment/mintonce-apiserver. */
+  /** The kind and name as kubectl takes them, such as deployment/mintonce-apiserver. */
   readonly name: string
   readonly template: V1PodTemplateSpec
   /** The Helm release that manages it. */
@@ -30,7 +30,7 @@ export interface Workload {
 }
 
 export interface Installation extends Workload {
-  /** The mint service is one of these two. */
+  /** The Deployment of the mint service. Exactly one of this and `knative` is set. */
   readonly deployment: V1Deployment | undefined
   readonly knative: KnativeService | undefined
   readonly apiService: V1APIService | undefined
@@ -64,7 +64,10 @@ export const toWorkload = (
   ),
 })
 
-/** Undefined if the mint service is not installed. */
+/**
+ * Finds the mint service and the other components under their shipped names. Undefined if the mint service is not
+ * found.
+ */
 export async function findInstallation(reader: ClusterReader): Promise<Installation | undefined> {
   const deployment = await reader.get('apps/v1/deployments', 'mintonce-apiserver', NAMESPACE)
   const knative = deployment
@@ -95,7 +98,10 @@ async function findChartNamespaces(reader: ClusterReader, release: ChartRelease)
   )
 }
 
-/** The other checks of the installation need only the permission to get a Deployment. */
+/**
+ * Treats a forbidden list as empty, because the other checks of the installation need only the permission to get a
+ * Deployment.
+ */
 async function orNone<T>(listing: Promise<readonly T[]>): Promise<readonly T[]> {
   try {
     return await listing
@@ -123,7 +129,7 @@ export function servesNamespace(controller: V1Deployment, namespace: string): bo
   return served.length === 0 || served.includes(namespace)
 }
 
-/** A service mesh may put its own container first. */
+/** The container named mintonce, or else the first one. A service mesh may put its own container first. */
 export const mainContainer = ({ template }: Pick<Workload, 'template'>) =>
   template.spec?.containers.find(({ name }) => name === 'mintonce') ?? template.spec?.containers[0]
 
@@ -132,7 +138,10 @@ export const setting = (workload: Workload, name: string): string | undefined =>
 
 export const KUBECTL = `kubectl -n ${NAMESPACE}`
 
-/** Unlike --reuse-values, --reset-then-reuse-values lets null remove a value. */
+/**
+ * Returns the `helm upgrade` command that sets these values and keeps the others. Unlike --reuse-values,
+ * --reset-then-reuse-values lets null remove a value.
+ */
 export function upgrade({ name, image }: ChartRelease, ...values: readonly string[]): string {
   // A release that was installed from an archive has its image as a default of that chart, which Helm does not reuse.
   const keepsImage = image && !values.some((value) => value.startsWith('image='))
@@ -152,11 +161,17 @@ export function addToChart({ release, chartNamespaces }: Installation, namespace
   return `${upgrade(release, `rbac.namespaces={${[...all].toSorted()}}`)} ${AFTER_NAMESPACE_UPGRADE}`
 }
 
-/** Brings back what was deleted. Without Helm, the default is not a command: plain manifests would undo an overlay. */
+/**
+ * Returns the remedy that restores deleted objects. Without Helm, the default is not a command, because plain manifests
+ * would undo an overlay.
+ */
 export const restore = ({ release }: Workload, command?: string): string =>
   release ? upgrade(release) : (command ?? "apply mintonce's overlay or install file again")
 
-/** Changes a field: by the chart's values, or by a kubectl command, which works only on a Deployment. */
+/**
+ * Returns the remedy that changes a field, through the chart's values or with kubectl. The kubectl command works only
+ * on a Deployment.
+ */
 export function change(
   { name, release, isEdited }: Workload,
   values: readonly string[],

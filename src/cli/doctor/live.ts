@@ -38,10 +38,13 @@ export interface Live {
 /** The objects that determine which namespaces mintonce must serve. */
 export type Inventory = Pick<Live, 'accounts' | 'logins' | 'accountSets'>
 
-/** Reports a failure and returns undefined, so that one closed kind does not hide the others. */
+/**
+ * Runs a read. If that fails, it reports the failure and returns undefined, so that one unreadable kind does not hide
+ * the others.
+ */
 export type Attempt = <T>(read: () => Promise<T>) => Promise<T | undefined>
 
-/** With more namespaces than this, one list for the whole cluster is cheaper. */
+/** The most namespaces to list one by one. With more, one list for the whole cluster is cheaper. */
 const FEW_NAMESPACES = 3
 
 const scopesOf = (namespaces: readonly string[]): readonly (string | undefined)[] =>
@@ -75,7 +78,10 @@ function isUnlabelledAccount(secret: StoredSecret): boolean {
   return identifyDeclarer(secret) === 'secret' || (metadata.name.endsWith(SECRET_SUFFIX) && isMeant)
 }
 
-/** Asks discovery first: RBAC denies a list before the API server reports that its kind does not exist. */
+/**
+ * Lists the Logins. It asks discovery first, because RBAC denies a list before the API server reports that its kind
+ * does not exist.
+ */
 export async function readLogins(
   reader: ClusterReader,
   namespace: string | undefined,
@@ -84,7 +90,7 @@ export async function readLogins(
   return reader.collect(`${LOGIN_API_VERSION}/logins`, namespace, {}, withoutManagedFields)
 }
 
-/** Logins have the same API group, so this looks for the kind itself. */
+/** Lists the AccountSets. It asks discovery for the kind itself, because Logins have the same API group. */
 export async function readAccountSets(
   reader: ClusterReader,
   namespace: string | undefined,
@@ -106,7 +112,7 @@ export const namespacesOf = (objects: readonly unknown[]): readonly string[] => 
 interface Subjects extends Inventory {
   /** The other Secrets. */
   readonly names: readonly Json[]
-  /** `doctor` runs without -n. */
+  /** Whether `doctor` runs without -n. */
   readonly isWholeCluster: boolean
 }
 
@@ -170,7 +176,10 @@ async function readTemplates(
   return lists.flat()
 }
 
-/** Skips an unreadable ConfigMap. The warning that depends on it reports that it was not checked. */
+/**
+ * Reads the ConfigMaps that the checks of these workloads need, and skips an unreadable one. The warning about a saved
+ * password then reports that it was not checked.
+ */
 async function readConfigMaps(reader: ClusterReader, entries: readonly Entry[]): Promise<readonly Entry[]> {
   const found: Entry[] = []
   for (const [namespace, own] of Map.groupBy(entries, (entry) => entry.namespace)) {

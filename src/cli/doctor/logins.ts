@@ -22,7 +22,7 @@ import { toRemark } from './remarks.ts'
 import { SERVING } from './serving.ts'
 import { isReportedByAccountSet } from './shared-reports.ts'
 
-/** `installation` is undefined if the user may not see it. */
+/** Checks every Login. `installation` is undefined if none was found, or the user may not see it. */
 export function checkLogins(live: Live, installation: Installation | undefined): readonly CheckResult[] {
   const { logins } = live
   const found = logins.flatMap((login) => examineLogin(login, live, installation))
@@ -35,7 +35,7 @@ interface Said {
   readonly message: string
 }
 
-/** The checks find these causes too, and give a more exact remedy than the status. */
+/** The reasons of Ready whose causes the checks also find, with a more exact remedy than the status has. */
 const EXPLAINED_BY_CHECKS = ['WaitingForAccount', 'SecretUnusable', 'Invalid']
 
 function examineLogin(
@@ -66,7 +66,10 @@ function examineLogin(
   return [outage, ...all.filter((said) => !isCovered(said))].map(({ remark }) => remark)
 }
 
-/** The Login is not Degraded while a new pod may still be starting, but the application is down all the same. */
+/**
+ * Reports the workloads that have no ready pod after a password change. The Login is not Degraded while a new pod may
+ * still be starting, but the application is down all the same.
+ */
 function checkRestarts(login: Login): readonly CheckResult[] {
   const { name, namespace } = login.metadata
   if (hasOutage(login)) return []
@@ -88,14 +91,17 @@ const addNew = (said: readonly Said[], more: readonly Said[]): readonly Said[] =
   ...more.filter((each) => !said.some((earlier) => repeats(each, earlier))),
 ]
 
-/** The Login controller runs the same checks, and Ready repeats their result while it blocks a rotation. */
+/**
+ * Whether an earlier message already has this cause, unless only the new one is an error. The Login controller runs the
+ * same checks, and Ready repeats their result while it blocks a rotation.
+ */
 function repeats({ message, remark }: Said, earlier: Said): boolean {
   const [cause = ''] = message.split(': ')
   const isGraver = remark.level === 'error' && earlier.remark.level !== 'error'
   return earlier.message.includes(cause) && !isGraver
 }
 
-/** A condition about an earlier spec may no longer hold. */
+/** Returns a condition only if it is about the current spec. One about an earlier spec may no longer hold. */
 function findCurrent(login: Login, type: LoginCondition['type']): LoginCondition | undefined {
   const condition = findCondition(login, type)
   return condition?.observedGeneration === login.metadata.generation ? condition : undefined

@@ -56,7 +56,10 @@ const isDelivered = (credential: Account): boolean =>
   credential.stored.value !== '' &&
   !['Revoked', 'NotIssued'].includes(credential.view.status.password.origin)
 
-/** Only a warning: the Login may be in another cluster, which `doctor` cannot see. */
+/**
+ * Reports a password whose Login is missing. It only warns, because the Login may be in a cluster that `doctor` cannot
+ * see.
+ */
 function describeOrphan(credential: Account): CheckResult {
   const { name, namespace } = credential.view.metadata
   const { by } = credential.view.status.password
@@ -75,7 +78,7 @@ function adviseOnOrphan({ view, stored }: StoredCredential): string {
   const { accountSet, deliverTo } = view.spec
   if (accountSet)
     return `${revoke} --wait # then remove its entry from spec.accounts of AccountSet ${accountSet}`
-  // The view was made from the Secret alone.
+  // The view was made from the Secret alone, so without `deliverTo`, the annotation is on the CredentialTemplate.
   const holder = deliverTo
     ? `secret ${shellWord(stored.secretName)}`
     : `credentialtemplates.cozystack.io ${shellWord(name)}`

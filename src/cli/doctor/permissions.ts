@@ -15,7 +15,7 @@ const PEOPLE = 'mintonce:people'
 /** Permissions, and the shipped role that grants them. Its binding has the same name. */
 interface Grant {
   readonly role: string
-  /** Set for a Role. */
+  /** The namespace of a Role. Absent for a ClusterRole. */
   readonly namespace?: string
   readonly permissions: readonly V1ResourceAttributes[]
 }
@@ -176,7 +176,10 @@ export async function checkNamespaces(
   )
 }
 
-/** Without this permission, no password of an AccountSet counts as applied, so no Login delivers one. */
+/**
+ * Checks that the mint service may list the AccountSets. Otherwise, none of their passwords counts as applied, so no
+ * Login delivers one.
+ */
 export async function checkAccountSetPermissions(
   reader: ClusterReader,
   installation: Installation,
@@ -196,7 +199,10 @@ export async function checkAccountSetPermissions(
   return found
 }
 
-/** The Secret of a member is created when they first mint. `namespaces` are those that have teams. */
+/**
+ * Checks that the mint service may create Secrets in `namespaces`, which are those with teams. The Secret of a member
+ * is created when they first mint.
+ */
 export async function checkTeamPermissions(
   reader: ClusterReader,
   installation: Installation,
@@ -217,8 +223,8 @@ export async function checkTeamPermissions(
 }
 
 /**
- * The standard installation cannot serve the accounts that a definition declares. `namespaces` are those with releases
- * or accounts.
+ * Checks that the mint service may read HelmReleases, which the standard installation does not allow. It needs that for
+ * the accounts that a definition declares. `namespaces` are those with releases or accounts.
  */
 export async function checkReleasePermissions(
   reader: ClusterReader,
@@ -244,10 +250,16 @@ export async function checkReleasePermissions(
   return []
 }
 
-/** The operator's manifests of version 0.3.0 have neither this role nor the policy that limits it. */
+/**
+ * Returns the ClusterRole for teams, if it exists. The operator's manifests of version 0.3.0 have neither it nor the
+ * policy that limits it.
+ */
 const hasPeopleRole = (reader: ClusterReader) => reader.get(`${RBAC}/v1/clusterroles`, PEOPLE)
 
-/** The manifests of earlier versions have neither this rule nor the policy that limits it. */
+/**
+ * Whether the Login controller's role covers Argo Rollouts. The manifests of earlier versions have neither this rule
+ * nor the policy that limits it.
+ */
 async function grantsRollouts(reader: ClusterReader): Promise<boolean> {
   const role: V1ClusterRole | undefined = await reader.get(
     `${RBAC}/v1/clusterroles`,
@@ -289,7 +301,7 @@ export async function checkPolicies(
   return orOk(needed.map(([name]) => name).join(', '), found)
 }
 
-/** Undefined if the policy exists, and the binding of the same name enforces it. */
+/** Describes why an admission policy is not enforced. Undefined if it exists, and the binding of the same name denies. */
 export async function findPolicyDefect(reader: ClusterReader, name: string) {
   const policy = await reader.get('admissionregistration.k8s.io/v1/validatingadmissionpolicies', name)
   const binding = await reader.get('admissionregistration.k8s.io/v1/validatingadmissionpolicybindings', name)

@@ -16,9 +16,12 @@ import {
   type Workload,
 } from './installation.ts'
 
-/** Without these, a pod exits immediately or never becomes ready. */
+/** The checks whose errors can make a pod exit immediately or never become ready. */
 const NEEDS: readonly Check[] = ['aggregation', 'front-proxy', 'rights', 'network', 'certificate']
-/** Any other label may differ between the old and the new pods of a rollout. */
+/**
+ * The labels by which to find a workload's pods. Any other label may differ between the old and the new pods of a
+ * rollout.
+ */
 const IDENTIFYING_LABELS = ['app.kubernetes.io/name', 'app.kubernetes.io/component']
 const START_MS = 90_000
 const DAY_MS = 86_400_000
@@ -143,10 +146,10 @@ function describeOom(workload: Workload, hasRecovered = false): CheckResult {
   )
 }
 
-/** For these settings, the default is safer than a wrong value. */
+/** Matches the errors about settings that are best removed, because the default is safer than a wrong value. */
 const HAS_DEFAULT = /(MINTONCE_\w+): (?:there is no such setting|must be (?:one of|a whole number))/g
 
-/** Quotes only mintonce's own last message, which never holds a value. */
+/** Reports why a container exited. Of its log, it quotes only mintonce's own last message, which never holds a value. */
 async function describeCrash(
   reader: ClusterReader,
   workload: Workload,

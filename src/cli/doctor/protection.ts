@@ -1,4 +1,4 @@
-/** The label that protects an AccountSet has no effect without its admission policy. */
+/** Checks the admission policy for protected AccountSets. The label that protects them has no effect without it. */
 
 import { at } from '../../core/json.ts'
 import { PROTECTED_LABEL } from '../../core/labels.ts'

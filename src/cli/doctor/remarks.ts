@@ -12,7 +12,7 @@ interface Named {
 const ADVICE =
   /^(.+): ((?:add|choose|correct|declare|delete|give|make|mint|mount|name|remove|revoke|run|set|use)\b.*)$/
 
-/** The messages of `check` end with their advice. */
+/** Converts a message of `check` to a result, with the advice at the end of the message as the remedy. */
 export function toRemark(
   level: typeof error,
   kind: string,

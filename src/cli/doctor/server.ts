@@ -10,7 +10,7 @@ import type { Installation } from './installation.ts'
 
 export interface DirectServer {
   readonly url: string
-  /** Throws a ServerError. */
+  /** Connects to the mint service. Throws a ServerError if that fails. */
   readonly open: () => Promise<{
     readonly fetch: Fetch
     readonly group: string
@@ -21,7 +21,7 @@ export interface DirectServer {
 
 const REMEDY = 'follow the message, and run doctor again'
 
-/** Lists Credentials, which takes the token, an access review and a read of Secrets. */
+/** Checks the mint service by listing Credentials, which exercises the token, an access review and a read of Secrets. */
 export async function checkServer(
   { url, open }: DirectServer,
   namespace: string | undefined,
@@ -66,7 +66,10 @@ export async function checkServer(
     : [error(object, problem, 'correct --server, or name its cluster with --context')]
 }
 
-/** Without `--server`. `installation` is undefined for a worker. */
+/**
+ * Reports that the mint service was not called, because `--server` is missing. `installation` is undefined for a
+ * worker.
+ */
 export function skipServer(installation: Installation | undefined): readonly CheckResult[] {
   const url = installation?.knative?.status?.address?.url ?? 'URL'
   return [

@@ -154,7 +154,10 @@ export async function checkApi(
 export const MOVE_PORT = 'add the component deploy/port-10250 (Helm: --set port=10250)'
 export const USE_HOST_NETWORK = 'add the component deploy/host-network (Helm: --set hostNetwork=true)'
 
-/** Lists Credentials, which takes the certificates, the front proxy, an access review and a read of Secrets. */
+/**
+ * Checks the API by listing Credentials, which exercises the certificates, the front proxy, an access review and a read
+ * of Secrets.
+ */
 export async function checkRequest(
   reader: ClusterReader,
   group: string,

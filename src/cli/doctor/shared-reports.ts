@@ -1,10 +1,16 @@
-/** An AccountSet and a Login both report unequal users and blocking code. `doctor` shows the report once. */
+/**
+ * Lets `doctor` show a report about unequal users or blocking code only once, although an AccountSet and a Login both
+ * have it.
+ */
 import { UNEQUAL_USERS } from '../../core/recognized-phrases.ts'
 import { utf8 } from '../../core/text.ts'
 import type { AccountSet, UserStatus } from '../../k8s/crds/account-set.ts'
 import { accountNames, type Login } from '../../k8s/crds/login.ts'
 
-/** With `-n`, `doctor` may see the Login without its AccountSet. `reason` is that of the condition Rotatable. */
+/**
+ * Whether one of these AccountSets already reports the problem. `reason` is that of the Login's condition Rotatable.
+ * With `-n`, `doctor` may see the Login without its AccountSet.
+ */
 export function isReportedByAccountSet(login: Login, sets: readonly AccountSet[], reason: string): boolean {
   const users = accountNames(login).flatMap(({ namespace, name }) =>
     sets
@@ -17,10 +23,13 @@ export function isReportedByAccountSet(login: Login, sets: readonly AccountSet[]
 
 const isAboutUnequalUsers = (warning: string): boolean => warning.includes(UNEQUAL_USERS)
 
-/** A finding has room for this much, next to the name of its Credential. */
+/** The longest warning that fits in a finding, next to the name of its Credential. */
 const MAX_WARNING_BYTES = 1700
 
-/** Half a script must not look like something to run, so the summary replaces a warning that would be cut. */
+/**
+ * Replaces a warning about unequal users with its summary if it would be cut. Half a script must not look like
+ * something to run.
+ */
 export const fitWarning = (
   warning: string,
   { unequalUsers }: Pick<UserStatus, 'credential' | 'unequalUsers'>,

@@ -1,6 +1,6 @@
 /**
- * The admission policies refer to the mintonce ServiceAccounts inside an expression. Setting `namespace:` in kustomize
- * moves a ServiceAccount and its permissions, but does not update the expression.
+ * Finds the mintonce ServiceAccounts that the admission policies miss. The policies name them inside an expression.
+ * Setting `namespace:` in kustomize moves a ServiceAccount and its permissions, but does not update the expression.
  */
 import type { V1ValidatingAdmissionPolicy } from '@kubernetes/client-node'
 import { shellQuote } from '../../core/text.ts'
@@ -10,7 +10,10 @@ import { type CheckResult, error } from './finding.ts'
 
 const SERVICE_ACCOUNT = /system:serviceaccount:([-a-z0-9]+):([-a-z0-9.]+)/g
 
-/** Needs no installation, because `doctor` finds one only in the shipped namespace. */
+/**
+ * Reports the policies that name a mintonce ServiceAccount only in another namespace. It takes no installation, because
+ * `doctor` finds one only in the shipped namespace.
+ */
 export async function findUnguardedServiceAccounts(reader: ClusterReader): Promise<readonly CheckResult[]> {
   const ours = await reader.collect(
     'v1/serviceaccounts',

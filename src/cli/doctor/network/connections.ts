@@ -13,7 +13,7 @@ import type { Connection, Port } from './policies.ts'
 const tcp = (port: number | string): Port => ({ protocol: 'TCP', port })
 const udp = (port: number | string): Port => ({ protocol: 'UDP', port })
 
-/** OpenShift's DNS pods listen on 5353. */
+/** The ports of the cluster's DNS pods. Those of OpenShift listen on 5353. */
 const DNS_PORTS = [53, 5353]
 
 export const DNS: Connection = {
@@ -23,7 +23,7 @@ export const DNS: Connection = {
   rule: { ports: DNS_PORTS.flatMap((port) => [udp(port), tcp(port)]) },
 }
 
-/** The pods of the cluster-local gateway listen on 8081 (Kourier and Istio) or 8080 (Contour). */
+/** The ports of the cluster-local gateway's pods: 8081 (Kourier and Istio) or 8080 (Contour). */
 const GATEWAY_PORTS = [8081, 8080].map(tcp)
 
 export const KNATIVE_GATEWAY: Connection = {
@@ -33,7 +33,7 @@ export const KNATIVE_GATEWAY: Connection = {
   rule: { ports: GATEWAY_PORTS, to: [{ namespaceSelector: {} }] },
 }
 
-/** A policy sees the addresses and the port behind the Service "kubernetes". */
+/** Reads the addresses and the port behind the Service "kubernetes", because those are what a policy sees. */
 export async function readApiServer(reader: ClusterReader) {
   const slice = await reader.get('discovery.k8s.io/v1/endpointslices', 'kubernetes', 'default')
   const port = slice?.ports?.[0]?.port ?? 443
@@ -89,7 +89,10 @@ const placeholderFor = ({ spec, metadata }: AccountSet): Secret => ({
   data: { username: btoa('admin'), password: btoa('unused') },
 })
 
-/** The status of the AccountSet already reports an invalid admin Secret. */
+/**
+ * Returns the primary and the replicas of an AccountSet. Empty if its admin Secret is unreadable or invalid. The status
+ * already reports an invalid one.
+ */
 async function findServers(reader: ClusterReader, set: AccountSet) {
   const admin = await reader
     .get('v1/secrets', set.spec.server.adminSecret, set.metadata.namespace)
@@ -106,7 +109,10 @@ async function findServers(reader: ClusterReader, set: AccountSet) {
   }
 }
 
-/** The port behind a Service. If the Service has only its name, its number is usually that of the Service. */
+/**
+ * The pod's port behind a Service. A named target port is returned together with the Service's port, which is usually
+ * its number.
+ */
 async function findPodPorts(reader: ClusterReader, host: string, port: number) {
   const found = await lookUpServiceHost(reader, host.toLowerCase()).catch(undefinedIfUnreadable)
   const { ports = [], clusterIP } = found?.service?.spec ?? {}

@@ -16,7 +16,7 @@ import {
 import { DNS, incomingCalls, KNATIVE_GATEWAY, readApiServer, readDatabaseConnections } from './connections.ts'
 import { type Connection, findBlockingPolicies, limitsEgress } from './policies.ts'
 
-/** The egress of the shipped NetworkPolicies. A test compares the two. */
+/** The ports on which the shipped NetworkPolicies allow egress to kube-apiserver. A test compares the two. */
 export const SHIPPED_PORTS = [443, 6443, 8443, 16_443]
 
 interface Need {
@@ -24,7 +24,10 @@ interface Need {
   readonly connection: Connection
 }
 
-/** `namespace` limits the AccountSets whose servers are checked. */
+/**
+ * Checks that the NetworkPolicies allow the connections of every component. `namespace` limits the AccountSets whose
+ * servers are checked.
+ */
 export async function checkNetwork(
   reader: ClusterReader,
   installation: Installation | undefined,
@@ -83,17 +86,20 @@ async function listNeeds(reader: ClusterReader, installation: Installation, api:
   ]
 }
 
-/** Knative adds this label to the pods, and policies often select it. */
+/** Adds the label that Knative gives the pods, because policies often select it. */
 function withKnativeLabel(workload: Workload): Workload {
   const labels = { ...workload.template.metadata?.labels, 'serving.knative.dev/service': 'mintonce' }
   return { ...workload, template: { ...workload.template, metadata: { labels } } }
 }
 
-/** The Login controller calls the cluster-local address of the Knative Service. */
+/** Whether the Login controller calls the cluster-local address of the Knative Service. */
 const callsService = (loginController: Workload): boolean =>
   /--server[= ]http:\/\/mintonce\.mintonce\b/.test(mainContainer(loginController)?.args?.join(' ') ?? '')
 
-/** A rule belongs in the policy that selects the fewest other pods. */
+/**
+ * Sorts the policies with the most selector conditions first. A rule belongs in the policy that selects the fewest
+ * other pods.
+ */
 function narrowestFirst(a: V1NetworkPolicy, b: V1NetworkPolicy): number {
   const countConditions = ({ spec }: V1NetworkPolicy) =>
     Object.keys(spec?.podSelector?.matchLabels ?? {}).length +

@@ -19,9 +19,9 @@ export interface Port {
 /** A connection that a workload needs. */
 export interface Connection {
   readonly direction: Direction
-  /** Completes "it keeps the workload from …". */
+  /** What the connection is for, as a phrase that completes "it keeps the workload from …". */
   readonly activity: string
-  /** One of these ports must be allowed. */
+  /** The possible ports, one of which must be allowed. */
   readonly ports: readonly Port[]
   /** The addresses of the other end, which must all be allowed. If they are unknown, any peer counts. */
   readonly addresses?: readonly string[]

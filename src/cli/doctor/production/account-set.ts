@@ -70,7 +70,10 @@ function checkLabel(set: AccountSet, object: string): CheckResult | undefined {
   return error(object, 'is not protected against edits that can break its applications', remedy)
 }
 
-/** Only warns, because an application may get the password without a Login. The schema requires a `maxTTL` of every team. */
+/**
+ * Reports the accounts that have neither `deliverTo` nor `maxTTL`. It only warns, because an application may get the
+ * password without a Login. The schema requires a `maxTTL` of every team.
+ */
 function checkTtls({ spec: { accounts = [] } }: AccountSet, object: string): CheckResult | undefined {
   const names = accounts.filter(({ deliverTo, maxTTL }) => !deliverTo && !maxTTL).map(({ name }) => name)
   if (names.length === 0) return undefined

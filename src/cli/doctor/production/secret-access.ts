@@ -14,9 +14,12 @@ import { type Inventory, namespacesOf } from '../live.ts'
 
 /** What is known about the namespaces that mintonce should be restricted to. */
 export interface Restriction {
-  /** Undefined for a worker, or if the user may not see it. */
+  /** The installation. Undefined for a worker, or if the user may not see it. */
   readonly installation: Installation | undefined
-  /** Undefined unless the whole cluster was read. A list of namespaces from anything less would leave some out. */
+  /**
+   * The accounts, Logins and AccountSets. Undefined unless the whole cluster was read, because a list of namespaces
+   * from anything less would leave some out.
+   */
   readonly inventory: Inventory | undefined
   readonly leftovers: readonly Leftover[]
 }
@@ -97,7 +100,10 @@ async function checkComponent(
   )
 }
 
-/** The namespaces of tenants come and go, and the platform variants have no role that could be bound in each. */
+/**
+ * Whether this is a platform installation, which cannot be restricted. The namespaces of tenants come and go, and the
+ * platform variants have no role that could be bound in each.
+ */
 const isPlatform = async (reader: ClusterReader): Promise<boolean> =>
   (await reader.serves('cozystack.io/v1alpha1/applicationdefinitions')) ||
   !(await reader.get('rbac.authorization.k8s.io/v1/clusterroles', BINDING))
