@@ -4,7 +4,10 @@ import { type Chart, POSTGRES_HOST, ROTATION, type SavedPassword } from './chart
 const BITNAMI = '`bitnami/charts`'
 const MYSQL_HOST = 'mysql.db.svc'
 
-/** At each later start, Bitnami's entrypoint logs in with the saved credentials, and exits if that fails. */
+/**
+ * Describes how a Bitnami image saves its password. At each later start, the entrypoint logs in with the saved
+ * credentials, and exits if that fails.
+ */
 const savedByBitnami = (application: string, place: string): SavedPassword => ({
   place,
   image: new RegExp(`(^|/)bitnami[a-z]*/${application}(-nginx)?$`),

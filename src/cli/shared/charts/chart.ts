@@ -41,13 +41,13 @@ export interface Recipe {
   readonly example: Json
   /** The values that change the credentials and nothing else, for the name of the Login's Secret. */
   readonly credentials: (secret: string) => Json
-  /** With these values, the username comes from the Secret too. Two users can then alternate. */
+  /** Whether these values also take the username from the Secret. Two users can then alternate. */
   readonly setsUsername: boolean
   /** Additional keys for the Login's `spec.secret.data`. */
   readonly secretData?: Readonly<Record<string, string>>
   /** The variables and the names of mounted files whose password these values replace. */
   readonly replaces: readonly string[]
-  /** The release runs its own database server if one of these values has the given content. */
+  /** The values that show that the release runs its own database server. One match is enough. */
   readonly bundledIf?: Readonly<Record<ValuePath, boolean | string>>
   /**
    * Values that must be unset or empty: each list or block of text that `credentials` sets, because Helm replaces
@@ -60,7 +60,10 @@ export interface Recipe {
   readonly usernamePatch?: { readonly variable: string; readonly deployments: readonly string[] }
 }
 
-/** The application copies its credentials at the first start, and then ignores the variables that supplied them. */
+/**
+ * Describes an application that copies its credentials at the first start, and then ignores the variables that supplied
+ * them.
+ */
 export interface SavedPassword {
   /** Where it saves them. */
   readonly place: string

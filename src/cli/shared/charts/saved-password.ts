@@ -16,7 +16,10 @@ interface ContainerFacts {
 
 const repositoryOf = (image: string): string => image.replace(/@.*$/, '').replace(/:[^/]*$/, '')
 
-/** By Helm's convention, one label has the chart's name and another has NAME-VERSION. */
+/**
+ * Whether the labels name this chart. By Helm's convention, one label has the chart's name and another has
+ * NAME-VERSION.
+ */
 function isFromChart({ name }: Chart, labels: ContainerFacts['labels']): boolean {
   if (labels['app.kubernetes.io/name'] === name) return true
   const label = labels['helm.sh/chart'] ?? labels.chart
@@ -26,8 +29,9 @@ function isFromChart({ name }: Chart, labels: ContainerFacts['labels']): boolean
 }
 
 /**
- * A mirrored or rebuilt image has another name, so the chart's label counts too. It counts only for a container with
- * one of the application's variables, because other publishers use the same chart names for images that save nothing.
+ * Identifies an application that saves its password, by its image or its chart's label. A mirrored or rebuilt image has
+ * another name. The label counts only for a container with one of the application's variables, because other publishers
+ * use the same chart names for images that save nothing.
  */
 export function findSavingApplication({
   image,
@@ -44,10 +48,10 @@ export function findSavingApplication({
   return undefined
 }
 
-/** Bitnami's images accept all of these for a switch. */
+/** Whether a value turns a switch on. Bitnami's images accept all of these. */
 export const isSwitchedOn = (value: string): boolean => /^(yes|true|1)$/i.test(value)
 
-/** For example: `NC_dbuser from the key username of the Login's Secret`. */
+/** Describes an override as the text that follows "set", such as `NC_dbuser to the username from the Login's Secret`. */
 export function describeOverride(override: Override, format = (name: string) => name): string {
   const name = format(override.name)
   if ('value' in override) return `${name} to ${format(override.value)}`

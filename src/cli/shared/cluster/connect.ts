@@ -34,7 +34,7 @@ export async function connect(config: Config, cluster: ClusterOptions | undefine
 
 type Settings = Pick<Config, 'kubeUrl' | 'kubeCaFile' | 'kubeTokenFile'>
 
-/** Like `reach`, but for WebSockets. Credentials are read for each connection. */
+/** Like `connect`, but for WebSockets. Credentials are read for each connection. */
 export async function connectForExec(
   config: Settings,
   cluster: ClusterOptions | undefined,

@@ -26,7 +26,7 @@ export interface KnativeService {
   }
 }
 
-/** Times are typed as Date, but arrive as text: read them with `age`. */
+/** The object type of each resource. Times are typed as Date, but arrive as text: read them with `age`. */
 interface Kinds {
   'v1/configmaps': k8s.V1ConfigMap
   'v1/pods': k8s.V1Pod
@@ -68,7 +68,10 @@ export const isForbidden = (error: unknown): error is ReadError & { readonly per
 
 export const age = (time: Date | string | undefined): number => Date.now() - new Date(time ?? 0).getTime()
 
-/** Undefined for what does not exist. `permission` describes the call. */
+/**
+ * Awaits a request. Returns undefined for a 404, and throws a `ReadError` if it fails otherwise. `permission` describes
+ * the call.
+ */
 async function orReadError<T>(permission: string, work: Promise<T>): Promise<T | undefined> {
   try {
     return await work
@@ -82,7 +85,10 @@ async function orReadError<T>(permission: string, work: Promise<T>): Promise<T |
 
 export type ClusterReader = ReturnType<typeof createClusterReader>
 
-/** A `resource` is GROUP/VERSION/PLURAL. What does not exist is undefined, or an empty list. Other failures throw. */
+/**
+ * Creates the read-only client. A `resource` is GROUP/VERSION/PLURAL. What does not exist is undefined, or an empty
+ * list. Other failures throw.
+ */
 export function createClusterReader(fetch: Fetch) {
   const json = <T>(request: ApiRequest) => orReadError(request.what, requestObject<T>(fetch, request))
   const getPath = <T>(path: string) => json<T>({ what: `get ${path.split('?')[0]}`, path })
@@ -118,7 +124,10 @@ export function createClusterReader(fetch: Fetch) {
     list: <K extends string>(resource: K, namespace: string | undefined, options: ListOptions = {}) =>
       collect(resource, namespace, options, (item) => item),
 
-    /** The API server would deny a list of an unknown kind, which must not count as a missing permission. */
+    /**
+     * Whether discovery lists the resource. The API server would deny a list of an unknown kind, which must not count
+     * as a missing permission.
+     */
     async serves(resource: string): Promise<boolean> {
       const [group, version, plural] = resource.split('/')
       const api = await getPath<Partial<k8s.V1APIResourceList>>(`/apis/${group}/${version}`)

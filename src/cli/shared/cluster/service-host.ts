@@ -6,7 +6,7 @@ import { type ClusterReader, ReadError } from './reader.ts'
 interface ServiceHost {
   readonly name: string
   readonly namespace: string
-  /** Undefined if the Service does not exist. */
+  /** The Service object. Undefined if it does not exist. */
   readonly service: V1Service | undefined
   /** The host may also be outside the cluster, because the cluster's domain is unknown. */
   readonly isAmbiguous?: boolean
@@ -16,7 +16,7 @@ export const undefinedIfUnreadable = (error: unknown): undefined => {
   if (!(error instanceof ReadError)) throw error
 }
 
-/** Undefined if the host is outside the cluster. */
+/** Looks up the Service that a host names. Undefined if the host is not known to name a Service in this cluster. */
 export async function lookUpServiceHost(
   reader: ClusterReader,
   host: string,

@@ -5,7 +5,10 @@ import { parseManifests } from '../../../k8s/node-yaml.ts'
 import { PostponedFileError } from './files.ts'
 import { createTextReader, InputTooLargeError } from './read-text.ts'
 
-/** The reader returns all documents of a YAML or JSON file, or of standard input for `-`. Errors never quote the content. */
+/**
+ * Creates a reader that returns all documents of a YAML or JSON file, or of standard input for `-`. Errors never quote
+ * the content.
+ */
 export function createDocumentReader() {
   const readText = createTextReader()
   const repeated = { bytes: 0 }

@@ -18,7 +18,7 @@ export interface Found {
 export const locate = ({ file, object }: Found): string =>
   `${file}: ${textAt(object, 'kind') ?? 'object'} ${JSON.stringify(textAt(object, 'metadata', 'name') ?? '')}`
 
-/** The file has only such comments, so it is meant to be empty. */
+/** Thrown for a file that is meant to be empty, because its comments show that `import finish` will fill it. */
 export class PostponedFileError extends Error {
   override readonly message = 'is empty until "mintonce import finish" has run'
 }

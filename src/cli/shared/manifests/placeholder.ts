@@ -11,7 +11,7 @@ const SYNTAXES: readonly RegExp[] = [
 export const hasPlaceholder = (value: unknown): boolean =>
   typeof value === 'string' && SYNTAXES.some((syntax) => syntax.test(value))
 
-/** A placeholder can become any value. */
+/** Whether two values may be equal. A placeholder can become any value. */
 export const mayEqual = (one: string, other: string): boolean =>
   one === other || hasPlaceholder(one) || hasPlaceholder(other)
 
@@ -22,7 +22,10 @@ export class Unknown {
     this.#text = text
   }
 
-  /** The same placeholder always gets the same value, so the text still shows a repeated item. */
+  /**
+   * Returns the original text. The same placeholder always gets the same value, so the text still shows a repeated
+   * item.
+   */
   toJSON(): string {
     return this.#text
   }

@@ -21,7 +21,7 @@ export async function findFileOverLimit(files: readonly string[]): Promise<strin
   return undefined
 }
 
-/** The limit applies to the sum of all files that one reader has accepted. */
+/** Creates a function that reads a stream as text. The size limit applies to the sum of all files that it has accepted. */
 export function createTextReader() {
   let remaining = MAX_BYTES
   return async (stream: AsyncIterable<Uint8Array>): Promise<string> => {

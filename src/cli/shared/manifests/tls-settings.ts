@@ -10,11 +10,11 @@ export const POSTGRESQL_URI = /^(jdbc:)?postgres(ql)?:\/\//
 
 /** A URI, or the DSN of Go's MySQL driver. */
 const URI = /(postgres|mysql|mariadb)[\w+]{0,20}:\/\/|@tcp\(/i
-/** The lists of libpq and .NET, and option files. */
+/** Matches the keyword lists of libpq and .NET, and option files. */
 const KEYWORDS = /(^|[\s;])(host|server) ?=/i
 /** A proxy in the pod, or a Unix socket. The proxy is then responsible for TLS. */
 const LOCAL = /[@/(=] ?(localhost|127\.0\.0\.1|\[?::1\]?)(?![-.\w])|(host|socket\w*)=(\/|%2F)|socketFactory=/i
-/** A colon before a port belongs to a hostname. */
+/** Matches a TLS option with its `=` or `:`. A colon before a port belongs to a hostname, and does not count. */
 const TLS_OPTION = /(ssl|tls)[-\w. ]{0,40}["']?(=|:(?!\d|\{port\}))/i
 const TLS_OFF = /\b(ssl[-_ ]?mode=disabled?|(use)?ssl=false|tls=false)\b/i
 const TLS_OPTIONAL = /\b(ssl[-_ ]?mode|tls)=(allow|prefer|preferred)\b/i

@@ -16,7 +16,7 @@ const METADATA: Schema = {
   properties: { name: { type: 'string' }, namespace: { type: 'string' }, labels: TEXTS, annotations: TEXTS },
 }
 
-/** An object that was read from a cluster has these, too. */
+/** The fields that are accepted without a check, most of which an object has if it was read from a cluster. */
 const UNCHECKED = new Set([
   'generateName',
   'uid',

@@ -1,4 +1,4 @@
-/** A patch has only some fields. The others may be in the manifest that it changes. */
+/** Relaxes a schema for a patch, which has only some fields. The others may be in the manifest that it changes. */
 import { isObject } from '../../../../core/json.ts'
 import { listNamedFields } from './rules.ts'
 import type { Schema } from './schema.ts'
@@ -21,7 +21,7 @@ export function relaxForPatch(schema: Schema, patch: unknown): Schema {
   return relax(schema)
 }
 
-/** At any depth. */
+/** Collects the keys of a value, at any depth. */
 function listKeys(value: unknown): ReadonlySet<string> {
   const keys = new Set<string>()
   const parts = new Set([value])

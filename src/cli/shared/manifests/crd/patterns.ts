@@ -1,6 +1,6 @@
 /**
- * A schema has no error message for a `pattern`. These messages describe what each field requires, and a test detects
- * missing ones.
+ * The error messages for fields with a `pattern`, because a schema has none. Each describes what the field requires,
+ * and a test detects missing ones.
  */
 const NAME = 'must be a name, in lower-case letters, digits, "-" and "."'
 const LABEL = 'must be a name, in lower-case letters, digits and "-"'

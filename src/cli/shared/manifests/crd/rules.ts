@@ -7,13 +7,16 @@ import { Unknown } from '../placeholder.ts'
 export interface Rule {
   readonly rule: string
   readonly message: string
-  /** Such as `.server.database`: the field to blame, below the one that has the rule. */
+  /** The field to blame, below the one that has the rule, such as `.server.database`. */
   readonly fieldPath?: string
 }
 
 const { DYN, STRING } = CelScalar
 
-/** The library lacks CEL's optional fields. So `a.?b` becomes `a.optional('b')`, and null stands for "not there". */
+/**
+ * Rewrites `a.?b` as `a.optional('b')`, because the library lacks CEL's optional fields. Null stands for an absent
+ * field.
+ */
 const rewriteOptionalFields = (source: string): string => source.replaceAll(/\.\?(\w+)/g, ".optional('$1')")
 const OPTIONAL_FIELDS = [
   celMethod('optional', DYN, [STRING], DYN, function (name) {
@@ -33,7 +36,10 @@ function compile(source: string): ReturnType<typeof plan> {
   return program
 }
 
-/** The API server drops a field that is null. Our schemas have only whole numbers. */
+/**
+ * Converts a value for CEL. It drops null fields, as the API server does. Numbers become integers, the only kind in our
+ * schemas.
+ */
 function toCel(value: unknown): CelInput {
   if (value instanceof Unknown) return value.toJSON()
   if (typeof value === 'number') return BigInt(value)
@@ -49,7 +55,7 @@ export function listNamedFields(rule: string): readonly string[] {
   return Array.from(withoutTexts.matchAll(/\.\??(\w+)\b(?!\()/g), ([, name = '']) => name)
 }
 
-/** `has(a.b)` does not need the value of `b`. */
+/** The fields whose values a rule reads. `has(a.b)` does not need the value of `b`. */
 const listReadFields = (rule: string): readonly string[] =>
   listNamedFields(rule.replaceAll(/\bhas\([^()]*\)/g, ''))
 
@@ -61,7 +67,10 @@ function listUnknownFields(value: unknown): readonly string[] {
   return Object.entries(value).flatMap(([key, part]) => (isUnknown(part) ? key : listUnknownFields(part)))
 }
 
-/** `value` must have the types that its schema demands. A rule that cannot be evaluated is broken, too. */
+/**
+ * Returns the rules that `value` breaks, including those that cannot be evaluated. `value` must have the types that its
+ * schema demands.
+ */
 export function findBrokenRules(rules: readonly Rule[], value: unknown): readonly Rule[] {
   // A rule with oldSelf is only about changes.
   const forNewObjects = rules.filter(({ rule }) => !/\boldSelf\b/.test(rule))

@@ -30,14 +30,14 @@ export interface Schema {
   readonly 'x-kubernetes-validations'?: readonly Rule[]
 }
 
-/** The API server drops a field that is null. */
+/** Whether a field is present. The API server drops a field that is null. */
 const isSet = (value: unknown): boolean => value !== undefined && value !== null
 
 const join = (path: string, field: string): string => (path ? `${path}.${field}` : field)
 
 const problemAt = (path: string, problem: Message): Message => message`${fieldAt(path)}: ${problem}`
 
-/** `path` is empty for a whole object. */
+/** Validates a value's form, and then its CEL rules. `path` is empty for a whole object. */
 export function findProblems(schema: Schema, value: unknown, path: string): readonly Message[] {
   if (value instanceof Unknown) return []
   const problems = findProblemsOfForm(schema, value, path)
@@ -49,7 +49,10 @@ export function findProblems(schema: Schema, value: unknown, path: string): read
   return [...distinct.values()].map((rule) => describeBrokenRule(rule, schema, path))
 }
 
-/** A CRD has only text, where a rule names a field by its full path, or starts with the name of the field that it is about. */
+/**
+ * Converts the text of a broken rule to a message with its fields marked. The text names a field by its full path, or
+ * starts with the name of the field that it is about.
+ */
 function describeBrokenRule(
   { fieldPath = '', message: text }: Rule,
   { properties = {} }: Schema,
@@ -74,7 +77,7 @@ function findProblemsOfForm(schema: Schema, value: unknown, path: string): reado
   return problem ? [problemAt(path, findProblemAsText(schema, value, path) ?? problem)] : []
 }
 
-/** Quotes do not fix `maxTTL: 8`. If the number would be wrong as a string too, says why. */
+/** Explains why a number would be wrong as a string too, so that the message does not advise quotes for `maxTTL: 8`. */
 function findProblemAsText(schema: Schema, value: unknown, path: string): string | undefined {
   if (schema.type !== 'string' || typeof value !== 'number') return undefined
   const text = String(value)
@@ -148,7 +151,7 @@ function checkScalar(schema: Schema, value: unknown, path: string): Sentence {
 
 const isInt64 = (value: unknown): boolean => Number.isInteger(value) && Math.abs(Number(value)) <= 2 ** 63
 
-/** Each integer in our CRDs has both limits. */
+/** Checks that a value is a whole number within the limits. Each integer in our CRDs has both. */
 function checkInteger({ minimum = 0, maximum = 0 }: Schema, value: unknown): Sentence {
   const fits = typeof value === 'number' && Number.isInteger(value) && value >= minimum && value <= maximum
   const isQuoted = typeof value === 'string' && /^\d+$/.test(value)

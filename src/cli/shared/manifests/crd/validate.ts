@@ -8,7 +8,7 @@ import { relaxForPatch } from './patch.ts'
 import { findProblems } from './schema.ts'
 import { SCHEMAS } from './shipped.ts'
 
-/** Each problem names its field by the path in the manifest. */
+/** Returns the problems of `validate` as text. Each names its field by the path in the manifest. */
 export const findRejections = (...args: Parameters<typeof validate>): readonly string[] =>
   validate(...args).map(formatForStatus)
 
