@@ -11,7 +11,7 @@ import type { StoredSecret } from '../../k8s/objects.ts'
 export interface AdminCluster {
   readonly listAccountSets: (namespace: string) => Promise<readonly AccountSet[]>
   readonly getSecret: (namespace: string, name: string) => Promise<StoredSecret | undefined>
-  /** Fails if the Secret has changed since it was read. */
+  /** Writes the Secret. Fails if it has changed since it was read. */
   readonly updateSecret: (secret: StoredSecret, stored: StoredSecret) => Promise<StoredSecret>
 }
 

@@ -26,7 +26,10 @@ export function requireNoOtherWriter(secret: Secret, key: string): void {
   )
 }
 
-/** An unknown owner or field manager may never write again. It causes a warning, so that a scheduled rotation still runs. */
+/**
+ * Returns a warning about the Secret's unknown owners and field managers. They may never write again, so they don't
+ * stop a scheduled rotation.
+ */
 export function warnOfPossibleWriters(secret: Secret, key: string): string | undefined {
   const { metadata } = secret
   const owners = (metadata.ownerReferences ?? []).map(({ kind, name }) => `the ${kind} "${name}"`)

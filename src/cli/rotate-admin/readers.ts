@@ -24,7 +24,10 @@ export interface Follower extends Pick<Endpoint, 'replicas'> {
 const describeUser = (endpoint: Endpoint): string =>
   `${JSON.stringify(endpoint.username)} on ${nameOf(endpoint)}`
 
-/** Undefined if the operator cannot use the Secret for this AccountSet. TLS has no bearing on which password it reads. */
+/**
+ * Reads the endpoint as the operator would for this AccountSet. Undefined if it cannot use the Secret. TLS is ignored,
+ * because it has no bearing on which password is read.
+ */
 function readAs({ metadata, spec }: AccountSet, secret: Secret): Endpoint | undefined {
   try {
     return readEndpoint({ metadata, spec: { server: { ...spec.server, tls: { mode: 'disable' } } } }, secret)

@@ -1,4 +1,7 @@
-/** The operator also logs in to replicas, and stops trying the old password once the new one is promoted. */
+/**
+ * Waits until the replicas accept the new password. The operator also logs in to replicas, and stops trying the old
+ * password once the new one is promoted.
+ */
 
 import { resolveHost } from '../../controllers/operator/connections/replicas.ts'
 import { ExplainedError } from '../../core/message.ts'
@@ -11,10 +14,13 @@ import { RotationError } from './error.ts'
 import type { RotateAdminServices } from './services.ts'
 
 const WAIT_MS = 60_000
-/** Each attempt that fails is a failed login in the replica's log. */
+/** The time between login attempts. Each one that fails appears in the replica's log. */
 const POLL_MS = 2000
 
-/** `endpoint` has the new password. A replica that cannot be reached causes only a warning. */
+/**
+ * Waits until each replica accepts the new password, which is in `endpoint`. One that cannot be reached causes only a
+ * warning.
+ */
 export async function waitForReplicas(
   services: RotateAdminServices,
   spec: ServerSpec,

@@ -36,11 +36,11 @@ export interface RotateAdminOptions {
   readonly allowSuperuser: boolean
 }
 
-/** Long enough for the server to disconnect a run that has stalled. */
+/** How long to wait for the lock: long enough for the server to disconnect a run that has stalled. */
 const LOCK_WAIT_MS = (IDLE_SECONDS + 30) * 1000
 const LOCK_POLL_MS = 500
 
-/** Returns the exit code. */
+/** Rotates the admin password, and returns the exit code. */
 export async function rotateAdmin(
   services: RotateAdminServices,
   options: RotateAdminOptions,

@@ -18,11 +18,11 @@ export interface Candidate {
   readonly password: string
   /** The key that the operator reads, and that the rotation replaces. */
   readonly key: string
-  /** Set if the password is an earlier one, which the operator does not try. */
+  /** The key that holds this password, if it is an earlier one. The operator does not try those. */
   readonly previousKey?: string
 }
 
-/** The operator reads a value both with and without its byte order mark. */
+/** Returns a key's value both with and without its byte order mark, as the operator reads it. */
 const readValues = (secret: Secret, key: string): readonly string[] =>
   [readVerbatim(secret, key), readText(secret, key)].filter((value) => value !== undefined)
 

@@ -17,7 +17,7 @@ export interface Target {
   readonly readers: readonly AccountSet[]
   /** The names of the AccountSets with the same host and another Secret, which this command may be unable to read. */
   readonly neighbors: readonly string[]
-  /** Without passwords. */
+  /** The connection details of the server, without passwords. */
   readonly endpoint: Endpoint
   /** Returns the current admin Secret. Rejects if it now describes another server or user. */
   readonly readSecret: () => Promise<StoredSecret>
@@ -69,7 +69,10 @@ export async function findTarget(cluster: AdminCluster, namespace: string, name:
   return { set, readers, neighbors, endpoint, readSecret }
 }
 
-/** Also returns the password that the server has accepted, which shows which key belongs to the admin user. */
+/**
+ * Logs in as the admin user. Also returns the password that the server has accepted, which shows which key belongs to
+ * the admin user.
+ */
 export async function logIn(
   openSession: OpenSession,
   { set, endpoint, readSecret }: Target,
@@ -82,7 +85,7 @@ export async function logIn(
     const [password, ...otherPasswords] = candidates.map((candidate) => candidate.password)
     return { password, otherPasswords, passwordHint }
   }
-  /** Another run may have finished in the meantime. */
+  /** Reads the passwords again, because another run may have finished in the meantime. */
   async function refresh(): Promise<void> {
     candidates = await readSecret()
       .then((reread) => listCandidates(set.spec.server, reread))

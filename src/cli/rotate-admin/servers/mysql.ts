@@ -8,17 +8,20 @@ import { accountOf } from '../../../databases/mysql/names.ts'
 import { RotationError } from '../error.ts'
 import { type AdminAccount, describeHolder, type LockHolder, type OpenSession } from './session.ts'
 
-/** With `wait_timeout`, a run that has stalled loses its lock. */
+/** The statement that sets up the session. With `wait_timeout`, a run that has stalled loses its lock. */
 const SET_UP = `SET NAMES utf8mb4, SESSION sql_mode = 'STRICT_ALL_TABLES', autocommit = 1,
   wait_timeout = ${IDLE_SECONDS}, lock_wait_timeout = ${LOCK_WAIT_SECONDS}`
 
-/** A cloud's master user lacks SUPER, but can grant its global privileges. The least-privilege admin user cannot. */
+/**
+ * Matches a grant that marks a superuser. A cloud's master user lacks SUPER, but can grant its global privileges. The
+ * least-privilege admin user cannot.
+ */
 const SUPERUSER_GRANT =
   /^GRANT [A-Z0-9_, ]+ ON \*\.\* .*WITH GRANT OPTION|^GRANT [A-Z0-9_, ]*\b(ALL PRIVILEGES|SUPER|SYSTEM_USER)\b[A-Z0-9_, ]* ON \*\.\* /
 
 const LOOPBACK = ['localhost', '127.0.0.1', '::1']
 
-/** On MariaDB, a role has an empty host. */
+/** The query for the hosts at which a username exists. It skips MariaDB's roles, which have an empty host. */
 const HOSTS =
   'SELECT Host AS host FROM mysql.user WHERE CAST(User AS BINARY) = CAST(? AS BINARY) AND LENGTH(Host) > 0'
 
@@ -37,8 +40,9 @@ async function readAccount(query: Query): Promise<{ readonly name: string; reado
 }
 
 /**
- * Each host of a username is an account with its own password. A tunnel arrives from the loopback address, so it can
- * log in to another account than the operator does. Returns a warning for the accounts that keep their password.
+ * Checks that this connection uses the same account as the operator, and returns a warning for the accounts that keep
+ * their password. Each host of a username is an account with its own password. A tunnel arrives from the loopback
+ * address, so it can log in to another account than the operator does.
  */
 async function checkAccounts(query: Query, username: string): Promise<readonly string[]> {
   const { name, host } = await readAccount(query)
@@ -56,7 +60,10 @@ async function checkAccounts(query: Query, username: string): Promise<readonly s
   )
 }
 
-/** MariaDB's ALTER USER replaces all of an account's authentication methods. */
+/**
+ * Throws if the admin user has an authentication method other than mysql_native_password, because MariaDB's ALTER USER
+ * replaces all of them.
+ */
 async function requireOnlyPasswords(query: Query): Promise<void> {
   const [row] = await query<{ plugins: unknown }>(MARIADB_PLUGINS)
   const other = String(row?.plugins ?? '')
@@ -78,7 +85,10 @@ async function inspect(query: Query, endpoint: Endpoint, host: HostAndPort): Pro
   return { isSuperuser: grants.some((grant) => SUPERUSER_GRANT.test(grant)), warnings }
 }
 
-/** Both statements also remove a second password. On MariaDB, `ALTER USER CURRENT_USER()` would change nothing. */
+/**
+ * Builds the statement that sets the verifier and removes any second password. It names the account, because on
+ * MariaDB, `ALTER USER CURRENT_USER()` would change nothing.
+ */
 const toStatement = (engine: Endpoint['engine'], account: string, verifier: string): string =>
   engine === 'mariadb'
     ? `ALTER USER ${account} IDENTIFIED VIA mysql_native_password USING '${verifier}'`

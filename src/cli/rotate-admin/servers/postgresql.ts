@@ -5,7 +5,10 @@ import { TRY_LOCK, UNLOCK } from '../../../databases/postgresql/advisory-locks.t
 import { identifier, literal, openClient, type Query } from '../../../databases/postgresql/client.ts'
 import { describeHolder, type LockHolder, type OpenSession } from './session.ts'
 
-/** The roles are those of RDS, Cloud SQL, AlloyDB, Neon and Azure. The names are those of Supabase, DigitalOcean and Aiven. */
+/**
+ * The query that returns a row for a superuser or a cloud provider's master user. The roles are those of RDS, Cloud
+ * SQL, AlloyDB, Neon and Azure. The names are those of Supabase, DigitalOcean and Aiven.
+ */
 const IS_SUPERUSER = `
   SELECT FROM pg_roles WHERE rolname = session_user AND (rolsuper OR rolname IN ('postgres', 'doadmin', 'avnadmin'))
   UNION ALL
@@ -21,8 +24,9 @@ const OTHER_HOLDERS = `
 const lockKey = (username: string) => [0x6d696e61, Number.parseInt(fingerprint(username).slice(-7), 16)]
 
 /**
- * An advisory lock excludes only the sessions of one database, and two AccountSets can have different admin databases.
- * Each run therefore takes its lock first, and then looks for the same lock in all databases.
+ * Tries to take the rotation lock, and returns undefined or a description of its holder. An advisory lock excludes only
+ * the sessions of one database, and two AccountSets can have different admin databases. Each run therefore takes its
+ * lock first, and then looks for the same lock in all databases.
  */
 async function tryLock(query: Query, username: string): Promise<string | undefined> {
   const key = lockKey(username)

@@ -11,9 +11,12 @@ export interface AdminAccount {
  * the lock can no longer change the password.
  */
 export interface Session {
-  /** Rejects if the password cannot be changed safely through this connection. */
+  /** Inspects the admin user. Rejects if the password cannot be changed safely through this connection. */
   readonly inspect: () => Promise<AdminAccount>
-  /** Resolves to undefined if it took the lock or a pooler rules locks out, and otherwise to a description of the holder. */
+  /**
+   * Tries to take the rotation lock. Resolves to undefined if it did or a pooler rules locks out, and otherwise to a
+   * description of the holder.
+   */
   readonly tryLock: () => Promise<string | undefined>
   readonly setVerifier: (verifier: string) => Promise<void>
   readonly close: () => void
