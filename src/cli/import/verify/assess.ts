@@ -20,7 +20,7 @@ export interface FolderOptions {
 
 export interface Assessment {
   readonly checks: readonly Check[]
-  /** It is safe to deploy the change. */
+  /** Whether it is safe to deploy the change. */
   readonly isEquivalent: boolean
   /** The findings that stop `finish`. */
   readonly blockers: readonly Finding[]

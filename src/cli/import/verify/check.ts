@@ -1,7 +1,7 @@
 /** The results of `verify`. No text in here may quote a value from a workload or a Secret. */
 
 export interface Finding {
-  /** For `--accept`, as TOPIC:SUBJECT. */
+  /** The id that `--accept` takes, as TOPIC:SUBJECT. */
   readonly id: string
   /** One or more sentences: what is wrong, and what to do. */
   readonly message: string
@@ -11,14 +11,17 @@ export interface Finding {
   readonly username?: string
   /** Its subject cannot log in after the revocation, although its id is not about a password. */
   readonly hasOldCredentials?: boolean
-  /** It goes away by itself, so `finish` waits for that. */
+  /** Whether it goes away by itself. `finish` then waits for that. */
   readonly isTransient?: boolean
 }
 
 export interface Check {
   /** What holds if there is no finding. */
   readonly title: string
-  /** A finding about the credentials makes it unsafe to deploy. One about the clients makes it unsafe to finish. */
+  /**
+   * What the check is about. A finding about the credentials makes it unsafe to deploy. One about the clients makes it
+   * unsafe to finish.
+   */
   readonly subject: 'credentials' | 'clients'
   readonly findings: readonly Finding[]
   /** The check could not run. `title` then explains why. */

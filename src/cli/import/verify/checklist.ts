@@ -75,10 +75,13 @@ export function describeLockouts(
   )
 }
 
-/** `verify`, `prepare` and `finish` are all safe to repeat. */
+/** Adds the advice to run the command again. `verify`, `prepare` and `finish` are all safe to repeat. */
 export const withRetry = (cause: string): string =>
   `${cause.replace(/\.$/, '')}. Resolve that, and run this command again`
 
-/** An error from the cluster or the server may have only a cause. */
+/**
+ * Returns the message for an error that stops the command. One from the cluster or the server may have only a cause, so
+ * it gets advice.
+ */
 export const describeStop = (error: ExplainedError): string =>
   error instanceof ImportError ? error.message : withRetry(error.message)

@@ -12,7 +12,10 @@ import { listOf } from '../wording.ts'
 import type { Check, Finding } from './check.ts'
 import type { ApplicationState, State } from './state.ts'
 
-/** Those that the import has found and that still exist, and any others that use the Secret. */
+/**
+ * The application's workloads: those that the import has found and that still exist, and any others that use the
+ * Secret.
+ */
 export const workloadsOf = (
   { inventory }: State,
   { namespace, workloads, secretName }: ApplicationState,
@@ -28,7 +31,10 @@ export const containersOf = ({ inventory }: State, pod: Pod) =>
 
 const COMPONENT_HINT = ' If the component has no effect, check for a namePrefix: see README.md.'
 
-/** `reported` has the titles of the workloads that another check has already listed. */
+/**
+ * Checks that the application's workloads and their pods use the Login's Secret. `reported` has the titles of the
+ * workloads that another check has already listed.
+ */
 export function checkConsumers(
   state: State,
   application: ApplicationState,
@@ -72,7 +78,10 @@ export function checkConsumers(
   }
 }
 
-/** Undefined unless a setting of the workload names the Login's Secret. The Login controller sees only pod templates. */
+/**
+ * Warns about a workload that names the Login's Secret only in a setting. The Login controller sees only pod templates,
+ * so a rotation would not restart it.
+ */
 function describeMissedRestart(
   { inventory }: State,
   { secretName }: ApplicationState,

@@ -12,7 +12,10 @@ import { type ApplicationState, hasPlannedUsers, type State, type UserState } fr
 
 const IF_NOT_READY = 'If that persists, run "mintonce doctor".'
 
-/** `prepare` is the command that fills a kept user's Secret. */
+/**
+ * Checks that an application's new credentials are delivered, and are equivalent to the old ones. `prepare` is the
+ * command that fills a kept user's Secret.
+ */
 export async function checkCredentials(
   state: State,
   user: UserState,

@@ -11,7 +11,7 @@ import { pathIn } from '../output/commands.ts'
 import { FINAL_LOGINS_FILE, LOGINS_FILE } from '../output/manifests.ts'
 import { type ImportRecord, parseRecord, RECORD_FILE, type RecordedApplication } from '../record.ts'
 
-/** Undefined if the file does not exist. */
+/** Reads a text file. Undefined if it does not exist. */
 export async function readIfPresent(path: string): Promise<string | undefined> {
   const readText = createTextReader()
   try {
@@ -54,7 +54,7 @@ async function readLegacyRecord(folder: string, readme: string): Promise<ImportR
   })
 }
 
-/** `path` is only for messages. */
+/** Parses the objects in a manifest file. `path` is only for messages. */
 export function parseFile(text: string, path: string): readonly Json[] {
   try {
     return parseManifests(text, () => undefined).filter(isObject)
@@ -65,7 +65,7 @@ export function parseFile(text: string, path: string): readonly Json[] {
   }
 }
 
-/** Empty if the file does not exist. */
+/** Reads the objects in a manifest file. Empty if it does not exist. */
 export const readManifests = async (path: string): Promise<readonly Json[]> =>
   parseFile((await readIfPresent(path)) ?? '', path)
 

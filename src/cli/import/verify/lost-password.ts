@@ -13,7 +13,7 @@ import { findPasswordValues, isPlaceholder } from '../evidence/text.ts'
 import type { ImportServer } from '../server.ts'
 import { distinct } from '../wording.ts'
 
-/** A check against a verifier takes up to 30 ms. */
+/** The most candidates to check. A check against a verifier takes up to 30 ms. */
 const MAX_CHECKS = 500
 
 interface Search {
@@ -22,7 +22,7 @@ interface Search {
   readonly inventory: Inventory
   readonly subjects: readonly Subject[]
   readonly username: string
-  /** Those of the user's applications. */
+  /** The namespaces of the user's applications. */
   readonly namespaces: readonly string[]
   /** The passwords that are wrong, or that come from the Secret of a Login. */
   readonly ignored: readonly string[]
@@ -34,7 +34,10 @@ interface Result {
   readonly unchecked: readonly Workload[]
 }
 
-/** It never logs in, because most candidates are passwords for something else. */
+/**
+ * Checks the passwords found in workloads and Secrets against the user's verifier. It never logs in, because most
+ * candidates are passwords for something else.
+ */
 export async function findLostPassword(search: Search): Promise<Result> {
   const { server, subjects, username, ignored } = search
   const ruledOut = new Set(['', ...ignored])
@@ -53,7 +56,7 @@ export async function findLostPassword(search: Search): Promise<Result> {
   return { unchecked: unchecked.map(({ workload }) => workload) }
 }
 
-/** Without those that go with another username or another server. */
+/** Lists a workload's database passwords, except those that go with another username or another server. */
 function findDatabasePasswords(subject: Subject, username: string): readonly string[] {
   const mayMatch = (name: string | undefined, hosts: readonly string[]) =>
     (name ?? username) === username && classifyHosts(subject, hosts) !== 'other'
@@ -78,7 +81,10 @@ const findAnyPasswords = ({ containers }: Subject): readonly string[] =>
     ...inputs.flatMap(({ value }) => findPasswordValues(value)),
   ])
 
-/** The Secret that the application used to read usually still exists. */
+/**
+ * Lists the possible passwords in the Secrets of the applications' namespaces. The Secret that the application used to
+ * read usually still exists.
+ */
 async function readSecretValues({ reader, inventory, namespaces }: Search): Promise<readonly string[]> {
   const lists = await Promise.all(
     distinct(namespaces).map((namespace) =>

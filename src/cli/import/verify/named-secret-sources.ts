@@ -56,7 +56,10 @@ async function listRenderedUses(
     )
 }
 
-/** An edit takes the keys that it changes away from the tool's field manager. */
+/**
+ * Returns the GitOps tool that deploys the setting's ConfigMap, if that was edited live. An edit takes the keys that it
+ * changes away from the tool's field manager.
+ */
 async function findBypassedTool(
   { reader }: State,
   { setting: { source }, workload }: Use,

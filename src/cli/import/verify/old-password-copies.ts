@@ -14,7 +14,10 @@ import type { Check, Finding } from './check.ts'
 import { containersOf } from './consumers.ts'
 import type { State, UserState } from './state.ts'
 
-/** A kept user's old password is also in its Login's Secret, where a rotation replaces it. */
+/**
+ * Drops derived copies, and those from a Login's Secret. A kept user's old password is also there, until a rotation
+ * replaces it.
+ */
 function withoutLoginSecrets(
   copies: readonly Copy[],
   { namespace }: Workload,
@@ -33,7 +36,10 @@ export const findOldCopies = (subject: Subject, user: UserState): readonly Copy[
     user,
   )
 
-/** An admin user's password stays valid, so only the clients that the plan moves count. */
+/**
+ * Whether this workload must stop using the old password. An admin user's password stays valid, so only the clients
+ * that the plan moves count.
+ */
 export const isAffected = ({ retirement, applications }: UserState, workload: Workload): boolean =>
   retirement !== undefined ||
   applications.some(
@@ -97,7 +103,10 @@ function suggestPostRenderer(
   return isUpgraded && !isRetired ? POST_RENDERER_HINT : ''
 }
 
-/** A workload that has moved may still take a whole Secret. Helm leaves a key there that a chart drops from `stringData`. */
+/**
+ * Advises removing an old key from a Secret or ConfigMap that a moved workload still takes as a whole. Helm leaves a
+ * key in a Secret when a chart drops it from `stringData`.
+ */
 function adviseOnStaleKey(
   { namespace, containers }: Workload,
   copies: readonly Copy[],
@@ -154,7 +163,10 @@ function adviseOn({ kind }: Suspect, { set }: State): string {
     : MOVE_OR_ACCEPT
 }
 
-/** A workload that uses the Login's Secret may keep the old username in a setting that the Secret overrides. */
+/**
+ * Whether the revocation may lock out a suspected client. A workload that uses the Login's Secret may keep the old
+ * username in a setting that the Secret overrides.
+ */
 function isEndangered({ kind, workload }: Suspect, { applications }: UserState): boolean {
   if (kind === 'wrong-password') return false
   const hasMoved = applications.some(
@@ -164,7 +176,10 @@ function isEndangered({ kind, workload }: Suspect, { applications }: UserState):
   return kind !== 'unknown-password' || !hasMoved
 }
 
-/** A pod can differ from its template. The check of a client's rollout covers those that lack the Login's Secret. */
+/**
+ * Finds the old password in a workload's pods, which can differ from its template. The check of a client's rollout
+ * covers those that lack the Login's Secret.
+ */
 function findInPods(state: State, user: UserState, workload: Workload, password: string) {
   if (!isAffected(user, workload) || state.topology.isServer(workload) || user.oldPasswords.length === 0)
     return undefined
@@ -184,7 +199,10 @@ function findInPods(state: State, user: UserState, workload: Workload, password:
   }
 }
 
-/** Empty unless there is a finding. Without the old password, the username has to do. */
+/**
+ * Reports the server's own connections that use the old user. Empty unless there is a finding. If the old password is
+ * unknown, it matches the username alone.
+ */
 export function checkStoredConnections(
   connections: readonly StoredConnection[],
   user: UserState,

@@ -18,7 +18,7 @@ interface Sources {
   readonly topology: Topology
 }
 
-/** The candidates by username. The server has yet to confirm them. */
+/** Returns the possible old passwords by username. The server has yet to confirm them. */
 export async function recallPasswords(
   { users, helmRevisions }: ImportRecord,
   { reader, inventory, topology }: Sources,

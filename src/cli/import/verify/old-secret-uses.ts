@@ -7,7 +7,7 @@ import { listNamedSecrets, type NamedSecret } from '../evidence/settings.ts'
 
 export interface OldSecret extends Name {
   readonly username: string
-  /** Those that stop working with the revocation. */
+  /** The keys whose values stop working with the revocation. */
   readonly keys: readonly string[]
 }
 

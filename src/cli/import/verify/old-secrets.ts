@@ -13,7 +13,10 @@ import { findLiveEdits } from './named-secret-sources.ts'
 import { listOldUses, type OldSecret, subjectOf, type Use } from './old-secret-uses.ts'
 import type { State, UserState } from './state.ts'
 
-/** A Secret appears once for each user. It is never that of a Login, which has the old password of a kept user. */
+/**
+ * Finds the Secrets that have an old password, once for each user. It skips the Secrets of the import's Logins, which
+ * have the old password of a kept user.
+ */
 export async function findOldSecrets({ reader, inventory, users }: State): Promise<readonly OldSecret[]> {
   const sought = users.filter(({ retirement, oldPasswords }) => retirement && oldPasswords.length > 0)
   if (sought.length === 0) return []
@@ -29,7 +32,10 @@ export async function findOldSecrets({ reader, inventory, users }: State): Promi
     )
 }
 
-/** A common password counts only together with the username. */
+/**
+ * Lists the keys with the user's old credentials, if the Secret has an old password. A common password counts only
+ * together with the username.
+ */
 function toOldSecret(secret: StoredSecret, user: UserState): OldSecret | undefined {
   const { username, oldPasswords, applications } = user
   const entries = Object.entries(dataOf('Secret', secret)).map(([key, value]) => ({
@@ -54,7 +60,10 @@ function toOldSecret(secret: StoredSecret, user: UserState): OldSecret | undefin
   return { namespace, name, username, keys: [...withPassword, ...withUsername].map(({ key }) => key) }
 }
 
-/** A setting needs the change even if its Secret has been deleted, or the password replaced with a placeholder. */
+/**
+ * Lists the Secrets in which the import found the password. A setting needs the change even if its Secret has been
+ * deleted, or the password replaced with a placeholder.
+ */
 function listRecordedSecrets({ inventory }: State, user: UserState): readonly OldSecret[] {
   return user.passwordSources.flatMap((source) => {
     const { kind, namespace, name, key } = source
@@ -64,7 +73,7 @@ function listRecordedSecrets({ inventory }: State, user: UserState): readonly Ol
   })
 }
 
-/** Empty unless there is a finding. */
+/** Reports the settings that still name a Secret with the old password. Empty unless there is a finding. */
 export async function checkNamedSecrets(
   state: State,
   user: UserState,

@@ -7,14 +7,14 @@ import type { State } from './state.ts'
 
 interface RenderedWorkload {
   readonly workload: Workload
-  /** Prefers the Secrets and ConfigMaps of the release to the live ones. */
+  /** Looks up a Secret or ConfigMap, and prefers those of the release to the live ones. */
   readonly lookup: Lookup
 }
 
-/** Each inventory has its own `Release` objects, so an entry lasts for one verification. */
+/** Caches the rendered workloads. Each inventory has its own `Release` objects, so an entry lasts for one verification. */
 const byRelease = new WeakMap<Release, Promise<readonly RenderedWorkload[]>>()
 
-/** Without the hooks, which are workloads of the inventory already. */
+/** Returns the workloads of a release without its hooks, which are in the inventory already. */
 export function readRenderedWorkloads(state: State, ref: Release): Promise<readonly RenderedWorkload[]> {
   const workloads = byRelease.get(ref) ?? render(state, ref)
   byRelease.set(ref, workloads)

@@ -7,7 +7,7 @@ import type { Check } from './check.ts'
 import type { OldSecret } from './old-secret-uses.ts'
 import type { State } from './state.ts'
 
-/** Run it last, because the other checks can also lack a permission. */
+/** Reports what the search may have missed. Run it last, because the other checks can also lack a permission. */
 export function checkSearch(state: State, oldSecrets: readonly OldSecret[]): Check {
   const warnings = describeUnmounted(state, oldSecrets)
   const denied = state.inventory.listDenied()
@@ -20,7 +20,10 @@ export function checkSearch(state: State, oldSecrets: readonly OldSecret[]): Che
   }
 }
 
-/** Nothing shows whether such a Secret is in use, so it does not stop `finish`. */
+/**
+ * Warns about Secrets with an old password that no workload mounts. Nothing shows whether such a Secret is in use, so
+ * it does not stop `finish`.
+ */
 function describeUnmounted({ inventory, users }: State, oldSecrets: readonly OldSecret[]): readonly string[] {
   const references = [
     ...[...inventory.workloads, ...inventory.pastRuns].flatMap(listReferences),

@@ -57,7 +57,10 @@ function describeOrigin(sessions: Sessions, { topology }: State): string {
   return workload && !topology.isOpaque(sessions.address) ? titleOf(workload) : addressOf(sessions)
 }
 
-/** A client outside the cluster may connect only now and then, so its absence now proves nothing. */
+/**
+ * Reports the outside clients that the import saw, and a missing entry for the revocation. A client outside the cluster
+ * may connect only now and then, so its absence now proves nothing.
+ */
 function findEarlierClients(
   { set }: State,
   { username, retirement, outsideAddresses }: UserState,

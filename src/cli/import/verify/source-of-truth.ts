@@ -46,7 +46,10 @@ export async function checkSourceOfTruth(
   ]
 }
 
-/** Only a release that is yet to be upgraded with the printed command counts. */
+/**
+ * Reports the Helm releases that have changed since the import. Only one that is yet to be upgraded with the printed
+ * command counts.
+ */
 async function findChangedReleases(state: State, application: ApplicationState): Promise<readonly Finding[]> {
   const { reader, inventory, record } = state
   const findings: Finding[] = []
@@ -68,7 +71,10 @@ async function findChangedReleases(state: State, application: ApplicationState):
 const managersOf = (workloads: readonly Workload[]): readonly string[] =>
   distinct(workloads.flatMap(({ manager }) => (manager ? describeManager(manager) : [])))
 
-/** Empty if nothing records how the application's workloads are deployed, or if another check reports what is missing. */
+/**
+ * Checks that the tools that deploy the application's workloads have the change. Empty if nothing records how they are
+ * deployed, or if another check reports what is missing.
+ */
 async function checkManagers(
   state: State,
   user: UserState,
@@ -158,7 +164,7 @@ async function checkRelease(
   })
 }
 
-/** True also if nothing shows what the source has. */
+/** Whether the workload's source has the change. Also true if nothing shows what the source has. */
 async function isChangeInSource({ reader }: State, workload: Workload, secret: string): Promise<boolean> {
   const { kind, name, namespace, manager } = workload
   const known = findKind(kind)
@@ -170,7 +176,10 @@ async function isChangeInSource({ reader }: State, workload: Workload, secret: s
   return ownsReferences(metadata, FIELD_MANAGERS[manager.tool], workload, secret)
 }
 
-/** A patch takes the fields that it changes away from the tool's field manager. */
+/**
+ * Whether the tool's field manager owns every reference to the Secret. A patch takes the fields that it changes away
+ * from that manager.
+ */
 function ownsReferences(
   { managedFields = [] }: V1ObjectMeta,
   manager: string,

@@ -24,7 +24,7 @@ import { findLostPassword } from './lost-password.ts'
 import { recallPasswords } from './old-passwords.ts'
 
 export interface ApplicationState extends RecordedApplication {
-  /** Undefined if it does not exist yet. */
+  /** The Login in the cluster. Undefined if it does not exist yet. */
   readonly loginObject: Login | undefined
   readonly secretName: string
   /** What the Login's Secret holds. */
@@ -37,7 +37,7 @@ export interface UserState extends RecordedUser {
   readonly applications: readonly ApplicationState[]
   /** Its old password is revoked, or a rotation that revokes it has been requested. */
   readonly isRetired: boolean
-  /** Empty if the cluster no longer has one. */
+  /** The user's old passwords. Empty if the cluster no longer has one. */
   readonly oldPasswords: readonly string[]
   /** Without `oldPasswords`: the workloads with a password that the server could not rule out. */
   readonly unchecked: readonly Workload[]
@@ -59,7 +59,10 @@ export interface State {
   readonly evidence: Evidence
 }
 
-/** The server comes from the AccountSet in the cluster, so a file cannot choose where the admin password is sent. */
+/**
+ * Reads the state of an import, and runs `work` while connected to the server. The server comes from the AccountSet in
+ * the cluster, so a file cannot choose where the admin password is sent.
+ */
 export async function withState<T>(
   folder: string,
   record: ImportRecord,
@@ -100,7 +103,7 @@ async function readState(
     [target.namespace, ...applications.map(({ namespace }) => namespace)],
     progress,
   )
-  // Reading a large cluster takes a while.
+  // Reading a large cluster takes a while, so the sessions are read again afterwards.
   const sessions = await server.readSessions()
   const topology = readTopology(inventory, target, sessions)
   const subjects = toSubjects(inventory.workloads, topology, sessions)
@@ -182,7 +185,10 @@ async function readApplication(
 export const keptApplicationOf = (applications: readonly ApplicationState[]): ApplicationState | undefined =>
   applications.find(({ strategy }) => strategy === 'keep' || strategy === 'dual-password')
 
-/** Another folder may have created an entry and a Login of the same names, with another strategy. */
+/**
+ * Whether the entry's users fit the planned strategy. Another folder may have created an entry and a Login of the same
+ * names, with another strategy.
+ */
 export const hasPlannedUsers = ({ strategy, accounts, oldUsername }: ApplicationState): boolean =>
   accounts.every(({ username }) => (username !== oldUsername) === changesUsername(strategy))
 
@@ -197,7 +203,10 @@ function hasRotationBegun({ strategy, loginObject, accounts }: ApplicationState,
   return isRequested || !hasOldPassword(accounts, set)
 }
 
-/** A Credential that the operator has not reported on counts as having it. */
+/**
+ * Whether one of these Credentials still has the old password. One that the operator has not reported on counts as
+ * having it.
+ */
 export const hasOldPassword = (accounts: ApplicationState['accounts'], { status }: AccountSet): boolean =>
   accounts.some(({ credential }) => {
     const row = status?.users?.find((each) => each.credential === credential)

@@ -9,11 +9,11 @@ import { readRecord } from './folder.ts'
 import { hasOldPassword, keptApplicationOf, type State, type UserState, withState } from './state.ts'
 
 export interface VerifyOptions extends FolderOptions {
-  /** Fails unless `finish` would proceed. */
+  /** Whether to fail unless `finish` would proceed. */
   readonly requiresReady: boolean
 }
 
-/** Returns the exit code. */
+/** Runs the checks, prints the results and the next step, and returns the exit code. */
 export function runVerify(options: VerifyOptions, services: ImportServices): Promise<number> {
   async function verify(state: State): Promise<number> {
     const assessment = await assess(state, options, services)
@@ -30,7 +30,10 @@ export function runVerify(options: VerifyOptions, services: ImportServices): Pro
   return exitCodeOf(services, run(), describeStop)
 }
 
-/** A kept user can always log in, so the server is asked about the old password itself. */
+/**
+ * Whether the user's old password no longer works. A kept user can always log in, so the server is asked about the old
+ * password itself.
+ */
 async function isFinished(user: UserState, { set, server }: State): Promise<boolean> {
   const { username, isRetired, applications, oldPasswords } = user
   const kept = keptApplicationOf(applications)
