@@ -1,5 +1,5 @@
 /** Checks that the definitions, releases and Secrets of `-f` fit together, so that each yields the intended accounts. */
-import { at, type Json, listAt, own } from '../../../core/json.ts'
+import { type Json, listAt, own } from '../../../core/json.ts'
 import { shortList } from '../../../core/lists.ts'
 import { fail } from '../../../core/result.ts'
 import { credentialOfSecret } from '../../../credentials/naming.ts'
