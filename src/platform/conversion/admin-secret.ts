@@ -1,6 +1,7 @@
 /**
- * The Cozystack charts with one Secret per user also show tenants an admin password, in a separate Secret. Whoever knows
- * it can undo a revocation. The job requires that Secret to be hidden, and reports it until it is rotated manually.
+ * Reads the admin Secret of a release. The Cozystack charts with one Secret per user also show tenants an admin
+ * password, in a separate Secret. Whoever knows it can undo a revocation. The job requires that Secret to be hidden,
+ * and reports it until it is rotated manually.
  */
 import { ok, type Result } from '../../core/result.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
@@ -8,7 +9,10 @@ import type { ReleaseToConvert } from './accounts.ts'
 import { rotatedIn } from './rotate/pending.ts'
 import type { ConvertServices } from './services.ts'
 
-/** By application kind. RabbitMQ generates the username, so its account is named after the Secret. */
+/**
+ * The admin account and the suffix of its Secret's name, by application kind. RabbitMQ generates the username, so its
+ * account is named after the Secret.
+ */
 const ADMINS = new Map([
   ['RabbitMQ', { account: 'default-user', suffix: '-default-user' }],
   ['MongoDB', { account: 'databaseAdmin', suffix: '-credentials' }],

@@ -16,7 +16,7 @@ export interface ConvertedTarget extends WriteTarget {
   readonly declared: Declarations
   /** Tenant accounts that have an account Secret of ours. */
   readonly converted: ReadonlySet<string>
-  /** See `Conversion.checked`. */
+  /** The legacy passwords that the account Secrets were made from or compared with. See `Conversion.checked`. */
   readonly checked: ReadonlyMap<string, string>
 }
 

@@ -24,7 +24,10 @@ export interface Converted {
   readonly notes: readonly string[]
 }
 
-/** Filled in account by account. `checked` is kept apart, so that it is not printed by mistake. */
+/**
+ * The result for one release, filled in account by account. `checked` holds passwords, and is kept apart from the
+ * report so that it is not printed by mistake.
+ */
 interface Conversion {
   readonly report: { readonly accounts: ConvertedAccount[]; readonly skips: Skip[]; readonly notes: string[] }
   /**
@@ -85,7 +88,10 @@ function skipIfAmbiguous(
   }
 }
 
-/** Returns the accounts whose Secret it wrote. */
+/**
+ * Stores the legacy password of each account in `todo`, and reports the results. Returns the accounts whose Secret it
+ * wrote.
+ */
 async function convertAccounts(
   services: ConvertServices,
   target: WriteTarget,
@@ -133,7 +139,10 @@ const lineBreakNote = (username: string): string =>
 const inValues = ({ rules, release }: ReleaseToConvert, username: string) =>
   passwordsInValues(rules, release).find((each) => each.username === username)
 
-/** An account that was converted earlier must still match its legacy password. A minted one need not. */
+/**
+ * Adds an account whose Secret was not written to the report, as skipped or unchanged. An account that was converted
+ * earlier is skipped if it no longer matches its legacy password. A minted one need not match.
+ */
 async function reportUnwritten(
   target: ReleaseToConvert,
   legacy: readonly StoredSecret[],

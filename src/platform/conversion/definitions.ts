@@ -44,7 +44,7 @@ export function kindsToConvert(
 
 const kindOf = ({ spec }: ApplicationDefinition): string => textAt(spec, 'application', 'kind') ?? ''
 
-/** Includes the file, for error messages. */
+/** Names a definition and its file, for error messages. */
 const nameOf = ({ file, definition }: FileDefinition): string => `${definition.metadata.name} in ${file}`
 
 const fromCluster = (definition: ApplicationDefinition): FileDefinition => ({
@@ -59,7 +59,7 @@ const wrongIn =
 
 const blockOf = (file: FileDefinition) => readBlock(file.definition, wrongIn(file))
 
-/** An unreadable block counts, so that its error is reported. */
+/** Whether the definition has a credentials block. An unreadable block counts, so that its error is reported. */
 function hasBlock(file: FileDefinition): boolean {
   const block = blockOf(file)
   return !block.ok || block.value !== undefined

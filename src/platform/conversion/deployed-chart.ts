@@ -37,7 +37,7 @@ export async function usesAccounts(
   return ok(templatesOf(revision).some((text) => text.includes(topValue)))
 }
 
-/** Helm keeps each revision in a Secret (`pkg/storage/storage.go`). */
+/** Returns the namespace and name of the Secret in which Helm keeps the newest revision (`pkg/storage/storage.go`). */
 function locateRevision({ metadata, status }: HelmRelease) {
   const [newest] = listAt(status, 'history')
   const [release, version] = [textAt(newest, 'name'), own(newest, 'version')]
@@ -46,7 +46,10 @@ function locateRevision({ metadata, status }: HelmRelease) {
   return { namespace: textAt(status, 'storageNamespace') || (metadata.namespace ?? ''), name }
 }
 
-/** Inside the Secret's own base64, Helm stores base64 of gzip of JSON (`pkg/storage/driver/util.go`). */
+/**
+ * Decodes a Helm revision, or returns undefined if it is malformed. Inside the Secret's own base64, Helm stores base64
+ * of gzip of JSON (`pkg/storage/driver/util.go`).
+ */
 async function decodeRevision(encoded: string | undefined): Promise<unknown> {
   const compressed = fromBase64(decodeData(encoded) ?? '')
   if (!compressed?.length) return undefined

@@ -27,7 +27,7 @@ interface PasswordInValues {
   readonly username: string
   /** A JSON pointer into the HelmRelease. */
   readonly path: string
-  /** Undefined if the value is not a string. */
+  /** The plaintext password. Undefined if the value is not a string. */
   readonly password: string | undefined
 }
 

@@ -50,7 +50,10 @@ export type HookResult = RunResult<HookReport>
 
 interface HookTarget extends WriteTarget {
   readonly key: string
-  /** Undefined if the record has no entry, or only that of an earlier release with this name. */
+  /**
+   * The release's entry in the record. Undefined if the record has no entry, or only that of an earlier release with
+   * this name.
+   */
   readonly recorded: RecordedRelease | undefined
 }
 
@@ -179,7 +182,10 @@ async function usesNewChart(
   return ok(true)
 }
 
-/** `fatal` is a failure that would repeat for every release. */
+/**
+ * Converts and reports each release. Returns the reports, and as `fatal` any failure that would repeat for every
+ * release.
+ */
 async function convertAll(services: ConvertServices, targets: readonly HookTarget[], options: HookOptions) {
   const { concurrency, signal, onProgress, dryRun } = options
   const { kube, blanketDenial } = watchDenials(services.kube)
@@ -217,7 +223,10 @@ async function convertAll(services: ConvertServices, targets: readonly HookTarge
 const UNTOUCHED: Converted = { accounts: [], skips: [], notes: [] }
 const FIRST_WAIT_MS = 500
 
-/** Fails only if our credentials are rejected, or an admission plugin alters what we write. */
+/**
+ * Converts a release, with retries after transient failures. A failure that remains becomes a skip. Fails only if our
+ * credentials are rejected, or an admission plugin alters what we write.
+ */
 async function convertWithRetries(services: ConvertServices, target: HookTarget): Promise<Result<Converted>> {
   for (let attempt = 1; ; attempt += 1) {
     const conversion = await convertRelease(services, target)
@@ -253,7 +262,10 @@ function watchDenials(inner: Kube) {
   return { kube, blanketDenial: () => Object.values(seen).find((each) => each !== 'allowed') }
 }
 
-/** Replaces the hook's skips and keeps the job's. Ignores the signal, so that an interrupted run saves them. */
+/**
+ * Saves the skips in the record: replaces the hook's skips and keeps the job's. Ignores the signal, so that an
+ * interrupted run saves them.
+ */
 function recordSkips(services: ConvertServices, reports: ReadonlyMap<HookTarget, HookReport>) {
   const at = toTimestamp(services.kube.serverNow())
   const changes = new Map<string, EntryChange>()

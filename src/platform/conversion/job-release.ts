@@ -23,7 +23,7 @@ import { findObstacle, hasSwitched, notSwitched } from './switched.ts'
 /** A recorded release, and what the job remembers about it from one poll to the next. */
 export interface Task extends ReleaseName {
   readonly recorded: RecordedRelease
-  /** Milliseconds since the epoch. Set by the first poll. */
+  /** When to stop waiting and retrying, in milliseconds since the epoch. Set by the first poll. */
   deadline?: number
   /** What was done while waiting for the chart to switch. */
   beforeSwitch?: JobReport
@@ -229,7 +229,7 @@ async function reportGone(
   return ok({ report: { ...emptyReport(task), isGone: true } })
 }
 
-/** Names the call and the reason, without quoting the API server. */
+/** Turns a failure into a skip that names the call and the reason, without quoting the API server. */
 function skipOf(failure: Failure, { release }: Task): Skip {
   const call = 'call' in failure ? failure.call : ''
   const why = call === '' ? failure.reason : `${failure.reason} (${call})`

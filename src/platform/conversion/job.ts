@@ -30,7 +30,7 @@ import type { JobServices } from './services.ts'
 import { isHookCause } from './skip-causes.ts'
 
 export interface JobOptions extends RunOptions {
-  /** A kind without a file uses the cluster's definition. */
+  /** The definitions from files. A kind without a file uses the cluster's definition. */
   readonly files: readonly FileDefinition[]
   readonly hosts: Webhooks['hosts']
   /** How long one release may wait for its chart, and then for its rotation. */
@@ -93,9 +93,15 @@ export async function runConversionJob(
 const isOpen = ({ recorded }: Pick<Task, 'recorded'>): boolean =>
   recorded.done === undefined || recorded.notRotated !== undefined
 
-/** Averages at most 50 reads a second, however many releases are waiting. */
+/**
+ * Returns the pause between two rounds of polls. It limits the average to 50 polls a second, however many releases are
+ * waiting.
+ */
 const pollMs = (releases: number): number => Math.max(5_000, 20 * releases)
-/** Results are recorded in batches. If the run is killed, the next one repeats the unrecorded releases. */
+/**
+ * The number of unsaved results at which the record is written, before the round ends. If the run is killed, the next
+ * one repeats the unrecorded releases.
+ */
 const BATCH_SIZE = 25
 
 /** Polls the releases in rounds, so that one whose chart never switches does not hold up the others. */

@@ -109,8 +109,9 @@ export async function deriveFromLegacy(
 const MAX_RACES = 5
 
 /**
- * Writes with a precondition. After a lost race it reads again, and a concurrently minted password takes precedence. A
- * rejection that affects only this account becomes a skip; any other failure is propagated.
+ * Writes the stored value to the account Secret, with a precondition. After a lost race it reads again, and a
+ * concurrently minted password takes precedence. A rejection that affects only this account becomes a skip; any other
+ * failure is propagated.
  */
 async function write(
   services: ConvertServices,
@@ -151,7 +152,7 @@ async function write(
   return write(services, target, { account, state: current }, stored, attempt + 1)
 }
 
-/** Undefined unless the failure affects only this account. */
+/** Describes a failed write that affects only this account. Returns undefined for any other failure. */
 function describeRejection(failure: Failure): string | undefined {
   switch (failure.reason) {
     case 'kube_quota_exceeded':

@@ -6,9 +6,9 @@ import { isRace } from '../sync/carry-out.ts'
 import { type RecordedRelease, readEntry, releaseOfKey, writeEntry } from './record.ts'
 import { type ConvertServices, MAX_CONFLICTS } from './services.ts'
 
-/** This many entries of the largest size fit into a ConfigMap's 1 MiB. */
+/** The most entries in one ConfigMap. This many of the largest size fit into its 1 MiB. */
 export const MAX_ENTRIES = 700
-/** Few enough for a Role to name them all, and enough for 7,000 releases. */
+/** The most ConfigMaps in the record: few enough for a Role to name them all, and enough for 7,000 releases. */
 const MAX_SHARDS = 10
 
 /** The record's ConfigMaps in the platform's namespace. Each overflows into the next. */
@@ -17,7 +17,7 @@ export const RECORD_NAMES: readonly string[] = Array.from({ length: MAX_SHARDS }
 )
 
 interface ConversionRecord {
-  /** By `recordKeyOf`. */
+  /** The entries, by `recordKeyOf`. */
   readonly releases: ReadonlyMap<string, RecordedRelease>
   /** Entries with a corrupt key or value, as `ConfigMap/key`. */
   readonly unreadable: readonly string[]
@@ -26,7 +26,7 @@ interface ConversionRecord {
 /** Computes a release's new entry. Must be idempotent, because it runs again after a conflict. */
 export type EntryChange = (current: RecordedRelease | undefined) => RecordedRelease | undefined
 
-/** The record is empty until its first ConfigMap exists. */
+/** Reads the entries from all of the record's ConfigMaps. The record is empty until its first ConfigMap exists. */
 export async function readConversionRecord(
   services: ConvertServices,
   options: KubeCallOptions = {},
@@ -89,7 +89,10 @@ async function changeOnce(
   return ok(undefined)
 }
 
-/** An entry stays where it is, and a new one goes into the first ConfigMap that has room. */
+/**
+ * Applies one change to the data of the ConfigMaps. An entry stays where it is, and a new one goes into the first
+ * ConfigMap that has room.
+ */
 function applyChange(shards: Map<string, string>[], key: string, change: EntryChange): void {
   const home = shards.find((data) => data.has(key))
   const current = readEntry(home?.get(key))

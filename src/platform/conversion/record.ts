@@ -14,7 +14,7 @@ export interface RecordedRelease {
   readonly chartVersion: string
   /** When it was recorded, RFC 3339. */
   readonly at: string
-  /** Absent when nothing was skipped. */
+  /** What was skipped in this release. Absent when nothing was. */
   readonly skipped?: readonly RecordedSkip[]
   /** When the job finished the release, RFC 3339. */
   readonly done?: string
@@ -28,11 +28,11 @@ interface RecordedSkip extends Skip {
 }
 
 const MAX_SKIPS = 3
-/** Measured as JSON, including escapes. */
+/** The maximum size of a skip's message, measured as JSON and including escapes. */
 const MAX_MESSAGE_BYTES = 200
 const MAX_NOT_ROTATED_BYTES = 200
 
-/** Unambiguous, because a namespace cannot contain a dot. */
+/** Returns a release's key in the record. It is unambiguous, because a namespace cannot contain a dot. */
 export const recordKeyOf = (namespace: string, release: string): string => `${namespace}.${release}`
 
 /** The inverse of `recordKeyOf`. A malformed key gives an empty name. */
@@ -94,7 +94,7 @@ export function shortSkips<S extends Skip>(skips: readonly S[]): readonly S[] {
   }))
 }
 
-/** Undefined for a corrupt entry. */
+/** Parses an entry of the record. Returns undefined if it is corrupt. */
 export function readEntry(value: unknown): RecordedRelease | undefined {
   const entry = typeof value === 'string' ? parseJson(value) : undefined
   if (!isObject(entry)) return undefined
@@ -116,7 +116,10 @@ export function readEntry(value: unknown): RecordedRelease | undefined {
   }
 }
 
-/** Accepts a cause from a later version too. It stays until the release is converted again. */
+/**
+ * Whether a value is a recorded skip. A cause from a later version counts too, and stays until the release is converted
+ * again.
+ */
 const isSkip = (value: unknown): value is RecordedSkip =>
   isObject(value) &&
   /^[A-Z]\w{0,39}$/.test(textAt(value, 'cause') ?? '') &&
@@ -135,7 +138,7 @@ export function withSkips(
   return skipped.length === 0 ? rest : { ...rest, skipped }
 }
 
-/** Chart versions can be of any length, but record entries cannot. */
+/** The size at which a chart version is truncated, because record entries have a size limit. */
 const MAX_VERSION_BYTES = 128
 
 /** The chart version of the newest Helm release, or else of the last attempt. Empty if Flux has made none. */

@@ -11,18 +11,18 @@ import type { ConvertServices } from './services.ts'
 import { hintOf, NOT_ROTATED_HINT, quoteName, type Skip } from './skip-causes.ts'
 
 export interface RunOptions {
-  /** Undefined means all namespaces. */
+  /** The namespace to convert. Undefined means all namespaces. */
   readonly namespace: string | undefined
   readonly dryRun: boolean
   readonly concurrency: number
-  /** Lets work in progress finish, and starts nothing new. */
+  /** Stops the run. Work in progress finishes, and nothing new starts. */
   readonly signal: AbortSignal
   readonly onProgress?: (done: number, total: number) => void
 }
 
 export interface ReleaseReport extends ReleaseName, Converted {
   readonly kind: string
-  /** The current version, not the recorded one. */
+  /** The current chart version, not the recorded one. */
   readonly chartVersion: string
 }
 

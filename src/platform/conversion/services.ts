@@ -9,7 +9,7 @@ export interface ConvertServices {
   readonly deps: Pick<Deps, 'now' | 'randomBytes' | 'log'>
   /** Resolves after the delay, or as soon as the signal fires. */
   readonly wait: (milliseconds: number, signal?: AbortSignal) => Promise<void>
-  /** Holds the record and the pending passwords. Tenants cannot read it. */
+  /** The namespace that holds the record and the pending passwords. Tenants cannot read it. */
   readonly platformNamespace: string
 }
 

@@ -134,7 +134,7 @@ export const isHookCause = (cause: CauseName): boolean => !JOB_CAUSES.has(cause)
 /** Something in a release that was not converted. */
 export interface Skip {
   readonly cause: CauseName
-  /** Excludes the hint. Never contains a password or a stored value. */
+  /** What was skipped and why, without the hint. Never contains a password or a stored value. */
   readonly message: string
 }
 
@@ -146,7 +146,7 @@ export const hintOf = (cause: CauseName): string =>
 export const NOT_ROTATED_HINT =
   'tenants could read it: change it in the engine and in the Secret manually, and mark it there (docs/reference/conversion.md)'
 
-/** `about` names the subject, such as `user "web"`. */
+/** Builds a skip with the standard description of its cause. `about` names the subject, such as `user "web"`. */
 export const skip = (cause: CauseName, about: string, why = ''): Skip => ({
   cause,
   message: `${about}: ${CAUSES[cause].what}${why === '' ? '' : ` (${why})`}`,

@@ -66,7 +66,7 @@ export async function findObstacle(
 const OLD_CHART =
   'its version has changed, but the chart uses no account Secret; if it does, set chartNamesSecrets in the definition'
 
-/** The platform sets this label on objects that tenants can see. */
+/** The label that the platform sets on objects that tenants can see. */
 const TENANT_RESOURCE = 'internal.cozystack.io/tenantresource'
 
 export const hasTenantLabel = (secret: StoredSecret): boolean =>
@@ -102,7 +102,7 @@ export async function stillReadable(
   return ok(undefined)
 }
 
-/** Any verb counts. */
+/** Whether an RBAC rule lists the Secret in `resourceNames`, for any verb. */
 function namesSecret(rule: unknown, name: string): boolean {
   const has = (field: string, ...values: readonly string[]) =>
     textsOf(own(rule, field)).some((each) => values.includes(each))

@@ -1,4 +1,4 @@
-/** `mintonce adopt`. */
+/** `mintonce adopt`: marks account Secrets for the next release of the same name. */
 import { formatColumns } from '../../core/columns.ts'
 import type { Kube } from '../../k8s/kube.ts'
 import { type AdoptRow, adopt, type ReleaseFilter } from '../sync/adopt.ts'
@@ -36,7 +36,10 @@ export async function runAdopt(
   return false
 }
 
-/** Listing a missing namespace succeeds with no items, so a typo would look like success. */
+/**
+ * Returns a message if the chosen namespace is missing or cannot be read. Listing a missing namespace succeeds with no
+ * items, so a typo would look like success.
+ */
 export async function namespaceProblem(
   { getNamespace }: Pick<Kube, 'getNamespace'>,
   { namespace }: ReleaseFilter,

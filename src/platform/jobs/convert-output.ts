@@ -7,7 +7,7 @@ import { hintOf } from '../conversion/skip-causes.ts'
 
 /** Reports the progress and the result of a conversion. */
 export interface ConvertOutput {
-  /** On a terminal, drops the lines that the progress bar replaces. */
+  /** Writes a log line. On a terminal, it drops the lines that the progress bar replaces. */
   readonly log: Log
   readonly progress: (done: number, total: number) => void
   readonly report: (report: ConvertReport) => void
@@ -16,9 +16,9 @@ export interface ConvertOutput {
 }
 
 export interface ConvertReport {
-  /** For `-o json`. */
+  /** The report for `-o json`. */
   readonly json: Json
-  /** For `-o table`: a heading and rows, or nothing. */
+  /** The table for `-o table`: a heading and rows, or nothing. */
   readonly rows: readonly (readonly string[])[]
   /** Findings that did not cause a skip. */
   readonly notes: readonly string[]
@@ -99,7 +99,7 @@ function barOf(done: number, total: number): string {
   return `[${bar}] ${done}/${total}`
 }
 
-/** Text from the cluster must not inject lines. */
+/** Replaces control characters in the cells, so that text from the cluster cannot inject lines. */
 const visibleCells = (cells: readonly string[]): readonly string[] => cells.map(visible)
 
 const skippedTable = (skipped: readonly ReleaseSkip[]): string =>

@@ -96,7 +96,7 @@ function notesOf({ namespace, release, notes, notRotated = [] }: Findings): read
 const withHint = (skip: Skip) => ({ ...skip, hint: hintOf(skip.cause) })
 const withHints = (report: ReleaseReport) => ({ ...report, skips: report.skips.map(withHint) })
 
-/** `true` counts as one. */
+/** Returns a function that sums an amount over the items. `true` counts as one. */
 const sumOver =
   <T>(items: readonly T[]) =>
   (amount: (item: T) => number | boolean): number =>

@@ -16,7 +16,7 @@ type Subcommand = (
   options: JobOptions,
 ) => Promise<string | undefined>
 
-/** Skipped releases do not fail the hook, so that they do not block the others. */
+/** Runs `mintonce convert hook`. Skipped releases do not fail the hook, so that they do not block the others. */
 export const convertHook: Subcommand = async (services, output, options) => {
   const { signal, dryRun } = options
   const inCluster = await services.kube.listDefinitions({ signal })
@@ -32,7 +32,10 @@ export const convertHook: Subcommand = async (services, output, options) => {
   return is === 'interrupted' ? describeInterruption(result) : undefined
 }
 
-/** The job succeeds only when the record has no skips. */
+/**
+ * Runs `mintonce convert job`. It succeeds only when the record has no skips or, in a dry run, when nothing would be
+ * skipped.
+ */
 export const convertJob: Subcommand = async (services, output, options) => {
   const { namespace, dryRun } = options
   const result = await runConversionJob(services, options)

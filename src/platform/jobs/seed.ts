@@ -1,4 +1,4 @@
-/** `mintonce seed`. */
+/** `mintonce seed`: creates missing account Secrets. */
 import type { PlatformServices } from '../services.ts'
 import { syncServicesWith } from '../services.ts'
 import { type SeedRow, seedMissing } from '../sync/seed-missing.ts'

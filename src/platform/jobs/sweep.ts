@@ -1,4 +1,4 @@
-/** `mintonce sweep`. */
+/** `mintonce sweep`: syncs all releases and publishes their CAs, once. */
 
 import { formatColumns } from '../../core/columns.ts'
 import { type Swept, sweepOnce } from '../sweep-once.ts'
@@ -7,7 +7,7 @@ import type { AnchorSweepReport } from '../trust-anchor/sweep.ts'
 import { adviseOutsidePod, describeFailure, type JobOutput } from './output.ts'
 
 interface SweepCommandOptions extends JobOutput {
-  /** A terminal gets a table; anything else gets one line of JSON. */
+  /** Whether the output goes to a terminal. A terminal gets a table; anything else gets one line of JSON. */
   readonly isTerminal: boolean
   /** Whether the pod's ServiceAccount is used instead of a kubeconfig. */
   readonly isPod: boolean

@@ -27,10 +27,12 @@ printf '[client]\\npassword=%s\\n' "$given" | {
 export const CLIENT_COMMAND: readonly string[] = ['sh', '-c', SCRIPT]
 
 const LOGIN = 'SELECT CURRENT_USER();'
-/** Proves that the server answered. Exit code 0 alone does not. */
+/** The expected output of `LOGIN`. It proves that the server answered, which exit code 0 alone does not. */
 const LOGGED_IN = /^root@\S+\s*$/
 
-/** Changes every `root` that has a password, for any host. The engine's logs can see only the hash. */
+/**
+ * Returns the SQL that changes every `root` that has a password, for any host. The engine's logs can see only the hash.
+ */
 const alterTo = (hash: string): string => `SET @alter = (
   SELECT CONCAT('ALTER USER ', GROUP_CONCAT(QUOTE(User), '@', QUOTE(Host), ' IDENTIFIED BY PASSWORD ''${hash}'''))
   FROM mysql.global_priv
@@ -79,7 +81,10 @@ const DENIED = 'access denied'
 
 const isDenied = (problem: Result<string | undefined>): boolean => problem.ok && problem.value === DENIED
 
-/** Undefined on success. Reports only the error number, because the message may quote a statement. */
+/**
+ * Describes why the client failed, or returns undefined on success. Reports the error's number but not its message,
+ * which may quote a statement.
+ */
 function problemOf({ exitCode, stdout, stderr }: ExecAnswer, expected?: RegExp): string | undefined {
   if (exitCode === 0) {
     return expected?.test(stdout) === false ? 'the mariadb client printed unexpected output' : undefined
@@ -103,7 +108,10 @@ function isMember({ metadata: { name, ownerReferences } }: Pod, release: string)
 const isStatefulSet = (owner: OwnerReference, name: string): boolean =>
   owner.apiVersion === 'apps/v1' && owner.kind === 'StatefulSet' && owner.name === name
 
-/** The operator sets the role label once a pod is ready. A standalone pod may not have it. */
+/**
+ * Returns the name of the only primary pod. If no pod has a role label, a single pod counts as the primary:
+ * mariadb-operator sets the label once a pod is ready, and a standalone pod may not have it.
+ */
 function primaryOf(pods: readonly Pod[]): string | undefined {
   const roleOf = ({ metadata }: Pod) => textAt(metadata.labels, ROLE_LABEL)
   const primaries = pods.filter((pod) => roleOf(pod) === 'primary')

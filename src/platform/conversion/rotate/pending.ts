@@ -22,12 +22,12 @@ export interface Pending {
 /** The Secret that holds the pending passwords, in the platform's namespace. */
 export const pendingNameOf = (releaseUid: string): string => `credential-rotation-${releaseUid}`
 
-/** Holds all accounts, as JSON. */
+/** The key of the pending Secret that holds all accounts, as JSON. */
 const KEY = 'rotation'
-/** Tells an administrator which release the Secret belongs to. */
+/** The annotation that tells an administrator which release the Secret belongs to. */
 const ROTATION_OF = 'credentials.cozystack.io/rotation-of'
 
-/** Undefined if no rotation is in progress. */
+/** Reads the pending passwords of a release. Returns undefined if no rotation is in progress. */
 export async function readPending(
   { kube, platformNamespace }: ConvertServices,
   release: HelmRelease,
@@ -95,7 +95,7 @@ export async function deletePending(
  */
 const ROTATED = 'credentials.cozystack.io/rotated'
 
-/** A malformed annotation counts as empty. */
+/** Reads the `ROTATED` annotation, as a map by username. A malformed annotation counts as empty. */
 export function rotatedIn(legacy: StoredSecret | undefined): Map<string, string> {
   const marks = parseJson(textAt(legacy?.metadata.annotations, ROTATED) ?? '')
   return new Map(Object.entries(isObject(marks) ? marks : {}).map(([username, by]) => [username, String(by)]))

@@ -38,13 +38,16 @@ interface Rotation extends ConvertedTarget, Watch {
   readonly recorded: RecordedRelease
 }
 
-/** `usernames` lists the accounts that this run rotated. */
+/** The result of a rotation. `usernames` lists the accounts that this run rotated. */
 type Rotated = { readonly is: 'rotated'; readonly usernames: readonly string[] } | Stopped
 
-/** Undefined means that the release changed in the meantime, and the round must be repeated. */
+/**
+ * The result of one round. Undefined means that the release changed in the meantime, or that no account is due any
+ * more, and the round must be repeated.
+ */
 type Round = Result<Rotated | undefined>
 
-/** Someone may resume the release during a rotation, which starts a new round. */
+/** The most rounds of one rotation. Someone may resume the release during a rotation, which starts a new round. */
 const MAX_ROUNDS = 5
 
 /** Each platform account's rotator, if it has one, by username. */

@@ -9,13 +9,13 @@ type Rotator =
   | { readonly by: 'upgrade' }
 
 /**
- * The probes of mariadb-operator 25.10.2 log in as root with the password that the container was started with
- * (`pkg/builder/container_builder.go`).
+ * The side effect of a new root password. The probes of mariadb-operator 25.10.2 log in as root with the password that
+ * the container was started with (`pkg/builder/container_builder.go`).
  */
 const MARIADB_RESTARTS =
   'the probes of its pods still use the old one, so the database restarts within minutes; with replication or Galera, delete its pods one after the other (docs/platform/converting-applications.md)'
 
-/** By application kind and username. */
+/** The supported rotators, by application kind and username. */
 const ROTATORS: ReadonlyMap<string, Rotator> = new Map<string, Rotator>([
   ['MariaDB/root', { by: 'exec', change: changeMariadbRoot, sideEffect: MARIADB_RESTARTS }],
   ['ClickHouse/backup', { by: 'upgrade' }],

@@ -7,7 +7,7 @@ import { hasLanded } from '../../sync/release-state.ts'
 import { type ConvertServices, isTransient, MAX_CONFLICTS } from '../services.ts'
 import { type Skip, skipRelease } from '../skip-causes.ts'
 
-/** Marks a suspension as ours. The value is its start, RFC 3339. */
+/** The annotation that marks a suspension as ours. The value is its start, RFC 3339. */
 const MARK = 'credentials.cozystack.io/suspended-for-rotation'
 
 export const isMarked = ({ metadata }: HelmRelease): boolean =>
@@ -25,7 +25,7 @@ export const stayedSuspended = (release: HelmRelease, suspended: HelmRelease): b
 
 export interface Watch {
   readonly release: HelmRelease
-  /** Milliseconds since the epoch. */
+  /** When to stop waiting, in milliseconds since the epoch. */
   readonly deadline: number
   /** Stops waiting, but does not cancel a call in progress. */
   readonly signal: AbortSignal
@@ -35,7 +35,7 @@ export interface Watch {
 export type Stopped =
   { readonly is: 'skipped'; readonly skip: Skip } | { readonly is: 'gone' | 'interrupted' }
 
-/** `why` must not contain a password. */
+/** Returns the result that stops a rotation with a `RotationFailed` skip. `why` must not contain a password. */
 export const rotationFailed = ({ release }: Watch, why: string): Result<Stopped> =>
   ok({ is: 'skipped', skip: skipRelease('RotationFailed', release.metadata.name, why) })
 
@@ -118,7 +118,7 @@ export async function resumeAndUpgrade(
   })
 }
 
-/** Flux handles each token only once. */
+/** Returns a new value for Flux's reconcile annotations, because Flux handles each value only once. */
 function uniqueToken({ deps }: ConvertServices): string {
   const random = Array.from(deps.randomBytes(4), (byte) => byte.toString(16).padStart(2, '0')).join('')
   return `${toTimestamp(deps.now())}-${random}`
@@ -131,7 +131,7 @@ function revisionOf({ status }: HelmRelease): number {
 }
 
 const POLL_MS = 2_000
-/** Allows for a restart of the API server. */
+/** The number of consecutive failed reads that ends a wait. It allows for a restart of the API server. */
 const MAX_FAILED_IN_A_ROW = 5
 
 /** Polls a release until `step` returns true or fails. The last poll is at or after the timeout. */
@@ -167,7 +167,7 @@ async function waitFor(
 export const readAgain = ({ kube }: ConvertServices, { metadata }: HelmRelease) =>
   kube.getHelmRelease(metadata.namespace ?? '', metadata.name)
 
-/** Returns undefined on a conflict. */
+/** Patches the release and returns the result, or undefined on a conflict. */
 async function tryPatch(
   { conversionKube }: ConvertServices,
   release: HelmRelease,
@@ -184,7 +184,10 @@ const unsuspend = (release: HelmRelease): readonly JsonPatchOperation[] => [
   { op: 'remove', path: annotationPath(MARK) },
 ]
 
-/** JSON Patch cannot add to a map that does not exist (RFC 6902, section 4.1). */
+/**
+ * Returns the operations that add annotations. If there are none yet, it adds the whole map, because JSON Patch cannot
+ * add to a map that does not exist (RFC 6902, section 4.1).
+ */
 const annotate = (
   { metadata }: HelmRelease,
   added: Readonly<Record<string, string>>,
