@@ -4,7 +4,7 @@ import { containsKey, hasKeyMarker } from './private-key.ts'
 import { type CertificateFacts, readCertificate } from './x509.ts'
 
 interface Publishable {
-  /** Only CERTIFICATE blocks, in source order: 64 columns, LF, a final newline. */
+  /** The PEM to publish. It has only CERTIFICATE blocks, in source order: 64 columns, LF, a final newline. */
   readonly pem: string
   readonly certificates: readonly CertificateFacts[]
 }
@@ -14,13 +14,18 @@ export type Rejection =
   | { readonly is: 'private-key' }
   /** The value is empty or only white space. */
   | { readonly is: 'blank' }
-  /** `why` explains what to do. It never quotes the value. */
+  /**
+   * The value is not a valid certificate bundle, or is too long. `why` explains what to do. It never quotes the value.
+   */
   | { readonly is: 'invalid'; readonly why: string }
 
 export type Published =
   { readonly ok: true; readonly value: Publishable } | { readonly ok: false; readonly failure: Rejection }
 
-/** `MaxSecretSize` in `k8s.io/api/core/v1`. The output is checked too: wrapping lines can make it longer. */
+/**
+ * The size limit of a Secret (`MaxSecretSize` in `k8s.io/api/core/v1`). The output is checked too, because wrapping
+ * lines can make it longer.
+ */
 const MAX_BYTES = 1024 * 1024
 const TOO_LONG =
   'it is longer than the 1 MiB that a Secret holds: leave only the authorities that sign for this release'

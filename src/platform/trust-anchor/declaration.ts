@@ -4,9 +4,9 @@ import type { ObjectMeta, StoredSecret, TenantProjection } from '../../k8s/objec
 import { DEFAULT_KEY, targetName } from './names.ts'
 import { isPublishedFor } from './target.ts'
 
-/** On a TenantProjection: the name of its HelmRelease. */
+/** The label of a TenantProjection that names its HelmRelease. */
 export const RELEASE_LABEL = 'helm.toolkit.fluxcd.io/name'
-/** On a source Secret: asks for it to be published. */
+/** The label with which a source Secret asks to be published. */
 export const PUBLISH_LABEL = 'internal.cozystack.io/publish-ca-cert'
 export const PUBLISH_RELEASE_LABEL = 'internal.cozystack.io/publish-ca-cert-release'
 const PUBLISH_KEY_ANNOTATION = 'internal.cozystack.io/publish-ca-cert-key'
@@ -30,9 +30,12 @@ export interface Source {
 
 /** What a declaration asks for. */
 export interface AnchorClaim {
-  /** Undefined when the release label is missing or invalid. */
+  /** The name of the HelmRelease. Undefined when the release label is missing or invalid. */
   readonly release: string | undefined
-  /** Only a single source can be published, but any source overrides the weaker declarations. */
+  /**
+   * The Secret keys that it asks to publish. Only a single source can be published, but any source overrides the weaker
+   * declarations.
+   */
   readonly sources: readonly Source[]
   /** `spec.projections` is malformed, for example because the CRD lost its schema. */
   readonly isMalformed?: boolean
@@ -64,7 +67,10 @@ export function labelClaim(secret: StoredSecret): AnchorClaim | undefined {
   return { release, sources: [{ name, key: keyAt(annotations, PUBLISH_KEY_ANNOTATION) }] }
 }
 
-/** Trims the key, as Cozystack does (`api/internalapi/v1alpha1/tenantprojection_types.go`). */
+/**
+ * Reads the name of a Secret key, or returns the default if it is missing or blank. Trims it, as Cozystack does
+ * (`api/internalapi/v1alpha1/tenantprojection_types.go`).
+ */
 const keyAt = (object: unknown, field: string): string => textAt(object, field)?.trim() || DEFAULT_KEY
 
 function releaseAt({ labels }: ObjectMeta, label: string): string | undefined {
@@ -75,6 +81,5 @@ function releaseAt({ labels }: ObjectMeta, label: string): string | undefined {
 export const asksForCa = ({ release, sources }: AnchorClaim): boolean =>
   release !== undefined && sources.length > 0
 
-/** False while the object is being deleted. */
 export const isNotDeleting = ({ metadata }: { readonly metadata: ObjectMeta }): boolean =>
   metadata.deletionTimestamp === undefined

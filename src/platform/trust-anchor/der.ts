@@ -32,7 +32,10 @@ export function fieldAt(bytes: Uint8Array, at: number): DerElement {
   return { tag: bytes[at], content: bytes.subarray(start, start + length), start, end: start + length }
 }
 
-/** More than any certificate has. Bounds the memory that a crafted one can take. */
+/**
+ * The most fields to read inside one field. It is more than any certificate has, and bounds the memory that a crafted
+ * one can take.
+ */
 const MAX_CHILDREN = 1000
 const MAX_DEPTH = 32
 

@@ -47,7 +47,10 @@ export function certificateEvents(
   return events
 }
 
-/** Label and name declarations have no status, so they report changes and problems on the HelmRelease. */
+/**
+ * Returns the Event that reports a change or a problem on the HelmRelease, if one is needed. Label and name
+ * declarations have no status to report it in.
+ */
 export function releaseEvent(
   release: HelmRelease,
   done: AnchorVerdict,

@@ -36,10 +36,10 @@ export interface Listed extends AnchorDeclaration, AnchorClaim {
 
 type List = Result<readonly Listed[]>
 type Found = Result<readonly AnchorDeclaration[]>
-/** Undefined stands for all namespaces. */
+/** A scope whose namespace may be undefined, which stands for all namespaces. */
 type AnyScope = Scope<string | undefined>
 
-/** A release with a longer name matches no label. */
+/** The maximum length of a label value. A release with a longer name matches no label. */
 const MAX_LABEL_VALUE = 63
 const CONCURRENCY = 4
 
@@ -104,7 +104,7 @@ export async function listFallbacks(scope: AnyScope, projections: readonly Liste
   return ok(found)
 }
 
-/** A missing CRD counts as a missing release. */
+/** Reads a HelmRelease in the scope's namespace. A missing CRD counts as a missing release. */
 export async function getRelease(scope: Scope, name: string): Promise<Result<HelmRelease | undefined>> {
   const found = await scope.kube.getHelmRelease(scope.namespace, name, scope.options)
   return isNotServed(found) ? ok(undefined) : found
@@ -117,7 +117,10 @@ export const kindOf = (release: HelmRelease | undefined): string =>
 export interface Changes {
   readonly secrets: Set<string>
   projectionChanged?: boolean
-  /** The release of a deleted TenantProjection is no longer known. */
+  /**
+   * Whether a TenantProjection was deleted. Its release is no longer known, so all label and name declarations are
+   * checked.
+   */
   projectionDeleted?: boolean
 }
 

@@ -2,7 +2,10 @@ import { isDataKey, isDnsSubdomain } from '../../k8s/names.ts'
 
 const SUFFIX = '.tenant-ca'
 
-/** Operators do not generate names with a dot, so this one cannot collide by accident. */
+/**
+ * Returns the name of the target, the Secret in which a release's CA is published. Operators do not generate names with
+ * a dot, so this one cannot collide by accident.
+ */
 export const targetName = (release: string): string => `${release}${SUFFIX}`
 
 /** The inverse of `targetName`. Undefined for any other name. */
@@ -15,13 +18,13 @@ export interface NameRule {
   readonly key: string
 }
 
-/** By application kind. */
+/** The table of names: where the operator keeps its CA, by application kind. */
 export type AnchorNames = ReadonlyMap<string, NameRule>
 
 export const DEFAULT_KEY = 'ca.crt'
 
 const RELEASE = '{release}'
-/** The first would match every Secret, and the second is the target itself. */
+/** The patterns that cannot be a source. The first would match every Secret, and the second is the target itself. */
 const NO_SOURCES: ReadonlySet<string> = new Set([RELEASE, targetName(RELEASE)])
 
 export function nameRuleOf(source: unknown, key: unknown = DEFAULT_KEY): NameRule | undefined {

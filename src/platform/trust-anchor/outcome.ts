@@ -26,18 +26,24 @@ export type AnchorReason =
 export type AnchorOutcome =
   /** The declaration does not exist. */
   | { readonly is: 'absent' }
-  /** `ready`: the CA is published, or nothing was asked for. */
+  /** The declaration was reconciled. `ready` means that the CA is published, or that nothing was asked for. */
   | ({ readonly is: 'done'; readonly ready: boolean } & Pick<AnchorVerdict, 'reason' | 'message' | 'wrote'>)
 
 /** The result of one attempt to publish. */
 export interface AnchorVerdict {
   readonly reason: AnchorReason
-  /** Names and counts only, never Secret data. Stable, so that an unchanged state causes no write. */
+  /**
+   * The message of the Ready condition or the Event. It has names and counts, never Secret data. It is stable, so that
+   * an unchanged state causes no write.
+   */
   readonly message: string
   /** Whether a Secret was created, updated or deleted. A status does not count. */
   readonly wrote: boolean
   readonly events: readonly KubeEvent[]
-  /** Returned to the caller once the verdict is reported, so that it retries. */
+  /**
+   * The failure of a rejected write. It is returned to the caller once the verdict is reported, so that the caller
+   * retries.
+   */
   readonly failure?: Failure
 }
 

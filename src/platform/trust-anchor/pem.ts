@@ -19,7 +19,7 @@ const MARKER =
 const isBlank = (text: string): boolean => /^[ \t\v\f]*$/.test(text)
 const isExactly = (line: string, marker: string): boolean =>
   line.startsWith(marker) && isBlank(line.slice(marker.length))
-/** Concatenated files can have one at the start of any line. */
+/** Matches a UTF-8 byte order mark. Concatenated files can have one at the start of any line. */
 const BYTE_ORDER_MARK = /^\u00ef\u00bb\u00bf/
 
 /**
@@ -58,7 +58,10 @@ function indexFrom(lines: readonly string[], from: number, is: (line: string) =>
   return lines.length
 }
 
-/** Ignores white space, but requires canonical base64 (RFC 4648, section 3.5). */
+/**
+ * Decodes the body of a block, or returns undefined if it is invalid. Ignores white space, but requires canonical
+ * base64 (RFC 4648, section 3.5).
+ */
 function decoded(body: readonly string[]): Uint8Array | undefined {
   const base64 = body.join('').replace(/[ \t\v\f]+/g, '')
   const bytes = base64 === '' ? undefined : fromBase64(base64)
@@ -98,7 +101,7 @@ function whyNoBegin(line: string): string {
     : 'is not a CERTIFICATE: leave only certificates'
 }
 
-/** `line` is the next line with dashes, if there is one. */
+/** Explains why a block has no valid END line. `line` is the next line with dashes, if there is one. */
 function whyNoEnd(line: string | undefined): string {
   if (line === undefined) return 'has no end: it may have been cut off'
   if (/^[ \t]*-+[ \t]*begin/i.test(line)) return 'has no end before the next one begins'
@@ -114,9 +117,9 @@ const whyNoBase64 = (body: readonly string[]): string =>
 
 const DER = 'it is binary (DER), not PEM: convert it with `openssl x509 -inform der -in FILE`'
 
-/** A PFX begins with version 3 (RFC 7292, section 4). */
+/** The first field of a PKCS #12 file: version 3 (RFC 7292, section 4). */
 const PKCS12_VERSION = '\x02\x01\x03'
-/** 1.2.840.113549.1.7.2, signedData: RFC 2315, section 14. */
+/** The encoded OID 1.2.840.113549.1.7.2, signedData: RFC 2315, section 14. */
 const PKCS7_SIGNED_DATA = '\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x07\x02'
 const JAVA_KEYSTORE = '\xfe\xed\xfe\xed'
 const BYTE_ORDER_MARKS: readonly string[] = ['\xff\xfe', '\xfe\xff']
@@ -161,10 +164,10 @@ function fromBase64Text(text: string): string | undefined {
   return bytes && byteText(bytes)
 }
 
-/** Stays below the limit on a call's arguments. */
+/** The number of bytes to convert at a time, which stays below the limit on a call's arguments. */
 const CHUNK = 4096
 
-/** One character per byte, so that a regular expression can search binary data. */
+/** Converts bytes to a string with one character per byte, so that a regular expression can search binary data. */
 export function byteText(bytes: Uint8Array): string {
   let text = ''
   // TextDecoder's latin1 is really windows-1252, which changes some bytes.

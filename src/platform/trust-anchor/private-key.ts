@@ -2,7 +2,10 @@ import { fromBase64 } from '../../core/text.ts'
 import { type DerElement, fieldsAt, INTEGER, isInteger, OCTET_STRING, SEQUENCE } from './der.ts'
 import { byteText } from './pem.ts'
 
-/** Allows for the remains of an escaped space (`%20`, `&nbsp;`) between the last two words. */
+/**
+ * Matches the BEGIN line of a private key, once `hasKeyMarker` has normalized it. Allows for the remains of an escaped
+ * space (`%20`, `&nbsp;`) between the last two words.
+ */
 const MARKER = /---BEGIN[A-Z0-9]*?PRIVATE[ABCNPSUX0-9]{0,9}KEY/i
 
 /** Finds the BEGIN line of a private key, even if an editor or an encoding has mangled it. */
@@ -16,7 +19,7 @@ export const hasKeyMarker = (bytes: Uint8Array): boolean =>
       .replace(/[^A-Za-z0-9-]+/g, ''),
   )
 
-/** More deeply nested base64 has no legitimate use, and is treated as a key. */
+/** The most layers of base64 to decode. More deeply nested base64 has no legitimate use, and is treated as a key. */
 const MAX_DEPTH = 10
 
 /** Finds a key marker or an unencrypted DER key at any offset, including inside base64. */
@@ -34,10 +37,13 @@ export function containsKey(bytes: Uint8Array, depth = 0): boolean {
 const decoded = (run: string): Uint8Array =>
   fromBase64(run.length % 4 === 1 ? run.slice(0, -1) : run) ?? new Uint8Array()
 
-/** In bytes. secp112r1 has the shortest key of any named curve. */
+/** The length of the shortest private key, in bytes. secp112r1 has the shortest key of any named curve. */
 const SHORTEST_KEY = 14
 
-/** Keys start with version 0 or 1. So do some parts of a certificate, but their next fields differ. */
+/**
+ * Whether the first fields of a SEQUENCE are those of a PKCS #8, RSA, DSA or SEC 1 private key. Keys start with version
+ * 0 or 1. So do some parts of a certificate, but their next fields differ.
+ */
 function isKey([version, second, third]: readonly DerElement[]): boolean {
   if (!isInteger(version, 0) && !isInteger(version, 1)) return false
   const isLong = (second?.content.length ?? 0) >= SHORTEST_KEY

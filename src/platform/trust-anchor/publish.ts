@@ -32,7 +32,10 @@ import {
 interface Wanted extends Pick<Desired, 'release' | 'owner'> {
   readonly application: Application | undefined
   readonly source: Source
-  /** Must be read before the source, so that a concurrent write of a newer CA makes ours conflict. */
+  /**
+   * The published Secret, if it exists. It must be read before the source, so that a concurrent write of a newer CA
+   * makes ours conflict.
+   */
   readonly target: StoredSecret | undefined
 }
 
@@ -77,7 +80,7 @@ const bytesAt = ({ data }: StoredSecret, key: string) =>
 
 function rejected(source: StoredSecret, key: string, rejection: Rejection): AnchorVerdict {
   const value = `key ${key} of Secret ${source.metadata.name}`
-  // No Event: the operator has yet to fill it.
+  // A blank value gets no Event, because the operator has yet to fill it in.
   if (rejection.is === 'blank') return verdict('SourceNotReady', `${value} is empty`)
   const reject = (reason: string, note: string) =>
     verdict('SourceRejected', `${note}; any published CA is unchanged`, [secretEvent(source, reason, note)])
@@ -179,7 +182,7 @@ function written(
   return ok({ ...done, wrote: true })
 }
 
-/** `load` uses the cache of definitions, and `read` bypasses it. */
+/** How to get the definitions: `load` uses the cache of definitions, and `read` bypasses it. */
 type Lookup = 'load' | 'read'
 
 /** `spec.secrets` in the application's definition. Undefined without a definition. */
@@ -194,7 +197,7 @@ async function readSelectors(
   return ok(definitions.value.secretsOf(application.kind))
 }
 
-/** Empty without a definition. */
+/** Returns the digest of `spec.secrets` in the application's definition. Empty without a definition. */
 async function selectorsDigest(
   scope: Scope,
   application: Application | undefined,

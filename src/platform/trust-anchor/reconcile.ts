@@ -25,7 +25,7 @@ import { publish, withdraw } from './publish.ts'
 import type { AnchorServices, Scope } from './services.ts'
 import { withStatus } from './status.ts'
 
-/** A lost race starts a new round, which reads everything again. */
+/** The most rounds of one reconciliation. A lost race starts a new round, which reads everything again. */
 const MAX_ROUNDS = 5
 const RACED: readonly Failure['reason'][] = ['kube_conflict', 'kube_exists', 'kube_absent']
 
@@ -35,7 +35,10 @@ interface Attempt extends AnchorVerdict {
   readonly helmRelease?: HelmRelease
 }
 
-/** Each returns undefined if the object does not exist or declares nothing. */
+/**
+ * The function that makes one attempt to publish, for each kind of declaration. Each returns undefined if the object
+ * does not exist or declares nothing.
+ */
 const ATTEMPTS = { projection: byProjection, label: byLabel, name: byName }
 
 /**
@@ -66,11 +69,14 @@ export async function reconcile(
   return fail({ reason: 'kube_conflict' })
 }
 
-/** For sweeps and hints, where no caller sees the failure. */
+/**
+ * Reconciles a declaration and logs any failure. Sweeps and hints use it, because their callers do not see each
+ * failure.
+ */
 export const reconcileAndLog: typeof reconcile = async (services, { method, namespace, name }, options) => {
   const done = await reconcile(services, { method, namespace, name }, options)
   if (!done.ok)
-    // `leg` is the released name of the field.
+    // The log field for the method is called `leg`, because released versions use that name.
     services.deps.log('warn', 'anchor_failed', { leg: method, namespace, name, failure: done.failure.reason })
   return done
 }
@@ -222,5 +228,5 @@ const getSecret = ({ kube, namespace, options }: Scope, name: string) =>
 const superseded = (by: string, release: string): AnchorVerdict =>
   verdict('Superseded', `${by} says which CA of HelmRelease ${release} is published`)
 
-/** Sorted, so that every replica writes the same message. */
+/** Lists the names for a message. They are sorted, so that every replica writes the same message. */
 const namesOf = (rivals: readonly Listed[]): string => shortList(rivals.map(({ name }) => name).toSorted())

@@ -28,13 +28,16 @@ const writeExpression = (expression: unknown): string =>
     ['values', writeTexts(own(expression, 'values'))],
   ])
 
-/** Go sorts a map's keys as text. A JavaScript object would put those that look like numbers first. */
+/**
+ * Serializes labels with their keys sorted as text, as Go does. A JavaScript object would put those that look like
+ * numbers first.
+ */
 function writeLabels(labels: unknown): string | undefined {
   const keys = isObject(labels) ? Object.keys(labels).sort() : []
   return keys.length === 0 ? undefined : writeObject(keys.map((key) => [key, writeText(textAt(labels, key))]))
 }
 
-/** Each field has a name, and its JSON unless it is omitted. */
+/** Serializes an object from pairs of a name and its JSON. Omits the fields whose JSON is undefined. */
 function writeObject(fields: readonly (readonly [string, string | undefined])[]): string {
   const present = fields.filter(([, json]) => json !== undefined)
   return `{${present.map(([name, json]) => `${writeText(name)}:${json}`).join(',')}}`
@@ -45,7 +48,7 @@ const writeList = <T>(list: unknown, writeItem: (item: T) => string): string | u
 
 const writeTexts = (list: unknown): string | undefined => writeList(textsOf(list), writeText)
 
-/** Go also escapes the characters that are special in HTML, and the two Unicode separators. */
+/** Serializes a string as Go does, which also escapes `<`, `>`, `&` and the two Unicode separators. */
 const writeText = (text = ''): string =>
   JSON.stringify(text).replace(
     /[<>&\u2028\u2029]/g,

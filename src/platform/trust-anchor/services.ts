@@ -7,7 +7,7 @@ import type { AnchorNames } from './names.ts'
 
 /** The optional methods to declare a source. TenantProjections are always enabled. */
 export interface AnchorSettings {
-  /** Labels on the source Secret. */
+  /** Whether a Secret can declare itself as a source with labels. */
   readonly labels: boolean
   /** The names of the operators' CA Secrets. Empty when disabled. */
   readonly names: AnchorNames
@@ -30,7 +30,7 @@ export interface AnchorServices {
   >
   readonly definitions: Pick<DefinitionLookup, 'load' | 'read'>
   readonly deps: Pick<Deps, 'log'>
-  /** Best effort, sent after the response. */
+  /** Sends an Event. It is best effort, and does not delay the response. */
   readonly emit: (event: KubeEvent) => void
   readonly settings: AnchorSettings
 }

@@ -4,7 +4,7 @@ import type { TenantProjection } from '../../k8s/objects.ts'
 import { type AnchorVerdict, isReady } from './outcome.ts'
 
 const READY = 'Ready'
-/** Must match the field manager in `src/k8s/resource.ts`. */
+/** The name under which `managedFields` lists our writes. It must match the field manager in `src/k8s/resource.ts`. */
 const FIELD_MANAGER = 'mintonce'
 
 /**

@@ -8,11 +8,11 @@ import type { AnchorServices } from './services.ts'
 
 export interface AnchorSweepReport {
   readonly declarations: number
-  /** Declarations whose CA is published. */
+  /** Declarations whose CA is published, or that ask for none. */
   readonly ready: number
   /** Declarations whose Secret was created, updated or deleted. */
   readonly written: number
-  /** Each failure is also logged. */
+  /** Declarations that could not be reconciled. Each failure is also logged. */
   readonly failures: number
 }
 

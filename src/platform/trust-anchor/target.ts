@@ -5,21 +5,21 @@ import { PROJECTION_KIND, RELEASE_KIND } from '../../k8s/resource.ts'
 import { targetName } from './names.ts'
 
 // The names that Cozystack's controller uses (`cozystack/cozystack`, `api/internalapi/v1alpha1`).
-/** Definitions select this label to show the Secret to tenants. */
+/** The label that definitions select to show the Secret to tenants. */
 export const TENANT_CA_LABEL = 'internal.cozystack.io/tenant-ca'
 const COPY_LABEL = 'internal.cozystack.io/ca-cert-copy'
 const SOURCE_ANNOTATION = 'internal.cozystack.io/ca-cert-source'
 const SELECTORS_ANNOTATION = 'internal.cozystack.io/ca-cert-selectors'
-/** The platform's admission webhook skips objects with this label. */
+/** The label that marks an object as handled by the platform's admission webhook, which then skips it. */
 const MANAGED_LABEL = 'internal.cozystack.io/managed-by-cozystack'
-/** The decision of that webhook. */
+/** The label in which that webhook records whether tenants can see the object. */
 const SHOWN_LABEL = 'internal.cozystack.io/tenantresource'
 
-/** The target is the Secret that we publish. This is its only key. */
+/** The only key of the target, which is the Secret that we publish. */
 export const CA_KEY = 'ca.crt'
 export const CA_TYPE = 'Opaque'
 
-/** The target is garbage-collected with its owner. */
+/** The owner of the target. The target is garbage-collected with it. */
 type Owner = Pick<OwnerReference, 'apiVersion' | 'kind' | 'name' | 'uid'>
 
 export interface Desired {
@@ -33,8 +33,8 @@ export interface Desired {
 }
 
 /**
- * Compares type and owner, not labels, which any writer of Secrets can set. Ignores the UID, so that a
- * recreated owner takes over its old target.
+ * Whether the Secret is a target of this owner. Compares type and owner, not labels, which any writer of Secrets can
+ * set. Ignores the UID, so that a recreated owner takes over its old target.
  */
 export const isOwnedBy = (
   { type, metadata }: StoredSecret,

@@ -19,8 +19,8 @@ export interface CertificateFacts {
 }
 
 /**
- * Undefined unless the bytes are exactly one well-formed certificate. The runtime's TLS library parses it, but OpenSSL
- * tolerates mistakes that stricter clients reject, so the structure is checked first.
+ * Parses a certificate. Returns undefined unless the bytes are exactly one well-formed certificate. The runtime's TLS
+ * library parses it, but OpenSSL tolerates mistakes that stricter clients reject, so the structure is checked first.
  */
 export async function readCertificate(der: Uint8Array): Promise<CertificateFacts | undefined> {
   const certificate = fieldAt(der, 0)
@@ -48,7 +48,10 @@ export async function readCertificate(der: Uint8Array): Promise<CertificateFacts
 const isSame = (a?: DerElement, b?: DerElement): boolean =>
   a !== undefined && b !== undefined && byteText(a.content) === byteText(b.content)
 
-/** RFC 5280, section 4.1.2.5: UTC, to the second. Two-digit years start at 1950. */
+/**
+ * Parses a validity time into epoch milliseconds. It must be in UTC, to the second, and two-digit years start at 1950
+ * (RFC 5280, section 4.1.2.5).
+ */
 function timeOf({ tag, content }: DerElement): number | undefined {
   const text = byteText(content)
   const digits = tag === UTC_TIME ? `${text < '50' ? '20' : '19'}${text}` : text
@@ -95,12 +98,15 @@ function listOf(tag: number, item: Shape, minimum = 1): Shape {
 }
 
 const [BOOLEAN, BIT_STRING, NULL, OID, UTC_TIME, GENERALIZED_TIME, SET] = [1, 3, 5, 6, 0x17, 0x18, 0x31]
-/** SLH-DSA-256f has the longest signature (FIPS 205, table 2). */
+/** The length of the longest signature, that of SLH-DSA-256f (FIPS 205, table 2). */
 const MAX_SIGNATURE_BYTES = 49_856
 
 // The grammar of RFC 5280, section 4.1.
 const ALGORITHM = struct(SEQUENCE, tagged(OID), { optional: tagged(NULL, OID, SEQUENCE) })
-/** DirectoryString, NumericString and IA5String. OpenSSL and BoringSSL disagree about other types. */
+/**
+ * The string types allowed in a name: DirectoryString, NumericString and IA5String. OpenSSL and BoringSSL disagree
+ * about other types.
+ */
 const TEXT = tagged(0x0c, 0x12, 0x13, 0x14, 0x16, 0x1c, 0x1e)
 const NAME = listOf(SEQUENCE, listOf(SET, struct(SEQUENCE, tagged(OID), TEXT)), 0)
 const TIME = tagged(UTC_TIME, GENERALIZED_TIME)
