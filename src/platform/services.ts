@@ -20,7 +20,7 @@ export interface PlatformServices extends Services {
   readonly sweep: (services: SyncServices, options: SweepOptions) => Promise<Result<unknown>>
   /** The enabled ways to declare a CA. Undefined if trust anchors are off. */
   readonly anchors: AnchorSettings | undefined
-  /** Undefined if no senders of events or ticks are configured. */
+  /** Authenticates the sender of an event or a tick. Undefined if no senders are configured. */
   readonly eventSender: AuthenticateSender | undefined
   /** The keys that Flux may sign notifications with. Empty if the hook is disabled. */
   readonly fluxKeys: readonly string[]

@@ -13,7 +13,7 @@ interface Options {
 
 export interface Swept {
   readonly sweep: SweepReport
-  /** Undefined if trust anchors are off. */
+  /** The report on the published CAs. Undefined if trust anchors are off. */
   readonly anchors: AnchorSweepReport | undefined
 }
 

@@ -9,17 +9,20 @@ import { rejectedByEngine } from '../../engines/index.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'
 import type { NameProblem } from './release-accounts.ts'
 
-/** Flux replaces the end of a longer name with a hash (helm-controller, `ShortenName`). */
+/**
+ * The longest release name that Flux keeps as it is. Flux replaces the end of a longer name with a hash
+ * (helm-controller, `ShortenName`).
+ */
 const MAX_RELEASE_NAME = 53
 
-/** Helm's `lower` turns these two into ASCII letters. `toAccountName` turns them into dashes. */
+/** Matches the two non-ASCII characters that Helm's `lower` turns into ASCII letters, but `toAccountName` into dashes. */
 const LOWERS_TO_ASCII = /[\u0130\u212a]/
 
 const UNLESS = "if the chart does find them, set chartNamesSecrets in the definition's spec.credentials"
 
 /**
- * Why passwords of these accounts would not reach the engine. A problem without usernames affects all of them. The
- * accounts stay declared, so they keep their Secrets and their `valuesFrom` entries.
+ * Returns the reasons why passwords of these accounts might not reach the engine. A problem without usernames affects
+ * all of them. The accounts stay declared, so they keep their Secrets and their `valuesFrom` entries.
  */
 export function findChartNameProblems(
   rules: CredentialRules,
@@ -39,7 +42,11 @@ export function findChartNameProblems(
   return [...dotted(release), ...rejected, ...doubts.map((doubt) => ({ ...doubt, dependsOnChart: true }))]
 }
 
-/** Most charts look for `<.Release.Name>.<account>.account` where they are installed. The Secret follows the HelmRelease. */
+/**
+ * Finds the fields that make Flux install the release under another name, or in another namespace or cluster. Most
+ * charts look for `<.Release.Name>.<account>.account` where they are installed, but the Secret is named after the
+ * HelmRelease and stored in its namespace.
+ */
 export function findPlacementProblems({
   metadata: { name, namespace },
   spec,
@@ -89,7 +96,10 @@ const misspelled = (usernames: ReadonlySet<string>): readonly NameProblem[] =>
       ),
     }))
 
-/** Most charts render one user for each list entry, and two of the same name conflict. */
+/**
+ * Finds the usernames that an account source lists twice. Most charts render one user for each list entry, and two of
+ * the same name conflict.
+ */
 function repeated(
   { sources, schema }: CredentialRules,
   { spec }: HelmRelease,

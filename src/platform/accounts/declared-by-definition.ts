@@ -21,7 +21,10 @@ export interface CredentialInRelease extends ReleaseWithRules {
   readonly application: Application
 }
 
-/** Minting requires a declared account. Revoking requires only an account Secret of this release. */
+/**
+ * Returns the account that a Credential's name refers to in its release. Minting requires a declared account. Revoking
+ * requires only an account Secret of this release.
+ */
 export async function declaredByDefinition(
   kube: SecretReader,
   served: CredentialInRelease,
@@ -44,7 +47,10 @@ export async function declaredByDefinition(
   return username === undefined ? found : ok(buildAccount(served, username, secret, true))
 }
 
-/** A stored password can always be revoked. It can be replaced unless the new one certainly would not work. */
+/**
+ * Returns the account, with a warning for each problem of `findChartNameProblems`, or fails if a problem rules out the
+ * request. A stored password can always be revoked. It can be replaced unless the new one certainly would not work.
+ */
 function ifDeliverable(
   { name, release, rules }: CredentialInRelease,
   account: Account,

@@ -25,7 +25,10 @@ import { suspensionWarnings } from './declared-by-definition.ts'
 import { regardingApplication } from './regarding.ts'
 import { withoutReleaseMarks } from './release-secret.ts'
 
-/** `named` is the HelmRelease that the Credential's name starts with. */
+/**
+ * Returns the account that a CredentialTemplate declares. `named` is the HelmRelease that the Credential's name starts
+ * with.
+ */
 export function declaredByTemplate(
   template: CredentialTemplate,
   secret: StoredSecret | undefined,
@@ -81,7 +84,10 @@ export function declaredByTemplate(
   })
 }
 
-/** Never a leftover: deleting one of these Secrets would conflict with the controller. */
+/**
+ * Classifies the Secret of a template as absent, ours or foreign. It is never a leftover, because deleting one of these
+ * Secrets would conflict with the Cozystack controller.
+ */
 function classifyTemplateSecret(
   secret: StoredSecret | undefined,
   username: string,

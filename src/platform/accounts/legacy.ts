@@ -22,10 +22,10 @@ export type SecretReader = Pick<Kube, 'getSecret' | 'listSecrets'>
 export const USERNAME_KEY = 'username'
 const HELM_RELEASE_NAME = 'meta.helm.sh/release-name'
 
-/** Leaves out Helm's release records, which are large, and account Secrets. */
+/** The label selector for possible legacy Secrets. It excludes account Secrets and Helm's large release records. */
 const CANDIDATES = `owner!=helm,!${ACCOUNT_LABEL}`
 
-/** Contains `{user}` if each user has its own Secret. */
+/** Returns the name of the release's legacy Secret. It contains `{user}` if each user has its own Secret. */
 export const legacyNameOf = ({ rules, release }: ReleaseWithRules): string =>
   rules.legacy.secretName(release.metadata.name)
 

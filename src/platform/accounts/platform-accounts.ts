@@ -42,7 +42,8 @@ export const createPlatformAccounts =
   }
 
 /**
- * In a cluster without definitions the mint service is not permitted to read HelmReleases, so it does not keep trying.
+ * Reads the HelmRelease that the Credential's name starts with. Skips the read once the cluster is known to have no
+ * definitions, because the mint service is not permitted to read HelmReleases there.
  */
 async function readRelease(
   { kube, definitions }: ReadServices,
@@ -87,10 +88,10 @@ function findServed(
 }
 
 /**
- * Decides without the HelmRelease, which could not be read. It fails unless the account cannot be one of a release.
+ * Handles a HelmRelease that could not be read: fails unless the account cannot belong to a release.
  *
- * The standard installation may not read HelmReleases at all, and must still serve its own accounts. It relies on the
- * platform, which starts the name of each release with the prefix of its kind.
+ * The standard installation is not permitted to read HelmReleases, and must still serve its own accounts. It relies on
+ * the platform, which starts the name of each release with the prefix of its kind.
  */
 function ruleOutRelease(
   release: string,

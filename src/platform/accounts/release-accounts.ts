@@ -30,7 +30,10 @@ export interface NameProblem {
   /** The affected usernames, sorted. */
   readonly usernames: readonly string[]
   readonly cause: Cause
-  /** Some charts tolerate it. Once the account Secret exists and may be in use, it is only a warning. */
+  /**
+   * Whether some charts tolerate the problem. If so, it is only a warning once the account Secret exists and may be in
+   * use.
+   */
   readonly dependsOnChart?: boolean
 }
 
@@ -82,7 +85,10 @@ function problemOf(name: CredentialName, usernames: readonly string[], hasPlatfo
   return `the username ${named} does not map to a valid name: ${JSON.stringify(toSecretName(name))} must be at most 253 characters, each part beginning and ending with a letter or digit`
 }
 
-/** Separate from `nameAccounts`: a sync has nothing to report about a release that already has such a user. */
+/**
+ * Returns a problem for each username in the values that is reserved for a platform account. This is separate from
+ * `nameAccounts`, because a sync has nothing to report about a release that already has such a user.
+ */
 export const reservedNames = ({ reserved = [] }: Declarations): readonly NameProblem[] =>
   reserved.map((username) => ({
     usernames: [username],

@@ -13,7 +13,7 @@ import { type NameProblem, nameAccounts, reservedNames } from './release-account
  */
 export type Problem = NameProblem
 
-/** Truncated, because a map key can be very long. */
+/** The length at which a field path is truncated, because a map key can be very long. */
 const MAX_FIELD_BYTES = 160
 const MAX_MESSAGE_BYTES = 400
 

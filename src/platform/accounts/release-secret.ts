@@ -20,14 +20,14 @@ import { type AccountRecord, readRecord, writeRecord } from '../../credentials/s
 import type { HelmRelease, ObjectMeta, OwnerReference, Secret, StoredSecret } from '../../k8s/objects.ts'
 import { RELEASE_KIND } from '../../k8s/resource.ts'
 
-/** Set by an administrator before a backup: the next release with this name may take the Secret over. */
+/** The annotation that lets the next release with this name take the Secret over. `mintonce adopt` sets it. */
 const ADOPT = 'credentials.cozystack.io/adopt'
 /** The fingerprint of the rules that last declared the account. */
 const DECLARED_BY = 'credentials.cozystack.io/declared-by'
 /** When the account was first seen undeclared. */
 const UNDECLARED_SINCE = 'credentials.cozystack.io/undeclared-since'
 
-/** A definition never replaces a Secret that is declared in another way. */
+/** Why a Secret that is declared in another way is foreign. A definition never replaces such a Secret. */
 const DECLARED_ELSEWHERE = {
   template: {
     why: 'it belongs to a CredentialTemplate of the platform',
@@ -44,9 +44,12 @@ export interface AccountInRelease {
   readonly application: Application
   readonly release: HelmRelease
   readonly secretLabels: Readonly<Record<string, string>>
-  /** `CredentialRules.declaredBy`. */
+  /** The fingerprint of the rules that declare the account (`CredentialRules.declaredBy`). */
   readonly declaredBy?: string | undefined
-  /** Keep the labels and marks: they decide whether and when a sync deletes the Secret. */
+  /**
+   * Set if the release no longer declares the account. A write then keeps the labels and marks, because they decide
+   * whether and when a sync deletes the Secret.
+   */
   readonly isUndeclared?: true | undefined
 }
 
@@ -63,8 +66,9 @@ export const holdsValue = (secret: Secret, stored: string): boolean =>
   textAt(secret, 'data', 'password') === encodeData(stored)
 
 /**
- * A Secret is ours if it has a record, the right type and username, and refers only to this release's UID. An
- * account Secret of another release or user is a leftover. Anything else is foreign.
+ * Classifies the Secret that has an account's name. It is ours if it has a record, the right type and username, and
+ * refers only to this release's UID, or to none while it is marked for adoption. An account Secret of another release
+ * or user is a leftover. Anything else is foreign.
  */
 export function classifySecret(
   secret: StoredSecret | undefined,
@@ -150,7 +154,10 @@ export function adoptableSecret(current: StoredSecret): StoredSecret {
   })
 }
 
-/** Rewrites the record, because an oversized, hand-edited history could leave no room for another annotation. */
+/**
+ * Returns the annotations with the record rewritten, because an oversized, manually edited history could leave no room
+ * for another annotation.
+ */
 function repaired({ metadata: { annotations } }: StoredSecret): Readonly<Record<string, string>> {
   const record = readRecord(annotations)
   return { ...annotations, ...(record && writeRecord(record)) }

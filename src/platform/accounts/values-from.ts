@@ -73,7 +73,10 @@ export async function findUnwired(
   return accounts.filter(({ secretName }) => !present.has(secretName))
 }
 
-/** A manually added entry may have further fields, such as `optional`. */
+/**
+ * Whether an entry passes the same key to the same path. A manually added entry may have further fields, such as
+ * `optional`.
+ */
 const deliversSameValue = (entry: unknown, { valuesKey, targetPath }: ValuesReference): boolean =>
   own(entry, 'valuesKey') === valuesKey && own(entry, 'targetPath') === targetPath
 

@@ -8,14 +8,14 @@ export interface CloudEvent {
   readonly type: string
   /** A string attribute, by its lower-case name. */
   readonly attribute: (name: string) => string | undefined
-  /** Parsed on access. Undefined if it is missing or is not JSON. */
+  /** The event's data, parsed on access. Undefined if it is missing or is not JSON. */
   readonly data: unknown
 }
 
-/** See the CloudEvents HTTP protocol binding 1.0.2, section 3. */
+/** How a request carries its events (CloudEvents HTTP protocol binding 1.0.2, section 3). */
 export type ContentMode = 'binary' | 'structured' | 'batched'
 
-/** The limit for one batch. */
+/** The most events in one batch. */
 const MAX_EVENTS = 1000
 const REQUIRED = ['id', 'source', 'type'] as const
 
@@ -55,7 +55,7 @@ function batchOf(parsed: unknown): Result<readonly CloudEvent[]> {
   return ok(events)
 }
 
-/** Attributes in headers, data in the body (section 3.1). */
+/** Parses an event in binary mode, with attributes in the headers and data in the body (section 3.1). */
 function binaryEvent(headers: Headers, body: Uint8Array): Result<CloudEvent> {
   const attribute = (name: string) => headerAttribute(headers, name)
   return validEvent(attribute, () => (isJsonType(headers.get('content-type')) ? jsonIn(body) : undefined))
@@ -77,7 +77,7 @@ export function headerAttribute(headers: Headers, name: string): string | undefi
   }
 }
 
-/** The JSON event format (1.0.2, section 3). */
+/** Parses an event in the JSON event format (1.0.2, section 3). */
 function jsonEvent(event: unknown): Result<CloudEvent> {
   if (!isObject(event)) return malformed('an event must be a JSON object')
   return validEvent(
@@ -90,7 +90,7 @@ function jsonEvent(event: unknown): Result<CloudEvent> {
   )
 }
 
-/** No type at all means JSON. */
+/** Whether a content type is JSON. A missing type counts as JSON. */
 function isJsonType(contentType: string | null): boolean {
   if (contentType === null) return true
   const mediaType = parseMediaType(contentType)
@@ -99,7 +99,7 @@ function isJsonType(contentType: string | null): boolean {
 
 const jsonIn = (bytes: Uint8Array): unknown => parseJson(fromUtf8(bytes) ?? '')
 
-/** The attributes that every event has (specification 1.0.2, "Required Attributes"). */
+/** Builds the event, or fails if it lacks a required attribute (specification 1.0.2, "Required Attributes"). */
 function validEvent(attribute: CloudEvent['attribute'], readData: () => unknown): Result<CloudEvent> {
   if (attribute('specversion') !== '1.0') {
     return malformed('this is not a CloudEvent of version 1.0: specversion must be "1.0"')

@@ -14,7 +14,7 @@ export type FollowAnchorHints = (later: Later, hints: readonly Hint[]) => Promis
 
 /** The number of declarations or namespaces to process concurrently. */
 const CONCURRENCY = 4
-/** After this time, a running reconcile no longer holds back another. */
+/** How long a running reconciliation holds back another of the same declaration or namespace. */
 const ALIVE_MS = 60_000
 
 /**
@@ -26,7 +26,7 @@ export function createFollowAnchorHints(services: PlatformServices): FollowAncho
   const oncePerDeclaration = createOnceAtATime<Result<AnchorOutcome>>({ now, aliveMs: ALIVE_MS })
   const oncePerNamespace = createOnceAtATime<Hinted>({ now, aliveMs: ALIVE_MS })
   const withTimeout = () => ({ signal: AbortSignal.timeout(services.deadlineMs) })
-  /** Each reconciliation of a namespace takes all of its pending changes. */
+  /** The pending changes, by namespace. Each reconciliation of a namespace takes all of them. */
   const pending = new Map<string, Changes>()
 
   async function reconcileAll(anchors: AnchorServices, declarations: readonly AnchorDeclaration[]) {

@@ -13,7 +13,7 @@ export type FollowHints = (later: Later, hints: readonly Hint[]) => Promise<Hint
 
 /** The number of releases to sync concurrently. */
 const CONCURRENCY = 4
-/** After this time, a running sync no longer holds back another. */
+/** How long a running sync holds back another of the same release. */
 const ALIVE_MS = 60_000
 
 /**
@@ -70,7 +70,7 @@ function createTick(services: PlatformServices): (later: Later) => Promise<Hinte
   let runningSince: number | undefined
   let last: { readonly endedAt: number; readonly result: Hinted } | undefined
 
-  /** False if the clock was set back. */
+  /** Whether less than this time has passed since `since`. False if the clock was set back to before it. */
   const isWithin = (since: number, milliseconds: number): boolean =>
     now() >= since && now() < since + milliseconds
 

@@ -33,12 +33,12 @@ const API_SERVER_EVENT = /^dev\.knative\.apiserver\.(ref|resource)\.(add|update|
 const PING_EVENT = 'dev.knative.sources.ping'
 const RELEASE_GROUP = 'helm.toolkit.fluxcd.io/'
 const PROJECTION_GROUP = 'internal.cozystack.io/'
-/** Account Secrets and Helm's release Secrets change often and never hold a CA. */
+/** Matches the names of account Secrets and Helm's release Secrets, which change often and never hold a CA. */
 const NO_SOURCE = /\.account$|^sh\.helm\.release\.v1\./
 
 /**
- * Undefined for an irrelevant type or kind. Secrets and TenantProjections count only with `anchors`. Fails with
- * `request_malformed` for an invalid name.
+ * Returns the hint in an event, or undefined for an irrelevant type or kind. Secrets and TenantProjections count only
+ * with `anchors`. Fails with `request_malformed` for an invalid name.
  */
 export function parseHint(event: CloudEvent, { anchors = false } = {}): Result<Hint | undefined> {
   if (event.type === PING_EVENT) return ok({ is: 'tick' })
@@ -80,7 +80,10 @@ export const referenceAt = (value: unknown): Reference => ({
   name: textAt(value, 'name'),
 })
 
-/** Prefers the extension attributes. Older sources set none, and send a reference or the whole object as data. */
+/**
+ * Returns the object that an event is about. Prefers the extension attributes. Older sources set none, and send a
+ * reference or the whole object as data.
+ */
 function referenceIn(event: CloudEvent): Reference {
   const { attribute } = event
   if (attribute('kind') !== undefined && attribute('name') !== undefined) {

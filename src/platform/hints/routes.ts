@@ -78,7 +78,10 @@ async function readEvents(
 
 /** The extension attribute that may carry a key: a source sets it by `ceOverrides`. */
 const KEY = 'mintoncekey'
-/** In resource mode an event has the whole HelmRelease, and a batch has many. */
+/**
+ * The body limit for an authenticated sender. In resource mode an event has the whole HelmRelease, and a batch has
+ * many.
+ */
 const MAX_EVENTS_BYTES = 8 * 1024 * 1024
 
 /**
@@ -105,7 +108,7 @@ async function authenticatedEvents(
   return known.ok ? events : known
 }
 
-/** Any request from an authenticated sender is a tick. The body matters only if it carries the key. */
+/** Authenticates the sender and returns a tick. The body matters only if it carries the key. */
 async function readTick(c: Context<Env>, authenticate: AuthenticateSender): Promise<Result<readonly Hint[]>> {
   if (detectContentMode(c.req.raw.headers) !== 'binary') {
     const events = await authenticatedEvents(c, authenticate)
@@ -147,7 +150,7 @@ async function readFluxEvent(
   return ok(hint.value === undefined ? [] : [hint.value])
 }
 
-/** A retry would fail in the same way until a person or a sweep intervenes. */
+/** The failures that a retry would only repeat until a person or a sweep intervenes. */
 const PERMANENT: ReadonlySet<Failure['reason']> = new Set<Failure['reason']>([
   'kube_conflict',
   'kube_exists',
@@ -160,7 +163,7 @@ const PERMANENT: ReadonlySet<Failure['reason']> = new Set<Failure['reason']>([
   'value_not_canonical',
 ])
 
-/** The API server is unreachable or overloaded. */
+/** The failures that mean that the API server is unreachable or overloaded. */
 const TEMPORARY: ReadonlySet<Failure['reason']> = new Set<Failure['reason']>([
   'kube_overloaded',
   'kube_unreachable',
@@ -170,8 +173,9 @@ const TEMPORARY: ReadonlySet<Failure['reason']> = new Set<Failure['reason']>([
 ])
 
 /**
- * ApiServerSource and PingSource retry only 404, 413, 425, 429, 502, 503 and 504, so a temporary failure must not be a 500.
- * A success has no body, because a broker would take it for a reply event.
+ * Builds the response: an error if a failure is worth a retry, or else 202 while work is running and 204 when it is
+ * done. ApiServerSource and PingSource retry only 404, 413, 425, 429, 502, 503 and 504, so a temporary failure must not
+ * be a 500. A success has no body, because a broker would take it for a reply event.
  */
 function answerOf(c: Context<Env>, { isStillRunning, failures }: Hinted): Response {
   const failed = failures.filter(({ reason }) => !PERMANENT.has(reason))

@@ -10,7 +10,7 @@ import { adoptableSecret, hasOurType } from '../accounts/release-secret.ts'
 import { mapConcurrently } from './concurrency.ts'
 import type { ReleaseName } from './sync.ts'
 
-/** Undefined means all namespaces, or all releases. */
+/** Selects releases by namespace and name. Undefined means all namespaces, or all releases. */
 export interface ReleaseFilter {
   readonly namespace: string | undefined
   readonly release: string | undefined
@@ -48,7 +48,10 @@ export async function adopt(
   return ok(await mapConcurrently(listed.value, toRow, options.signal))
 }
 
-/** Ignores the release's UID, so that leftovers of a restore are included. */
+/**
+ * Whether this is the account Secret of a release. Ignores the release's UID, so that leftovers of a restore are
+ * included.
+ */
 const isOurs = (secret: StoredSecret): boolean =>
   hasOurType(secret) &&
   (identifyDeclarer(secret) ?? 'definition') === 'definition' &&
@@ -56,7 +59,7 @@ const isOurs = (secret: StoredSecret): boolean =>
 
 const releaseOf = ({ metadata }: StoredSecret): string => credentialOfSecret(metadata.name)?.release ?? ''
 
-/** After a conflict, reads the Secret again and retries. */
+/** Marks one Secret for adoption. After a conflict, reads the Secret again and retries. */
 async function markOne(
   kube: Pick<Kube, 'getSecret' | 'updateSecret'>,
   secret: StoredSecret | undefined,
@@ -76,7 +79,7 @@ async function markOne(
   return markOne(kube, read.value, options, triesLeft - 1)
 }
 
-/** A missing list of owners equals an empty one. */
+/** Whether two Secrets have the same annotations and owners. A missing list of owners equals an empty one. */
 const isSameMeta = (a: StoredSecret, b: StoredSecret): boolean =>
   isSameJson(a.metadata.annotations, b.metadata.annotations) &&
   isSameJson(a.metadata.ownerReferences ?? [], b.metadata.ownerReferences ?? [])

@@ -85,7 +85,7 @@ export function logWrite(
   return done
 }
 
-/** The object changed after it was read. */
+/** Whether a write failed because the object was changed, created or deleted after it was read. */
 export const isRace = ({ reason }: Failure): boolean =>
   reason === 'kube_conflict' || reason === 'kube_exists' || reason === 'kube_absent'
 
@@ -175,7 +175,10 @@ function seedRecord(
   return { origin: 'NotIssued', history: addEntry(history, entry) } as const
 }
 
-/** The seed of a release that is not stored yet gets no owner, or the garbage collector would delete it. */
+/**
+ * Creates an account Secret for a password that nobody knows. If the release is not stored yet, the Secret gets no
+ * owner, because the garbage collector would delete it.
+ */
 export async function seed(
   {
     kube,

@@ -25,7 +25,7 @@ export type SecretReader = { readonly kube: Pick<Kube, 'getSecret' | 'listSecret
 /** Secrets by name. An undefined value means that the Secret does not exist. */
 export type KnownSecrets = ReadonlyMap<string, StoredSecret | undefined>
 
-/** From this many accounts, one list is faster than separate reads. */
+/** The number of accounts from which one list is faster than separate reads. */
 export const MANY = 32
 
 /** Lists the account Secrets of one application, as entries for a map by name. */

@@ -13,7 +13,7 @@ import { orphanEvent } from './warnings.ts'
 
 /** What a sweep keeps in memory for each account Secret. */
 export interface ListedSecret {
-  /** Without `managedFields`, which would double its size. */
+  /** The Secret without `managedFields`, which would double its size. */
   readonly secret: StoredSecret
   /** The release that its name begins with. */
   readonly release: string

@@ -41,13 +41,13 @@ export type SyncStep =
   | { readonly do: 'seed'; readonly account: NamedAccount }
   /** Replace a leftover whose password nobody knows. */
   | { readonly do: 'replace'; readonly account: NamedAccount; readonly existing: Existing<'leftover'> }
-  /** Its value is empty, which some engines take for "no password". */
+  /** Seed a Secret whose value is empty, which some engines take for "no password". */
   | { readonly do: 'refill'; readonly account: NamedAccount; readonly existing: Existing<'ours'> }
   /** Complete the owner and annotations, and remove the undeclared mark. */
   | { readonly do: 'adopt'; readonly account: NamedAccount; readonly existing: Existing<'ours' | 'leftover'> }
   /** The account is no longer declared: start the grace period. */
   | { readonly do: 'mark'; readonly name: CredentialName; readonly secret: StoredSecret }
-  /** The grace period is over. */
+  /** Delete the Secret of an undeclared account, because its grace period is over. */
   | { readonly do: 'delete'; readonly name: CredentialName; readonly secret: StoredSecret }
   | { readonly do: 'warn'; readonly about: Warning }
 
@@ -64,7 +64,7 @@ export interface PlanInput extends ServedRelease {
   readonly declared: Declarations
   /** The Secrets that have an account Secret's name, by name. */
   readonly secrets: ReadonlyMap<string, StoredSecret>
-  /** By the API server's clock. */
+  /** The current time in epoch milliseconds, by the API server's clock. */
   readonly now: number
   /** How long an undeclared account keeps its Secret, in milliseconds. */
   readonly graceMs: number
@@ -95,7 +95,8 @@ const rejected = ({ field = 'spec.values', message }: Cause): SyncStep =>
   warn({ is: 'rejected', message: `${field}: ${message}` })
 
 /**
- * The mint service is not permitted to update HelmReleases. Only admission sets `valuesFrom`, so a sync can only warn.
+ * Warns if the entries for account Secrets in `valuesFrom` are missing or wrong. A sync cannot correct them: the mint
+ * service is not permitted to update HelmReleases, and only admission sets `valuesFrom`.
  */
 async function wiringSteps(accounts: readonly NamedAccount[], { release, rules }: ServedRelease) {
   const current = valuesFromOf(release)
@@ -123,7 +124,10 @@ function stepsFor(account: NamedAccount, input: PlanInput): readonly SyncStep[] 
   }
 }
 
-/** A seed would replace a password that works. The sync checks the legacy Secret later, because that takes a read. */
+/**
+ * Whether a missing Secret may be seeded. In a deployed release, a seed could replace a password that works. The sync
+ * checks the legacy Secret later, because that takes a read.
+ */
 function maySeed({ username }: NamedAccount, input: PlanInput): boolean {
   const { release, rules, seedsDeployed } = input
   if (!wasDeployed(release)) return true
@@ -134,7 +138,10 @@ function maySeed({ username }: NamedAccount, input: PlanInput): boolean {
   return !entries.some((entry) => entry.username === username && entry.hasPassword)
 }
 
-/** Without admission, Flux deploys before the first sync. An older record in another Secret reveals a restore. */
+/**
+ * Whether the release was created and first installed within the grace period, and none of its Secrets has an older
+ * history entry, which would reveal a restore. Without admission, Flux deploys a new release before the first sync.
+ */
 function isNew({ release, secrets, now, graceMs }: PlanInput): boolean {
   const since = now - graceMs
   if (!isNewSince(release, since)) return false

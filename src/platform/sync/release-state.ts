@@ -65,7 +65,10 @@ export function conditionOf(status: HelmRelease['status'], type: string): unknow
 export const takesValuesFrom = (release: HelmRelease, secretName: string): boolean =>
   valuesFromOf(release)?.some((entry) => referencedSecret(entry) === secretName) ?? true
 
-/** Cluster and tenant settings that the platform gives every release, under keys that tenants cannot set. */
+/**
+ * The Secret with the cluster and tenant settings that the platform gives every release, under keys that tenants cannot
+ * set.
+ */
 const PLATFORM_VALUES = 'cozystack-values'
 
 /**

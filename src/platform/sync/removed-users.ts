@@ -1,4 +1,7 @@
-/** Many operators only stop managing a removed user, so its password keeps working. */
+/**
+ * Warns about users that were removed from a release. Many operators only stop managing a removed user, so its password
+ * keeps working.
+ */
 import { shortList } from '../../core/lists.ts'
 import { type CredentialName, toCredentialName } from '../../credentials/naming.ts'
 import type { KubeEvent } from '../../k8s/objects.ts'

@@ -28,7 +28,7 @@ export interface SweepReport {
   readonly adopted: number
   readonly marked: number
   readonly deleted: number
-  /** Secrets of releases that are gone. */
+  /** Secrets that were deleted because their release is gone. */
   readonly orphansDeleted: number
   /** Problems that it must not fix. They are reported as Events. */
   readonly warnings: number

@@ -22,7 +22,7 @@ export interface SyncServices {
   readonly kube: Kube
   readonly definitions: DefinitionLookup
   readonly deps: Pick<Deps, 'now' | 'randomBytes' | 'log'>
-  /** Best effort, after the response. */
+  /** Sends an Event. It is best effort, and does not delay the response. */
   readonly emit: (event: KubeEvent) => void
   /** How long an undeclared account keeps its Secret, in milliseconds. */
   readonly graceMs: number
@@ -49,7 +49,7 @@ export type SyncOutcome =
   | { readonly is: 'absent' }
   | Unserved
 
-/** After a lost race, the sync reads and plans again. */
+/** The most rounds of one sync. After a lost race, the sync reads and plans again. */
 const MAX_ROUNDS = 4
 
 /**
@@ -76,7 +76,10 @@ export async function sync(
   return fail({ reason: 'kube_conflict' })
 }
 
-/** Covers the removals that admission has missed. A Secret is marked once, so this cannot wait for the last round. */
+/**
+ * Sends an Event for the newly marked accounts whose password may still work, in case admission has missed their
+ * removal. A Secret is marked only once, so this cannot wait for the last round.
+ */
 function reportRemovals({ emit }: SyncServices, plan: Plan, done: readonly Done[]): void {
   const written = new Set(done.map(({ credential }) => credential))
   const stillValid = plan.steps.flatMap((step) =>
@@ -102,7 +105,10 @@ function report({ emit }: SyncServices, { release, steps }: Plan, done: readonly
   }
 }
 
-/** The release is read again before any deletion, in case it changes after this read. */
+/**
+ * Reads a release, its rules and its Secrets, and plans the sync. `carryOut` reads the release again before a `delete`
+ * step, in case it changes after this read.
+ */
 export async function readPlan(
   services: SyncServices,
   { namespace, release: name }: ReleaseName,
@@ -141,7 +147,10 @@ export async function readPlan(
   return keepLegacyPasswords(kube, { ...served, steps }, options)
 }
 
-/** A plaintext password from the old chart still works, and a seed would lock its users out: warn instead. */
+/**
+ * Replaces each seeding step with a warning if the user has a password in a legacy Secret. That password still works,
+ * and a seed would lock its users out.
+ */
 async function keepLegacyPasswords(kube: Kube, plan: Plan, options: KubeCallOptions): Promise<Result<Plan>> {
   const findLegacySecret = legacySecretLookup(kube, plan, options)
   const steps = [...plan.steps]

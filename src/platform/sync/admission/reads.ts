@@ -30,8 +30,9 @@ export interface AdmissionServices {
 }
 
 /**
- * Undefined if the release is not an application, is being deleted, or has no minted credentials. Fails if
- * the definitions are invalid or unreadable. Bypasses the cache unless `isFresh` is false.
+ * Returns the release with its application and rules, or undefined if it is not an application, is being deleted, or
+ * has no minted credentials. Fails if the definitions are invalid or unreadable. Bypasses the cache unless `isFresh` is
+ * false.
  */
 export async function readServed(
   { definitions }: Pick<AdmissionServices, 'definitions'>,
@@ -43,7 +44,7 @@ export async function readServed(
   return found.ok ? ok('is' in found.value ? undefined : found.value) : found
 }
 
-/** Undefined if the release is not an application or is being deleted. */
+/** Returns the release's application, or undefined if the release is not an application or is being deleted. */
 export const liveApplication = (release: HelmRelease | undefined): Application | undefined =>
   release === undefined || isTerminating(release) ? undefined : readApplication(release)
 

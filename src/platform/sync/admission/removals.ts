@@ -7,7 +7,10 @@ import { removalEvent } from '../removed-users.ts'
 import { type AdmissionServices, readServed, resolveAccounts } from './reads.ts'
 import type { AdmissionRequest } from './verdict.ts'
 
-/** The API server stores the release after the webhook responds. If it takes longer, a sync sends the Event. */
+/**
+ * The pauses before each read of the release, which the API server stores after the webhook responds. If that takes
+ * longer, a sync sends the Event.
+ */
 const WAITS_MS = [50, 250, 700, 2000]
 
 /**

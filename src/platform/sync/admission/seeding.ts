@@ -31,7 +31,7 @@ import { type AdmissionServices, readServed } from './reads.ts'
 import { type AdmissionRequest, type AdmissionVerdict, allowed, deny, denyAsForbidden } from './verdict.ts'
 
 interface Seeding extends ServedRelease {
-  /** A release that is not stored yet cannot own a Secret. */
+  /** Whether the API server has stored the release. Until then, it cannot own a Secret. */
   readonly isStored: boolean
 }
 
@@ -135,7 +135,7 @@ export async function seedAccounts(
     return written
   }
 
-  /** After a lost race, reads again and retries once. */
+  /** Carries out the decision for one account. After a lost race, reads again and retries once. */
   async function writeOrRetry({ account, planned }: PlannedAccount): Promise<Result<unknown>> {
     const written = await write(account, planned)
     if (written.ok || !isRace(written.failure)) return written
@@ -172,8 +172,9 @@ export async function seedAccounts(
 }
 
 /**
- * For many accounts, one list replaces the reads, which alone could use up the time of a review. The list misses a
- * Secret without our labels. Creating that one then fails as a lost race, after which it is read.
+ * Returns a function that finds and classifies an account's Secret. For many accounts, one list replaces the reads,
+ * which alone could use up the time of a review. The list misses a Secret without our labels. Creating that one then
+ * fails as a lost race, after which it is read.
  */
 async function createSecretFinder(
   services: AdmissionServices,
@@ -188,7 +189,7 @@ async function createSecretFinder(
   return async ({ secretName, username }) => ok(classifySecret(secrets.get(secretName), username, uid))
 }
 
-/** Clients retry conflicts, so only a race is reported as one. */
+/** Turns a failure during seeding into a rejection. Clients retry conflicts, so only a race is reported as one. */
 function seedingFailed(failure: Failure): AdmissionVerdict {
   const what = 'the account Secrets could not be created'
   if (isRace(failure)) {

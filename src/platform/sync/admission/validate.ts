@@ -31,7 +31,10 @@ import {
   readFailed,
 } from './verdict.ts'
 
-/** The validating webhook. It never deletes or replaces a Secret, and a dry run stores nothing. */
+/**
+ * The validating webhook. Checks a write to a HelmRelease, and seeds the Secrets of new accounts. It never deletes or
+ * replaces a Secret, and a dry run stores nothing.
+ */
 export async function validate(
   services: AdmissionServices,
   review: AdmissionRequest,
@@ -96,7 +99,7 @@ async function admitCreate(services: AdmissionServices, review: AdmissionRequest
   return { ...seeded, warnings: [...problems.map(({ cause }) => describeCause(cause)), ...seeded.warnings] }
 }
 
-/** A release that comes back from a backup finds its account Secrets waiting. */
+/** Whether any account already has a Secret for this release, as when the release is restored from a backup. */
 const isRestored = async (...read: Parameters<typeof readExistingSecrets>): Promise<boolean> =>
   (await readExistingSecrets(...read)).some(({ existing }) => existing?.is === 'ours')
 

@@ -8,7 +8,7 @@ import type { HelmRelease } from '../../../k8s/objects.ts'
 export interface AdmissionRequest {
   readonly operation: 'CREATE' | 'UPDATE' | 'DELETE'
   readonly namespace: string
-  /** Empty until `generateName` is applied. */
+  /** The name of the HelmRelease. Empty until `generateName` is applied. */
   readonly name: string
   /** The new object; undefined on a delete. Its `uid` is empty until one is assigned. */
   readonly object: HelmRelease | undefined
@@ -34,7 +34,7 @@ export type AdmissionVerdict =
       readonly is: 'allowed'
       readonly warnings: readonly string[]
       readonly patch: readonly JsonPatchOperation[]
-      /** Adopt the release's account Secrets after responding. */
+      /** Whether to adopt the release's account Secrets after responding. */
       readonly adopts: boolean
       /** Removed accounts whose password may still work. Report them after responding. */
       readonly removed?: readonly CredentialName[]

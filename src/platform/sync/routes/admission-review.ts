@@ -12,13 +12,16 @@ const FLUX_GROUP = 'helm.toolkit.fluxcd.io'
 /** A review and its uid, which the response repeats. */
 interface ParsedReview {
   readonly uid: string
-  /** Undefined when it is about another resource, a subresource, or an operation that changes nothing. */
+  /**
+   * The request to decide on. Undefined when it is about another resource, a subresource, or an operation that changes
+   * nothing.
+   */
   readonly review: AdmissionRequest | undefined
 }
 
-/** Values are compared recursively. Real values are far shallower. */
+/** The deepest nesting allowed in a review, because values are compared recursively. Real values are far shallower. */
 const MAX_DEPTH = 500
-/** Keys count too. Large charts need a fraction of this. */
+/** The most JSON values allowed in a review, including keys. Large charts need a fraction of this. */
 const MAX_VALUES = 250_000
 /** The memory that V8 needs for one parsed value. */
 const VALUE_BYTES = 64
@@ -58,7 +61,10 @@ const malformed = (what: string) => fail({ reason: 'request_malformed', message:
 
 const isUid = (uid: string): boolean => uid.length <= MAX_UID_LENGTH && UID.test(uid)
 
-/** `kube-apiserver` converts other versions before it asks (`matchPolicy: Equivalent`). */
+/**
+ * Whether the request is about a HelmRelease, and not a subresource. The version is ignored, because kube-apiserver
+ * converts other versions before it calls the webhook (`matchPolicy: Equivalent`).
+ */
 const isAboutRelease = (request: Json): boolean =>
   textAt(request, 'resource', 'group') === FLUX_GROUP &&
   textAt(request, 'resource', 'resource') === 'helmreleases' &&
@@ -107,7 +113,10 @@ function nameIn(names: readonly (string | undefined)[]): string | undefined {
 const named = (release: HelmRelease | undefined, name: string): HelmRelease | undefined =>
   release === undefined ? undefined : { ...release, metadata: { ...release.metadata, name } }
 
-/** Undefined for null. Labels, annotations and the spec are validated where they are read. */
+/**
+ * Reads the HelmRelease in a field of the request, or returns undefined if the field is missing or null. Labels,
+ * annotations and the spec are validated where they are read.
+ */
 function releaseIn(
   request: Json,
   field: 'object' | 'oldObject',

@@ -24,24 +24,27 @@ import {
 } from '../admission/verdict.ts'
 import { parseReview, REVIEW_VERSION } from './admission-review.ts'
 
-/** Room for two objects at etcd's limit of 1.5 MiB, with every character escaped. */
+/** The body limit of a review. It has room for two objects at etcd's limit of 1.5 MiB, with every character escaped. */
 const MAX_REVIEW_BYTES = 8 * 1024 * 1024
 /**
- * Below the `timeoutSeconds` of the webhooks in `deploy/apiserver/webhooks.yaml`, so that the response can report the
- * cause.
+ * The time limit of a review. It is below the `timeoutSeconds` of the webhooks in `deploy/apiserver/webhooks.yaml`, so
+ * that the response can report the cause.
  */
 export const DEADLINE_MS = 8000
 /** The time limit for work that runs after the response. */
 const AFTERWARDS_MS = 20_000
-/** The API server stores the object after this webhook responds. An earlier read would see the old one. */
+/**
+ * The pause before adopting Secrets. The API server stores the object after this webhook responds, and an earlier read
+ * would see the old one.
+ */
 const UNTIL_STORED_MS = 50
 
 export const reviewTimeout = timeout(DEADLINE_MS)
 
-/** `POST /admission/validate`. */
+/** The handler of `POST /admission/validate`. */
 export const validating = (services: PlatformServices) => webhook(services, validate, { isNamed: true })
 
-/** `POST /admission/mutate`. */
+/** The handler of `POST /admission/mutate`. */
 export const mutating = (services: PlatformServices) => webhook(services, mutate, { isNamed: false })
 
 const webhook =
@@ -66,7 +69,7 @@ const webhook =
     return answerReview(uid, verdict, services.group)
   }
 
-/** Allowed reviews come in thousands, so they are logged only at debug level. */
+/** Logs the verdict of a review. Allowed reviews come in thousands, so they are logged only at debug level. */
 function logVerdict(
   { deps, group }: PlatformServices,
   review: AdmissionRequest,
@@ -110,7 +113,9 @@ async function reportRemovals(
   else if (event.value) await sendEvent(services, event.value, services.deps.now())
 }
 
-/** The API server may truncate warnings that are longer or more numerous. */
+/**
+ * The limits on the size and number of warnings. The API server may truncate warnings that are longer or more numerous.
+ */
 const MAX_WARNING_BYTES = 256
 const MAX_WARNINGS = 10
 const MAX_CAUSES = 16
@@ -119,7 +124,7 @@ const MAX_MESSAGE_BYTES = 2048
 /** `metav1.Status`, as far as a webhook fills it in. */
 type RejectionStatus = Pick<StatusAnswer, 'code' | 'reason' | 'message' | 'details'>
 
-/** The HTTP status is 200 even for a rejection. */
+/** Builds the AdmissionReview response. The HTTP status is 200 even for a rejection. */
 function answerReview(uid: string, verdict: AdmissionVerdict, group: string): Response {
   const warnings = warningsOf(verdict.warnings)
   const response = {

@@ -14,7 +14,10 @@ import { anchorServicesWith, syncServicesWith } from '../../services.ts'
 import { findRules } from '../served.ts'
 import { type SyncReport, sync } from '../sync.ts'
 
-/** `POST …/helmreleases/{release}/sync`. A sync is idempotent, so a client or proxy may repeat it. */
+/**
+ * Handles `POST …/helmreleases/{release}/sync`, which syncs the account Secrets of one release. A sync is idempotent,
+ * so a client or proxy may repeat it.
+ */
 export const syncRelease =
   (services: PlatformServices): Handler<Env> =>
   async (c) => {
@@ -53,8 +56,8 @@ export const syncRelease =
   }
 
 /**
- * `POST …/tenantprojections/{name}/sync`. A CA that cannot be published is still a 200, with the reason from the Ready
- * condition.
+ * Handles `POST …/tenantprojections/{name}/sync`, which reconciles one TenantProjection. A CA that cannot be published
+ * is still a 200, with the reason from the Ready condition.
  */
 export const syncProjection =
   (services: PlatformServices): Handler<Env> =>
@@ -97,7 +100,7 @@ function parsePath(c: Context<Env>, param: string, kind: string) {
   return fail({ reason: 'request_malformed', message: `the ${kind} in the path is not a DNS-1123 subdomain` })
 }
 
-/** A sync takes no options, but some clients send `{}`. */
+/** Validates the query and the body. A sync takes no options, but some clients send `{}`. */
 async function readRequest(c: Context<Env>): Promise<Result<undefined>> {
   const query = parseQuery(readSearchParams(c))
   if (!query.ok) return query
@@ -111,7 +114,7 @@ async function readRequest(c: Context<Env>): Promise<Result<undefined>> {
 const success = (message: string, details: object): Response =>
   json({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', message, details, code: 200 })
 
-/** A sync requires permission to update the application. Returns that permission and the kind of the application. */
+/** Returns the permission to update the application, which a sync requires, and the kind of the application. */
 async function updateAccess(
   { kube, definitions }: PlatformServices,
   namespace: string,
