@@ -18,7 +18,7 @@ interface ListedAccount extends Target {
 }
 
 export interface SandboxAccounts {
-  /** Declared by the manifests of `-f`. */
+  /** The accounts declared by the manifests of `-f`. */
   readonly loaded: readonly Target[]
   readonly builtIn: readonly Target[]
   /** An account whose password can be minted. */
@@ -47,13 +47,16 @@ export async function prepareAccounts(
   return { loaded, builtIn, suggested: suggested ?? exampleAccount }
 }
 
-/** A person's account is minted by the name of the team. */
+/** Returns the accounts to offer. Omits the accounts of people, which are minted by the name of their team. */
 const targetsOf = (accounts: readonly Credential[]): readonly ListedAccount[] =>
   accounts
     .filter(({ spec }) => !spec.person)
     .map(({ metadata: { namespace, name }, spec: { requireReason } }) => ({ namespace, name, requireReason }))
 
-/** Uses dry runs, because an account may belong to a Login or use a webhook that fails. */
+/**
+ * Returns the first account for which a dry run of minting succeeds. The dry run is needed because an account may
+ * belong to a Login, or use a webhook that fails.
+ */
 async function findMintable(
   client: Client,
   accounts: readonly ListedAccount[],

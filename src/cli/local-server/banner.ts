@@ -7,7 +7,7 @@ import type { Target } from '../../credentials/account.ts'
 import type { SandboxAccounts } from './accounts.ts'
 
 export interface NamedCluster {
-  /** Undefined for the default kubeconfig. */
+  /** The path of the kubeconfig. Undefined for the default kubeconfig. */
   readonly path: string | undefined
   readonly context: string
   readonly server: string
@@ -18,7 +18,7 @@ export interface Endpoint {
   readonly origin: string
   readonly group: string
   readonly audiences: readonly string[]
-  /** A worker serves the web UI only behind an authenticating proxy. */
+  /** Whether the server has the web UI. A worker serves it only behind an authenticating proxy. */
   readonly hasWebUi: boolean
 }
 

@@ -10,14 +10,17 @@ import { type App, serve } from '../../node/server.ts'
 import { openTls } from '../../node/tls.ts'
 import { originOf, whyNotListening } from './address.ts'
 
-/** Next to the default group, the sandbox serves that of the standard installation, which the kubectl plugins use. */
+/**
+ * Returns the additional API group that the sandbox serves. With the default group, it is that of the standard
+ * installation, which the kubectl plugins use. Otherwise it is just the configured group.
+ */
 export const extraGroupOf = ({ group }: Config): string =>
   group === 'core.cozystack.io' ? 'credentials.cozystack.io' : group
 
 interface ListenOptions {
   /** Puts the sandbox's web UI in front of the API. */
   readonly addWebUi?: ((app: App) => App) | undefined
-  /** Served in addition to the configured API group. `/apis` and `/openapi` do not list it. */
+  /** An API group to serve in addition to the configured one. `/apis` and `/openapi` do not list it. */
   readonly extraGroup?: string
 }
 
@@ -52,7 +55,10 @@ function createApi(services: ReturnType<typeof servicesFor>, extraGroup = servic
   }
 }
 
-/** This is only a warning, because an unreachable cluster can recover. */
+/**
+ * Probes `/readyz`, and prints the response if the server is not ready. This is only a warning, because an unreachable
+ * cluster can recover.
+ */
 export async function warnUnlessReady(origin: string, printError: (text: string) => void): Promise<void> {
   // This process is probing its own port, and sends no credentials.
   const answer = await createHttpsClient(origin, { rejectUnauthorized: false }).fetch(

@@ -12,7 +12,7 @@ export function directClient(services: Parameters<typeof createApp>[0], { userna
   const { group } = services
   return {
     ...createClient({ baseUrl: KUBE_ORIGIN, group, fetch: async (request) => app.fetch(request) }),
-    /** `mintonce/client` lists only one namespace. */
+    /** Lists the Credentials of all namespaces, which `mintonce/client` cannot do. */
     async listAllNamespaces(): Promise<readonly Credential[]> {
       const response = await app.request(`/apis/${group}/${API_VERSION}/credentials`)
       if (!response.ok) throw new Error(`the sandbox cannot list its accounts (code ${response.status})`)

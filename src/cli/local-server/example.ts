@@ -15,7 +15,7 @@ interface ExampleOptions {
 }
 
 export interface ExampleSandbox extends Sandbox {
-  /** Calls as the mint service. */
+  /** Calls the sandbox's Kubernetes API as the mint service. */
   readonly kube: Sandbox['admin']
 }
 

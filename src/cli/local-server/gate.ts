@@ -1,6 +1,6 @@
 /**
- * Other local users and other web pages can also reach loopback. This gate admits only the browser that was given our
- * URL.
+ * A gate that admits only the browser that was given our URL, because other local users and other web pages can also
+ * reach loopback.
  */
 import { randomBytes } from 'node:crypto'
 import { isOneOf } from '../../core/same-secret.ts'
@@ -8,12 +8,18 @@ import { text } from '../../handlers/answer.ts'
 import { redirect } from '../../handlers/web-ui.ts'
 import type { App } from '../../node/server.ts'
 
-/** Any port, so that `ssh -L` works. A site that resolves its hostname to 127.0.0.1 still sends that hostname. */
+/**
+ * The accepted `Host` headers. Any port is allowed, so that `ssh -L` works. A site that resolves its hostname to
+ * 127.0.0.1 still sends that hostname.
+ */
 const LOOPBACK_HOST = /^(127\.0\.0\.1|localhost)(:\d+)?$/
 
 const newSecret = (): string => randomBytes(24).toString('base64url')
 
-/** The secret is the first segment of every path. A cookie would also go to the servers on all other ports. */
+/**
+ * Wraps the app, so that it only serves paths whose first segment is a random secret. A cookie would also go to the
+ * servers on all other ports.
+ */
 export function createGate(app: App) {
   const secret = newSecret()
   const uiPath = `/${secret}/ui/`

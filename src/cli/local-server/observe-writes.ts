@@ -4,7 +4,10 @@ import { FORMAT, identifyDeclarer } from '../../credentials/secret/ownership.ts'
 import { readRecord } from '../../credentials/secret/record.ts'
 import type { Secret } from '../../k8s/objects.ts'
 
-/** It has none of the Secret's data, which is the password itself in the format `plaintext`. */
+/**
+ * A write that stored a verifier. It has none of the Secret's data, which is the password itself in the format
+ * `plaintext`.
+ */
 export interface VerifierWrite {
   readonly operation: string
   readonly namespace: string
@@ -41,7 +44,7 @@ export const observeWrites =
     return response
   }
 
-/** A sync can update the metadata of a Secret and keep its verifier. */
+/** Whether the write stores a new verifier. A sync can update the metadata of a Secret and keep its verifier. */
 function hasNewVerifier(sent: Secret, before: Secret | undefined): boolean {
   if (identifyDeclarer(sent) === 'template') return sent.data?.password !== before?.data?.password
   const id = newestEntryOf(sent)?.wrote?.id

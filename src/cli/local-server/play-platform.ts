@@ -26,7 +26,7 @@ export async function playPlatform(
   manifests: readonly Manifest[],
   warn: Warn,
 ): Promise<void> {
-  // This gives a release a new UID, so it must not own a Secret yet.
+  // This must come first: it gives a release a new UID, so the release must not own a Secret yet.
   await wireReleases(sandbox, services)
   // A template takes precedence over a definition. A Secret from the files is taken over at the first mint request.
   const keys = new Set(manifests.map(keyOf))
@@ -58,7 +58,10 @@ async function wireReleases(sandbox: Sandbox, services: PlatformServices): Promi
   }
 }
 
-/** Replaces a built-in Secret of the same name. Returns the reason of a failure. */
+/**
+ * Creates the account Secret of a template, and replaces any built-in Secret of that name. Returns the reason if it
+ * fails.
+ */
 async function seedTemplate(
   sandbox: Sandbox,
   { kube, deps }: PlatformServices,

@@ -9,16 +9,19 @@ import { ServerError } from '../../kubectl/server/error.ts'
 import type { App } from '../../node/server.ts'
 import { VERSION } from '../../version.ts'
 
-/** Without dot segments, because it starts with a letter or a digit. */
+/**
+ * The pattern of a namespace or name in a path. It cannot match a dot segment, because it starts with a letter or a
+ * digit.
+ */
 const NAME = '[a-z0-9][-a-z0-9.]*'
 const PARAMETERS = ['limit', 'continue', 'fieldValidation']
 const RESPONSE_HEADERS = ['Retry-After', 'Warning', 'Date']
 const MAX_BODY_BYTES = 4096
 
 export interface Destinations {
-  /** For Credentials. */
+  /** Receives the requests for Credentials. */
   readonly mintService: Fetch
-  /** For Logins and AccountSets. Undefined without a kubeconfig. */
+  /** Receives the requests for Logins and AccountSets. Undefined without a kubeconfig. */
   readonly cluster: Fetch | undefined
 }
 
@@ -59,12 +62,15 @@ function allowCalls(group: string): (method: string, path: string) => boolean {
     method === 'GET' ? reads.some((read) => read.test(path)) : method === 'POST' && write.test(path)
 }
 
-/** Null for a read, and undefined if the body cannot be read. */
+/** Reads the request body. Returns null for a GET request, and undefined if the body cannot be read. */
 async function readBody({ method, signal }: Request, bindings: Bindings) {
   return method === 'GET' ? null : bindings.readBody?.(MAX_BODY_BYTES, signal).catch(() => undefined)
 }
 
-/** Always as JSON, so that no server can have its text shown as a page of this origin. */
+/**
+ * Returns the response to the browser, with only a few of its headers. The type is always JSON, so that no server can
+ * have its text shown as a page of this origin.
+ */
 function passBack({ status, headers, body }: Response): Response {
   const kept = RESPONSE_HEADERS.filter((name) => headers.has(name)).map((name) => [name, headers.get(name)])
   return new Response(body, {
@@ -73,7 +79,10 @@ function passBack({ status, headers, body }: Response): Response {
   })
 }
 
-/** The failure codes tell the web UI whether the password may have changed. */
+/**
+ * Turns a request that got no response into a Status. The failure codes tell the web UI whether the password may have
+ * changed.
+ */
 function explainSilence(error: unknown): Response {
   const code = codeOf(error) ?? 'no reason'
   if (error instanceof ServerError)

@@ -32,7 +32,10 @@ export function withSandboxWebUi(app: App, sandbox: Sandbox, { group, namespace,
   }
 }
 
-/** The mint service does not serve Logins and AccountSets, so the sandbox answers these reads itself. */
+/**
+ * Sends the example users' reads of Logins and AccountSets to the sandbox, because the mint service does not serve
+ * them.
+ */
 const withDelivery = (app: App, sandbox: Sandbox): App => ({
   fetch(request, bindings) {
     const isDeliveryRead =

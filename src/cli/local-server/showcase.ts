@@ -31,7 +31,7 @@ import { MENU, withSandboxWebUi } from './sandbox-web-ui.ts'
 import { prepareToServe, type SandboxOptions } from './served-sandbox.ts'
 
 const secretsIn = (namespace: string) => `/api/v1/namespaces/${namespace}/secrets`
-/** Long enough for a user to see the status change in the web UI. */
+/** The interval of the simulated operator. It is long enough for a user to see the status change in the web UI. */
 const OPERATOR_PAUSE_MS = 1500
 
 /** Starts the sandbox with all examples. Returns a connection for the mint service, and a wrapper that adds the web UI. */
@@ -81,7 +81,7 @@ async function replayPast(sandbox: Sandbox, deps: Deps): Promise<void> {
   }
 }
 
-/** There is no database. This reports each Secret as applied, unless its server is meant to be down. */
+/** Simulates the operator without a database: reports each Secret as applied, unless its server is meant to be down. */
 async function playOperator(sandbox: Sandbox, namespace: string): Promise<void> {
   const listed = await sandbox.admin(
     new Request(`${KUBE_ORIGIN}${secretsIn(namespace)}?labelSelector=${ACCOUNT_SET_LABEL}`),

@@ -13,7 +13,7 @@ import { createRelay, type Destinations } from './relay.ts'
 
 interface UiOptions extends Destinations {
   readonly caller: LocalCaller
-  /** Undefined opens all namespaces. */
+  /** The namespace to show first. Undefined opens all namespaces. */
   readonly namespace: string | undefined
   readonly group: string
   readonly port: number
@@ -24,7 +24,7 @@ interface UiOptions extends Destinations {
 
 const ADDRESS = '127.0.0.1'
 
-/** Resolves when the server listens. */
+/** Serves the web UI and prints its URL. Resolves when the server listens. */
 export async function serveUi(options: UiOptions): Promise<void> {
   const { caller, namespace, group, port, print, printError } = options
   const { log } = createDeps({ logLevel: 'warn' })

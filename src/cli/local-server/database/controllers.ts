@@ -16,10 +16,13 @@ import { exampleMintService } from '../../../sandbox/example.ts'
 import type { Sandbox } from '../../../sandbox/sandbox.ts'
 
 const INSTANCE = 'sandbox'
-/** The Login controller polls instead of watching Credentials, because the sandbox has no aggregation layer. */
+/**
+ * The resync interval of each controller. The Login controller polls instead of watching Credentials, because the
+ * sandbox has no aggregation layer.
+ */
 const RESYNC_MS = { operator: 30_000, logins: 2000 }
 
-/** Returns a function that stops both controllers. */
+/** Starts both controllers, and returns a function that stops them. */
 export async function startControllers(sandbox: Sandbox, { now, log }: Deps): Promise<() => Promise<void>> {
   const stop = new AbortController()
   const common = { now, log, fetch: sandbox.admin, namespaces: [], signal: stop.signal }
@@ -46,7 +49,10 @@ export async function startControllers(sandbox: Sandbox, { now, log }: Deps): Pr
   }
 }
 
-/** The Login controller calls its own replica, which the user's TLS and authentication settings do not affect. */
+/**
+ * Returns the Login controller's client. It calls a separate replica of the mint service, which the user's TLS and
+ * authentication settings do not affect.
+ */
 async function connectToMintService(sandbox: Sandbox) {
   const config = await readConfig({ MINTONCE_LOG_LEVEL: 'error' })
   const app = createApp(servicesFor(config, sendOver(sandbox.fetchAs(exampleMintService))))

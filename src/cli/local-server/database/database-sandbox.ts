@@ -12,8 +12,8 @@ import { clearPostgresqlVariables, runQuery } from './query.ts'
 const MIGRATION = `create table orders (id, item, total) as values (1, 'keyboard', 49), (2, 'monitor', 230)`
 
 /**
- * Resolves when the application has received its password and created its table. It takes over the server, which is
- * removed by `close` or after a failure.
+ * Starts the sandbox and the controllers on this PostgreSQL server. Resolves when the application has received its
+ * password and created its table. It takes over the server, which is removed by `close` or after a failure.
  */
 export async function openDatabaseSandbox(server: TemporaryServer, config: Config, rolesFolder: URL) {
   const cleanup = new AsyncDisposableStack()

@@ -13,7 +13,10 @@ import { prepareToServe, type SandboxOptions } from '../served-sandbox.ts'
 import { openDatabaseSandbox } from './database-sandbox.ts'
 import { INSTALL_ADVICE, startPostgresql, type TemporaryServer } from './postgresql.ts'
 
-/** The server and the controllers run until `close` is called or the process exits. */
+/**
+ * Starts a temporary PostgreSQL server and a sandbox that uses it. The server and the controllers run until `close` is
+ * called or the process exits.
+ */
 export async function openWithDatabase(options: SandboxOptions) {
   const { config, rolesFolder } = options
   const server = await startPostgresql()

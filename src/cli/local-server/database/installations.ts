@@ -2,7 +2,10 @@
 import { existsSync, globSync } from 'node:fs'
 import { delimiter, isAbsolute, join } from 'node:path'
 
-/** Debian and Homebrew keep each major version in its own directory, outside the PATH. */
+/**
+ * The glob patterns of the directories where packages install the server. Debian and Homebrew keep each major version
+ * in its own directory, outside the PATH.
+ */
 const PACKAGE_DIRECTORIES = [
   '/usr/lib/postgresql/*/bin',
   '/opt/homebrew/opt/postgresql*/bin',
@@ -10,7 +13,7 @@ const PACKAGE_DIRECTORIES = [
   '/home/linuxbrew/.linuxbrew/opt/postgresql*/bin',
 ]
 
-/** A client package, such as Homebrew's libpq, has only some of these. */
+/** The programs that an installation must have. A client package, such as Homebrew's libpq, has only some of these. */
 const PROGRAMS = ['initdb', 'pg_ctl', 'postgres']
 
 const newestFirst = (a: string, b: string): number => b.localeCompare(a, 'en', { numeric: true })

@@ -34,8 +34,8 @@ const REMOVAL_MS = { poll: 10, limit: 30_000 }
 export const INSTALL_ADVICE = `install PostgreSQL ${MIN_VERSION} or newer ("apt install postgresql" or "brew install postgresql")`
 
 /**
- * Runs the server until standard input closes, and then cleans up. The kernel closes that pipe however this process
- * ends, which means that not even SIGKILL leaves a server behind.
+ * The shell script that runs the server until standard input closes, and then cleans up. The kernel closes that pipe
+ * however this process ends, which means that not even SIGKILL leaves a server behind.
  */
 const SUPERVISOR = `
 bin=$1 directory=$2
@@ -114,7 +114,10 @@ interface ProcessOptions {
   readonly gid?: number
 }
 
-/** The server inherits no PG* variables. It cannot run as root, so root runs it as `nobody`. */
+/**
+ * Returns the environment and the user for the server's processes. The server inherits no PG* variables. It cannot run
+ * as root, so root runs it as `nobody`.
+ */
 function chooseProcessOptions(): ProcessOptions {
   const { PATH, LD_LIBRARY_PATH } = process.env
   const env = { PATH: ['/usr/bin:/bin', PATH].filter(Boolean).join(':'), LD_LIBRARY_PATH, LC_ALL: 'C' }
@@ -137,7 +140,10 @@ function readVersion(bin: string, options: ProcessOptions): string {
   return version
 }
 
-/** The supervisor creates the directory, so that it never exists without a process that will delete it. */
+/**
+ * Chooses a path for the server's temporary directory. The supervisor creates the directory, so that it never exists
+ * without a process that will delete it.
+ */
 function chooseDirectory(options: ProcessOptions): string {
   // The TMPDIR of root is often private.
   const preferred = resolve(tmpdir())

@@ -29,7 +29,10 @@ export async function runQuery(
   }
 }
 
-/** The driver takes its defaults from variables such as PGOPTIONS and PGSSLNEGOTIATION, which describe other servers. */
+/**
+ * Removes all PG* variables from the environment of this process. The driver takes its defaults from variables such as
+ * PGOPTIONS and PGSSLNEGOTIATION, which describe other servers.
+ */
 export function clearPostgresqlVariables(): void {
   for (const name of Object.keys(process.env)) if (name.startsWith('PG')) delete process.env[name]
 }

@@ -4,7 +4,10 @@ import { parseCredentialName, SECRET_SUFFIX } from '../../../credentials/naming.
 import { HELM_RELEASES, SECRETS, TEMPLATES } from '../../../sandbox/objects.ts'
 import { applicationKindOf, keyOf, type Manifest } from './manifest.ts'
 
-/** An account is loaded if its Secret, its template, its release or its definition is among the manifests. */
+/**
+ * Splits the accounts into loaded and built-in ones. An account is loaded if its Secret, its template, its release or
+ * its definition is among the manifests.
+ */
 export function matchAccounts(manifests: readonly Manifest[], accounts: readonly Credential[]) {
   const keys = new Set(manifests.map(keyOf))
   const kinds = new Set(manifests.map(({ object }) => applicationKindOf(object)))

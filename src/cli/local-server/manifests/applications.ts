@@ -18,7 +18,10 @@ import { applicationKindOf, keyOf, type Manifest } from './manifest.ts'
 
 const kindOfRelease = ({ object }: Manifest): string => readApplication(toRelease(object))?.kind ?? ''
 
-/** `all` has the loaded objects, and the built-in ones that they do not replace. */
+/**
+ * Returns the checks that relate one manifest to the others. `all` has the loaded objects, and the built-in ones that
+ * they do not replace.
+ */
 export function createApplicationChecks(all: readonly Manifest[], { rulesFor }: Definitions) {
   const releases = all.filter(({ type }) => type === HELM_RELEASES)
   const kindsByRelease = new Map(releases.map((release) => [keyOf(release), kindOfRelease(release)]))
@@ -31,7 +34,9 @@ export function createApplicationChecks(all: readonly Manifest[], { rulesFor }: 
   }
 
   return {
-    /** For an object that is loaded. A release whose values have no users counts too, and gets a warning. */
+    /**
+     * Whether a loaded object may yield accounts. A release whose values have no users counts too, and gets a warning.
+     */
     mayHaveAccounts(manifest: Manifest): boolean {
       const { type, object } = manifest
       if (type !== DEFINITIONS && type !== HELM_RELEASES) return true
@@ -39,7 +44,7 @@ export function createApplicationChecks(all: readonly Manifest[], { rulesFor }: 
       return rulesOf(kind) !== undefined && usedKinds.has(kind)
     },
 
-    /** For a valid definition. */
+    /** Returns a warning if a valid definition yields no accounts, because it declares none or has no release. */
     warnIfUnused({ object }: Manifest): readonly string[] {
       const kind = applicationKindOf(object) ?? ''
       // On a platform with templates, definitions are not meant to declare accounts.
@@ -49,7 +54,10 @@ export function createApplicationChecks(all: readonly Manifest[], { rulesFor }: 
         : [`has no accounts: add a HelmRelease with the labels ${describeLabels(kind)}`]
     },
 
-    /** A definition takes precedence over a Secret, whose account would be listed but could not be minted. */
+    /**
+     * Returns a problem if the name of a Secret belongs to a release whose definition declares accounts. A definition
+     * takes precedence over a Secret, whose account would be listed but could not be minted.
+     */
     findShadowing({ namespace, name }: Manifest): string | undefined {
       const release = credentialOfSecret(name)?.release ?? ''
       if (!rulesOf(kindsByRelease.get(keyOf({ type: HELM_RELEASES, namespace, name: release }))))
@@ -57,7 +65,10 @@ export function createApplicationChecks(all: readonly Manifest[], { rulesFor }: 
       return `metadata.name: names that start with "${release}." belong to the HelmRelease ${quote(release)}: rename the Secret, or declare the user in the values of that release instead`
     },
 
-    /** The mint service blames the values, because a tenant cannot edit the definition. Here, either may be wrong. */
+    /**
+     * Adds advice on the account sources to the outcome of a release, and warnings about missing users. The mint
+     * service blames the values, because a tenant cannot edit the definition. Here, either may be wrong.
+     */
     async explainRelease(release: Manifest, { problems, warnings }: Outcome): Promise<Outcome> {
       const kind = kindOfRelease(release)
       const [rules, definition] = [rulesOf(kind), definitionsByKind.get(kind)]

@@ -7,7 +7,10 @@ import { locate } from '../../shared/manifests/files.ts'
 import { distinct } from '../../shared/manifests/sentences.ts'
 import { type Manifest, splitBuiltIn } from './manifest.ts'
 
-/** Also creates their namespaces, and lets the example users into them. Throws if the sandbox rejects an object. */
+/**
+ * Stores the manifests, creates their namespaces, and lets the example users into those. Throws if the sandbox rejects
+ * an object.
+ */
 export function loadManifests(sandbox: Sandbox, manifests: readonly Manifest[]): void {
   for (const { object } of splitBuiltIn(manifests).replaced) sandbox.unload(object)
   for (const name of distinct(manifests.map(({ namespace }) => namespace))) {
@@ -24,7 +27,10 @@ export function loadManifests(sandbox: Sandbox, manifests: readonly Manifest[]):
   }
 }
 
-/** The output of `kubectl get` has a version, owners and a status that mean nothing in another cluster. */
+/**
+ * Drops the status, and all metadata except the name, namespace, labels and annotations. The output of `kubectl get`
+ * has a version, owners and a status that mean nothing in another cluster.
+ */
 function withoutClusterState({ object, namespace, name }: Manifest): object {
   const { labels, annotations } = read(Object, object.metadata)
   return { ...object, metadata: { name, namespace, labels, annotations }, status: undefined }

@@ -17,7 +17,7 @@ import type { Found } from '../../shared/manifests/files.ts'
 /** An object from a file, and where the sandbox stores it. */
 export interface Manifest extends Found, RequestPath {}
 
-/** Undefined for an object that the sandbox ignores. */
+/** Adds the resource type, namespace and name to an object. Returns undefined for an object that the sandbox ignores. */
 export function toManifest(found: Found): Manifest | undefined {
   const { object } = found
   const type = [DEFINITIONS, HELM_RELEASES, TEMPLATES, SECRETS].find(({ kind }) => kind === object.kind)

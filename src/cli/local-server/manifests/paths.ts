@@ -5,13 +5,16 @@ import { join, resolve } from 'node:path'
 const MANIFEST = /\.(ya?ml|json)$/i
 
 interface Expanded {
-  /** Each file appears once, however often the paths lead to it. */
+  /** The files to read. Each appears once, however often the paths lead to it. */
   readonly files: readonly string[]
-  /** These are not searched, because they may hold chart templates or other environments. */
+  /**
+   * The subdirectories that were found. They are not searched, because they may hold chart templates or other
+   * environments.
+   */
   readonly subdirectories: readonly string[]
 }
 
-/** Throws if a directory has no manifest. */
+/** Replaces each directory with the manifest files in it. Throws if a directory has no manifest. */
 export async function expandPaths(paths: readonly string[]): Promise<Expanded> {
   const expanded = await Promise.all(paths.map(expandPath))
   const files = expanded.flatMap((each) => each.files)

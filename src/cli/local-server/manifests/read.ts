@@ -22,7 +22,7 @@ const NOTHING_TO_LOAD =
 const NO_ACCOUNT_REMAINS =
   'the sandbox was not started, because the files have no accounts without the skipped objects: correct one of those'
 
-/** Prints every warning and problem, and then throws if there was a problem. */
+/** Returns the manifests to load. Prints every warning and problem, and then throws if there was a problem. */
 export async function readManifests(
   paths: readonly string[],
   { webhooks, printError }: ReadOptions,
@@ -70,7 +70,7 @@ async function readObjects(
   return all
 }
 
-/** The objects are of one kind. */
+/** Names a group of objects, which must all be of one kind. */
 const describeGroup = (group: readonly Manifest[]): string =>
   `${group[0]?.type.kind} ${group.map(({ namespace, name }) => visible(`${namespace}/${name}`)).join(', ')}`
 

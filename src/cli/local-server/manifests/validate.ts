@@ -22,7 +22,7 @@ import type { Found } from '../../shared/manifests/files.ts'
 import { createApplicationChecks } from './applications.ts'
 import { keyOf, type Manifest, splitBuiltIn } from './manifest.ts'
 
-/** The banner lists the accounts instead. */
+/** Discards the summary of a check, because the banner lists the accounts instead. */
 const skipSummary = () => undefined
 
 /** Returns the functions that judge one of the manifests. A release can also use a built-in definition. */
@@ -42,13 +42,19 @@ export function createManifestChecks(manifests: readonly Manifest[], webhooks: W
 
   const ownDefinitions = new Set(unique.filter(({ type }) => type === DEFINITIONS).map(({ name }) => name))
 
-  /** The chart of such a release declares its accounts, so the rules of a built-in definition do not apply to it. */
+  /**
+   * Whether a release has templates, and no rules from a loaded definition. The chart of such a release declares its
+   * accounts, so the rules of a built-in definition do not apply to it.
+   */
   function usesOnlyTemplates({ object }: Manifest): boolean {
     const rules = rulesOfRelease(object, definitions)
     return templatesOfRelease(object, input).length > 0 && !(rules && ownDefinitions.has(rules.definition))
   }
 
-  /** An export from a cluster has valid objects for which the mint service has no accounts. */
+  /**
+   * Returns the reason to skip a template or a release, if there is one. An export from a cluster has valid objects for
+   * which the mint service has no accounts.
+   */
   function whySkipped(manifest: Manifest): string | undefined {
     const { type, object } = manifest
     if (type === TEMPLATES) return whyUnsupported(object)
@@ -82,7 +88,10 @@ export function createManifestChecks(manifests: readonly Manifest[], webhooks: W
   return { whySkipped, check, mayHaveAccounts }
 }
 
-/** An object must not be ignored merely because its kind is missing or misspelled. */
+/**
+ * Checks the type of an object that the sandbox would ignore. It must not be ignored merely because its kind is missing
+ * or misspelled.
+ */
 export function checkIgnored({ object }: Found): Outcome {
   const lacksKind = !textAt(object, 'kind') && object.metadata !== undefined
   return failed([
