@@ -12,7 +12,10 @@ import type { RotateServices } from './services.ts'
 
 const PROCEDURE = '"If a Login delivers the admin Secret" in docs/operations/compromised-admin-credentials.md'
 
-/** Returns false, after printing the reason, if the Login must not be rotated. */
+/**
+ * Checks whether the Login delivers an admin Secret. Returns false, after printing the reason, if the Login must not be
+ * rotated.
+ */
 export async function checkAdminSecret(services: RotateServices, login: Login): Promise<boolean> {
   const { logins, printError } = services
   const secret = secretOf(login)
@@ -42,7 +45,10 @@ export async function checkAdminSecret(services: RotateServices, login: Login): 
   return false
 }
 
-/** Rotating a Login does not require permission to list AccountSets, so a denied list only causes a warning. */
+/**
+ * Decides whether to rotate when the AccountSets cannot be listed. Rotating a Login does not require that permission,
+ * so a denied list causes at most a warning.
+ */
 async function checkWithoutAccountSets(
   services: RotateServices,
   login: Login,
@@ -66,13 +72,13 @@ async function checkWithoutAccountSets(
 const hasReportingEngine = (account: Credential): boolean => isApplied(account) || isUnapplied(account)
 
 /**
- * In the released `examples/account-sets/postgresql`, the server sets this user's password whenever it starts. The
- * account in `examples/quick-start` has the same name, but no address.
+ * Whether this is the admin account of the released `examples/account-sets/postgresql`, whose server sets this user's
+ * password whenever it starts. The account in `examples/quick-start` has the same name, but no address.
  */
 const isSetAtEachStart = ({ metadata, spec }: Credential): boolean =>
   metadata.name === 'orders-admin' && spec.user === 'mintonce' && spec.address !== undefined
 
-/** Omits the accounts that cannot be read. */
+/** Reads the accounts in the spec of a Login. Omits those that cannot be read. */
 export async function readAccounts(
   { mintonce }: RotateServices,
   login: Login,

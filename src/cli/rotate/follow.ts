@@ -10,7 +10,7 @@ const PAUSE_MS = 500
 
 type Verdicts = Map<Revoke, Verdict>
 
-/** Returns the exit code. */
+/** Polls the rotation and the revocations until all have ended or the timeout expires. Returns the exit code. */
 export async function follow(
   services: RotateServices,
   requested: Login,
@@ -52,7 +52,7 @@ async function updateVerdicts(services: RotateServices, revokes: readonly Revoke
   }
 }
 
-/** Keeps waiting during an API server outage, because the rotation continues. */
+/** Reads the Login and judges its progress. An API server outage counts as running, because the rotation continues. */
 async function readProgress({ logins }: RotateServices, requested: Login): Promise<Progress> {
   try {
     return judgeProgress(requested, await logins.get(requested.metadata))

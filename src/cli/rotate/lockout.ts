@@ -8,7 +8,10 @@ import type { AccountSet } from '../../k8s/crds/account-set.ts'
 import { fullName, type Login } from '../../k8s/crds/login.ts'
 import type { RotateServices } from './services.ts'
 
-/** Prints nothing if the AccountSets cannot be read, because `--leaked` does not require that permission. */
+/**
+ * Warns if the operator cannot reach a MySQL or MariaDB replica of the Login's accounts. Prints nothing if the
+ * AccountSets cannot be read, because `--leaked` does not require that permission.
+ */
 export async function warnOfLockout({ logins, printError }: RotateServices, login: Login): Promise<void> {
   const { namespace = login.metadata.namespace } = login.spec.credentials
   const sets = await logins
@@ -27,7 +30,10 @@ export async function warnOfLockout({ logins, printError }: RotateServices, logi
   }
 }
 
-/** The outage is a warning until a revocation runs into it, and then becomes the message of that user. */
+/**
+ * Returns the status text that reports an unreachable replica, if there is one. The outage is a warning until a
+ * revocation runs into it, and then becomes the message of that user.
+ */
 const findReplicaOutage = ({ status }: AccountSet): string | undefined =>
   status?.users
     ?.flatMap(({ message = '', warnings = [] }) => [...warnings, message])

@@ -11,7 +11,10 @@ import { fullName, type Login, type Name } from '../../k8s/crds/login.ts'
 
 export const FIELD_MANAGER = 'mintonce-rotate'
 
-/** The output of `--leaked` waits this long for a warning that should come first. */
+/**
+ * The time limit of `findAccountSetsOf`. The output of `--leaked` waits for that call, because its warning should come
+ * first.
+ */
 const LOOKUP_MS = 3000
 
 export interface StoredLogin extends Login {

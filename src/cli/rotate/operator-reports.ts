@@ -37,7 +37,10 @@ function findInCondition(login: Login): string | undefined {
   return OPERATOR_REASONS.some((reason) => reason === condition?.reason) ? condition?.message : undefined
 }
 
-/** With `skipChecks`, the Login has no condition Rotatable. Not everybody who may rotate it can read its accounts. */
+/**
+ * Reads the warning from the accounts, because a Login with `skipChecks` has no Rotatable condition. Not everybody who
+ * may rotate a Login can read its accounts.
+ */
 async function findInAccounts(services: RotateServices, login: Login): Promise<string | undefined> {
   const accounts = await readAccounts(services, login)
   return accounts.map(({ status }) => status.unequalUsers).find((message) => message !== undefined)

@@ -8,6 +8,8 @@ import { fullName, type Login, type Name } from '../../k8s/crds/login.ts'
 import type { RotateServices } from './services.ts'
 
 /**
+ * How an account relates to a Login:
+ *
  * - `owned`: the account names the Login, or still has a password that the Login delivered.
  * - `revoked`: the Login delivered an earlier password, and the account has been revoked since.
  * - `disputed`: the Login reports the current password, but it may belong to the Login that the account names.
@@ -15,7 +17,7 @@ import type { RotateServices } from './services.ts'
  */
 export type Ownership = 'owned' | 'revoked' | 'disputed' | 'foreign'
 
-/** The active one comes first. */
+/** Lists the active, retiring and delivering passwords in the Login's status, in that order. */
 export const recordedPasswords = ({ status }: Login) =>
   [status?.active ?? [], status?.retiring ?? [], status?.delivering ?? []].flat()
 
@@ -39,7 +41,11 @@ export async function findOwnership(
   return (await mayBelongToNamedLogin(services, account)) ? 'disputed' : 'owned'
 }
 
-/** A Login's status repeats an annotation on its Secret, which anyone who can edit that Secret can forge. */
+/**
+ * Whether the Login that the account names also records its current password. Also true if that Login may exist but
+ * cannot be read. One Login's status is no proof, because it repeats an annotation on its Secret, which anyone who can
+ * edit that Secret can forge.
+ */
 async function mayBelongToNamedLogin(
   { logins }: RotateServices,
   { metadata, spec, status }: Credential,

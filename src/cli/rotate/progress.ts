@@ -14,20 +14,20 @@ type Stage =
 export type Progress = Stage & {
   /** Whether the Login has delivered a password since the request. Undefined if it could not be read. */
   readonly hasDelivered?: boolean
-  /** Set while the Login is in a step that every rotation goes through. */
+  /** The current step, if it is one that every rotation goes through and there is no outage. */
   readonly routine?: RoutineStep | undefined
-  /** Set if the application is down. */
+  /** A description of the outage, if the application is down. */
   readonly outage?: string | undefined
 }
 
 interface RoutineStep {
-  /** Stands for the message of the Login, which also has advice for a step that is stuck. */
+  /** A short line to print instead of the Login's message, which also has advice for a step that is stuck. */
   readonly summary: string
-  /** The step is unusually slow if it takes longer. */
+  /** The time after which the step counts as unusually slow. */
   readonly usualMs: number
 }
 
-/** `requested` is the Login as the request has left it. */
+/** Determines how far the rotation has come. `requested` is the Login as the request has left it. */
 export const judgeProgress = (requested: Login, current: Login): Progress => ({
   ...findStage(requested, current),
   hasDelivered: hasNewPassword(requested, current),
@@ -37,7 +37,10 @@ export const judgeProgress = (requested: Login, current: Login): Progress => ({
 
 const MAX_NAMED_WORKLOADS = 5
 
-/** A rotation can finish before the new pods are ready, and sooner than the Login controller reports an outage. */
+/**
+ * Describes an outage from the Degraded condition, and from the restarted workloads that have no ready pod. A rotation
+ * can finish before the new pods are ready, and sooner than the Login controller reports an outage.
+ */
 function describeOutage(login: Login): string | undefined {
   const degraded = findCondition(login, 'Degraded')
   const down = login.status?.restarts?.filter(({ hasReadyPod }) => !hasReadyPod) ?? []
@@ -99,12 +102,16 @@ const BLOCKED =
 const hasSameRequest = (requested: Login, current: Login): boolean =>
   rotationRequest(current) === rotationRequest(requested)
 
-/** A later request counts too, because its rotation also comes after this one. */
+/**
+ * Whether the Login has delivered a password since the request. That of a later request counts too, because its
+ * rotation also comes after this one.
+ */
 function hasNewPassword(requested: Login, current: Login): boolean {
   const { active, delivering = [] } = requested.status ?? {}
   const id = current.status?.active?.id
   if (id === undefined || id === active?.id) return false
-  // Such a password may have reached the Secret before the request. The Login controller then rotates again, if it still sees the request.
+  // A password whose delivery had already started may have reached the Secret before the request. The Login controller
+  // then rotates again, if it still sees the request.
   const wasUnderWay = delivering.some((password) => password.id === id)
   return !wasUnderWay || hasSameRequest(requested, current)
 }

@@ -23,8 +23,9 @@ export interface Revokes {
 }
 
 /**
- * Revokes even an account that shows no password. The engine may know one, and a Login controller may be minting one. Revoking
- * changes the resource version, which makes that mint request fail. A controller that already holds a password finds it revoked.
+ * Revokes each account that belongs to the Login, even one that shows no password. The engine may know one, and a Login
+ * controller may be minting one. Revoking changes the resource version, which makes that mint request fail. A
+ * controller that already holds a password finds it revoked.
  */
 export async function revokeAccounts(services: RotateServices, login: Login): Promise<Revokes> {
   const stored: Revoke[] = []
@@ -37,7 +38,10 @@ export async function revokeAccounts(services: RotateServices, login: Login): Pr
   return { stored, failed }
 }
 
-/** The status can name accounts that have left the spec. The active one comes first. */
+/**
+ * Lists the accounts in the Login's status and spec, the active one first. The status can name accounts that have left
+ * the spec.
+ */
 export function findAccounts(login: Login): readonly Name[] {
   const all = [...recordedPasswords(login), ...accountNames(login)]
   const distinct = new Map(
@@ -84,9 +88,10 @@ async function revokeAccount(
     return { account, oldId: deliveredId }
   }
 
-  // With `deliverTo`, it would count as the end of a rotation, which keeps the sessions of a user with two passwords.
+  // Omit `deliverTo`. With it, the revocation would count as the end of a rotation, which keeps the sessions of a user
+  // with two passwords.
   const answer = await within((signal) => mintonce.revoke(account, { signal }))
-  // The notice recommends the rotation that this command requests next.
+  // Drop the notice about the Login, because it recommends the rotation that this command requests next.
   const warnings = answer.warnings.filter((warning) => !isLoginNotice(warning))
   for (const warning of warnings) printError(`warning: ${name}: ${warning}`)
   if (!answer.ok) {
@@ -103,7 +108,10 @@ async function revokeAccount(
 }
 
 export interface Verdict {
-  /** `unconfirmed`: the engine does not report. `unchecked`: only a replica is left. `failed` requires manual intervention. */
+  /**
+   * The state of the revocation. `unconfirmed`: the engine does not report. `unchecked`: only a replica is left.
+   * `failed`: it requires manual intervention.
+   */
   readonly is: 'applied' | 'pending' | 'unchecked' | 'unconfirmed' | 'failed'
   readonly text: string
 }

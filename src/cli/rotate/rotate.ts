@@ -16,13 +16,13 @@ export interface RotateOptions {
   readonly isLeaked: boolean
   /** Skips the check for an admin Secret. */
   readonly force: boolean
-  /** Set for `--wait` and for `--leaked`. */
+  /** How long to follow the rotation. Set for `--wait` and for `--leaked`. */
   readonly timeoutMs: number | undefined
 }
 
 const NO_REVOKES: Revokes = { stored: [], failed: [] }
 
-/** Returns the exit code. */
+/** Runs `mintonce rotate` for one Login, and returns the exit code. */
 export async function rotate(services: RotateServices, name: Name, options: RotateOptions): Promise<number> {
   const login = await readLogin(services, name, options)
   if (!login) return EXIT.failed
@@ -47,7 +47,8 @@ async function rotateLogin(
   const { isLeaked, timeoutMs } = options
   // Revoke first: after a revocation, the Login controller does not deliver a password until the request changes.
   const { stored, failed } = isLeaked ? await revokeAccounts(services, login) : NO_REVOKES
-  // It does not wait for the engine, so that an interrupted command still gets the application a new password.
+  // Request the rotation without waiting for the engine, so that the application gets a new password even if this
+  // command is interrupted.
   const needsRotation = !isLeaked || stored.length > 0
   const requested = needsRotation ? await requestRotation(services, login, options) : undefined
 
@@ -117,7 +118,7 @@ function advise({ status }: CallError, verb: string): string {
   return 'Check that kubectl works with this cluster, and try again'
 }
 
-/** These change a field once, and have no manifest that could bring the old value back. */
+/** The field managers that change a field once, and have no manifest that could bring the old value back. */
 const MANUAL_FIELD_MANAGERS = [FIELD_MANAGER, 'kubectl-patch', 'kubectl-edit']
 
 /** The tool, such as Flux or Helm, whose manifest has `spec.rotation.request`. */

@@ -7,10 +7,16 @@ import { recordedIds } from './ownership.ts'
 import { findAccounts } from './revokes.ts'
 import type { RotateServices } from './services.ts'
 
-/** `recorded`: the Secret proves nothing, but the account has a password that the Login has delivered. */
+/**
+ * What one account shows about the server's cluster. `recorded` means that its Secret proves nothing, but that it has a
+ * password that the Login has delivered.
+ */
 type Evidence = Comparison | { readonly is: 'recorded' } | { readonly is: 'failed'; readonly why: string }
 
-/** Returns the reason to stop. Only `--leaked` requires proof, because an ordinary rotation revokes nothing there. */
+/**
+ * Returns the reason to stop if the mint service may belong to another cluster. Only `--leaked` requires proof, because
+ * an ordinary rotation revokes nothing there.
+ */
 export async function findClusterProblem(
   services: RotateServices,
   login: Login,

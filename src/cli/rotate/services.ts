@@ -6,7 +6,7 @@ import type { LoginApi } from './login-api.ts'
 export interface RotateServices {
   readonly logins: LoginApi
   readonly mintonce: Pick<Client, 'get' | 'revoke'>
-  /** Set with `--server`. */
+  /** Checks that the mint service belongs to the Login's cluster. Only set with `--server`. */
   readonly serverCheck?: ServerCheck | undefined
   /** Prints how to call a mint service that has no APIService. Returns false if that is not the problem. */
   readonly explainMissingApi?: () => Promise<boolean>

@@ -1,12 +1,17 @@
 /** Prints one short line for each step of a rotation, and the Login's full message when a step needs attention. */
 import type { Progress } from './progress.ts'
 
-/** A running Login controller has usually written the status by then. */
+/**
+ * How long to wait before printing `NO_CONTROLLER`. A running Login controller has usually written the status by then.
+ */
 const SILENCE_MS = 15_000
 export const NO_CONTROLLER =
   'the Login controller has not reported on the request yet. If this persists, run: mintonce doctor'
 
-/** Call the result after each poll. `inFull` prints the Login's message even for a routine step. */
+/**
+ * Returns a function to call after each poll, which prints the current step if its line has changed. `inFull` prints
+ * the Login's message even for a routine step.
+ */
 export function createStepPrinter(print: (line: string) => void) {
   let lastLine: string | undefined
   let current: { readonly summary: string; readonly startedMs: number } | undefined
