@@ -134,6 +134,8 @@ export async function examine(
   await examineAccounts(reader, report, objects, installation, namespace)
   const restriction = await examineRestriction(reader, report, namespace ? undefined : objects, installation)
   if (isProduction) await examineProduction(reader, report, restriction, objects.accountSets, namespace)
+  else if (installation)
+    await run('account-sets', () => checkProtection(reader, installation, objects.accountSets ?? [], warning))
   return arrange(findings)
 }
 
@@ -276,7 +278,6 @@ async function examineAccounts(
     await run('account-sets', () =>
       checkTeamPermissions(reader, installation, namespacesOf(withTeams), chartUpgrade),
     )
-    await run('account-sets', () => checkProtection(reader, installation, accountSets ?? [], warning))
   }
   await run('overdue', () => checkOverdue(accounts))
   const subjects = {

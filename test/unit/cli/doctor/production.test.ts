@@ -153,6 +153,15 @@ describe('an AccountSet with', () =>
     ],
   ]))
 
+test('reports a missing protection policy only once', async () => {
+  const cluster = createHardened()
+  cluster.remove('ValidatingAdmissionPolicyBinding', 'mintonce-protected')
+  const findings = await cluster.examineForProduction()
+  expect(findings.filter(({ object }) => object.endsWith('/mintonce-protected'))).toMatchObject([
+    { level: 'error' },
+  ])
+})
+
 const ALL = 'serviceaccount/mintonce, serviceaccount/mintonce-logins, serviceaccount/mintonce-operator'
 
 describe('access to Secrets with', () =>
