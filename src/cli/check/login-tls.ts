@@ -3,7 +3,7 @@
  * input cannot show that, as with variables from an object that it does not contain, there is no warning.
  */
 import { CA_KEY, checksCertificate } from '../../core/client-tls.ts'
-import { own } from '../../core/json.ts'
+import { own, textAt } from '../../core/json.ts'
 import { isSecret } from '../../k8s/pods/spec.ts'
 import { dataOf } from '../../k8s/pods/variables.ts'
 import { hasPlaceholder } from '../shared/manifests/placeholder.ts'
@@ -68,8 +68,10 @@ function maySetTls(
   namespace: string | undefined,
   input: Input,
 ): boolean {
-  const isTlsKey = (key: string) => isTlsVariable(key) && getsWithWholeSecret(container, secretName, key)
-  if (container.setsTls || Object.keys(data).some(isTlsKey)) return true
+  const hasTlsKey = Object.keys(data).some(
+    (key) => isTlsVariable(key, textAt(data, key)) && getsWithWholeSecret(container, secretName, key),
+  )
+  if (container.setsTls || hasTlsKey) return true
   return container.envFrom.some(({ object, prefix }) => {
     if (isSecret(object, secretName)) return false
     const { kind, name } = object
@@ -77,7 +79,7 @@ function maySetTls(
     // `doctor` reads only the names of a cluster's other Secrets.
     if (!found || (kind === 'Secret' && input.isLive)) return true
     const variables = Object.entries(dataOf(kind, found.object))
-    return variables.some(([key, value]) => isTlsVariable(prefix + key) || hasTlsSetting(value))
+    return variables.some(([key, value]) => isTlsVariable(prefix + key, value) || hasTlsSetting(value))
   })
 }
 

@@ -38,7 +38,7 @@ export function readTlsInputs(kind: string, workload: Json): readonly TlsInputs[
       envFrom,
       variables: new Map(env.map(({ name, source }) => [name, source])),
       mounts: volumeMounts.map((mount) => ({ ...mount, volume: volumesByName.get(mount.name) })),
-      setsTls: env.some(({ name }) => isTlsVariable(name)) || texts.some(hasTlsSetting),
+      setsTls: env.some(({ name, value }) => isTlsVariable(name, value)) || texts.some(hasTlsSetting),
     }
   })
 }

@@ -65,6 +65,6 @@ function isConfiguredElsewhere({ clients }: DeployedApplication, template: strin
 const setsTls = ({ inputs }: Container): boolean =>
   inputs.some((input) => {
     if (input.type === 'file') return false
-    if (input.type === 'variable' && isTlsVariable(input.name)) return true
+    if (input.type === 'variable' && isTlsVariable(input.name, input.literal)) return true
     return hasTlsSetting(input.literal) && !describeMissingTls(input.literal)
   })

@@ -36,9 +36,12 @@ const ABOUT_DATABASE = /^pg|(^|[_.])pg[_.]|db|database|datasource|postgres|sql|m
 const FOR_ANY_CONNECTION =
   /^(NODE_EXTRA_CA_CERTS|SSL_CERT_(FILE|DIR)|(USE_)?(SSL|TLS)(_?(MODE|CA|ROOT_?CERT))?)$/i
 
-/** Whether a variable of this name configures TLS for the database. `SMTP_TLS`, for example, does not. */
-export const isTlsVariable = (name: string): boolean =>
-  FOR_ANY_CONNECTION.test(name) || (ABOUT_TLS.test(name) && ABOUT_DATABASE.test(name))
+/** Whether a variable may make the database connection use TLS. `SMTP_TLS` and `PGSSLMODE=disable`, for example, do not. */
+export function isTlsVariable(name: string, value = ''): boolean {
+  const allowsPlaintext = /(ssl|tls)_?mode$/i.test(name) && /^(disabled?|allow|prefer(red)?)$/i.test(value)
+  if (allowsPlaintext) return false
+  return FOR_ANY_CONNECTION.test(name) || (ABOUT_TLS.test(name) && ABOUT_DATABASE.test(name))
+}
 
 /** Whether a command line or the value of a variable has a TLS setting, as in `$(URL)?sslmode=require`. */
 export const hasTlsSetting = (text: string): boolean =>

@@ -296,6 +296,14 @@ describe('warns, until the advice is followed, about', () => {
   })
 })
 
+test.each<[string, ...Change[]]>([
+  ['PGSSLMODE=disable', withVariable('PGSSLMODE', 'disable')],
+  ['DB_SSL_MODE=PREFERRED', withVariable('DB_SSL_MODE', 'PREFERRED')],
+  ['PGSSLMODE=prefer in a ConfigMap', withSettings('ConfigMap', { PGSSLMODE: 'prefer' })],
+])('%s does not silence the warning about a key without TLS', async (_, ...changes) => {
+  expect(await warningsAfter(ownKey(), ...changes)).toEqual([expect.stringContaining('has no TLS option')])
+})
+
 describe('does not warn about', () => {
   const CA_ITEM = { key: 'ca.crt', path: 'tls/root.crt' }
   const SHARED = { name: 'config', mountPath: '/config' }

@@ -31,6 +31,12 @@ test('warns about a key that turns TLS off', async () => {
   )
 })
 
+test('warns about a key without TLS although PGSSLMODE is set, if that allows plaintext', async () => {
+  expect((await importWith(FOUND, web('', { PGSSLMODE: 'disable' }), VERIFY)).text).toContain(
+    'has no TLS option',
+  )
+})
+
 test('after the steps for a private CA, check no longer warns either', async () => {
   const { text, read } = await importWith(FOUND, web(), PRIVATE_CA)
   const [, key, secretName, mountPath, options] =
