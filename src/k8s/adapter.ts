@@ -28,7 +28,7 @@ const NAMESPACE = { apiVersion: 'v1', kind: 'Namespace' }
 const ROLE_BINDING = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'RoleBinding' }
 const DEFINITION = { apiVersion: 'cozystack.io/v1alpha1', kind: 'ApplicationDefinition' }
 
-/** Kept small, because mint requests wait for this list. */
+/** The most pages of ApplicationDefinitions to read. The limit is low, because mint requests wait for this list. */
 const MAX_DEFINITION_PAGES = 100
 
 export interface KubeOptions extends Pick<Deps, 'now' | 'metrics'> {
@@ -41,7 +41,10 @@ export interface KubeOptions extends Pick<Deps, 'now' | 'metrics'> {
   readonly reportingInstance: string
 }
 
-/** Each write is sent once. Callers must validate names: an invalid one throws a TypeError. */
+/**
+ * Creates the Kubernetes client of the mint service. Each write is sent once. Callers must validate names: an invalid
+ * one throws a TypeError.
+ */
 export function createKube({ send, timeoutMs, reportingInstance, ...deps }: KubeOptions): Kube {
   const clock = createServerClock(deps.now, deps.log)
   const dated = clock.following(send)
@@ -119,16 +122,19 @@ export function createKube({ send, timeoutMs, reportingInstance, ...deps }: Kube
   }
 }
 
-/** The cluster lacks the kind, or the role of the mint service does not include it. */
+/** Whether the call failed because the cluster lacks the kind, or the role of the mint service does not include it. */
 const isOutOfReach = (answer: KubeResult<unknown>): boolean =>
   lacksPermission(answer) || (!answer.ok && answer.failure.reason === 'kube_not_served')
 
-/** The items of a list carry neither kind nor apiVersion. */
+/** Adds `kind` and `apiVersion` to a Secret that lacks them, as the items of a list do. */
 const asSecret = (item: Json) => (item.kind ? item : { ...item, ...SECRET }) as unknown as StoredSecret
 
 const MISSING_KIND_MS = 30_000
 
-/** For kinds that most clusters lack: after a "not served", the same call is not sent for a while. */
+/**
+ * Wraps calls for kinds that most clusters lack. After `kube_not_served`, the same type of call returns that failure
+ * for `MISSING_KIND_MS` without being sent.
+ */
 function skippingMissingKinds(call: KubeCall, now: Deps['now']): KubeCall {
   const missed = new Map<string, { readonly at: number; readonly answer: KubeResult<Json> }>()
   return async (each) => {

@@ -14,32 +14,41 @@ import type { KubeRequest, Send } from './send.ts'
 /** One request to the Kubernetes API. */
 export interface Call {
   readonly method: KubeRequest['method']
-  /** Absolute, made by `joinPath`. */
+  /** The absolute path, built with `joinPath`. */
   readonly path: string
   readonly query?: Readonly<Record<string, string | undefined>>
   readonly body?: Json | readonly unknown[]
-  /** Defaults to application/json. */
+  /** The media type of the body. Defaults to application/json. */
   readonly contentType?: string
   readonly signal?: AbortSignal | undefined
-  /** For messages and metrics, such as `get Secret`. It never contains an object's name. */
+  /** The name of the call in messages and metrics, such as `get Secret`. It never contains an object's name. */
   readonly what: string
-  /** A longer response is a failure. */
+  /** The size limit for the response body. A longer response is a failure. */
   readonly maxBytes?: number
-  /** Every Secret that a rejection message could quote. Without this list, the message is not logged. */
+  /**
+   * Every Secret that a rejection message could quote. Without this list, only the name of the webhook or policy is
+   * logged.
+   */
   readonly secrets?: readonly Secret[] | undefined
 }
 
 export type KubeResult<T> = Result<T, KubeFailure>
 export type KubeCall = (call: Call) => Promise<KubeResult<Json>>
 
-/** RFC 6902, section 6. */
+/** The media type of a JSON patch (RFC 6902, section 6). */
 export const JSON_PATCH = 'application/json-patch+json'
 
-/** etcd limits an object to 1.5 MiB. Base64, managed fields and escapes make it longer on the wire. */
+/**
+ * The default size limit for a response. etcd limits an object to 1.5 MiB, but base64, managed fields and escapes make
+ * it longer on the wire.
+ */
 const MAX_OBJECT_BYTES = 4 * 1024 * 1024
 export const MAX_LIST_BYTES = 32 * 1024 * 1024
 
-/** Sends a call once and parses the response. `timeoutMs` holds even if `send` ignores its signal. */
+/**
+ * Returns a function that sends a call once and parses the response. `timeoutMs` holds even if `send` ignores its
+ * signal.
+ */
 export function createKubeCall(send: Send, timeoutMs: number, log?: Log): KubeCall {
   return async (call) => {
     const { signal, clear } = timeLimit(timeoutMs, call.signal)
@@ -99,7 +108,10 @@ function buildRequest(
   return { ...common, headers, body: JSON.stringify(body) }
 }
 
-/** Keeps only the error's code, because proxies and servers may quote the request in their messages. */
+/**
+ * Returns the failure for a call that timed out or got no complete response. It keeps only the error's code, because
+ * proxies and servers may quote the request in their messages.
+ */
 function lostCall(error: unknown, signal: AbortSignal, what: string): KubeFailure {
   if (signal.aborted) return { reason: 'kube_timeout', call: what }
   const why = codeOf(error) ?? 'no answer'

@@ -7,7 +7,10 @@ import { listAll } from './list-all.ts'
 import type { HelmRelease, ObjectMeta } from './objects.ts'
 import { CONFIG_MAP, guard, RELEASE_KIND, resource, toWriteCall, withSpec } from './resource.ts'
 
-/** `v1`; `data` at most 1 MiB in all (`k8s.io/kubernetes/pkg/apis/core/validation`, ValidateConfigMap). */
+/**
+ * A `v1` ConfigMap. Its `data` is limited to 1 MiB in total (`k8s.io/kubernetes/pkg/apis/core/validation`,
+ * ValidateConfigMap).
+ */
 interface ConfigMap {
   readonly apiVersion: 'v1'
   readonly kind: 'ConfigMap'
@@ -19,20 +22,20 @@ export interface StoredConfigMap extends ConfigMap {
   readonly metadata: ObjectMeta & { readonly uid: string; readonly resourceVersion: string }
 }
 
-/** `rbac.authorization.k8s.io/v1`. The rules are not validated. */
+/** An `rbac.authorization.k8s.io/v1` Role. The rules are not validated. */
 interface Role {
   readonly metadata: ObjectMeta
   readonly rules?: unknown
 }
 
-/** `v1`. */
+/** A `v1` Pod, of which only the metadata is used. */
 export interface Pod {
   readonly metadata: ObjectMeta
 }
 
 /** The calls that a conversion needs in addition to `Kube`. The mint service has no permissions for them. */
 export interface ConversionKube {
-  /** The whole object, so that it can be written back. Undefined when it is not there. */
+  /** Returns the whole ConfigMap, so that it can be written back, or undefined if it does not exist. */
   readonly getConfigMap: (
     namespace: string,
     name: string,

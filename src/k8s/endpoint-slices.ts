@@ -1,4 +1,7 @@
-/** A Service without a selector names its pods only in its EndpointSlices. Patroni's primary Service is one of these. */
+/**
+ * Finds the pods of a Service in its EndpointSlices. A Service without a selector, such as Patroni's primary Service,
+ * names its pods only there.
+ */
 
 interface Endpoint {
   readonly addresses?: readonly string[]

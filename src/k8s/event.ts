@@ -4,12 +4,16 @@ import type { KubeEvent } from './objects.ts'
 
 const MAX_NOTE_BYTES = 1024
 const MAX_NAME = 128
-/** With the five random characters that the API server adds, a name stays under 63. */
+/**
+ * The most characters of the object's name that start an Event's name. With a dash and the five random characters that
+ * the API server adds, a generated name stays under 63.
+ */
 const MAX_PREFIX = 55
 
 /**
- * An `events.k8s.io/v1` Event (`k8s.io/kubernetes/pkg/apis/core/validation/events.go`): in the namespace of what it
- * regards, time with six decimals, note in bytes.
+ * Builds an `events.k8s.io/v1` Event that passes the API server's validation
+ * (`k8s.io/kubernetes/pkg/apis/core/validation/events.go`): it is in the namespace of its object, its time has six
+ * decimals, and its note is truncated by bytes.
  */
 export function toEventObject(event: KubeEvent, atMilliseconds: number, reportingInstance: string): Json {
   const { namespace } = event.regarding
@@ -28,7 +32,10 @@ export function toEventObject(event: KubeEvent, atMilliseconds: number, reportin
   }
 }
 
-/** A standing Event is named after its content, so the API server rejects repeats. */
+/**
+ * Returns the `name` or `generateName` of an Event. A deduplicated Event is named after its content, so the API server
+ * rejects repeats.
+ */
 function nameOf({ regarding, reason, note, isDeduplicated }: KubeEvent): Json {
   const prefix = `${regarding.name.slice(0, MAX_PREFIX).replace(/[^a-z0-9]+$/, '')}-`
   if (isDeduplicated !== true) return { generateName: prefix }

@@ -1,6 +1,6 @@
 /**
- * A kube-apiserver that has just started returns 403 until it has loaded the RBAC rules. A single 403 therefore does
- * not prove that a permission is missing.
+ * Tells a missing permission from a temporary 403. A kube-apiserver that has just started returns 403 until it has
+ * loaded the RBAC rules. A single 403 therefore does not prove that a permission is missing.
  */
 import type { Deps, Log } from '../core/deps.ts'
 import { fail, type Result } from '../core/result.ts'
@@ -8,19 +8,19 @@ import { isFresh } from '../core/time-limit.ts'
 import type { Call, KubeCall } from './call.ts'
 import { namespaceOf } from './rejection.ts'
 
-/** For this long, the loss of a permission may be a restart. */
+/** How long after the loss of a permission a 403 may still be due to a restart of the API server. */
 const DOUBT_MS = 15_000
-/** Callers choose the namespaces, so the memory needs a limit. */
+/** The most permissions to remember. A limit is needed because callers choose the namespaces. */
 const MAX_PERMISSIONS = 4096
 
 /** The latest results for one kind of read in one namespace. */
 type Permission = { readonly is: 'held' } | { readonly is: 'missing'; readonly lostAt: number | undefined }
 
-/** Any 403, also one that a restart may have caused. */
+/** Whether the call failed with `kube_forbidden`, even if a restart may have caused it. */
 export const isForbidden = (result: Result<unknown>): boolean =>
   !result.ok && result.failure.reason === 'kube_forbidden'
 
-/** A 403 that callers can treat as intentional and work around. */
+/** Whether the call failed with a 403 that callers can treat as intentional and work around. */
 export const lacksPermission = (result: Result<unknown>): boolean =>
   !result.ok && result.failure.reason === 'kube_forbidden' && !result.failure.mayBeRestart
 
@@ -66,7 +66,10 @@ export function createForbiddenReads(now: Deps['now'], log?: Log): (call: KubeCa
 
 const wasAllowed = (answer: Result<unknown>): boolean => answer.ok || answer.failure.reason === 'kube_absent'
 
-/** Two operators can have a kind of the same name, so the key starts with /apis/GROUP. */
+/**
+ * Returns the key for one kind of read in one namespace. It starts with /apis/GROUP, because two operators can have a
+ * kind of the same name.
+ */
 const keyOf = ({ path, what }: Call): string =>
   `${path.split('/', 3).join('/')} ${what} ${namespaceOf(path) ?? ''}`
 

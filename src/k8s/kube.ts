@@ -12,7 +12,7 @@ import type {
   TenantProjection,
 } from './objects.ts'
 
-/** Every call has a time limit. `signal` cancels it earlier. */
+/** The common options of the calls. A call always has a time limit, and `signal` cancels it earlier. */
 export interface KubeCallOptions {
   readonly signal?: AbortSignal
 }
@@ -20,7 +20,7 @@ export interface KubeCallOptions {
 export interface WriteOptions extends KubeCallOptions {
   /** The stored Secret, if an update changes its values. They are kept out of the log. */
   readonly replaces?: Secret | undefined
-  /** The API server checks everything and stores nothing. */
+  /** Makes the API server check the write without storing anything. */
   readonly dryRun?: boolean
 }
 
@@ -39,13 +39,13 @@ export interface KubeListOptions extends KubeCallOptions {
 
 export interface WatchOptions extends Pick<KubeListOptions, 'labelSelector' | 'fieldSelector'> {
   readonly resourceVersion: string
-  /** The API server closes the watch after this time. */
+  /** The time after which the API server closes the watch. */
   readonly timeoutSeconds?: number
   /** Closes the watch. */
   readonly signal: AbortSignal
 }
 
-/** The object of a bookmark has only a resourceVersion. */
+/** One event of a watch. The object of a bookmark has only a resourceVersion. */
 export type WatchEvent<T> =
   | { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK'; readonly object: T }
   | { readonly type: 'ERROR'; readonly failure: KubeFailure }
@@ -67,7 +67,7 @@ export interface TokenReviewStatus {
   readonly authenticated: unknown
   readonly audiences: readonly string[]
   readonly user: Subject
-  /** For the log only. */
+  /** The API server's explanation of a failed review. It is only for the log. */
   readonly error: string | undefined
 }
 
@@ -79,7 +79,7 @@ export interface Subject {
   readonly extra: Readonly<Record<string, readonly string[]>>
 }
 
-/** Returns undefined for a missing object. */
+/** Reads one object. Returns undefined if it does not exist. */
 type Get<T, F extends Failure = Failure> = (
   namespace: string,
   name: string,
@@ -100,15 +100,20 @@ export interface Kube {
    */
   readonly serverNow: () => number
   readonly getHelmRelease: Get<HelmRelease>
-  /** Reads all pages. */
+  /** Lists all ApplicationDefinitions, reading every page. */
   readonly listDefinitions: (options?: KubeCallOptions) => Promise<Result<readonly ApplicationDefinition[]>>
-  /** Undefined also when the cluster lacks the kind, or the mint service's role does not include it. */
+  /**
+   * Reads a CredentialTemplate. Returns undefined if it does not exist, if the cluster lacks the kind, or if the mint
+   * service's role does not include the kind.
+   */
   readonly getCredentialTemplate: Get<CredentialTemplate, KubeFailure>
-  /** Empty in the same two cases. */
+  /** Lists CredentialTemplates. The page is empty if the cluster lacks the kind, or the role does not include it. */
   readonly listCredentialTemplates: List<CredentialTemplate>
   readonly getSecret: Get<StoredSecret>
   readonly listSecrets: List<StoredSecret>
-  /** From the API server's cache: possibly stale, and in one page. A rejection is not logged. */
+  /**
+   * Lists Secrets from the API server's cache, in one page that may be stale. The reason for a rejection is not logged.
+   */
   readonly listCachedSecrets: List<StoredSecret>
   /** The namespaces that have a RoleBinding of this name. */
   readonly namespacesBinding: (name: string, options?: KubeCallOptions) => Promise<Result<readonly string[]>>
@@ -139,14 +144,14 @@ export interface Kube {
   readonly getTenantProjection: Get<TenantProjection>
   readonly listTenantProjections: List<TenantProjection>
   readonly updateTenantProjectionStatus: Update<TenantProjection>
-  /** `data` of a ConfigMap. */
+  /** Returns the `data` of a ConfigMap. */
   readonly getConfigMap: Get<Json>
   readonly reviewToken: (
     token: string,
     audiences: readonly string[],
     options?: KubeCallOptions,
   ) => Promise<Result<TokenReviewStatus>>
-  /** True only if the response has `allowed: true`. */
+  /** Asks whether the subject has this access. True only if the response has `allowed: true` and not `denied: true`. */
   readonly reviewAccess: (
     subject: Subject,
     access: Access,
@@ -154,7 +159,10 @@ export interface Kube {
   ) => Promise<Result<boolean>>
   /** The username of the mint service itself (`authentication.k8s.io/v1` SelfSubjectReview). */
   readonly whoAmI: (options?: KubeCallOptions) => Promise<Result<string>>
-  /** Takes a local time, and stores the API server's. An Event that already exists counts as success. */
+  /**
+   * Creates an Event. It takes a local time, and stores the API server's. An Event that already exists counts as
+   * success.
+   */
   readonly createEvent: (event: KubeEvent, atMilliseconds: number) => Promise<Result<undefined>>
   /** Whether the API server responds at all. */
   readonly ping: (options?: KubeCallOptions) => Promise<Result<undefined>>

@@ -5,7 +5,7 @@ import type { KubeListOptions, Page } from './kube.ts'
 type PageOptions = KubeListOptions & { readonly limit: number }
 type ListPage<T> = (options: PageOptions) => Promise<Result<Omit<Page<T>, 'resourceVersion'>>>
 
-/** Stops a list whose pages never end. */
+/** The default limit on the objects in a list. It stops a list whose pages never end. */
 const MAX_OBJECTS = 500_000
 const MAX_STARTS = 3
 
@@ -25,7 +25,7 @@ export async function listAll<T, Kept>(
   }
 }
 
-/** Requests the next page while it processes the current one. */
+/** Reads all pages once, without starting again. It requests the next page while it processes the current one. */
 async function listOnce<T, Kept>(
   list: ListPage<T>,
   options: Omit<KubeListOptions, 'limit' | 'continue'>,
@@ -41,7 +41,7 @@ async function listOnce<T, Kept>(
     const next = page.value.continue
     if (next !== undefined && pages < maxPages) {
       pending = list({ ...options, limit, continue: next })
-      // The next round awaits it.
+      // Avoid an unhandled rejection. The next iteration awaits the promise and sees the error.
       pending.catch(() => undefined)
       // Let the request go out before `keep` occupies the event loop.
       await nextTurn()

@@ -7,18 +7,18 @@ const LABEL = '[a-z0-9]([-a-z0-9]*[a-z0-9])?'
 const DNS_LABEL = new RegExp(`^${LABEL}$`)
 const DNS_SUBDOMAIN = new RegExp(`^${LABEL}(\\.${LABEL})*$`)
 
-/** RFC 1123 label, at most 63 characters: a namespace. */
+/** Whether the name is an RFC 1123 label of at most 63 characters, as a namespace must be. */
 export const isDnsLabel = (name: string): boolean => name.length <= 63 && DNS_LABEL.test(name)
 
-/** RFC 1123 subdomain, at most 253 characters: the name of most objects. */
+/** Whether the name is an RFC 1123 subdomain of at most 253 characters, as the name of most objects must be. */
 export const isDnsSubdomain = (name: string): boolean => name.length <= 253 && DNS_SUBDOMAIN.test(name)
 
 export const isLabelValue = (value: string): boolean => /^([a-z0-9]([\w.-]{0,61}[a-z0-9])?)?$/i.test(value)
 
-/** A key in the `data` of a Secret or a ConfigMap (`IsConfigMapKey`). */
+/** Whether the key has the length and the characters that a Secret or a ConfigMap allows in `data` (`IsConfigMapKey`). */
 export const isDataKey = (key: string): boolean => /^[-._a-zA-Z0-9]{1,253}$/.test(key)
 
-/** `name` or `prefix/name`. */
+/** Whether this is a valid label key, which is `name` or `prefix/name`. */
 export function isLabelKey(key: string): boolean {
   const slash = key.indexOf('/')
   const name = key.slice(slash + 1)

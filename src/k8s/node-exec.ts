@@ -10,14 +10,17 @@ import { type HeaderLists, type TlsOptions, withContext } from './node-https.ts'
 
 /** How to open a WebSocket to the Kubernetes API. */
 export interface ExecConnection {
-  /** `https://host:port`, optionally with a path. */
+  /** The address of the API server: `https://host:port`, optionally with a path. */
   readonly server: string
-  /** Called for every command. Rejects with the code `NO_CREDENTIALS` if logging in fails. */
+  /**
+   * Returns the credentials, and is called for every command. Rejects with the code `NO_CREDENTIALS` if logging in
+   * fails.
+   */
   readonly credentials: () => Promise<{ readonly headers: HeaderLists; readonly tls: TlsOptions }>
 }
 
 interface ExecOptions {
-  /** Covers the whole command, from connecting to the exit status. */
+  /** The time limit for the whole command, from connecting to the exit status. */
   readonly timeoutMs: number
   /** The limit for stdout and stderr together. */
   readonly maxBytes: number
@@ -26,7 +29,7 @@ interface ExecOptions {
 const WHAT = 'create pods/exec'
 /** The first protocol version that can close standard input separately (KEP-4006). */
 const CAN_END_INPUT = 'v5.channel.k8s.io'
-/** `k8s.io/apimachinery/pkg/util/remotecommand`, StreamClose. */
+/** The channel number that signals a closed stream (StreamClose in `k8s.io/apimachinery/pkg/util/remotecommand`). */
 const CLOSED = 255
 const MAX_MESSAGE_BYTES = 1_048_576
 
@@ -48,7 +51,7 @@ export function createExec(way: ExecConnection, { timeoutMs, maxBytes }: ExecOpt
     if (!isDnsLabel(namespace) || !isDnsSubdomain(pod) || !isDnsLabel(container)) {
       throw new TypeError('namespace, pod and container must be DNS names')
     }
-    // The first result counts.
+    // Only the first call of `end` decides the result.
     const { promise: result, resolve: end } = Promise.withResolvers<Result<ExecAnswer>>()
     const timer = setTimeout(() => end(fail(TIMEOUT)), timeoutMs)
     const { stdout, stderr, texts } = collectOutput(maxBytes, () => end(fail(BAD_RESPONSE)))
@@ -82,7 +85,10 @@ export function createExec(way: ExecConnection, { timeoutMs, maxBytes }: ExecOpt
   }
 }
 
-/** `onViolation` is called when the API server violates the protocol. */
+/**
+ * Creates the library's `Exec` client for a connection. `onViolation` is called when the API server violates the
+ * protocol.
+ */
 async function createClient(
   { server, credentials }: ExecConnection,
   timeoutMs: number,
@@ -137,7 +143,10 @@ function collectOutput(maxBytes: number, onOverflow: () => void) {
   return { stdout: into(stdout), stderr: into(stderr), texts }
 }
 
-/** The last message is a `metav1.Status`. A non-zero exit code is one of its causes. */
+/**
+ * Returns the exit code in a command's last message, a `metav1.Status`, or undefined if it has none. A non-zero code is
+ * one of the causes in that status.
+ */
 function exitCodeIn(status: unknown): number | undefined {
   if (textAt(status, 'status') === 'Success') return 0
   if (textAt(status, 'reason') !== 'NonZeroExitCode') return undefined
@@ -163,7 +172,10 @@ function failureOf(error: unknown): KubeFailure {
   return { reason: 'kube_unreachable', call: WHAT, why, sent: false }
 }
 
-/** A 404 is worth retrying too: a deleted pod comes back under the same name. */
+/**
+ * Returns the failure for the HTTP status of a rejected exec request. A 404 becomes a `kube_error`, which is worth
+ * retrying, because a deleted pod comes back under the same name.
+ */
 function toExecFailure(code: number): KubeFailure {
   if (code === 401) return { reason: 'kube_unauthenticated' }
   return code === 403 ? { reason: 'kube_forbidden', call: WHAT } : { reason: 'kube_error', call: WHAT, code }

@@ -17,21 +17,26 @@ export type TlsOptions = Pick<
 >
 
 export interface HttpsClient {
-  /** `more` overrides the request's headers. Each list item becomes its own header line, which `Headers` cannot express. */
+  /**
+   * Sends a request. `more` overrides its headers, and each list item there becomes its own header line, which
+   * `Headers` cannot express.
+   */
   readonly fetch: (request: Request, more?: PlainRequest['headers']) => ReturnType<Fetch>
-  /** Like `fetch`, without the cost of the Fetch API's objects. `to` is a URL or a path on the server. */
+  /** Sends a request like `fetch`, without the cost of the Fetch API's objects. `to` is a URL or a path on the server. */
   readonly open: (to: string, request: PlainRequest) => Promise<IncomingMessage>
   /** Closes idle connections now, and busy ones after their response. */
   readonly close: () => void
 }
 
-/** Header names are lower case. */
+/** The values of each header, by its lowercase name. */
 export type HeaderLists = Readonly<Record<string, string[]>>
 
-/** The body is buffered, so that a failing stream cannot send half a request. */
+/**
+ * A request without the Fetch API's objects. The body is buffered, so that a failing stream cannot send half a request.
+ */
 interface PlainRequest {
   readonly method: string
-  /** Header names are lower case. */
+  /** The headers, with lowercase names. */
   readonly headers: Readonly<Record<string, string | string[]>>
   readonly body: string | Uint8Array
   readonly signal: AbortSignal
@@ -41,7 +46,10 @@ type Address = Pick<ReturnType<typeof urlToHttpOptions>, 'protocol' | 'hostname'
   readonly path: string
 }
 
-/** Shorter than servers' idle timeouts, so that a server does not close a connection under a request. */
+/**
+ * How long an unused connection is kept by default. It is shorter than the idle timeouts of servers, so that a server
+ * does not close a connection just as a request is sent.
+ */
 const IDLE_MS = 30_000
 const BODILESS = new Set([204, 205, 304])
 
@@ -91,7 +99,10 @@ export function createHttpsClient(
   }
 }
 
-/** Parses the PEM once. This also keeps it out of the pool key that the agent builds for each request. */
+/**
+ * Replaces the certificates and keys in the options with a secure context, so that the PEM is parsed only once. This
+ * also keeps it out of the pool key that the agent builds for each request.
+ */
 export function withContext({ ca, cert, key, passphrase, pfx, ...rest }: TlsOptions): AgentOptions {
   // As in Go, a CA that is named may be an intermediate.
   const allowPartialTrustChain = ca !== undefined
@@ -112,7 +123,10 @@ function addressOf(url: string): Address {
   }
 }
 
-/** A Request's URL is normalised, so the path starts at the first slash after the authority. */
+/**
+ * Appends the path and query of `asked`, a URL or a path, to the path of `base`. A Request's URL is normalized, so its
+ * path starts at the first slash after the authority.
+ */
 function below(base: Address, asked: string): Address {
   const from = asked.startsWith('/') ? 0 : asked.indexOf('/', asked.indexOf('//') + 2)
   const [path = ''] = asked.slice(from).split('#', 1)
@@ -162,7 +176,10 @@ function send(
   })
 }
 
-/** An invalid header or certificate throws here, before any connection exists. */
+/**
+ * Starts a request, and marks an error from that as never sent. An invalid header or certificate throws here, before
+ * any connection exists.
+ */
 function begin(start: () => ClientRequest): ClientRequest {
   try {
     return start()
@@ -200,7 +217,7 @@ function toResponse(answer: IncomingMessage, method: string): Response {
   }
 }
 
-/** A much cheaper equivalent of `Readable.toWeb`. */
+/** Converts a response body to a web stream. This is much cheaper than `Readable.toWeb`. */
 function streamOf(answer: IncomingMessage): ReadableStream<Uint8Array> {
   let isOver = false
   return new ReadableStream({

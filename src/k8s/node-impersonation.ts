@@ -1,6 +1,6 @@
 import type { HeaderLists } from './node-https.ts'
 
-/** As written in a kubeconfig's user. */
+/** The identity to impersonate, as written in a kubeconfig's user. */
 export interface Impersonation {
   readonly as?: string | undefined
   readonly 'as-uid'?: string | undefined
@@ -29,5 +29,8 @@ export const toHeaderLists = (headers: object): HeaderLists =>
       .filter(([, values]) => values.length > 0),
   )
 
-/** Kubernetes expects UTF-8, and `node:http` writes one byte per character. Token files end with a newline. */
+/**
+ * Trims a header value, because token files end with a newline, and encodes it as UTF-8. Kubernetes expects UTF-8, and
+ * `node:http` writes one byte per character.
+ */
 const headerValue = (value: unknown): string => Buffer.from(String(value).trim()).toString('latin1')

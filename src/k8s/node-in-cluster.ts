@@ -9,7 +9,7 @@ import type { KubeRequest, Send } from './send.ts'
 interface InClusterOptions {
   /** `https://host:port` of the API server. */
   readonly url: string
-  /** PEM. Not read for an `http:` address. */
+  /** The path of the CA certificate (PEM). It is not read for an `http:` address. */
   readonly caFile: string
   readonly tokenFile: string
   readonly now: () => number
@@ -17,7 +17,7 @@ interface InClusterOptions {
 
 /** How long a file is cached. The kubelet replaces a token at 80 % of its TTL, which is usually an hour. */
 export const READ_AGAIN_MS = 10_000
-/** Reviews are POSTs that store nothing. */
+/** Matches the paths of reviews, which are POSTs that store nothing. */
 const REVIEWS = /\/(tokenreviews|subjectaccessreviews|selfsubjectreviews)(\?|$)/
 
 /**

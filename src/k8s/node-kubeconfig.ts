@@ -16,10 +16,10 @@ import { parseKubeconfig } from './node-yaml.ts'
 import type { Send } from './send.ts'
 
 interface KubeconfigOptions {
-  /** Default: `$KUBECONFIG`, then `~/.kube/config`, then the pod's ServiceAccount. */
+  /** The path of the kubeconfig. The default is `$KUBECONFIG`, then `~/.kube/config`, then the pod's ServiceAccount. */
   readonly path?: string | undefined
   readonly context?: string | undefined
-  /** These three override the context, as kubectl's flags do. */
+  /** The cluster to use. Like `user` and `impersonate`, it overrides the context, as kubectl's flags do. */
   readonly cluster?: string | undefined
   readonly user?: string | undefined
   readonly impersonate?: Impersonation
@@ -44,7 +44,7 @@ interface KubeconfigAccess {
   readonly hasPlugin: boolean
   /** Logs in. The signal stops a credential plugin. */
   readonly credentials: (signal?: AbortSignal) => Promise<Credentials>
-  /** Logs in first, unless it is given the credentials. */
+  /** Sends a request. It logs in first, unless it is given the credentials. */
   readonly fetch: (request: Request, credentials?: Credentials) => Promise<Response>
   readonly send: Send
 }
@@ -96,7 +96,10 @@ export async function openKubeconfig(options: KubeconfigOptions = {}): Promise<K
   }
 }
 
-/** Not `loadFromDefault`: it reads only UTF-8, rejects a name that is in two files, and falls back to localhost:8080. */
+/**
+ * Loads and merges the kubeconfig files, or uses the pod's ServiceAccount if they have no context. `loadFromDefault` is
+ * unsuitable: it reads only UTF-8, rejects a name that is in two files, and falls back to localhost:8080.
+ */
 async function load(path: string | undefined, env: Env): Promise<KubeConfig> {
   // Imported late: it takes longer to load than everything else together.
   const { KubeConfig } = await import('./node-client-library.ts')

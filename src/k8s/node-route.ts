@@ -1,14 +1,14 @@
 /** When the plugins and the commands reach a server through a tunnel, and where that tunnel leads. */
 
-/** `--forward TYPE/NAME:[LOCAL:]PORT`. */
+/** A port to forward, as given by `--forward TYPE/NAME:[LOCAL:]PORT`. */
 export interface Forward {
-  /** As the user wrote it, for messages. */
+  /** The value as the user wrote it, for messages. */
   readonly text: string
-  /** `TYPE/NAME`, or the name of a pod. */
+  /** The target: `TYPE/NAME`, or the name of a pod. */
   readonly resource: string
-  /** Zero for any free port. */
+  /** The local port, or zero for any free port. */
   readonly localPort: number
-  /** A number or a name. */
+  /** The port of the target, as a number or a name. */
   readonly port: string
 }
 
@@ -16,11 +16,14 @@ export interface Forward {
 export interface Route {
   readonly forward: Forward
   readonly namespace: string
-  /** The host has no label `svc`. A caller who may not open the tunnel can still run a command that has its own address. */
+  /**
+   * Set if the host was only inferred to be a Service, because its name lacks `.svc`. A caller who may not open the
+   * tunnel can then still run a command that has its own address.
+   */
   readonly isInferred?: boolean
 }
 
-/** Undefined in a pod, which connects directly. */
+/** Returns the route to a Service, or undefined in a pod, which connects directly. */
 export function routeToService(
   namespace: string,
   { service, port }: { service: string; port: number },
@@ -29,7 +32,7 @@ export function routeToService(
   return { forward: toForward(service, port), namespace }
 }
 
-/** Forwards any free local port to a Service. */
+/** Returns the `Forward` from any free local port to a Service. */
 export function toForward(service: string, port: number): Forward {
   const resource = `svc/${service}`
   return { text: `${resource}:${port}`, resource, localPort: 0, port: String(port) }

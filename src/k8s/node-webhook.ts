@@ -5,7 +5,7 @@ import { createHttpsClient, type HttpsClient } from './node-https.ts'
 interface Server {
   /** The name that the certificate must have. */
   readonly host: string
-  /** PEM. Defaults to the CAs that Node trusts. */
+  /** The CA certificates to trust (PEM). Defaults to the CAs that Node trusts. */
   readonly ca: string | undefined
   /** Whether the name may resolve to a loopback or link-local address. */
   readonly mayBeLocal: boolean
@@ -48,7 +48,7 @@ for (const [net, prefix] of [
 }
 NEVER.addAddress('100.100.100.200', 'ipv4')
 NEVER.addAddress('168.63.129.16', 'ipv4')
-// Oracle.
+// The metadata service of Oracle Cloud.
 NEVER.addAddress('192.0.0.192', 'ipv4')
 
 /** Whether a definition's webhook is barred from this address. */
@@ -80,5 +80,8 @@ export const createWebhookClient = ({ host, ca, mayBeLocal }: Server): HttpsClie
     rejectUnauthorized: true,
   })
 
-/** SNI cannot carry an IP address (RFC 6066, section 3). Node then checks the certificate against the address. */
+/**
+ * Whether the host is a name rather than an IP address. SNI cannot carry an address (RFC 6066, section 3), and without
+ * SNI Node checks the certificate against the address.
+ */
 const isName = (host: string): boolean => !/^(\[.*\]|[\d.]+)$/.test(host)

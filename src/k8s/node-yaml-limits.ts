@@ -13,11 +13,17 @@ import {
   Parser,
 } from 'yaml'
 
-/** The memory that parsing needs depends on the tokens, not on the bytes. This many fit into a container with 1 GiB. */
+/**
+ * The most tokens in one document. The memory for parsing depends on the tokens, not on the bytes, and this many fit
+ * into a container with 1 GiB.
+ */
 const MAX_TOKENS = 1_500_000
 const TOO_MANY_TOKENS = `has a document with more than ${MAX_TOKENS / 1e6} million YAML tokens: if it is a List, split it into several documents or files`
 
-/** The parser splits a scalar into lines, each of which needs as much memory as a token. */
+/**
+ * Counts the line breaks in a lexeme, but returns at least 1. The parser splits a scalar into lines, each of which
+ * needs as much memory as a token.
+ */
 function countLines(lexeme: string): number {
   let lines = 0
   for (let at = lexeme.indexOf('\n'); at >= 0; at = lexeme.indexOf('\n', at + 1)) lines++
@@ -69,7 +75,10 @@ function findOpenItems([, root, list]: readonly CST.Token[]): CST.CollectionItem
   return isSequence && CST.isScalar(key) && /^(["']?)items\1$/.test(key.source) ? list.items : []
 }
 
-/** Undefined if the item has anything besides a dash or comma and a collection, so that the composer gets to check it. */
+/**
+ * Returns the collection in a list item. Returns undefined if the item has anything besides a dash or comma and a
+ * collection, so that the composer gets to check it.
+ */
 function findObjectIn(item: CST.CollectionItem | undefined): CST.Token | undefined {
   const { start = [], key, sep = [], value } = item ?? {}
   const [mark, ...others] = [...start, ...sep].filter(
@@ -80,13 +89,16 @@ function findObjectIn(item: CST.CollectionItem | undefined): CST.Token | undefin
   return object && others.length === 0 && CST.isCollection(object) ? object : undefined
 }
 
-/** The parser takes quadratic time to resolve aliases. */
+/** The most aliases in one document. The parser takes quadratic time to resolve them. */
 const MAX_ALIASES = 50_000
-/** A few lines of nested aliases can stand for billions of values. */
+/** The most keys and values that aliases may repeat in one text. A few lines of nested aliases can stand for billions. */
 const MAX_REPEATED_VALUES = 2_000_000
-/** An alias shares its text until the object is written as JSON. */
+/** The most text that aliases may repeat. An alias shares its text only until the object is written as JSON. */
 const MAX_REPEATED_MIB = 32
-/** A chain of aliases can nest values so deeply that copying them overflows the stack. */
+/**
+ * The deepest nesting of a value that an alias repeats. A chain of aliases can nest values so deeply that copying them
+ * overflows the stack.
+ */
 const MAX_REPEATED_DEPTH = 500
 
 const TOO_MANY_ALIASES = `has a document with more than ${MAX_ALIASES.toLocaleString('en')} aliases (*): split it into several documents`

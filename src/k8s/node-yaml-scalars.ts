@@ -4,7 +4,10 @@
  */
 import type { ScalarTag, SchemaOptions } from 'yaml'
 
-/** An integer is a bigint, because it is spelled differently from a float when it becomes a key. */
+/**
+ * The value of an unquoted scalar. An integer is a bigint, because it is spelled differently from a float when it
+ * becomes a key.
+ */
 type Plain = null | boolean | bigint | number | string
 
 const meaning = (value: Plain, words: string) => words.split(' ').map((word) => [word, value] as const)
@@ -33,7 +36,10 @@ function readPlain(text: string): Plain {
   return readInteger(digits) ?? (isFloat ? Number(digits) : text)
 }
 
-/** Undefined unless it fits into 64 bits. kubectl also accepts a sign after `0b`. */
+/**
+ * Parses an integer. Returns undefined for other text, or if it does not fit into 64 bits. As in kubectl, a sign may
+ * follow `0b`.
+ */
 function readInteger(digits: string): bigint | undefined {
   const [, sign, magnitude] = INTEGER.exec(digits.replace(/^0b([-+])/, '$10b')) ?? []
   if (magnitude === undefined) return undefined
@@ -44,7 +50,7 @@ function readInteger(digits: string): bigint | undefined {
   return value >= -INT64_LIMIT && value < (sign ? INT64_LIMIT : 2n * INT64_LIMIT) ? value : undefined
 }
 
-/** The parser reports it as `TAG_RESOLVE_FAILED`. */
+/** The error message for a scalar that JSON cannot represent. The parser reports it as `TAG_RESOLVE_FAILED`. */
 const NOT_JSON = 'cannot be converted to JSON'
 
 function toValue(text: string): unknown {
@@ -73,7 +79,7 @@ function formatFloat32(value: number): string {
   return exponent >= -4 && exponent < 6 ? String(Number(shortest)) : shortest.replace(/(?<=e.)\d$/, '0$&')
 }
 
-/** Leaves the merge key `<<` to the parser. */
+/** Matches the unquoted scalars that may be something other than a string. It leaves the merge key `<<` to the parser. */
 const MAY_HAVE_TYPE = /^([-+.\d~fnoty]|$)/i
 
 const TAGS: ScalarTag[] = [
@@ -83,7 +89,10 @@ const TAGS: ScalarTag[] = [
   { tag: 'tag:yaml.org,2002:binary', resolve: (text) => Buffer.from(text, 'base64').toString() },
 ]
 
-/** Other tags, such as `!!set`, are ignored, so that the result is always JSON. */
+/**
+ * The schema that reads scalars as kubectl does. It ignores tags that are not in `TAGS`, such as `!!set`, so that the
+ * result is always JSON.
+ */
 export const KUBECTL_SCHEMA: SchemaOptions = {
   schema: 'failsafe',
   customTags: TAGS,

@@ -18,14 +18,14 @@ import { KUBECTL_SCHEMA } from './node-yaml-scalars.ts'
 type Options = NonNullable<ConstructorParameters<typeof Composer>[0]>
 type Warn = (warning: string) => void
 
-/** Manifests as kubectl reads them: `yes` is true and `010` is eight. Warns where that changes a name. */
+/** Parses manifests as kubectl reads them: `yes` is true and `010` is eight. Warns where that changes a name. */
 export const parseManifests = (text: string, warn: Warn, repeated?: RepeatedText): readonly unknown[] =>
   parse(text, KUBECTL_SCHEMA, warn, repeated)
 
-/** As in kubectl, only the first document counts, and the last of two equal keys wins. */
+/** Parses a kubeconfig. As in kubectl, only the first document counts, and the last of two equal keys wins. */
 export const parseKubeconfig = (text: string): unknown => parse(text, { uniqueKeys: false })[0]
 
-/** A configuration file. A second document is an error, because it would be silently ignored. */
+/** Parses a configuration file. A second document is an error, because it would be silently ignored. */
 export function parseSettings(text: string): unknown {
   const documents = parse(text, {})
   if (documents.length > 1) throw new Error(`has ${documents.length} YAML documents: merge them into one`)

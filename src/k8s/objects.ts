@@ -1,6 +1,6 @@
 /** The fields of Kubernetes objects that mintonce uses. Writes preserve all other fields. */
 
-/** `kubectl apply` copies the whole object into this annotation, passwords included. */
+/** The annotation into which `kubectl apply` copies the whole object, passwords included. */
 export const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
 
 export interface OwnerReference {
@@ -40,7 +40,7 @@ export interface Secret {
   readonly metadata: ObjectMeta
   readonly type?: string
   readonly immutable?: boolean
-  /** Base64 values. */
+  /** The values by key, in base64. */
   readonly data?: Readonly<Record<string, string>>
 }
 
@@ -53,26 +53,26 @@ export interface Namespace {
   readonly metadata: ObjectMeta
 }
 
-/** `helm.toolkit.fluxcd.io/v2`. */
+/** A Flux HelmRelease (`helm.toolkit.fluxcd.io/v2`). */
 export interface HelmRelease {
   readonly metadata: ObjectMeta & { readonly uid: string }
   readonly spec: Readonly<Record<string, unknown>>
   readonly status?: Readonly<Record<string, unknown>>
 }
 
-/** `cozystack.io/v1alpha1`. */
+/** The definition of an application kind (`cozystack.io/v1alpha1`). */
 export interface ApplicationDefinition {
   readonly metadata: ObjectMeta
   readonly spec: Readonly<Record<string, unknown>>
 }
 
-/** `cozystack.io/v1alpha1`. */
+/** A `cozystack.io/v1alpha1` CredentialTemplate, with its `spec` not yet validated. */
 export interface CredentialTemplate {
   readonly metadata: ObjectMeta & { readonly uid: string }
   readonly spec?: unknown
 }
 
-/** `internal.cozystack.io/v1alpha1`. */
+/** An `internal.cozystack.io/v1alpha1` TenantProjection, with its `spec` not yet validated. */
 export interface TenantProjection {
   readonly apiVersion: 'internal.cozystack.io/v1alpha1'
   readonly kind: 'TenantProjection'
@@ -81,14 +81,14 @@ export interface TenantProjection {
   readonly status?: Readonly<Record<string, unknown>>
 }
 
-/** `events.k8s.io/v1`. */
+/** The content of an `events.k8s.io/v1` Event. */
 export interface KubeEvent {
   readonly type: 'Normal' | 'Warning'
   readonly reason: string
   readonly action: string
-  /** At most 1,024 bytes reach the API server; a longer note is truncated. */
+  /** The message of the Event. It is truncated to 1,024 bytes. */
   readonly note: string
-  /** The Event describes a persistent state, so repeats are stored only once. */
+  /** Set if the Event describes a persistent state. Repeats are then stored only once. */
   readonly isDeduplicated?: true
   readonly regarding: {
     readonly apiVersion: string

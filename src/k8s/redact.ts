@@ -10,7 +10,7 @@ export type SecretValues = Pick<Secret, 'data'>
 
 const MAX_LENGTH = 1000
 const HIDDEN = '…'
-/** Shorter pieces of a value also occur in ordinary words. */
+/** The length of the pieces in which a value is searched for and hidden. Shorter pieces also occur in ordinary words. */
 const FRAGMENT = 4
 
 /** The start of an object or a list of bytes, as JSON and Go print them. */

@@ -41,7 +41,10 @@ const hasCause = (status: unknown, test: (cause: unknown) => boolean): boolean =
   return Array.isArray(causes) && causes.some(test)
 }
 
-/** An exceeded quota and a terminating namespace also give 403. */
+/**
+ * Returns the failure for a 403. Besides a missing permission, an exceeded quota and a terminating namespace also give
+ * 403.
+ */
 function forbidden(call: RejectedCall, status: unknown): KubeFailure {
   const message = textAt(status, 'message') ?? ''
   const isTerminating =
@@ -60,8 +63,8 @@ function forbidden(call: RejectedCall, status: unknown): KubeFailure {
 }
 
 /**
- * A missing object gives a Status that names it, and a write may name its missing namespace. A group version that is not
- * served gives plain text.
+ * Returns the failure for a 404: `kube_absent` if the Status names the object or, for a write, its namespace. Otherwise
+ * it is `kube_not_served`, because a group version that is not served gives plain text.
  */
 function notFound(call: RejectedCall, status: unknown): KubeFailure {
   const missing = reasonOf(status) === 'NotFound' ? textAt(status, 'details', 'name') : undefined
@@ -75,7 +78,7 @@ function notFound(call: RejectedCall, status: unknown): KubeFailure {
 const namedIn = (path: string): string | undefined =>
   /\/namespaces\/[^/]+\/[^/]+\/([^/]+)(?:\/[^/]+)?$/.exec(path)?.[1] ?? path.split('/').at(-1)
 
-/** Recognises an immutable Secret by the message of Kubernetes' ValidateSecretUpdate. */
+/** Returns the failure for a 422. It recognizes an immutable Secret by the message of Kubernetes' ValidateSecretUpdate. */
 function invalid(call: RejectedCall, status: unknown): KubeFailure {
   if (isUnapplied(call, status)) return { reason: 'kube_conflict' }
   const isImmutable = hasCause(status, (cause) =>
@@ -84,13 +87,19 @@ function invalid(call: RejectedCall, status: unknown): KubeFailure {
   return isImmutable ? { reason: 'kube_immutable' } : { reason: 'kube_invalid', call: call.what }
 }
 
-/** A failed `test` or a missing path in a JSON patch gives a 422 that names neither an object nor a field. */
+/**
+ * Whether a 422 means that a JSON patch could not be applied. A failed `test` or a missing path gives one that names
+ * neither an object nor a field.
+ */
 const isUnapplied = (call: RejectedCall, status: unknown): boolean =>
   call.method === 'PATCH' &&
   at(status, 'details', 'name') === undefined &&
   at(status, 'details', 'causes') === undefined
 
-/** Delta seconds (RFC 9110, section 10.2.3); kube-apiserver never sends a date. */
+/**
+ * Parses a Retry-After header in seconds (RFC 9110, section 10.2.3), and caps the value. kube-apiserver never sends a
+ * date.
+ */
 function secondsOf(retryAfter: string | null): number | undefined {
   if (retryAfter === null || !/^\d+$/.test(retryAfter)) return undefined
   return Math.min(Number(retryAfter), MAX_RETRY_AFTER_SECONDS)
@@ -99,7 +108,7 @@ function secondsOf(retryAfter: string | null): number | undefined {
 export const namespaceOf = (path: string): string | undefined =>
   /\/namespaces\/([^/]+)\//.exec(`${path}/`)?.[1]
 
-/** `/apis/<group>/<version>/…` or `/api/v1/…`. */
+/** Returns the group version in a path: `<group>/<version>` for `/apis/<group>/<version>/…`, and `v1` for `/api/v1/…`. */
 function groupVersionOf(path: string): string {
   const [, root, first = '', second = ''] = path.split('/')
   return root === 'api' ? first : `${first}/${second}`

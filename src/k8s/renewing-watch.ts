@@ -12,15 +12,18 @@ type Events<T> = AsyncGenerator<WatchEvent<T>>
 type OpenWatch<T> = (options: WatchOptions) => Promise<Result<Events<T>>>
 
 const ROUND_SECONDS = 20
-/** A watch that is closed sooner has been interrupted. After an outage, its version may mean nothing. */
+/**
+ * The shortest duration of a complete watch. One that is closed sooner has been interrupted, and after an outage its
+ * version may mean nothing.
+ */
 const SHORTEST_ROUND_MS = (ROUND_SECONDS - 1) * 1000
 const MAX_SILENCE_MS = (ROUND_SECONDS + 10) * 1000
 
 const SILENT = { type: 'ERROR', failure: { reason: 'kube_timeout', call: 'watch' } } as const
 
 /**
- * Adds a bookmark after each renewal, which proves that the connection works. The events end after an ERROR, if a watch
- * is interrupted, or if it cannot be renewed.
+ * Opens a watch and keeps renewing it. It adds a bookmark after each renewal, which proves that the connection works.
+ * The events end after an ERROR, if a watch is interrupted, or if it cannot be renewed.
  */
 export async function watchRenewing<T>(
   open: OpenWatch<T>,
@@ -56,7 +59,10 @@ export async function watchRenewing<T>(
   return first.ok ? ok(renewed(first.value)) : first
 }
 
-/** Counts only the time spent waiting for the API server, because a slow reader is no sign of a dead connection. */
+/**
+ * Passes events on, and ends with an ERROR if none arrives for `MAX_SILENCE_MS`. Only the time spent waiting for the
+ * API server counts, because a slow reader is no sign of a dead connection.
+ */
 async function* untilSilent<T>(events: Events<T>, close: () => void): Events<T> {
   let isSilent = false
   const giveUp = () => {

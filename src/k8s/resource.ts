@@ -125,7 +125,10 @@ export function resource<T>(
   }
 }
 
-/** The API server reads an empty version or "0" as "any version", so a bug here would silently overwrite. */
+/**
+ * Throws if a precondition is empty or "0". The API server reads such a version as "any version", so the write would
+ * silently overwrite other changes.
+ */
 export function guard({ uid, resourceVersion }: KubePreconditions): void {
   const isUnset = (value: string) => value === '' || value === '0'
   if (isUnset(uid) || isUnset(resourceVersion)) {
@@ -138,7 +141,10 @@ export const toWriteCall = ({ dryRun, signal }: WriteOptions) => ({
   query: { dryRun: dryRun ? 'All' : undefined, fieldManager: 'mintonce' },
 })
 
-/** A custom resource may lack its `spec`. It then declares nothing, and must not hide the others in a list. */
+/**
+ * Gives a custom resource an empty `spec` if it has none. It then declares nothing, and does not hide the others in a
+ * list.
+ */
 export const withSpec = <T>(object: Json): T =>
   ({ ...object, spec: isObject(object.spec) ? object.spec : {} }) as T
 
@@ -147,7 +153,7 @@ const isStored = (object: unknown, isUnversioned = false): boolean =>
   !!textAt(object, 'metadata', 'uid') &&
   (isUnversioned || !!textAt(object, 'metadata', 'resourceVersion'))
 
-/** Undefined unless every item is a stored object. */
+/** Converts a list response to a page. Returns undefined unless every item is a stored object. */
 function pageOf<T>(list: Json, shape: (object: Json) => T): Page<T> | undefined {
   // An empty list of a typed resource has `items: null` in some releases.
   const items = list.items ?? []

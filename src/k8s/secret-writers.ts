@@ -8,9 +8,9 @@ interface SecretWriter {
   /** The prefixes of the labels, annotations and owner API versions that it leaves on a Secret. */
   readonly marks?: readonly string[]
   readonly fieldManager?: RegExp
-  /** For a tool that only reverts the keys in its manifest: what its next run is called. */
+  /** What the tool's next run is called in messages. Only set for a tool that reverts just the keys in its manifest. */
   readonly run?: string
-  /** It copies the data from another source, and can replace keys that it has never set. */
+  /** Set if the tool copies the data from another source, and can replace keys that it has never set. */
   readonly copiesData?: true
   /** By kind, the Secrets that one of its objects writes. */
   readonly targets?: Readonly<Record<string, (name: string, spec: unknown) => readonly WrittenSecret[]>>

@@ -5,23 +5,23 @@ import { abortable } from '../core/time-limit.ts'
 /** A request to the Kubernetes API. The sender adds the address and the credentials. */
 export interface KubeRequest {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
-  /** Absolute, with its query. */
+  /** The absolute path, with its query. */
   readonly path: string
-  /** Names are in lower case. */
+  /** The headers, with lowercase names. */
   readonly headers: Readonly<Record<string, string>>
   readonly body?: string | undefined
   readonly signal: AbortSignal
   /** The limit for the response body. */
   readonly maxBytes: number
-  /** Return the body of a 200 as `chunks`, until `signal` fires. */
+  /** Set to receive the body of a 200 response as `chunks`, until `signal` fires. */
   readonly isStream?: true
 }
 
 export interface KubeAnswer {
   readonly status: number
-  /** Takes a lower-case name. */
+  /** Returns the value of a response header, given its lowercase name. */
   readonly header: (name: string) => string | null
-  /** Undefined if the body is larger than `maxBytes`. */
+  /** The body. Undefined if it is larger than `maxBytes`, or is streamed as `chunks`. */
   readonly bytes: Uint8Array | undefined
   readonly chunks?: AsyncIterable<Uint8Array>
 }
@@ -32,7 +32,7 @@ export interface KubeAnswer {
  */
 export type Send = (request: KubeRequest) => Promise<KubeAnswer>
 
-/** Outside a cluster, the sender maps this name to an address. */
+/** The origin in the URLs of requests to the Kubernetes API. Outside a cluster, the sender maps it to an address. */
 export const KUBE_ORIGIN = 'https://kubernetes.default.svc'
 
 /** Sends over the Fetch API, for a worker's binding or the sandbox. */

@@ -1,20 +1,23 @@
 /**
- * The clock of a pod can be wrong. All replicas use the API server's clock instead, which every response reports in its
- * `Date` header.
+ * Tracks the API server's clock, which every response reports in its `Date` header. All replicas use it, because the
+ * clock of a pod can be wrong.
  */
 import type { Deps, Fetch, Log } from '../core/deps.ts'
 import { parseHttpDate } from '../core/text.ts'
 import { isFresh } from '../core/time-limit.ts'
 import type { Send } from './send.ts'
 
-/** The header has whole seconds. */
+/** The resolution of the `Date` header, which has whole seconds. */
 const RESOLUTION_MS = 1000
 /**
- * A server may reuse the header for a moment. Within this tolerance, the local clock is considered correct, and is more
- * precise.
+ * The tolerance within which the local clock is considered correct, and is used because it is more precise. It allows
+ * for a server that reuses the header for a moment.
  */
 const TOLERANCE_MS = 1000
-/** A larger offset is assumed to come from a broken proxy. Using it could expire every password at once. */
+/**
+ * The largest offset that is followed. A larger one is assumed to come from a broken proxy, and using it could expire
+ * every password at once.
+ */
 const MAX_OFFSET_MS = 7 * 86_400_000
 const WARN_EVERY_MS = 3_600_000
 
@@ -22,7 +25,10 @@ export function createServerClock(now: Deps['now'], log?: Log) {
   let offsetMs = 0
   let warnedAt: number | undefined
 
-  /** The server read its clock at some moment between `sentAt` and `receivedAt`, so a response gives a range of offsets. */
+  /**
+   * Updates the offset from the date of one response. The server read its clock at some moment between `sentAt` and
+   * `receivedAt`, so a response gives a range of offsets.
+   */
   function learn(date: number, sentAt: number, receivedAt: number): void {
     const least = date - receivedAt
     const most = date + RESOLUTION_MS - sentAt
@@ -63,7 +69,7 @@ export function createServerClock(now: Deps['now'], log?: Log) {
           () => send(request),
           (answer) => answer.header('date'),
         ),
-    /** The same for a controller's client. */
+    /** Returns a `fetch` whose responses set this clock, for a controller's client. */
     followingFetch:
       (fetch: Fetch): Fetch =>
       (request) =>

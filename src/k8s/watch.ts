@@ -8,8 +8,8 @@ import type { KubeAnswer, Send } from './send.ts'
 const MAX_LINE = 4 * 1024 * 1024
 
 /**
- * The time limit of `callOver` covers the wait for the response's head. The caller must eventually fire `signal`,
- * regardless of the result.
+ * Opens a watch and returns its events. The time limit of `callOver` covers the wait for the response's head. The
+ * caller must eventually fire `signal`, regardless of the result.
  */
 export async function watch<T>(
   send: Send,
@@ -34,7 +34,10 @@ export async function watch<T>(
   return opened.ok ? ok(eventsIn(chunks, what) as AsyncGenerator<WatchEvent<T>>) : opened
 }
 
-/** For a caller that polls when a watch is rejected or closed, and therefore needs neither bookmarks nor errors. */
+/**
+ * Yields only the changes in a watch, and ends at the first error. This is for a caller that polls when a watch is
+ * rejected or closed, and therefore needs neither bookmarks nor errors.
+ */
 export async function* changes<T>(events: Result<AsyncIterable<WatchEvent<T>>>) {
   for await (const event of events.ok ? events.value : []) {
     if (event.type === 'ERROR') return
@@ -42,7 +45,10 @@ export async function* changes<T>(events: Result<AsyncIterable<WatchEvent<T>>>) 
   }
 }
 
-/** A broken connection simply ends the event stream: every client resumes from the last version that it saw. */
+/**
+ * Parses the lines of a watch into events. A broken connection simply ends the event stream: every client resumes from
+ * the last version that it saw.
+ */
 async function* eventsIn(chunks: KubeAnswer['chunks'], what: string): AsyncGenerator<WatchEvent<unknown>> {
   const decoder = new TextDecoder()
   let rest = ''
@@ -61,7 +67,10 @@ async function* eventsIn(chunks: KubeAnswer['chunks'], what: string): AsyncGener
   }
 }
 
-/** Every watch of a namespace receives the same lines. Parsing each once saves most of their memory. */
+/**
+ * The events that were parsed recently, by their line. Every watch of a namespace receives the same lines, and parsing
+ * each once saves most of their memory.
+ */
 const recent = new Map<string, WatchEvent<unknown>>()
 const MAX_RECENT = 32
 const MAX_SHARED_LINE = 16 * 1024

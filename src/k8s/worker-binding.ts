@@ -33,7 +33,10 @@ const REJECTED = {
   none: 'the Kubernetes API rejected the worker, and KUBE_TOKEN is not set. Set it, or renew the client certificate of the binding KUBE. If you started "npm run dev:kube" after wrangler dev, restart Wrangler',
 }
 
-/** Each cause is reported once. Callers see only that the Kubernetes API is unavailable. */
+/**
+ * Returns a `fetch` that goes through the bindings. It reports each cause of a failure once, because callers see only
+ * that the Kubernetes API is unavailable.
+ */
 export function fetchThroughBindings({ KUBE, KUBE_TOKEN }: KubeBindings, report: Report): Fetch {
   const reportOnce = withoutRepeats(report)
   const { getToken, rejected } = credentialOf(KUBE_TOKEN, reportOnce)
@@ -84,7 +87,10 @@ function withToken(request: Request, token: string): Request {
   return new Request(request, { headers })
 }
 
-/** workerd's errors have no code, and workerd does not log them. */
+/**
+ * Explains a failed fetch to the administrator, if its cause is a known one. workerd's errors have no code, and workerd
+ * does not log them.
+ */
 function explain(error: unknown): string | undefined {
   const message = error instanceof Error ? error.message : ''
   if (isCertificateError(error)) return NOT_TRUSTED

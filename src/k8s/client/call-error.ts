@@ -24,7 +24,10 @@ export class RequestError extends CallError {
   }
 }
 
-/** Other errors, such as a parser's, may quote the response. Only their code or name is shown. */
+/**
+ * Returns a description of an error that is safe to show: the message of a `CallError`, and only the code or name of
+ * any other error. Those, such as a parser's, may quote the response.
+ */
 export const describeError = (error: unknown): string =>
   error instanceof CallError
     ? error.message
@@ -32,7 +35,7 @@ export const describeError = (error: unknown): string =>
 
 export const isConflict = (error: unknown): boolean => error instanceof CallError && error.status === 409
 
-/** For `catch`: turns a failure with this HTTP status into undefined. */
+/** Returns a `catch` handler that turns a failure with this HTTP status into undefined, and rethrows any other. */
 export const unless = (status: number) => (error: unknown) => {
   if (error instanceof CallError && error.status === status) return undefined
   throw error

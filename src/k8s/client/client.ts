@@ -12,16 +12,16 @@ import { CallError, RequestError } from './call-error.ts'
 import { readObject } from './responses.ts'
 
 export const TIMEOUT_MS = 30_000
-/** As `accept`, these ask for only the metadata of an object, or of the objects in a list. */
+/** Values for `accept` that request only the metadata of an object, or of the objects in a list. */
 export const METADATA_ONLY = 'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json'
 export const METADATA_LIST = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1'
 
 const SECRETS_PATH = /^\/api\/v1\/namespaces\/[^/]+\/secrets\b/
 
 export interface ApiRequest {
-  /** Completes "could not …" in an error message. */
+  /** What the request does, worded to complete "could not …" in an error message. */
   readonly what: string
-  /** Defaults to GET. The body of a PATCH is a JSON merge patch. */
+  /** The HTTP method. Defaults to GET. The body of a PATCH is a JSON merge patch. */
   readonly method?: 'POST' | 'PUT' | 'PATCH' | 'DELETE'
   readonly path: string
   readonly query?: Readonly<Record<string, string>>
@@ -67,13 +67,16 @@ function toRequest(request: ApiRequest, signal: AbortSignal): Request {
   return new Request(url, { method, headers, signal, body: body ? JSON.stringify(body) : null })
 }
 
-/** An admission webhook or policy sees both the new and the stored Secret, and may quote either. */
+/**
+ * Returns the server's reason for a rejection. It is redacted for a write to a Secret, because an admission webhook or
+ * policy sees both the new and the stored Secret, and may quote either.
+ */
 function describeRejection({ method, path, body = {}, stored }: ApiRequest, status: unknown) {
   if (method === undefined || !SECRETS_PATH.test(path)) return textAt(status, 'message')
   return redactedReason(status, method === 'POST' ? [body] : stored && [body, stored])
 }
 
-/** Identifies the program in the audit log of the API server. */
+/** Adds a User-Agent header to each request, which identifies the program in the audit log of the API server. */
 export const withUserAgent =
   (fetch: Fetch, program: string): Fetch =>
   (request) => {

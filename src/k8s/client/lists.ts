@@ -50,7 +50,10 @@ export async function collectList<T, Kept>(fetch: Fetch, list: List, keep: (item
   return kept
 }
 
-/** Emits the objects in one page of a list. Undefined if the page is too large. */
+/**
+ * Emits the objects in one page of a list. Returns the page's size and list metadata, or undefined if the page is too
+ * large.
+ */
 function readPage<T>(
   fetch: Fetch,
   { onItem, onBytes, ...list }: ListRequest<T>,

@@ -3,7 +3,10 @@ import { ACCOUNT_SET_API_VERSION, ACCOUNT_SETS } from '../crds/account-set.ts'
 import { LOGIN_API_VERSION, LOGINS } from '../crds/login.ts'
 import { joinPath, toScopeSegments } from '../names.ts'
 
-/** `resource` is [GROUP/]VERSION/PLURAL. A name may be followed by a subresource. */
+/**
+ * Returns a function that builds the paths of `resource`, which is [GROUP/]VERSION/PLURAL. A name may be followed by a
+ * subresource.
+ */
 export function pathsOf(resource: string) {
   const [plural = '', version = '', group] = resource.split('/').reverse()
   const root = group ? ['apis', group] : ['api']

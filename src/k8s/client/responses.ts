@@ -5,13 +5,13 @@ import { CallError } from './call-error.ts'
 
 export const KIB = 1024
 export const MIB = 1024 * KIB
-/** etcd stores at most 1.5 MiB by default, and JSON needs up to six bytes for one of them. */
+/** The size limit for one object. etcd stores at most 1.5 MiB by default, and JSON needs up to six bytes for each byte. */
 export const MAX_OBJECT_BYTES = 10 * MIB
 const SMALL_BODY_BYTES = 64 * KIB
-/** For the whole process. The other large bodies wait in their connections. */
+/** Limits how many large bodies the whole process reads at a time. The others wait in their connections. */
 const largeBodies = createSemaphore(2)
 
-/** Undefined if the body has more than `maxBytes`. */
+/** Reads a response body as text. Returns undefined if it has more than `maxBytes`. */
 export async function readText({ body }: Response, maxBytes: number): Promise<string | undefined> {
   // Buffers that are kept until the end would be freed much later than strings, because they are outside the heap.
   const decoder = new StringDecoder()

@@ -10,11 +10,14 @@ import { type ApiRequest, METADATA_ONLY, requestObject } from './client.ts'
 
 type Metadata = CustomResource<unknown, unknown>['metadata'] &
   Pick<ObjectMeta, 'managedFields'> & {
-    /** The cache has only the fields that identify the object. */
+    /** Set if the cached metadata has only the fields that identify the object. */
     readonly isAbridged?: true
   }
 
-/** Enough for the copy of an ordinary manifest that `kubectl apply` stores in an annotation. */
+/**
+ * The longest metadata, as JSON, that is cached in full. It leaves room for the copy of an ordinary manifest, which
+ * `kubectl apply` stores in an annotation.
+ */
 const MAX_METADATA_LENGTH = 4096
 
 /** The metadata to cache, which has at most 4 KiB. The API server keeps the managed fields itself. */
@@ -24,7 +27,10 @@ export function summarizeMetadata({ managedFields: _managedFields, ...metadata }
   return { namespace, name, uid, generation, resourceVersion, isAbridged: true }
 }
 
-/** `path` is the path of the object itself. Fails if the object has changed since it was read. */
+/**
+ * Writes the status of the object at `path`, which excludes `/status`. Fails if the object has changed since it was
+ * read.
+ */
 export async function writeStatus<T extends { readonly metadata: Metadata }>(
   fetch: Fetch,
   path: string,

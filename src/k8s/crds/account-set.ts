@@ -8,7 +8,10 @@ const GROUP = 'delivery.credentials.cozystack.io'
 export const ACCOUNT_SETS = { group: GROUP, version: 'v1alpha1', plural: 'accountsets' } as const
 export const ACCOUNT_SET_API_VERSION = `${GROUP}/${ACCOUNT_SETS.version}` as const
 
-/** On an account Secret that shares its user with another one. It outlasts the account's entry in the list. */
+/**
+ * The annotation on an account Secret that shares its user with another one. It outlasts the account's entry in the
+ * list.
+ */
 export const DUAL_PASSWORD = `${GROUP}/dual-password`
 
 /** The most rows that `status.teams[].unapplied` has. The failures come first. */

@@ -5,24 +5,33 @@ export interface WorkloadKind {
   readonly apiVersion: string
   readonly kind: string
   readonly plural: string
-  /** The default is the kind in lowercase. */
+  /** The name of the kind in kubectl commands. The default is the kind in lowercase. */
   readonly kubectlKind?: string
   /** The path to the pod template. The default is `spec.template`. */
   readonly templatePath?: readonly string[]
-  /** It comes from a CRD, which a cluster may lack. */
+  /** Whether the kind comes from a CRD, which a cluster may lack. */
   readonly isCustom?: boolean
-  /** Its pods terminate on their own. */
+  /** Whether its pods terminate on their own. */
   readonly isBatch?: boolean
   /** For an owner of ReplicaSets: the pod label with the hash that ends the name of each ReplicaSet. */
   readonly hashLabel?: string
-  /** Set if `import` searches it. `patchHook` is for an immutable template, which changes only if Helm recreates it. */
+  /**
+   * What `import` does with the kind. Only set if `import` searches it. `patchHook` is for an immutable template, which
+   * changes only if Helm recreates it.
+   */
   readonly import?: 'search' | 'patch' | 'patchHook'
-  /** Set if the Login controller lists it. deploy/logins must grant the permissions. */
+  /**
+   * How the Login controller treats the kind. Only set if it lists the kind, for which deploy/logins must grant the
+   * permissions.
+   */
   readonly logins?: {
-    /** The list may be denied or missing. The roles of earlier versions lack permission for a kind that was added later. */
+    /**
+     * Whether the list may be denied or missing. The roles of earlier versions lack permission for a kind that was
+     * added later.
+     */
     readonly isOptional?: boolean
     readonly restart?: 'annotation' | 'restartAt'
-    /** The rotation of a single account waits while the new pods of a rollout are not ready. */
+    /** Whether the rotation of a single account waits while the new pods of a rollout are not ready. */
     readonly waitsForRollout?: boolean
   }
 }
@@ -88,14 +97,17 @@ export const toKubectlKind = (kind: string): string => findKind(kind)?.kubectlKi
 
 const BY_KUBECTL_KIND = new Map(WORKLOAD_KINDS.map((each) => [toKubectlKind(each.kind), each]))
 
-/** Takes a kind or an object as kubectl names it, such as `deployment` or `deployment/web`. */
+/** Looks up a kind by kubectl's name for it or for one of its objects, such as `deployment` or `deployment/web`. */
 export const findKubectlKind = (name = ''): WorkloadKind | undefined =>
   BY_KUBECTL_KIND.get(name.split('/')[0] ?? '')
 
 export const templatePathOf = (kind: string): readonly string[] =>
   findKind(kind)?.templatePath ?? ['spec', 'template']
 
-/** `kind` is a parameter because the items of a list have none. A pod is its own template. */
+/**
+ * Returns the pod template of a workload. A pod is its own template. `kind` is a parameter because the items of a list
+ * have none.
+ */
 export const findTemplate = (kind: string, object: unknown): unknown => at(object, ...templatePathOf(kind))
 
 /** Turns a patch of a pod template into a patch of its workload. */

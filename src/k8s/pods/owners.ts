@@ -3,19 +3,25 @@ import { at, textAt } from '../../core/json.ts'
 import { read } from '../../core/shape.ts'
 import { WORKLOAD_KINDS } from './kinds.ts'
 
-/** Kubernetes does not limit the length of the kind and the name in a reference. */
+/**
+ * The length at which a formatted reference is truncated. Kubernetes does not limit the kind and the name in an owner
+ * reference.
+ */
 const MAX_NAME_LENGTH = 320
 
 const OWNERS = [{ kind: String, name: String, controller: Boolean }]
 
-/** As kubectl names the object, such as `deployment/web`. */
+/** Names an object as kubectl does, such as `deployment/web`. */
 export const formatReference = (kind: string, name: string): string =>
   `${kind.toLowerCase()}/${name}`.slice(0, MAX_NAME_LENGTH)
 
 export const findOwner = (object: unknown) =>
   read(OWNERS, at(object, 'metadata', 'ownerReferences')).find(({ controller }) => controller)
 
-/** For the pod of a ReplicaSet, this is the workload that the ReplicaSet is named after. */
+/**
+ * Returns the workload that controls a pod, such as `deployment/web`. For the pod of a ReplicaSet, this is the workload
+ * that the ReplicaSet is named after, if there is one.
+ */
 export function findController(pod: unknown): string | undefined {
   const owner = findOwner(pod)
   if (owner?.kind === 'ReplicaSet') {

@@ -3,7 +3,7 @@ import type { ContainerSpec, PodSpec, Volume } from './spec.ts'
 
 interface SecretKey {
   readonly name: string
-  /** Left out if the pod takes the whole Secret. */
+  /** The key that the pod reads. Omitted if it takes the whole Secret. */
   readonly key?: string
   readonly optional?: boolean | undefined
 }
@@ -14,7 +14,10 @@ export type SecretReference = { readonly secret: SecretKey } & (
   | { readonly via: 'volume'; readonly volume: Volume }
 )
 
-/** Includes variables that a later one overrides, and volumes that no container mounts. */
+/**
+ * Lists the references to Secrets in variables and volumes. This includes variables that a later one overrides, and
+ * volumes that no container mounts.
+ */
 export const listSecretReferences = (pod: PodSpec): readonly SecretReference[] => [
   ...[...pod.containers, ...pod.ephemeralContainers].flatMap((container) => [...inContainer(container)]),
   ...pod.volumes.flatMap((volume) => [...inVolume(volume)]),

@@ -77,7 +77,10 @@ function readVolume(volume: Json, mountsByVolume: ReadonlyMap<string, readonly M
     isProjected,
     isWritable: !(isProjected || volume.secret || volume.configMap || volume.downwardAPI),
     mounts: mountsByVolume.get(name) ?? [],
-    /** Only a Secret or a ConfigMap has an `object`. Without `items`, each of its keys becomes a file. */
+    /**
+     * Where the files of the volume come from. Only a Secret or a ConfigMap has an `object`. Without `items`, each of
+     * its keys becomes a file.
+     */
     sources: sources.map(({ secret, configMap }) => ({
       object: toObjectRef(secret, configMap, isProjected ? 'name' : 'secretName'),
       ...read(VOLUME_SOURCE, secret ?? configMap),
@@ -92,7 +95,10 @@ function toObjectRef(secret: unknown, configMap: unknown, secretField = 'name'):
   return name ? { kind: 'ConfigMap', name } : undefined
 }
 
-/** A rendered chart may have a number or a boolean in place of a string. */
+/**
+ * Converts a scalar to a string, and anything else to ''. A rendered chart may have a number or a boolean in place of a
+ * string.
+ */
 export const toText = (value: unknown): string => (typeof value === 'object' ? '' : String(value ?? ''))
 
 const toWords = (list: unknown): readonly string[] => (Array.isArray(list) ? list.map(toText) : [])
@@ -113,7 +119,7 @@ export function handlerCommandsOf({ manifest }: ContainerSpec): readonly (readon
   return handlers.map((handler) => toWords(at(handler, 'exec', 'command')))
 }
 
-/** The kubelet never updates the files of such a mount. */
+/** Whether the mount uses a subpath. The kubelet never updates the files of such a mount. */
 export const hasSubPath = ({ subPath, subPathExpr }: Mount): boolean => Boolean(subPath || subPathExpr)
 
 export const isSecret = (object: ObjectRef | undefined, name: string): boolean =>

@@ -19,20 +19,23 @@ export function dataOf(kind: ObjectRef['kind'], object: unknown): Data {
 }
 
 export interface Value {
-  /** As the container sees it. */
+  /** The value as the container sees it. */
   readonly value: string
-  /** As it is written, before the kubelet expands $(NAME). */
+  /** The value as it is written, before the kubelet expands $(NAME). */
   readonly literal: string
-  /** Undefined if the pod's spec has the value itself. */
+  /** The key of a Secret or a ConfigMap that holds the value. Undefined if the value comes from neither. */
   readonly source?: KeyRef | undefined
-  /** The pod takes a whole Secret or ConfigMap, so the container may not use this key at all. */
+  /**
+   * Whether the value comes from a Secret or ConfigMap that the pod takes whole. The container may then not use this
+   * key at all.
+   */
   readonly isFromWholeObject?: boolean
 }
 
 export interface Variable extends Value {
   readonly type: 'variable'
   readonly name: string
-  /** The container's `env` lists this name more than once. */
+  /** Whether the container's `env` lists this name more than once. */
   readonly isRepeated?: boolean
 }
 
@@ -47,7 +50,7 @@ export const referencesIn = ({ literal, source }: Value): readonly string[] =>
 export const expand = (text: string, variables: Variables): string =>
   text.replace(REFERENCE, (whole, name: string) => variables.get(name)?.value ?? whole)
 
-/** `env` overrides `envFrom`, and $(NAME) stands for an earlier variable. */
+/** Resolves the variables of a container. `env` overrides `envFrom`, and $(NAME) stands for an earlier variable. */
 export function readVariables({ env, envFrom }: ContainerSpec, lookup: Lookup): Variables {
   const variables = new Map<string, Variable>()
   for (const { object, prefix } of envFrom) {
@@ -71,7 +74,10 @@ export function readVariables({ env, envFrom }: ContainerSpec, lookup: Lookup): 
   return variables
 }
 
-/** Undefined for an optional key that is missing, which leaves an earlier variable of that name in effect. */
+/**
+ * Resolves one entry of `env`. Returns undefined for an optional key that is missing, which leaves an earlier variable
+ * of that name in effect.
+ */
 function readEnvValue(entry: EnvVar, earlier: Variables, lookup: Lookup): Value | undefined {
   const { name, value, isLiteral, source, optional } = entry
   if (isLiteral) return { value: expand(value, earlier), literal: value }
