@@ -3,7 +3,7 @@ import { type Failed, ok, type Result } from '../core/result.ts'
 import { duplicateFields } from '../core/strict-json.ts'
 import type { ApplicationDefinition } from '../k8s/objects.ts'
 
-/** The block as JSON, for a definition whose CRD prunes the field. */
+/** The annotation that holds the credentials block as JSON, for a definition whose CRD prunes the field. */
 export const DEFINITION_ANNOTATION = 'credentials.cozystack.io/definition'
 
 export const ROOT = 'spec.credentials'

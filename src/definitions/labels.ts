@@ -1,6 +1,6 @@
 import { isLabelKey, isLabelValue } from '../k8s/names.ts'
 
-/** These labels decide who reads, owns or reconciles an object, so a definition must not set them. */
+/** The label domains that a definition must not use. Their labels decide who reads, owns or reconciles an object. */
 const RESERVED_DOMAINS = [
   'internal.cozystack.io',
   'apps.cozystack.io',

@@ -25,9 +25,9 @@ export interface Definitions {
 }
 
 export interface DefinitionLookup {
-  /** Uses the cache while it is fresh. */
+  /** Returns the definitions, from the cache while it is fresh. */
   readonly load: (options?: KubeCallOptions) => Promise<Result<Definitions>>
-  /** Bypasses the cache, for callers that create or delete Secrets. */
+  /** Lists the definitions without using the cache, for callers that create or delete Secrets. */
   readonly read: (options?: KubeCallOptions) => Promise<Result<Definitions>>
   /** The cached list, if it is fresh. Good for guessing what else to read during `read`. */
   readonly ifCached: () => Definitions | undefined
@@ -39,14 +39,15 @@ interface LookupOptions extends Pick<Deps, 'now' | 'keepAlive'> {
   readonly kube: Pick<Kube, 'listDefinitions'>
   readonly maxAgeMs: number
   readonly timeoutMs: number
-  /** By default, no webhook is called. */
+  /** The client for the webhooks that definitions declare. By default, no webhook is called. */
   readonly webhooks?: Webhooks
 }
 
 /**
- * Definitions are cluster-scoped and cannot be looked up by kind: one list serves all requests for the next `maxAgeMs`.
- * Concurrent callers share one list, which no single caller's signal can cancel; a failure is not cached. Fails with
- * `caller_gone` for a caller whose `signal` fires before the list arrives.
+ * Creates a cache of the definitions. They are cluster-scoped and cannot be looked up by kind, so one list serves all
+ * requests for the next `maxAgeMs`. Concurrent callers of `load` share one list, which no single caller's signal can
+ * cancel, and a failure is not cached. `load` fails with `caller_gone` for a caller whose `signal` fires before the
+ * list arrives.
  */
 export function createDefinitionLookup({
   kube,

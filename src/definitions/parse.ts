@@ -91,7 +91,10 @@ function readSecretLabels(value: unknown): Readonly<Record<string, string>> {
   return value as Readonly<Record<string, string>>
 }
 
-/** Helm history keeps values forever, and tenants cannot set a key that starts with `_`. */
+/**
+ * Validates `valuesPath`. It must start with `_`, because tenants cannot set such a key. The format must not store
+ * plaintext, because Helm history keeps values forever.
+ */
 function readValuesPath(value: unknown, format: NamedFormat): string | undefined {
   const path = `${ROOT}.valuesPath`
   if (value === undefined) return undefined
@@ -112,7 +115,7 @@ function readSources(value: unknown, context: WebhookContext): readonly BoundSou
   if (!Array.isArray(value) || value.length === 0)
     throw new FieldError(path, 'required: at least one account source')
   if (value.length > MAX_SOURCES) throw new FieldError(path, `must have at most ${MAX_SOURCES} items`)
-  // Each may use up the whole budget of an evaluation, for every release.
+  // Each expression may use up the whole budget of an evaluation, for every release.
   if (value.filter((entry) => textAt(entry, 'kind') === 'Expression').length > MAX_EXPRESSIONS) {
     throw new FieldError(path, `must have at most ${MAX_EXPRESSIONS} expressions`)
   }
@@ -127,7 +130,10 @@ function readSource(entry: unknown, path: string, context: WebhookContext): Boun
   return { kind: source.kind, ...source.parse(entry, path, context) }
 }
 
-/** Defaults to `{release}-credentials`, keyed by username, as in the platform's old charts. */
+/**
+ * Reads the `legacy` block, which locates the passwords of the platform's old charts. It defaults to the Secret
+ * `{release}-credentials`, keyed by username.
+ */
 function readLegacy(block: unknown): Legacy {
   const path = `${ROOT}.legacy`
   if (!isObject(block)) throw new FieldError(path, 'must be an object')

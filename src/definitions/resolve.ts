@@ -18,21 +18,24 @@ export interface Declarations {
   readonly accounts: readonly Declared[]
   /** Invalid entries. They do not affect the others. */
   readonly malformed: readonly Malformed[]
-  /** Platform usernames that the tenant declares too. They stay platform accounts. */
+  /** The usernames of platform accounts that the tenant declares too. They stay platform accounts. */
   readonly reserved?: readonly string[]
   /** Problems that make the whole result unreliable. */
   readonly causes: readonly Cause[]
-  /** Set when a source failed through no fault of the release. It is also listed in `causes`. */
+  /** The failure of a source, if the release is not at fault. It is also listed in `causes`. */
   readonly failure?: Failure
-  /** Every source and every entry was resolved. */
+  /** Whether every source and every entry was resolved. */
   readonly complete: boolean
-  /** The `valuesFrom` references, which we do not read, such as `Secret/cozystack-values`. */
+  /** The `valuesFrom` references, such as `Secret/cozystack-values`. mintonce does not read them. */
   readonly valuesFrom: readonly string[]
 }
 
 const MAX_SHOWN_BYTES = 80
 
-/** Merges all sources. A repeated username is one account, and the platform's claim to it wins. */
+/**
+ * Returns the accounts that a release declares, merged from all sources. A repeated username is one account, and the
+ * platform's claim to it wins.
+ */
 export async function resolveDeclared(rules: CredentialRules, release: HelmRelease): Promise<Declarations> {
   const { sources, schema } = rules
   const { namespace = '', name, labels = {} } = release.metadata

@@ -11,7 +11,7 @@ export interface Declared {
   readonly owner: Owner
 }
 
-/** Tenant accounts per release. Platform accounts get no Secret and do not count. */
+/** The most tenant accounts in one release. Platform accounts get no Secret and do not count. */
 export const MAX_ACCOUNTS = 256
 
 export const countTenants = (accounts: readonly Declared[]): number =>
@@ -65,7 +65,7 @@ export interface Entry {
   readonly within: string
   /** Its key in the map, or its index in the list. */
   readonly key: string | number
-  /** It holds a plaintext password that the schema does not require. */
+  /** Whether the entry holds a tenant's plaintext password that the schema does not require. */
   readonly hasPassword: boolean
 }
 
@@ -81,9 +81,9 @@ export interface BoundSource {
   readonly resolve: (input: ResolveInput) => Promise<Resolved>
 }
 
-/** A key of a Secret in the namespace of the release. */
+/** The location of a legacy password: a key of a Secret in the namespace of the release. */
 export interface Legacy {
-  /** Each user has its own Secret. The result of `secretName` then still contains `{user}`. */
+  /** Whether each user has its own Secret. The result of `secretName` then still contains `{user}`. */
   readonly isPerUser?: boolean
   readonly secretName: (release: string) => string
   readonly key: (username: string) => string
@@ -98,7 +98,7 @@ export interface CredentialRules {
   readonly format: NamedFormat
   readonly secretLabels: Readonly<Record<string, string>>
   readonly valuesPath: string | undefined
-  /** The chart finds its account Secrets wherever, and under whatever name, Flux installs it. */
+  /** Whether the chart finds its account Secrets wherever, and under whatever name, Flux installs it. */
   readonly chartNamesSecrets?: boolean
   /** Where the old chart keeps an account's plaintext password. */
   readonly legacy: Legacy

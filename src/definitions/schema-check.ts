@@ -8,7 +8,7 @@ import type { ApplicationDefinition } from '../k8s/objects.ts'
 import { ROOT, readBlock } from './block.ts'
 import { requiresPassword } from './values.ts'
 
-/** The first contradiction in a definition whose block is valid. */
+/** Returns the first contradiction between the account sources and the schema. The credentials block must be valid. */
 export function schemaProblem(
   definition: ApplicationDefinition,
   schema: Json | undefined,
@@ -66,7 +66,10 @@ function entryProblem(source: unknown, entry: unknown, where: string): string | 
   return unknown && `nameField: ${unknown}`
 }
 
-/** A schema that lists no fields, or allows others, rules nothing out. Names with `_` are set by the platform. */
+/**
+ * Returns a problem if the schema rules out a field of this name. A schema that lists no fields, or allows others,
+ * rules nothing out. Names that start with `_` are accepted, because the platform sets them.
+ */
 function unknownField(node: unknown, name: string): string | undefined {
   const properties = own(node, 'properties')
   const known = isObject(properties) ? Object.keys(properties) : []

@@ -1,12 +1,15 @@
 import { isObject, type Json, own, textAt, textsOf } from '../core/json.ts'
 
-/** A label that is always present, but whose value is not known in advance. */
+/** Stands for a label that is always present, but whose value is not known in advance. */
 const ANY = Symbol('any')
-/** A label that the platform may add at admission. */
+/** Stands for a label that the platform may add at admission. */
 const STAMPED = Symbol('stamped')
 type Label = string | typeof ANY | typeof STAMPED | undefined
 
-/** Three-valued logic: a match may depend on the application's name, or on labels added later. Minus negates. */
+/**
+ * The result of a match: NO, MAYBE or YES. MAYBE is needed because a match may depend on the application's name, or on
+ * labels added later. A minus sign negates a result.
+ */
 type Match = number
 const [NO, MAYBE, YES] = [-1, 0, 1]
 const all = (matches: readonly Match[]): Match => matches.reduce((a, b) => Math.min(a, b), YES)
@@ -57,13 +60,16 @@ function selects(secrets: unknown, labels: Labels, matchName: NameMatcher): bool
   return bestOf('include') !== NO && bestOf('exclude') !== YES
 }
 
-/** Treats any other value as a list of one. */
+/** Returns the list at a key. A missing value gives an empty list, and any other value a list of one. */
 const listAt = (value: unknown, key: string): readonly unknown[] => {
   const list = own(value, key) ?? []
   return Array.isArray(list) ? list : [list]
 }
 
-/** A missing list matches every name. An empty list matches none, but a tool might drop it. */
+/**
+ * Matches the `resourceNames` of a selector. A missing list matches every name. An empty list matches none, but counts
+ * as MAYBE because a tool might drop it.
+ */
 function nameMatch({ resourceNames: names }: Json, matchName: NameMatcher): Match {
   if (names === undefined) return YES
   if (!Array.isArray(names) || names.length === 0) return MAYBE
@@ -79,7 +85,7 @@ function mayBeAccountSecret(template: string): Match {
   return text.includes('{{') || /^[^.]+\.[^.]+\.account$/.test(text) ? MAYBE : NO
 }
 
-/** A template that uses more than plain fields could produce any name. */
+/** Matches a name template against this Secret. A template that uses more than plain fields could produce any name. */
 function nameMatchOf(template: string, { name, namespace, application }: SelectedSecret): Match {
   const fields = { name: application.name, kind: application.kind.toLowerCase(), namespace }
   const text = template.replaceAll(FIELD, (_whole, field: keyof typeof fields) => fields[field]).trim()

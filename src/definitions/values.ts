@@ -1,7 +1,7 @@
 import type { Cause } from '../core/failure.ts'
 import { at, isObject, type Json, own, textsOf } from '../core/json.ts'
 
-/** A dotted name (`users`, `auth.users`): no quoting, no indexes. */
+/** Whether the value is a dotted path (`users`, `auth.users`), without quoting or indexes. */
 export const isPath = (value: unknown): value is string =>
   typeof value === 'string' && /^[A-Za-z_][\w-]*(\.[A-Za-z_][\w-]*)*$/.test(value)
 

@@ -17,7 +17,9 @@ export type WebhookFetch = (webhook: Webhook) => { readonly fetch: Fetch; readon
 
 interface Options extends Pick<Deps, 'randomBytes'> {
   readonly hosts: WebhookHosts
-  /** Undefined in a runtime that cannot set trusted CAs, and so cannot call webhooks. */
+  /**
+   * Opens the connection to a webhook. Undefined in a runtime that cannot set trusted CAs, and so cannot call webhooks.
+   */
   readonly connect: WebhookFetch | undefined
 }
 

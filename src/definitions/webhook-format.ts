@@ -4,13 +4,16 @@ import type { NamedFormat } from '../formats/format.ts'
 import { FieldError } from './fields.ts'
 import { readWebhook, type WebhookContext } from './webhook.ts'
 
-/** Excludes characters that could end a line in an engine's configuration, and lone surrogates. */
+/**
+ * Matches a value that stays on one line. It excludes characters that could end a line in an engine's configuration,
+ * and lone surrogates.
+ */
 const ONE_LINE = /^[^\p{Cc}\p{Cs}\p{Zl}\p{Zp}]+$/u
 
 /**
- * `{kind: Webhook, name, webhook: {clientConfig, timeoutSeconds, storesPlaintext}}`: a server computes the
- * value to store. It receives the password, so it must be trusted. Any error is `webhook_failed`, and nothing
- * is stored.
+ * Parses the format `{kind: Webhook, name, webhook: {clientConfig, timeoutSeconds, storesPlaintext}}`, for which a
+ * server computes the value to store. The server receives the password, so it must be trusted. Any error in a call is
+ * `webhook_failed`, and nothing is stored.
  */
 export function readWebhookFormat(
   block: Json,

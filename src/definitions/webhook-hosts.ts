@@ -1,7 +1,7 @@
 /** The hosts that a definition may refer to: exact names, and suffixes that begin with a dot. */
 export type WebhookHosts = readonly string[]
 
-/** Services of the cluster, and nothing else. */
+/** The host list that allows only the Services of the cluster. */
 export const CLUSTER_SERVICES: WebhookHosts = ['.svc']
 
 /** Names of the local machine and of cloud metadata services. A suffix never allows these. */
@@ -10,7 +10,7 @@ const LOCAL_NAME =
 /** An IP address as `URL` normalises it: IPv4 as four decimals, IPv6 in brackets. */
 const ADDRESS = /^(\d+(\.\d+){3}|\[.*\])$/
 
-/** A trailing dot names the same host. */
+/** Normalizes a hostname to lowercase without a trailing dot, which names the same host. */
 export const plainHost = (hostname: string): string => hostname.toLowerCase().replace(/\.$/, '')
 
 /** Whether the host is listed exactly. Only then may it be an IP address or resolve to a local one. */

@@ -9,10 +9,10 @@ export interface Webhook {
   readonly url: string
   /** The name that the server's certificate must have. */
   readonly host: string
-  /** PEM. Defaults to the system's CAs. */
+  /** The CA certificates to trust (PEM). Defaults to the system's CAs. */
   readonly ca: string | undefined
   readonly timeoutMs: number
-  /** The host is listed exactly, so it may resolve to a loopback or link-local address. */
+  /** Whether the host may resolve to a loopback or link-local address. Only a host that is listed exactly may. */
   readonly mayBeLocal: boolean
 }
 
@@ -27,12 +27,12 @@ export interface WebhookReview {
 
 export interface Webhooks {
   readonly hosts: WebhookHosts
-  /** Set when this runtime cannot call webhooks, to the reason. */
+  /** Why this runtime cannot call webhooks. Not set if it can. */
   readonly unable?: string
   readonly ask: (webhook: Webhook, review: WebhookReview, signal?: AbortSignal) => Promise<Reply>
 }
 
-/** For code that only reads definitions. */
+/** A `Webhooks` that never calls one, for code that only reads definitions. */
 export const NO_WEBHOOKS: Webhooks = {
   hosts: CLUSTER_SERVICES,
   unable: 'webhooks are not called here',
@@ -40,7 +40,7 @@ export const NO_WEBHOOKS: Webhooks = {
 }
 
 export interface WebhookContext {
-  /** The definition that names it, for messages. */
+  /** The name of the definition that declares the webhook, for messages. */
   readonly definition: string
   readonly webhooks: Webhooks
 }
@@ -82,7 +82,7 @@ export function readWebhook(
   return { url, host, ca, timeoutMs: seconds * 1000, mayBeLocal: isListed(host, hosts) }
 }
 
-/** kube-apiserver's rules (`k8s.io/apiserver/pkg/util/webhook`): no user, query or fragment. */
+/** Validates an https URL by kube-apiserver's rules (`k8s.io/apiserver/pkg/util/webhook`): no user, query or fragment. */
 function readUrl(value: unknown, field: string): string {
   if (typeof value !== 'string' || !URL.canParse(value) || new URL(value).protocol !== 'https:') {
     throw new FieldError(field, 'must be an https URL')

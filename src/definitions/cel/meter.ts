@@ -3,14 +3,14 @@ import { type CelEnv, type CelValue, celEnv, celList, isCelList, isCelMap } from
 /** The budget of one evaluation. Steps are counted, not timed, so every machine gives the same result. */
 const MAX_STEPS = 10_000
 
-/** Wraps the range of every loop, to charge for all iterations before the first one runs. */
+/** The function that wraps the range of every loop, to charge for all iterations before the first one runs. */
 export const LOOP = '@loop'
 
 /** How many characters scanned, values compared or entries copied cost one step. */
 const SCANS = 100
 const COMPARES = 30
 const COPIES = 1000
-/** Comparing this many characters costs as much as comparing one value. */
+/** How many characters cost as much to compare as one value. */
 const CHARACTERS = 16
 const MAX_TEXT = 64 * 1024
 const MAX_LIST = 10_000
@@ -92,11 +92,11 @@ function costOf(name: string, operands: readonly CelValue[]): number {
   }
 }
 
-/** Calendars and time zones. */
+/** Matches the functions that use calendars and time zones, which have a fixed cost. */
 const SLOW = /^(get[A-Z]|timestamp$|duration$)/
 const SLOW_STEPS = 20
 
-/** The library looks up a string key directly, but scans the whole map for a number. */
+/** Returns the cost of `in`. The library looks up a string key directly, but scans the whole map for a number. */
 function searchCost([sought, within = null]: readonly CelValue[]): number {
   if (isCelList(within)) return weightOf(within) / COMPARES
   return typeof sought === 'string' ? 0 : countIn(within) / COMPARES
@@ -107,7 +107,7 @@ const lengthOf = (value: CelValue | undefined): number =>
 
 const sizeOf = (value: CelValue): number => (isCelList(value) ? value.size : lengthOf(value))
 
-/** More than any evaluation may compare. */
+/** The weight above which a value counts as infinitely large. No evaluation has the budget to compare more. */
 const MAX_WEIGHT = 300_000
 
 /** The total size of a value. Shared elements count each time they appear. */
@@ -129,7 +129,10 @@ function partsIn(value: CelValue): readonly CelValue[] {
   return isCelMap(value) ? [...value.keys(), ...value.values()] : []
 }
 
-/** RE2's time is the text's length times the pattern's, with repetitions expanded. */
+/**
+ * Returns the cost of `matches`. RE2's time is the length of the text times that of the pattern, with repetitions
+ * expanded.
+ */
 function matchCost([text, pattern]: readonly CelValue[]): number {
   if (typeof pattern !== 'string') return 0
   const repeats = [...pattern.matchAll(/\{(\d+)(?:,(\d*))?\}/g)]
@@ -142,7 +145,10 @@ function matchCost([text, pattern]: readonly CelValue[]): number {
 
 const arrays = new WeakMap<object, readonly CelValue[]>()
 
-/** Checks the size first, because `+` can double a value each time. Joins lists flat: the library would nest them. */
+/**
+ * Joins two lists into a flat one, which the library would nest, and returns undefined for other operands. It checks
+ * the size for all operands first, because `+` can double a value each time.
+ */
 function concatenate(operands: readonly CelValue[], meter: Meter): CelValue | undefined {
   const [left, right] = operands
   const size = sum(operands, sizeOf)

@@ -31,7 +31,7 @@ export function compile(source: string, names: readonly string[]): Program | str
     return (variables) => {
       const tooLarge = sizeProblem(variables)
       if (tooLarge !== undefined) return tooLarge
-      // Without a prototype, or `constructor` would be a variable.
+      // This object has no prototype, because `constructor` would otherwise be a variable.
       const inputs = Object.create(null)
       for (const [name, value] of Object.entries(variables)) inputs[name] = toInput(value)
       meter.reset()
@@ -47,7 +47,7 @@ export function compile(source: string, names: readonly string[]): Program | str
   }
 }
 
-/** ` (line 1, character 5)`, or nothing for an unknown offset. */
+/** Formats an offset as ` (line 1, character 5)`. Returns '' for an unknown offset. */
 function positionAt(source: string, offset: unknown): string {
   if (typeof offset !== 'number') return ''
   const lines = source.slice(0, offset).split('\n')

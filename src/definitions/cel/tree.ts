@@ -4,7 +4,7 @@ import { LOOP } from './meter.ts'
 type Expr = NonNullable<ReturnType<typeof parse>['expr']>
 
 const MAX_DEPTH = 100
-/** Each iteration costs one step per this many nodes. */
+/** How many nodes of a loop's body cost one step in each iteration. */
 const NODES_PER_STEP = 20
 
 /** CEL's type names, as in `type(x) == string`. */
@@ -17,10 +17,10 @@ interface Scope {
   readonly hasFunction: (name: string) => boolean
 }
 
-/** `problem` quotes only the expression. */
+/** A problem in an expression. `problem` quotes only the expression. */
 interface NodeProblem {
   readonly problem: string
-  /** Undefined when the problem concerns the whole expression. */
+  /** The ID of the node that has the problem. Undefined when it concerns the whole expression. */
   readonly id: bigint | undefined
 }
 

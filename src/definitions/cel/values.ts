@@ -3,7 +3,7 @@ import { isObject, type Json } from '../../core/json.ts'
 
 const MAX_DEPTH = 100
 
-/** Bounded because the library scans a whole map to find a numeric key. */
+/** The most keys in a map of the input. The library scans a whole map to find a numeric key. */
 const MAX_KEYS = 500
 
 export function sizeProblem(value: unknown, allowed = MAX_DEPTH): string | undefined {

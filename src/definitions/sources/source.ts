@@ -11,7 +11,7 @@ export interface SourceKind {
   readonly parse: (entry: Json, field: string, context: WebhookContext) => Omit<BoundSource, 'kind'>
 }
 
-/** Defaults to `tenant`. Undefined for an invalid value. */
+/** Returns the `owner` of an entry, which defaults to `tenant`, or undefined for an invalid value. */
 export function ownerOf(entry: Json): Owner | undefined {
   const owner = entry.owner ?? 'tenant'
   return owner === 'tenant' || owner === 'platform' ? owner : undefined

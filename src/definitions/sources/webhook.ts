@@ -55,7 +55,7 @@ function accountsIn(list: unknown): readonly Declared[] | string {
   return countTenants(accounts) > MAX_ACCOUNTS ? `answered more than ${MAX_ACCOUNTS} accounts` : accounts
 }
 
-/** Reads `{name, username?, owner?}`. */
+/** Reads an account from `{name, username?, owner?}`, or returns the problem. */
 function accountIn(entry: unknown): Declared | string {
   if (!isObject(entry)) return 'returned an account that is not an object'
   if (typeof own(entry, 'name') !== 'string') return 'returned an account without a name'
