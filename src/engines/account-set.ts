@@ -26,7 +26,10 @@ import {
 
 const KIND = { apiVersion: ACCOUNT_SET_API_VERSION, kind: 'AccountSet', plural: ACCOUNT_SETS.plural }
 
-/** Requests wait while an AccountSet is read, so this omits the lists that no verdict depends on. */
+/**
+ * The fields to read from an AccountSet. It omits the lists that no verdict depends on, because requests wait for the
+ * read.
+ */
 const ACCOUNT_SET = {
   spec: { server: { clientHost: SERVER_SPEC.clientHost } },
   status: { users: [USER_STATUS], teams: [TEAM_STATUS], conditions: [ACCOUNT_SET_CONDITION] },
@@ -34,7 +37,10 @@ const ACCOUNT_SET = {
 
 type User = Shaped<typeof USER_STATUS>
 
-/** Any other reason for not being Ready concerns the server, or the whole AccountSet. */
+/**
+ * The reasons for not being Ready that do not count as an outage. Any other means a problem with the server, or with
+ * the whole AccountSet.
+ */
 const ABOUT_ONE_USER = ['UserFailed', 'UserPending', 'AddressPending']
 
 const indexByName = oncePerList(
@@ -94,7 +100,7 @@ export const accountSet: Engine = {
   kinds: [],
   references: () => [],
 
-  // Never Unknown for a password, or a Login would deliver one that does not work.
+  // The verdict on a password is never Unknown, because a Login would then deliver one that does not work.
   async judge(stored, objects) {
     if (stored.accountSet === undefined) return []
     const who = `AccountSet ${stored.accountSet}`
@@ -162,7 +168,10 @@ function mayBeUnlistedFailure({ teams }: Status, { team = '' }: Stored, user: Us
   return !user?.state && teams.get(team)?.unapplied[MAX_UNAPPLIED - 1]?.state === 'Failed'
 }
 
-/** A watch sends a Credential again only if this message changes, and the Login controller should not wait for its resync. */
+/**
+ * Adds unequal users and blocking stored code to the message of a True verdict. A watch sends a Credential again only
+ * if this message changes, and the Login controller should not have to wait for its resync.
+ */
 function withRotationRisks(verdict: EngineVerdict): EngineVerdict {
   if (verdict.status !== 'True') return verdict
   const { unequalUsers, blockingCode } = verdict.report ?? {}
@@ -174,7 +183,10 @@ function withRotationRisks(verdict: EngineVerdict): EngineVerdict {
   return { ...verdict, message: sentences.join('. ') }
 }
 
-/** The operator cannot terminate sessions on a replica that is not listed, so a confirmed revocation must say so. */
+/**
+ * Adds a caveat to a confirmed revocation if the status warns of unlisted replicas. The operator cannot terminate
+ * sessions there.
+ */
 function withUnlistedReplicas(verdict: EngineVerdict, found: Status, stored: Stored): EngineVerdict {
   if (!stored.isRevoked || verdict.status !== 'True' || !hasWarning(found, stored, UNLISTED_REPLICAS))
     return verdict
@@ -193,7 +205,8 @@ const withUnchecked = (verdict: EngineVerdict, { uncheckedReplicas }: User): Eng
   uncheckedReplicas.length > 0 ? { ...verdict, report: { ...verdict.report, uncheckedReplicas } } : verdict
 
 /**
- * The operator terminates sessions on the server only, so a confirmed revocation must not imply that no client is left.
+ * Adds `clientHost` to the report, and advice on poolers to a confirmed revocation. The operator terminates sessions on
+ * the server only, so the message must not imply that no client is left.
  */
 function withClientHost(
   verdict: EngineVerdict,
@@ -206,7 +219,10 @@ function withClientHost(
   return { ...verdict, message, report: { ...verdict.report, clientHost } }
 }
 
-/** A report about an earlier value counts too, because the operator has not seen a value that was just written. */
+/**
+ * Returns why the operator may not apply a change soon. A report about an earlier value counts too, because the
+ * operator has not seen a value that was just written.
+ */
 function findObstacle(found: Status, stored: Stored): Sentence {
   if (found.outage) return `cannot apply changes now: ${found.outage}`
   const user = findUser(found, stored)
@@ -234,7 +250,8 @@ function judgeUser(who: string, user: User, { value, isRevoked }: Stored): Engin
   const { count, addresses, checkedAt } = sessions
   const counted = count === undefined ? {} : { sessions: { count, addresses, checkedAt } }
   if (user.hasStalePassword) {
-    // A Login needs both to replace the password without locking out pods that have a newer one.
+    // A Login needs the sessions and `hasOtherPassword` to replace the password without locking out pods that have a
+    // newer one.
     const report = { ...counted, ...(hasOtherPassword && { hasOtherPassword }) }
     return { ...cannotWork(`${who} reports: ${message}`), reason: 'Stale', report }
   }

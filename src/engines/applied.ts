@@ -23,7 +23,7 @@ export interface Applied extends Pick<EngineVerdict, 'status' | 'message'> {
   readonly reason: EngineVerdict['reason'] | 'Busy' | 'NotReferenced'
 }
 
-/** `isFinal`: waiting will not help. */
+/** An account with its Applied condition. `isFinal` means that waiting will not help. */
 export type Checked<T> = Omit<T, 'applied'> & {
   readonly applied: Applied
   readonly isFinal: boolean
@@ -32,25 +32,34 @@ export type Checked<T> = Omit<T, 'applied'> & {
 }
 
 export interface Engines {
-  /** Never fails: what cannot be read is Unknown. With `maxAgeMs`, callers share recent reads, which can only delay a True. */
+  /**
+   * Returns the accounts with their Applied conditions. It never fails: a failed read becomes part of the condition.
+   * With `maxAgeMs`, callers share recent reads, which can only delay a True.
+   */
   readonly check: <T extends { readonly stored: Stored }>(
     accounts: readonly T[],
     maxAgeMs?: number,
   ) => Promise<readonly Checked<T>[]>
   /** Calls `onChange` when a shared read sees a change in the namespace, or in any. Some changes require polling. */
   readonly follow: (namespace: string | undefined, onChange: () => void, signal: AbortSignal) => void
-  /** Starts the clock for the metric. It stops when a check finds the value applied. */
+  /**
+   * Starts the clock for the metric of how long a written value takes to be applied. It stops when a check finds the
+   * value applied.
+   */
   readonly written: (stored: Write) => void
 }
 
 type Write = Pick<Stored, 'namespace' | 'secretName' | 'at'>
 
-/** With more namespaces than this, one list for the whole cluster is cheaper. */
+/** The most namespaces that are listed one by one. With more, one list for the whole cluster is cheaper. */
 const FEW_NAMESPACES = 3
 /** How long a clock is kept when nobody checks its account. */
 const IDLE_MS = 2500
 
-/** NotPermitted ends a wait, and lets a Login proceed without the engine's report. A transient 403 must do neither. */
+/**
+ * Turns a 403 that a restart of the API server may have caused into a `kube_error`. It would otherwise give
+ * NotPermitted, which ends a wait and lets a Login proceed without the engine's report.
+ */
 const unlessRestart = (failure: Failure): Failure =>
   failure.reason === 'kube_forbidden' && failure.mayBeRestart
     ? { reason: 'kube_error', call: failure.call, code: 403 }

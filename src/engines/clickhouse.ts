@@ -44,13 +44,16 @@ export const clickhouse: Engine = {
   },
 }
 
-/** The operator keeps the configuration that it rolled out last in a ConfigMap. */
+/** Reads the user settings that the operator rolled out last, from the data of the ConfigMap in which it keeps them. */
 const readCompletedUsers = oncePerObject((data) => {
   const completed = parseJson(read(String, data['status-normalizedCompleted']))
   return read(INSTALLATION, completed).spec.configuration.users
 })
 
-/** A setting names a Secret by `valueFrom`. Before 0.27.4, one with a prefix can also say `[namespace/]name/key`. */
+/**
+ * Returns the reference in a user setting, or undefined if the setting is not for a password. A setting names a Secret
+ * by `valueFrom`. Before 0.27.4, one with a prefix can also have the value `[namespace/]name/key`.
+ */
 function readSetting(field: string, value: unknown): Reference | undefined {
   const [, username, prefix, hash] = SETTING.exec(field) ?? []
   if (username === undefined) return undefined

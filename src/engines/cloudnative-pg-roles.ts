@@ -133,7 +133,10 @@ const roleKey = ({ clusterName, username }: Source): string => keyOf(clusterName
 
 const indexOnce = oncePerList((clusters) => oncePerList((roles) => createIndex(clusters, roles)))
 
-/** Every account asks about the same Clusters and DatabaseRoles, so they are indexed once. */
+/**
+ * Returns an index of the password sources in these Clusters and DatabaseRoles. It is cached, because every account
+ * asks about the same lists.
+ */
 export const indexRoles = (clusters: readonly Json[], roles: readonly Json[]) => indexOnce(clusters)(roles)
 
 function createIndex(clusters: readonly Json[], roles: readonly Json[]) {
@@ -164,10 +167,13 @@ function createIndex(clusters: readonly Json[], roles: readonly Json[]) {
   }
 }
 
-/** The owner and `postgres` can log in, unless a role entry takes them over. */
+/** Whether the role can log in. The owner and `postgres` can, unless a role entry takes them over. */
 const canLogIn = ({ role }: Placed): boolean => !role || (role.login === true && role.ensure !== 'absent')
 
-/** Walks from the roles that can log in down to their members, and visits each member once. */
+/**
+ * Maps each direct or indirect member of a role that can log in to the name of that role. It walks down from those
+ * roles, and visits each member once.
+ */
 function traceMemberships(sources: readonly Source[], isLogin: (source: Source) => boolean) {
   const present = sources.filter(({ isUnused }) => !isUnused)
   const findMembers = indexBy(present, ({ clusterName, role }) =>

@@ -38,8 +38,8 @@ export const cloudNativePg: Engine = {
   kinds: ['Cluster', 'DatabaseRole', 'Pooler'],
   watches: { operator: 'CloudNativePG', label: LABEL, format: FORMAT },
 
-  // From PostgreSQL's `RoleId` and `IsReservedName`, and CloudNativePG's `IsRoleReserved`. The last also lists `postgres`,
-  // but a Cluster can read that password through `superuserSecret`.
+  // The names come from PostgreSQL's `RoleId` and `IsReservedName`, and CloudNativePG's `IsRoleReserved`. The last also
+  // lists `postgres`, but a Cluster can read that password through `superuserSecret`.
   reservedBy(username, format, hasLabel) {
     if ((hasLabel || format === FORMAT) && /^(pg_|public$|none$)/.test(username)) return 'PostgreSQL'
     return hasLabel && /^(cnpg_|streaming_replica$)/.test(username) && 'CloudNativePG'
@@ -117,7 +117,10 @@ function checkSource(source: Source, { account, list, now }: Context): readonly 
   ]
 }
 
-/** A member can run SET ROLE, and every role can change its own password. */
+/**
+ * Returns the warning for a member of a role that can log in. A member can run SET ROLE, and every role can change its
+ * own password.
+ */
 function describeMembership(loginRole: string): string {
   const role = JSON.stringify(loginRole)
   const advice =
@@ -127,7 +130,10 @@ function describeMembership(loginRole: string): string {
   return `is for a member of the role ${role}, which can log in, so the account can set that role's password and keep it after revocation: ${advice} (docs/databases/postgresql-roles.md)`
 }
 
-/** The Secret has a password by now, so these errors date from before it was first minted. */
+/**
+ * Matches the errors about a missing Secret or password. The Secret has a password by now, so they date from before it
+ * was first minted.
+ */
 const OUTDATED = /password key doesn't exist|secret.* not found/i
 
 function judgeSource(source: Placed, stored: Stored, now: number): EngineVerdict {
@@ -143,7 +149,7 @@ function judgeSource(source: Placed, stored: Stored, now: number): EngineVerdict
 
   const isApplied = report?.version === stored.resourceVersion
   const stop = findStop(cluster)
-  // The version comes before the error, which can also be about a membership.
+  // Check the version before the error, because the error can also be about a membership.
   if (isApplied && (!stop || stored.isRevoked)) return applied(who)
   if (stop) return pending(home, stop)
   if (!report) {
@@ -172,14 +178,17 @@ function findStop({ metadata: { annotations }, status }: CnpgCluster): Sentence 
 
 const LOCKED_OUT = 'is for a role that cannot log in'
 
-/** Both are off by default. */
+/** Reports a role that cannot log in because `enableSuperuserAccess` or `login` is not set. Both are off by default. */
 function findMissingSwitch({ field, role, cluster }: Placed): Sentence {
   if (field === 'superuserSecret')
     return !cluster.spec.enableSuperuserAccess && `${LOCKED_OUT}: set enableSuperuserAccess: true`
   return role && !role.login && `${LOCKED_OUT}: set login: true`
 }
 
-/** Somebody wrote these on purpose, so `definition check` only warns. */
+/**
+ * Reports a setting that prevents the role from logging in. Such settings are intentional, so `definition check` only
+ * warns about them.
+ */
 function findRestriction({ role, cluster, username }: Placed, now: number): Sentence {
   if (role?.ensure === 'absent') return `${LOCKED_OUT}: it has ensure: absent`
   // biome-ignore lint/style/noRestrictedGlobals: parses a given time, reads no clock
@@ -189,7 +198,10 @@ function findRestriction({ role, cluster, username }: Placed, now: number): Sent
   return field && `${LOCKED_OUT}: postgresql.${field} prevents logging in with this password`
 }
 
-/** The first matching rule decides. The client and its database are unknown, so only a rule for all of them bans. */
+/**
+ * Returns the field, `pg_hba` or `ldap`, that prevents the user from logging in with a password. The first matching
+ * rule decides. The client and its database are unknown, so only a rule for all of them counts as a ban.
+ */
 function findPasswordBan({ spec: { postgresql } }: CnpgCluster, username: string): Sentence {
   for (const rule of postgresql.pg_hba) {
     const [type = '', database, users = '', address = '', ...rest] = rule

@@ -13,12 +13,15 @@ export interface EngineOperator {
   /** The API groups and kinds of the objects to pass to `references`. */
   readonly groups: RegExp
   readonly kinds: readonly string[]
-  /** Every field of the object that can name a Secret with a password. Each object is asked once. */
+  /** Returns every field of the object that can name a Secret with a password. It is called once for each object. */
   readonly references: (object: Json) => readonly Reference[]
   readonly watches?: Watcher
   /** Who reserves this username, if the format or the label identifies the engine. */
   readonly reservedBy?: (username: string, format: string, hasLabel: boolean) => Sentence
-  /** What the mint service can tell from the Secret alone. `isWatched`: it has the label of some operator. */
+  /**
+   * Returns the warnings that the mint service can give from the Secret alone. `isWatched` means that it has the label
+   * of some operator.
+   */
   readonly warnings?: (account: DeclaredSecret, isWatched: boolean) => readonly Sentence[]
   /** What `definition check` adds if no operator's object in its input names the Secret. */
   readonly hints?: (account: DeclaredSecret) => readonly Sentence[]
@@ -28,7 +31,7 @@ export interface EngineOperator {
 export interface Watcher {
   readonly operator: string
   readonly label: string
-  /** The label must be "true". Otherwise any value will do. */
+  /** Whether the label must be "true". Otherwise any value will do. */
   readonly needsTrue?: boolean
   readonly format: string
 }
@@ -63,9 +66,9 @@ export interface Reference {
   /** The Secret's name. Empty if the field is not set. */
   readonly name: string
   readonly namespace?: string | undefined
-  /** Left out if the field takes the whole Secret. */
+  /** The key that the field reads. Omitted if it takes the whole Secret. */
   readonly key?: string
-  /** A pod starts without the Secret or the key. */
+  /** Whether a pod starts without the Secret or the key. */
   readonly optional?: boolean | undefined
   /** The user whose password it sets. */
   readonly username?: string
@@ -73,24 +76,30 @@ export interface Reference {
   readonly takes?: readonly string[]
   /** What to do about another format, if there is a better way than changing the format. */
   readonly advice?: Sentence
-  /** Set if the consumer logs in with the value. For a pod this is only `likely`, because it could also be the server. */
+  /**
+   * How sure it is that the consumer logs in with the value. For a pod this is only `likely`, because it could also be
+   * the server. Not set for a server.
+   */
   readonly client?: 'certain' | 'likely'
   /** Why it certainly cannot work. */
   readonly problem?: Sentence
   readonly warning?: Sentence
-  /** The operator does not read the Secret, so a wrong name does no harm. */
+  /** Set if the operator does not read the Secret. A wrong name then does no harm. */
   readonly isUnused?: boolean
-  /** Set if a change takes minutes to arrive, and nothing reports it. */
+  /** The delay before a change arrives. Only set if that takes minutes, and nothing reports it. */
   readonly delay?: Delay
-  /** Set if the user is a role in PostgreSQL. */
+  /** The details of the role, if the user is a role in PostgreSQL. */
   readonly postgres?: PostgresRole
-  /** For remarks that depend on the account or on other objects. Its result replaces this reference for the account that it names. */
+  /**
+   * Returns the references that replace this one for the account that it names. This is for remarks that depend on the
+   * account or on other objects.
+   */
   readonly examine?: (context: Context) => readonly Reference[]
 }
 
 interface Delay {
   readonly why: string
-  /** What a Login needs. */
+  /** The `spec.settleSeconds` that a Login needs to wait out the delay. */
   readonly settleSeconds: number
 }
 
@@ -98,7 +107,7 @@ interface PostgresRole {
   /** The name of its Cluster in CloudNativePG. */
   readonly cluster?: string
   readonly memberOf?: readonly string[]
-  /** The operator runs ALTER ROLE … SET role. */
+  /** Whether the operator runs ALTER ROLE … SET role. */
   readonly hasDefaultRole?: boolean
 }
 
@@ -135,14 +144,14 @@ export interface Stored {
   /** The key of the value in the Secret's data. The default is `password`. */
   readonly key?: string
   readonly isTemplated?: boolean | undefined
-  /** Empty if the Secret has no value yet. */
+  /** The stored value. Empty if the Secret has none yet. */
   readonly value: string
   /** The value's format, if it is a built-in hash. */
   readonly hashedAs?: string | undefined
   /** When the value was written, RFC 3339. Empty if the record does not say. */
   readonly at: string
   readonly annotations: Readonly<Record<string, string>>
-  /** A revocation counts as applied even if the user cannot log in. */
+  /** Whether the value is from a revocation. That counts as applied even if the user cannot log in. */
   readonly isRevoked?: boolean
   /** Why an old password may still work even when this value is applied. */
   readonly doubt?: string | undefined
@@ -167,7 +176,7 @@ export interface EngineVerdict {
     | 'NotPermitted'
     | 'Unreadable'
   readonly message: string
-  /** Waiting cannot help. Most operators' failures are not final, because they may be about an earlier value. */
+  /** Set if waiting cannot help. Most operators' failures are not final, because they may be about an earlier value. */
   readonly isFinal?: true
   /** Why the operator is not going to apply the value soon, and what to do. */
   readonly obstacle?: string
@@ -176,7 +185,7 @@ export interface EngineVerdict {
 
 /** What only an operator that logs in to the database can tell. */
 export interface DatabaseReport {
-  /** The user can log in with a password that the Secret does not have. */
+  /** Set if the user can log in with a password that the Secret does not have. */
   readonly hasOtherPassword?: true
   /** What the user's access level cannot read or write. */
   readonly missingRights?: string
@@ -184,11 +193,11 @@ export interface DatabaseReport {
   readonly unequalUsers?: string
   /** Stored code that would block the revocation of the user's password. */
   readonly blockingCode?: string
-  /** Revoking a password does not terminate the user's sessions. */
+  /** Set if revoking a password does not terminate the user's sessions. */
   readonly keepsSessions?: true
   /** The replicas on which a revoked password and its sessions may still work, although the primary is up to date. */
   readonly uncheckedReplicas?: readonly string[]
-  /** The change is not applied, and the status has no room to show whether it has failed. */
+  /** Set if the change is not applied, and the status has no room to show whether it has failed. */
   readonly mayHaveFailed?: true
   /** The AccountSet's `spec.server.clientHost`, which may be a connection pooler. */
   readonly clientHost?: string
@@ -202,8 +211,8 @@ export interface DatabaseReport {
 /** Reads the Secret's namespace. A read that fails finds nothing; `applied.ts` reports the failure. */
 export interface Objects {
   /**
-   * A changed object or list must be a new one: what is read from them is cached. If only one name is `wanted`, the list
-   * may leave out the other objects.
+   * Lists the objects of a kind. A changed object or list must be a new one, because what is read from them is cached.
+   * If only one name is `wanted`, the list may leave out the other objects.
    */
   readonly list: (kind: EngineKind, wanted?: string) => Promise<readonly Json[]>
   readonly configMap: (name: string) => Promise<Json | undefined>
@@ -243,13 +252,14 @@ export function judgeSpec(who: string, reference: Reference, stored: Stored): En
   return why ? cannotWork(`${reference.field} of ${who} ${why}`) : undefined
 }
 
-/** No minted password or hash is shorter. */
+/** The length from which a value is taken to be random. No minted password or hash is shorter. */
 const RANDOM_LENGTH = 32
 
 /**
- * An operator may quote the statement that failed, with this value or an earlier one. Viewers read the result, and a gap
- * in a word that they know would show them the value. So no fragments are hidden, unlike in `k8s/redact.ts`, and if the
- * value could be a word, nothing is quoted.
+ * Returns a Failed verdict that quotes the operator's error with the values hidden. An operator may quote the statement
+ * that failed, with this value or an earlier one. Viewers read the result, and a gap in a word that they know would
+ * show them the value. For that reason fragments are not hidden, unlike in `k8s/redact.ts`, and nothing is quoted if
+ * the value could be a word.
  */
 export function reportsFailure(who: string, words: string, { value }: Stored): EngineVerdict {
   const redacted = words

@@ -31,7 +31,10 @@ const examinedBy = (findProblem: (account: DeclaredSecret) => Sentence, referenc
   examine: ({ account }) => [{ ...reference, problem: findProblem(account) }],
 })
 
-/** A template can write the file too, with more users in it. */
+/**
+ * Returns why `basicAuth.users` cannot use the Secret, which must hold an htpasswd file of {SHA} hashes. A template can
+ * write that file too, with more users in it.
+ */
 function findUsersProblem({ format, key, isHtpasswd, isTemplated }: DeclaredSecret): Sentence {
   if (format !== FORMAT)
     return `takes only {SHA} hashes, and not the format ${format}: use the format ${FORMAT}`

@@ -35,7 +35,10 @@ import { strimzi } from './strimzi.ts'
 import { traefik } from './traefik.ts'
 import { workloads } from './workloads.ts'
 
-/** A new operator is a file, an entry here and, if `judge` lists objects, a rule in deploy/base/rbac/engines.yaml. */
+/**
+ * The operators that the Applied condition consults. A new one needs a file, an entry here and, if `judge` lists
+ * objects, a rule in deploy/base/rbac/engines.yaml.
+ */
 export const ENGINES: readonly Engine[] = [cloudNativePg, mariadb, percona, clickhouse, accountSet]
 export const OPERATORS: readonly EngineOperator[] = [
   ...ENGINES,
@@ -51,10 +54,10 @@ export const OPERATORS: readonly EngineOperator[] = [
 ]
 
 const WATCHERS = OPERATORS.flatMap(({ watches }) => watches ?? [])
-/** With this label, Flux passes a change on to a chart. */
+/** The label with which Flux passes a change of a Secret on to a chart. */
 const FLUX_LABEL = 'reconcile.fluxcd.io/watch'
 
-/** If several objects read the Secret, the worst verdict counts. */
+/** The order in which verdicts take precedence if several objects read the Secret. A final verdict precedes them all. */
 const WORST_FIRST = ['Failed', 'Stale', 'Pending', 'Unreadable', 'NotReported', 'Applied', 'NotPermitted']
 const rank = ({ reason, isFinal }: EngineVerdict): number => (isFinal ? -1 : WORST_FIRST.indexOf(reason))
 
@@ -104,7 +107,10 @@ export function rejectedByEngine(username: string, format: NamedFormat, labels: 
 export const findWatcher = ({ metadata }: Secret) =>
   WATCHERS.find(({ label }) => own(metadata.labels, label) !== undefined)
 
-/** An operator would take a hash of any other format for the password itself. */
+/**
+ * Returns why the operator that watches the Secret cannot use this format, and what to do. It would take a hash of any
+ * format but its own for the password itself.
+ */
 export function formatObstacle(secret: Secret, format: Format) {
   const watcher = findWatcher(secret)
   if (!watcher || format.name === watcher.format || format.storesPlaintext) return undefined

@@ -1,6 +1,9 @@
 /** An index for constant-time lookup by key and namespace. */
 
-/** A manifest without a namespace could be applied to any, so it is found in every namespace. */
+/**
+ * An item of the index. One without a namespace is found in every namespace, because its manifest could be applied to
+ * any.
+ */
 interface Namespaced {
   readonly namespace?: string | undefined
 }

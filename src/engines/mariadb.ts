@@ -31,7 +31,10 @@ const MARIADB = {
   maxScale: MAX_SCALE,
 }
 
-/** The Secret has a password by now, so this error dates from before it was first minted. */
+/**
+ * Matches the error about a missing password. The Secret has one by now, so the error dates from before it was first
+ * minted.
+ */
 const OUTDATED = /error reading user password.* not found/
 
 export const mariadb: Engine = {

@@ -13,7 +13,7 @@ const SPEC = {
 }
 const SYSTEM_USERS =
   'is for the system users, and has other keys: name the account Secret in users.passwordSecretRef'
-/** MongoDB's system users can be renamed. These are the defaults. */
+/** The default names of MongoDB's system users, which can be renamed. */
 const RESERVED_BY_MONGODB = ['backup', 'clusterAdmin', 'clusterMonitor', 'databaseAdmin', 'userAdmin']
 const RESERVED_BY_XTRADB = ['monitor', 'operator', 'proxyadmin', 'replication', 'root', 'xtrabackup']
 
@@ -63,7 +63,7 @@ export const percona: Engine = {
       }),
 }
 
-/** RFC 4648, in lower case and without padding. */
+/** Encodes bytes as base32 (RFC 4648), in lowercase and without padding. */
 const toBase32 = (bytes: Uint8Array): string =>
   Array.from(bytes, (byte) => byte.toString(2).padStart(8, '0'))
     .join('')

@@ -23,7 +23,7 @@ export const providerSql: EngineOperator = {
     const { metadata, spec } = read(RESOURCE, object)
     const { passwordSecretRef, configurationParameters } = spec.forProvider
     const { name, key, namespace } = passwordSecretRef
-    // The provider detects a new password by comparing it with the copy that it wrote there.
+    // The provider detects a new password by comparing it with the copy that it wrote to this Secret.
     const copy = spec.writeConnectionSecretToRef.name
     const hasDefaultRole = configurationParameters.some((parameter) => parameter.name === 'role')
     return [

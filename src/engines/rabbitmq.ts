@@ -29,7 +29,10 @@ export const rabbitmq: EngineOperator = {
 const findProblem = (account: DeclaredSecret): Sentence =>
   findKeyProblem(account) || (!own(account.secret.data, 'username') && 'needs the key username in the Secret')
 
-/** The operator reads `passwordHash` if that key exists, even if it is empty. Otherwise it reads `password`. */
+/**
+ * Returns a problem if the operator would not read the value correctly from its key. It reads `passwordHash` if that
+ * key exists, even if it is empty. Otherwise it reads `password`.
+ */
 function findKeyProblem({ secret, format, key }: DeclaredSecret): Sentence {
   if (format === FORMAT)
     return (

@@ -41,18 +41,18 @@ interface Entry<T> {
   usedAt: number
   readAt: number
   result?: Result<T>
-  /** A watch keeps the result current. */
+  /** Whether a watch keeps the result current. */
   isLive?: boolean
   readonly share: ReturnType<typeof createShare<Result<T>>>
 }
 
 /** How long a read is kept when nobody uses it. Watches resync more often than this. */
 const IDLE_MS = 20_000
-/** A kind that has no objects here, or that we may not read, rarely changes. */
+/** The minimum time for which a list that was empty or forbidden is reused. Such a result rarely changes. */
 const QUIET_MS = 1000
 /** How often a watch is reviewed. One that was rejected or has ended is not started again before that. */
 const REVIEW_MS = 30_000
-/** Each is a connection. */
+/** The most watches at a time. Each uses a connection. */
 const MAX_WATCHES = 64
 
 export function createSharedReads({ kube, canShareWatches, ...sharing }: SharedReadOptions) {
@@ -83,7 +83,7 @@ export function createSharedReads({ kube, canShareWatches, ...sharing }: SharedR
     return result
   }
 
-  /** With an entry, a watch continues from the list if that is possible and useful. */
+  /** Lists the selected objects. With an entry, a watch continues from the list if that is possible and useful. */
   async function list(selection: Selection, entry?: Entry<Listed>): Promise<Result<Listed>> {
     const { kind, namespace: scope } = selection
     let version = ''
@@ -117,7 +117,7 @@ export function createSharedReads({ kube, canShareWatches, ...sharing }: SharedR
       watches.delete(entry)
       stop.abort()
     }
-    // Live from the start, so that no second list replaces this one while the watch opens.
+    // The entry is live from the start, so that no second list replaces this one while the watch opens.
     entry.isLive = true
     entry.result = ok(listed)
     watches.set(entry, { scope, release })
@@ -136,7 +136,7 @@ export function createSharedReads({ kube, canShareWatches, ...sharing }: SharedR
 
   // With a `maxAgeMs` of 0, a read is the caller's alone.
   return {
-    /** The result may have more objects than were selected. */
+    /** Lists the selection, or reuses a recent or watched list. The result may have more objects than were selected. */
     list(selection: Selection, maxAgeMs: number): Promise<Result<Listed>> {
       if (maxAgeMs === 0) return list(selection)
       const entry = use(lists, chooseKey(lists, selection))
@@ -160,7 +160,7 @@ export function createSharedReads({ kube, canShareWatches, ...sharing }: SharedR
   }
 }
 
-/** Returns the namespace of the object. */
+/** Applies a watch event to the list, and returns the namespace of the object. */
 function applyChange(listed: Listed, object: Json, isDeleted: boolean): Scope {
   const [namespace, name] = ['namespace', 'name'].map((field) => textAt(object, 'metadata', field))
   const objects = listed.get(namespace) ?? []
@@ -177,7 +177,7 @@ function chooseKey(lists: ReadonlyMap<string, Entry<Listed>>, selection: Selecti
   return wider.find((key) => lists.get(key)?.isLive) ?? keyOfList(selection)
 }
 
-/** The managed fields are often the larger half of an object. */
+/** Drops the managed fields, which are often the larger half of an object. */
 const trim = (object: Json): Json => ({
   ...object,
   metadata: { ...(object.metadata as Json), managedFields: undefined },

@@ -3,7 +3,7 @@
 import { read, SECRET_KEY } from '../core/shape.ts'
 import type { EngineOperator } from './engine.ts'
 
-/** Strimzi copies each user's password into a Secret with the name of this object. */
+/** The kind of Strimzi's users. Strimzi copies each user's password into a Secret with the name of this object. */
 export const KAFKA_USER = 'KafkaUser'
 
 const SCRAM = 'scram-sha-512'

@@ -33,7 +33,7 @@ export const traefik: EngineOperator = {
   },
 }
 
-/** The Secret's type decides how Traefik reads it. */
+/** Returns what `basicAuth` requires of the account. The Secret's type decides how Traefik reads it. */
 function basicAuthNeeds(account: DeclaredSecret): Pick<Reference, 'takes' | 'advice' | 'problem'> {
   const { secret, isHtpasswd, key } = account
   if (secret.type === BASIC_AUTH)
