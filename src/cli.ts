@@ -5,7 +5,7 @@ import { parseCommandLine } from './cli/command-line.ts'
 import { exitOnSignal, print, printError, UsageError } from './cli/run/process.ts'
 import { codeOf } from './core/error-code.ts'
 
-/** This path works from both `src` and `dist`. */
+/** The directory with the RBAC roles. This path works from both `src` and `dist`. */
 const ROLES = new URL('../deploy/base/rbac/', import.meta.url)
 
 /** Loads only the code of the chosen command. Returns the exit code, or undefined if a server keeps running. */
@@ -93,7 +93,7 @@ main(process.argv.slice(2)).then(
     if (code !== undefined) process.exitCode = code
   },
   (error: unknown) => {
-    // These are bugs, whose message may quote a value. node/crash.ts logs their frames.
+    // These errors are bugs, and their message may quote a value. node/crash.ts logs their stack frames.
     if (error instanceof TypeError || error instanceof ReferenceError) throw error
     printError(error instanceof Error ? error.message : 'failed')
     process.exitCode = error instanceof UsageError ? 2 : 1

@@ -14,14 +14,17 @@ interface Normalised {
   readonly plugin?: string
 }
 
-/** Without a command, these flags print the help. Any other is a usage error. */
+/**
+ * The flags with which `mintonce` prints its help if no command is given. Other flags, except `--help` and `--version`,
+ * are then a usage error.
+ */
 const HELP_WITHOUT_COMMAND =
   'kubeconfig context sandbox namespace all-namespaces release dry-run output'.split(' ')
 
-/** `mintonce help [COMMAND]` and `mintonce version` are other spellings of the two flags. */
+/** The words that stand for a flag: `mintonce help [COMMAND]` for `--help`, and `mintonce version` for `--version`. */
 const FLAG_WORDS = ['help', 'version']
 
-/** People look for these among the commands, but they are kubectl plugins. */
+/** The names of the kubectl plugins, which people look for among the commands. */
 const PLUGINS = ['mint', 'revoke']
 
 /** Parses the arguments after the program's name. Help and usage errors are returned, not printed. */

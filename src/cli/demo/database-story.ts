@@ -131,7 +131,10 @@ async function revokeDuringQuery(stage: DatabaseStage, mia: Credentials): Promis
   return failedWith(again, SQLSTATE.invalidPassword) ? undefined : 'the revoked password was not rejected'
 }
 
-/** Returns whether the server reported that state in time. */
+/**
+ * Waits until the long query is running, or no longer running, as `wanted` specifies. Returns whether that happened in
+ * time.
+ */
 async function waitForLongQuery(
   { server }: DatabaseStage,
   wanted: { readonly isRunning: boolean },

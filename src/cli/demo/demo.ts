@@ -18,7 +18,7 @@ interface DemoOptions {
 
 type Print = Stage['print']
 
-/** Returns whether all steps passed. */
+/** Runs the demo, and returns whether all steps passed. */
 export async function runDemo({ platform }: DemoOptions, rolesFolder: URL, print: Print): Promise<boolean> {
   if (platform) return runWithoutDatabase(platformStory, rolesFolder, print)
   const server = await startPostgresql()
@@ -63,12 +63,12 @@ async function whileServing(
   run: (service: Pick<Stage, 'baseUrl' | 'fetch'>) => Promise<boolean>,
 ): Promise<boolean> {
   const serving = await listen(config, sendOver(kube))
-  // The global fetch may repeat a request.
+  // The global fetch is not used, because it may repeat a request.
   const { fetch } = createHttpsClient(undefined)
   return run({ baseUrl: serving.origin, fetch }).finally(serving.stop)
 }
 
-/** Ignores the environment, so that every run is the same. */
+/** Returns the settings for the demo. They ignore the environment, so that every run is the same. */
 const demoConfig = (): Promise<Config> => readConfig({ PORT: '0', MINTONCE_LOG_LEVEL: 'error' })
 
 export async function openSandboxFor({ objects, users }: Story, rolesFolder: URL) {

@@ -29,7 +29,10 @@ const NAMESPACE = 'db'
 const ANALYSTS = { set: 'orders', name: 'analysts', owner: 'db/orders' } as const
 const TEAM = { namespace: NAMESPACE, name: 'orders.analysts' } as const
 const RBAC = 'rbac.authorization.k8s.io'
-/** kubectl fails on `history[0]` if any Credential has an empty history, as a team's has. */
+/**
+ * The columns of the auditor's kubectl command. They use `history[*]`, because kubectl fails on `history[0]` if any
+ * Credential has an empty history, as a team's has.
+ */
 const REVIEW_COLUMNS =
   'USER:.spec.user,PERSON:.spec.person,UNTIL:.status.password.expiresAt,REASON:.status.history[*].reason'
 

@@ -24,7 +24,7 @@ import {
 
 export interface ControllerOptions {
   readonly cluster: ClusterOptions
-  /** Empty means all. */
+  /** The namespaces to watch. Empty means all. */
   readonly namespaces: readonly string[]
   readonly resyncMs: number
   readonly port: number | undefined
@@ -36,19 +36,19 @@ export interface OperatorCommand extends ControllerOptions {
 
 export interface DeliverCommand extends ControllerOptions {
   readonly is: 'deliver'
-  /** Without it, the mint service is called through the cluster's APIService. */
+  /** The mint service given by `--server`. Without it, the mint service is called through the cluster's APIService. */
   readonly server: ServerWithTokenFile | undefined
   readonly group: string
   readonly consent: 'annotation' | 'rbac'
-  /** False if `--resync` is set. */
+  /** Whether a resync checks only the consumers of a healthy Login that has nothing due. False if `--resync` is set. */
   readonly skipsIdleLogins: boolean
-  /** Set for `--once`. */
+  /** How long `--once` waits. Undefined without that flag. */
   readonly timeoutMs: number | undefined
 }
 
 export interface ExpireCommand {
   readonly is: 'expire'
-  /** Undefined selects the pod's ServiceAccount. */
+  /** The kubeconfig and context to use. Undefined selects the pod's ServiceAccount. */
   readonly cluster: ClusterOptions | undefined
 }
 

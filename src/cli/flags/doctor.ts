@@ -9,7 +9,7 @@ export interface DoctorCommand {
   readonly is: 'doctor'
   readonly cluster: ClusterOptions
   readonly server: GivenServer
-  /** Checks the accounts and Logins of this namespace only. */
+  /** The only namespace whose accounts and Logins are checked. Undefined selects all. */
   readonly namespace: string | undefined
   readonly output: 'table' | 'json'
   readonly isProduction: boolean

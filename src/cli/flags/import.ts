@@ -21,7 +21,7 @@ import {
 export type ImportCommand = ImportAction & {
   readonly is: 'import'
   readonly cluster: ClusterOptions
-  /** Only `prepare` and `finish` use Credentials. */
+  /** The `--server` options. Only set for `prepare` and `finish`, which use Credentials. */
   readonly mintService?: GivenServer
 }
 
@@ -100,7 +100,10 @@ export function declareImport(program: Parser, onParsed: OnParsed<ImportCommand>
   declareFolderCommands(parser, onParsed)
 }
 
-/** Commander would stop at the first invalid value. The returned list fills up during parsing instead. */
+/**
+ * Returns a list that fills up with the errors for invalid option values during parsing. Commander itself would stop at
+ * the first one.
+ */
 function collectInvalidValues({ options }: Parser): string[] {
   const mistakes: string[] = []
   for (const option of options) {
@@ -192,7 +195,7 @@ const acceptOption = (): Option => listOption('--accept <ID>', 'accept the findi
 
 const STRATEGY_CHOICES: readonly StrategyChoice[] = ['new', 'keep', 'skip']
 
-/** [USER=]VALUE. A username may contain an equals sign. */
+/** Matches [USER=]VALUE. A username may contain an equals sign. */
 const VALUE_FOR_USER = /^(?:(.+)=)?([^=]*)$/s
 
 function addAppName(text: string, before: readonly AppName[] = []): readonly AppName[] {
@@ -275,13 +278,13 @@ const serverOptions = (): readonly Option[] => [
 const withoutGaps = (fields: object): object =>
   Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined))
 
-/** Undefined if none of the fields is set. */
+/** Returns the fields that are set, or undefined if none is. */
 function toGroup(fields: object): object | undefined {
   const group = withoutGaps(fields)
   return Object.keys(group).length > 0 ? group : undefined
 }
 
-/** The CRD's rules check the result later. */
+/** Builds `spec.server` from the flags. The CRD's rules check the result later. */
 function toServerSpec(flags: OptionValues): ServerSpec {
   const {
     engine,

@@ -22,9 +22,9 @@ export interface UiCommand {
   readonly is: 'ui'
   readonly cluster: ClusterOptions
   readonly server: GivenServer
-  /** Undefined opens all namespaces. */
+  /** The namespace to show initially. Undefined shows all namespaces. */
   readonly namespace: string | undefined
-  /** Undefined selects the default, which depends on the server. */
+  /** The API group of Credentials. Undefined selects the default, which depends on the server. */
   readonly group: string | undefined
   readonly port: number
   readonly opensBrowser: boolean
@@ -37,9 +37,9 @@ export interface DemoCommand {
 
 export interface DevCommand {
   readonly is: 'dev'
-  /** Undefined selects the sandbox. */
+  /** The kubeconfig and context to use. Undefined selects the sandbox. */
   readonly cluster: ClusterOptions | undefined
-  /** Adds a temporary PostgreSQL server and both controllers to the sandbox. */
+  /** Whether to add a temporary PostgreSQL server and both controllers to the sandbox. */
   readonly database: boolean
   /** The files and directories to load into the sandbox. */
   readonly paths: readonly string[]

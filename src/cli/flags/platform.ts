@@ -16,14 +16,14 @@ import {
 
 export interface SweepCommand {
   readonly is: 'sweep'
-  /** Undefined selects the pod's ServiceAccount. */
+  /** The kubeconfig and context to use. Undefined selects the pod's ServiceAccount. */
   readonly cluster: ClusterOptions | undefined
 }
 
 export interface AdoptOrSeedCommand {
   readonly is: 'adopt' | 'seed'
   readonly cluster: ClusterOptions
-  /** Defaults to the context's namespace. */
+  /** The namespace to process. Defaults to the context's namespace. */
   readonly namespace: string | undefined
   readonly allNamespaces: boolean
   readonly release: string | undefined
@@ -34,13 +34,13 @@ export interface AdoptOrSeedCommand {
 export interface ConvertCommand {
   readonly is: 'convert'
   readonly part: 'hook' | 'job'
-  /** Undefined selects the pod's ServiceAccount. */
+  /** The kubeconfig and context to use. Undefined selects the pod's ServiceAccount. */
   readonly cluster: ClusterOptions | undefined
   /** Files with ApplicationDefinitions. Required for the hook, optional for the job. */
   readonly definitions: readonly string[]
-  /** Where the record is kept. */
+  /** The namespace in which the conversion record is stored. */
   readonly platformNamespace: string
-  /** Undefined selects all namespaces. */
+  /** The namespace whose releases are converted. Undefined selects all namespaces. */
   readonly namespace: string | undefined
   readonly dryRun: boolean
   readonly output: 'table' | 'json'
@@ -94,7 +94,7 @@ export function declareAdoptAndSeed(program: Parser, onParsed: OnParsed<AdoptOrS
 
 const CONVERT_EXAMPLE = '--platform-namespace mintonce --definitions *.yaml --dry-run'
 
-/** The platform's default timeout for an upgrade is ten minutes. */
+/** How long the job waits for each release by default. The platform's default timeout for an upgrade is ten minutes. */
 const DEFAULT_DEADLINE_SECONDS = 900
 
 const CONVERT_PARTS = {

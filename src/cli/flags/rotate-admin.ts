@@ -7,7 +7,7 @@ import { addClusterCommand, clusterOf, label, type OnParsed, textThat } from './
 export interface RotateAdminCommand {
   readonly is: 'rotate-admin'
   readonly cluster: ClusterOptions
-  /** Defaults to the context's namespace. */
+  /** The namespace of the AccountSet. Defaults to the context's namespace. */
   readonly namespace: string | undefined
   readonly name: string
   readonly allowSuperuser: boolean

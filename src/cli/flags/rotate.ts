@@ -11,7 +11,7 @@ export interface RotateCommand extends RotateOptions {
   readonly is: 'rotate'
   readonly cluster: ClusterOptions
   readonly server: GivenServer
-  /** Defaults to the context's namespace. */
+  /** The namespace of the Login. Defaults to the context's namespace. */
   readonly namespace: string | undefined
   readonly name: string
 }

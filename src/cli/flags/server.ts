@@ -9,7 +9,10 @@ export const addServerOptions = (parser: Parser): Parser =>
     .option('--token-command <COMMAND>', SERVER_HELP.tokenCommand)
     .option('--ca-file <PATH>', SERVER_HELP.caFile)
 
-/** The environment supplies the defaults later, when the command runs. */
+/**
+ * Collects the `--server` options as they were given. The environment supplies the defaults later, when the command
+ * runs.
+ */
 export const serverOf = ({ server, tokenFile, tokenCommand, caFile }: OptionValues): GivenServer => ({
   url: server,
   tokenFile,

@@ -13,10 +13,10 @@ export const READS_SETTINGS =
   'This command reads the same environment variables as the mint service. See docs/reference/configuration.md.'
 
 interface Help {
-  /** One line without a period, for the list of commands. */
+  /** What the command does, in one line without a period, for the list of commands. */
   readonly summary: string
   readonly details?: string
-  /** The arguments that follow the command's name. */
+  /** The arguments that follow the command's name in the example. */
   readonly example: string
   /** The meaning of each exit code. Code 2 is added unless it is listed. */
   readonly exitCodes?: Readonly<Record<number, string>>
@@ -51,7 +51,7 @@ export const clusterOf = ({ kubeconfig, context }: ClusterFlags): ClusterOptions
   context,
 })
 
-/** Undefined if neither flag is given. */
+/** Returns the cluster that `--kubeconfig` and `--context` select, or undefined if neither flag is given. */
 export const clusterIfNamed = (flags: ClusterFlags): ClusterOptions | undefined =>
   (flags.kubeconfig ?? flags.context) === undefined ? undefined : clusterOf(flags)
 
@@ -77,7 +77,7 @@ export const integer = (min: number, max: number) => (text: string) => {
   throw new InvalidArgumentError(`Give a number from ${min} to ${max}.`)
 }
 
-/** Returns milliseconds. */
+/** Parses a duration from 1s to 24h into milliseconds. */
 export function duration(text: string): number {
   const milliseconds = parseDuration(text)
   if (milliseconds >= 1000 && milliseconds <= 86_400_000) return milliseconds

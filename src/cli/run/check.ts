@@ -8,7 +8,7 @@ import { createDocumentReader } from '../shared/manifests/documents.ts'
 import { findFileOverLimit, InputTooLargeError } from '../shared/manifests/read-text.ts'
 import { print, printError } from './process.ts'
 
-/** Of the settings, only the allowed webhook hosts affect the result. */
+/** Checks the files, and returns the exit code. Of the settings, only the allowed webhook hosts affect the result. */
 export async function runCheck({ files, release }: CheckCommand): Promise<number> {
   const read = createVariableReader(process.env)
   const hosts = readWebhookHosts(read)

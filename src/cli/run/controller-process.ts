@@ -15,10 +15,10 @@ import type { ControllerOptions } from '../flags/controllers.ts'
 import { openCluster } from '../shared/cluster/connect.ts'
 import { listenForStop, readSettings } from './process.ts'
 
-/** Less than a pod's default grace period. */
+/** How long a shutdown waits for running reconciliations. It is less than a pod's default grace period. */
 const STOP_MS = 20_000
 
-/** Differs in each process. */
+/** Returns a name for this instance: the hostname with a random suffix, so that it differs in each process. */
 export const nameInstance = (): string => `${hostname()}-${randomUUID().slice(0, 8)}`
 
 /** Reads the settings, listens for signals and opens the cluster. The log goes to `output`. */

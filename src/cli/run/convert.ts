@@ -17,7 +17,10 @@ import { listenForStop, print, readSettings } from './process.ts'
 /** Limits for one run of a database client in a pod. */
 const EXEC_LIMITS = { timeoutMs: 30_000, maxBytes: 65_536 } as const
 
-/** Uses the server's settings, but its own RBAC permissions. Returns the exit code. */
+/**
+ * Runs the hook or the job of a conversion, and returns the exit code. It uses the settings of the mint service, but
+ * its own RBAC permissions.
+ */
 export async function runConvert(command: ConvertCommand): Promise<number> {
   const config = await readSettings()
   const signal = listenForStop()

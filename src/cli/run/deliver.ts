@@ -20,7 +20,7 @@ import type { DeliverCommand } from '../flags/controllers.ts'
 import { nameInstance, openControllerProcess } from './controller-process.ts'
 import { print } from './process.ts'
 
-/** Returns the exit code. */
+/** Runs the Login controller until it is stopped, or until `--once` is done. Returns the exit code. */
 export async function runDeliver(command: DeliverCommand): Promise<number> {
   const { server, group, consent, skipsIdleLogins, timeoutMs } = command
   // With --once, standard output is for the result.
@@ -56,7 +56,10 @@ async function deliverOnce(options: LoginControllerOptions, timeoutMs: number) {
   return states.length > 0 && states.every(([, state]) => isLoginReady(state)) ? 0 : 1
 }
 
-/** The controller runs where an administrator has put it, so it calls any URL directly. */
+/**
+ * Returns the client options for the mint service at `--server`. The controller runs where an administrator has put it,
+ * so it calls any URL directly.
+ */
 async function reachServer({ url, tokenFile, caFile }: ServerWithTokenFile) {
   const token = await openTokenFile(tokenFile)
   const tls = caFile === undefined ? {} : { ca: await readCaFile(caFile) }

@@ -13,7 +13,7 @@ import { print, printError } from './process.ts'
 import { startProgress } from './progress.ts'
 import { tunnelsThrough } from './tunnel.ts'
 
-/** Returns the exit code. */
+/** Runs `import` or one of its subcommands, and returns the exit code. */
 export async function runImport(command: ImportCommand): Promise<number> {
   const server = command.mintService && readServer(command.mintService, { isRequired: true })
   const access = await openCluster(command.cluster)

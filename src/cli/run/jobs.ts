@@ -31,7 +31,7 @@ export async function sweep({ cluster }: SweepCommand): Promise<number> {
   return succeeded ? 0 : 1
 }
 
-/** Runs as the user in the kubeconfig. */
+/** Runs `adopt` or `seed` as the user in the kubeconfig. */
 export async function adoptOrSeed(command: AdoptOrSeedCommand): Promise<number> {
   const { release, dryRun, output } = command
   const config = await readSettings()

@@ -17,7 +17,7 @@ interface Backend {
   readonly close?: () => Promise<void>
 }
 
-/** Resolves when the server listens. */
+/** Starts the local mint service. Resolves once it listens and its readiness has been checked. */
 export async function runDev(command: DevCommand, rolesFolder: URL): Promise<void> {
   const { cluster } = command
   const config = await readSettings()

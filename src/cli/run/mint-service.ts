@@ -20,8 +20,9 @@ import { printError, UsageError } from './process.ts'
 export type ServerChoice = ServerOptions & { readonly group: string }
 
 /**
- * Applies the defaults from the environment. Undefined selects the APIService. Throws a UsageError. A command that can
- * do without the mint service ignores a `MINTONCE_SERVER` that was exported without a token.
+ * Chooses the mint service from the flags and the environment. Returns undefined for the APIService, and throws a
+ * UsageError for invalid options. A command that can do without the mint service ignores a `MINTONCE_SERVER` that was
+ * exported without a token.
  */
 export function readServer(
   given: GivenServer,
@@ -38,7 +39,7 @@ export function readServer(
   return options && { ...options, group }
 }
 
-/** Throws a ServerError. */
+/** Connects to the mint service at the URL in `options`. Throws a ServerError if that fails. */
 export const openServer = (options: ServerOptions, cluster: ClusterOptions): Promise<Server> =>
   connectToServer(options, {
     env: process.env,
@@ -58,14 +59,14 @@ interface Cluster extends ClusterOptions {
 export interface MintService {
   readonly fetch: Fetch
   readonly group: string
-  /** Undefined behind an APIService. */
+  /** The means to check that the server belongs to the cluster of the kubeconfig. Undefined behind an APIService. */
   readonly serverCheck: ServerCheck | undefined
   /** After a failure, explains an installation without an APIService. Returns whether it has printed that. */
   readonly advise: () => Promise<boolean>
   readonly close: () => void
 }
 
-/** Throws a ServerError. */
+/** Connects to the chosen server, or through the APIService if there is none. Throws a ServerError if that fails. */
 export async function openMintService(
   choice: ServerChoice | undefined,
   cluster: Cluster,
@@ -92,7 +93,10 @@ export async function openMintService(
   }
 }
 
-/** Prints nothing and returns false, unless mintonce runs on Knative. */
+/**
+ * Prints how to call the mint service directly if it appears to run on Knative without an APIService. Returns whether
+ * it printed anything.
+ */
 export async function printKnativeAdvice(fetch: Fetch, group: string): Promise<boolean> {
   const words = ['mintonce', ...process.argv.slice(2)]
   const lines = await adviseOnKnative(fetch, { words, group })

@@ -14,11 +14,14 @@ export const printError = (text: string): void => {
   process.stderr.write(`mintonce: ${text}\n`)
 }
 
-/** The same settings as the mint service reads. */
+/** Reads the same settings as the mint service does. */
 export const readSettings = (): Promise<Config> =>
   readConfig(process.env, { readText, parseYaml: async (text) => parseSettings(text) })
 
-/** Fires on SIGINT or SIGTERM. A second Ctrl-C kills the process, but a repeated SIGTERM lets a write finish. */
+/**
+ * Returns a signal that fires on SIGINT or SIGTERM. A second Ctrl-C kills the process, but a repeated SIGTERM lets a
+ * write finish.
+ */
 export function listenForStop(): AbortSignal {
   const stop = new AbortController()
   process.once('SIGINT', () => stop.abort())
@@ -26,7 +29,10 @@ export function listenForStop(): AbortSignal {
   return stop.signal
 }
 
-/** The handlers stay installed while the process exits, because under npm one Ctrl-C arrives twice. */
+/**
+ * Makes SIGINT and SIGTERM exit the process with 130 and 143. The handlers stay installed while it exits, because under
+ * npm one Ctrl-C arrives twice.
+ */
 export function exitOnSignal(): void {
   process.on('SIGINT', () => process.exit(130))
   process.on('SIGTERM', () => process.exit(143))

@@ -13,7 +13,7 @@ import { createClusterReader } from '../shared/cluster/reader.ts'
 import { print, printError } from './process.ts'
 import { tunnelsThrough } from './tunnel.ts'
 
-/** Returns the exit code. */
+/** Rotates the admin password of an AccountSet, and returns the exit code. */
 export async function runRotateAdmin(command: RotateAdminCommand): Promise<number> {
   const access = await openCluster(command.cluster)
   const fetch = withUserAgent((request) => access.fetch(request), 'mintonce-rotate-admin')

@@ -15,7 +15,7 @@ import { openCluster } from '../shared/cluster/connect.ts'
 import { openMintService, readServer } from './mint-service.ts'
 import { print, printError } from './process.ts'
 
-/** Returns the exit code. */
+/** Requests the rotation of a Login, and returns the exit code. */
 export async function runRotate(command: RotateCommand): Promise<number> {
   const server = readServer(command.server, { isRequired: command.isLeaked })
   const access = await openCluster(command.cluster)
@@ -30,7 +30,7 @@ export async function runRotate(command: RotateCommand): Promise<number> {
     mintonce: createClient({ baseUrl: KUBE_ORIGIN, fetch: mintService.fetch, group: mintService.group }),
     serverCheck: mintService.serverCheck,
     explainMissingApi: mintService.advise,
-    // It must differ from every earlier request. A time or a counter alone could repeat one.
+    // The value must differ from every earlier request. A time or a counter alone could repeat one.
     newRequest: () => `${toTimestamp(Date.now())}-${randomUUID().slice(0, 8)}`,
     now: () => performance.now(),
     sleep,

@@ -14,7 +14,7 @@ import { type ClusterOptions, openCluster, toKubectlFlags } from '../shared/clus
 import { openServer, printKnativeAdvice, readServer } from './mint-service.ts'
 import { exitOnSignal, print, printError, UsageError } from './process.ts'
 
-/** Resolves when the server listens. */
+/** Starts the web UI. Resolves when its server listens. */
 export async function runUi(command: UiCommand): Promise<void> {
   const choice = readServer(command.server, { isRequired: true })
   exitOnSignal()
@@ -76,7 +76,10 @@ function rethrowAsUsageError({ message }: Error): never {
   throw new UsageError(lines.map(visible).join('\n'))
 }
 
-/** The accounts need only the server. A cluster that the user has named must work. */
+/**
+ * Opens the cluster, or warns and returns undefined if that fails, because the accounts need only the server. A failure
+ * is fatal if the user has named the cluster.
+ */
 function openOptionalCluster(options: ClusterOptions) {
   return openCluster(options).catch((error: Error) => {
     if (options.path ?? options.context) throw error
