@@ -65,7 +65,7 @@ export async function startListener(kit: Kit) {
 }
 
 /** The least-privilege admin user may create the database, unless `changes` has another login. */
-export async function createShop(kit: Kit, changes: Partial<Endpoint> = {}) {
+export async function createShop(kit: Kit, changes: Partial<Endpoint> = {}, owner = OWNER) {
   const { isPostgresql } = kit
   const name = changes.database ?? `shop${++databases}`
   const quote = (text: string) =>
@@ -105,7 +105,7 @@ export async function createShop(kit: Kit, changes: Partial<Endpoint> = {}) {
     },
     ask: (other = operator, options: ReconcileOptions = {}): ReturnType<Database['converge']> =>
       other.converge(
-        OWNER,
+        owner,
         accounts.map((account) => account.desired()),
         [],
         { generation: shop.generation, ...options },

@@ -131,7 +131,15 @@ test.each(['master user', 'superuser'])(
     await shop.apply()
     await (await shop.enter(users.owner)).query(ORDERS)
 
+    const neighbor = await createShop(kit, { ...previous, createDatabase: true }, 'db/reports')
+    const ofNeighbor = await addLevels(neighbor)
+    await neighbor.apply()
+    await (await neighbor.enter(ofNeighbor.owner)).query(ORDERS)
+
     const script = await readFile(join(ROOT, 'examples/production/quick-start/admin-user.sql'), 'utf8')
+    await expect(server.psql(previous, 'postgres', script.replace('db/orders', 'db/order'))).rejects.toThrow(
+      'No user on this server belongs to the AccountSet',
+    )
     expect(await server.psql(previous, 'postgres', script)).not.toContain('WARNING')
     const password = newPassword()
     await server.psql(previous, 'postgres', `ALTER ROLE mintonce PASSWORD '${password}';`)
@@ -149,5 +157,18 @@ test.each(['master user', 'superuser'])(
       'permission denied',
     )
     await expect(shop.enter(users.owner)).rejects.toThrow()
+
+    // The other AccountSet keeps the previous admin user, until the script runs for it too.
+    const mayAlter = `SELECT FROM pg_roles WHERE rolname = '${ofNeighbor.write.username}' AND pg_has_role('mintonce', oid, 'MEMBER WITH ADMIN OPTION')`
+    expect(await kit.asAdmin(mayAlter)).toEqual([])
+    ofNeighbor.write.spec = { access: 'read' }
+    await neighbor.apply()
+    const forNeighbor = script
+      .replace('db/orders', 'db/reports')
+      .replaceAll(/(?<=^\\set \w+ )app/gm, neighbor.name)
+    expect(await server.psql(previous, 'postgres', forNeighbor)).not.toContain('WARNING')
+    ofNeighbor.read.spec = { access: 'write' }
+    await neighbor.apply(neighbor.open({ username: 'mintonce', password }))
+    await (await neighbor.enter(ofNeighbor.read)).query('DELETE FROM orders')
   },
 )

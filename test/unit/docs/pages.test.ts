@@ -56,9 +56,10 @@ test('the required steps of the production checklist link to at most five other 
 })
 
 test('the production example transfers the users with the script of docs/reference/the-operator-and-the-server.md', async () => {
-  expect(await readText('examples/production/quick-start/admin-user.sql')).toContain(
-    codeOf('#login-postgresql-upgrade'),
-  )
+  const script = codeOf('#login-postgresql-upgrade')
+  const transfer = script.slice(script.indexOf('DO $$'))
+  expect(transfer).toContain('GRANTED BY')
+  expect(await readText('examples/production/quick-start/admin-user.sql')).toContain(transfer)
 })
 
 test('the npm scripts that pages name exist', async () => {
