@@ -11,7 +11,7 @@ export const isInstalled = async (reader: ClusterReader): Promise<boolean> =>
 interface ImportTarget {
   readonly namespace: string
   readonly name: string
-  /** `--name` was given, so the user wants this AccountSet beside any other. */
+  /** Whether `--name` was given. The user then wants this AccountSet beside any other. */
   readonly isNamed: boolean
   readonly server: ServerSpec
   readonly database: string
@@ -19,7 +19,10 @@ interface ImportTarget {
   readonly markerOwners: readonly (string | undefined)[]
 }
 
-/** Throws if the folder's AccountSet would replace one for another database. */
+/**
+ * Finds the AccountSet that already manages the database, if any. Throws if the folder's AccountSet would replace one
+ * for another database, or if AccountSets cannot be listed.
+ */
 export async function findManaged(reader: ClusterReader, target: ImportTarget): Promise<Managed | undefined> {
   const { namespace, name } = target
   const sets = await reader
@@ -43,7 +46,10 @@ export async function findManaged(reader: ClusterReader, target: ImportTarget): 
   return undefined
 }
 
-/** An AccountSet without a database takes it from its admin Secret. */
+/**
+ * Whether the AccountSet manages the target's database on the same server. An AccountSet without a database takes it
+ * from its admin Secret.
+ */
 function isForSameDatabase({ metadata, spec: { server } }: AccountSet, target: ImportTarget): boolean {
   const hasSameSecret = server.adminSecret === target.server.adminSecret
   const isMarked = target.markerOwners.some((owner) =>

@@ -40,7 +40,7 @@ export interface Container {
   readonly name: string
   readonly isInit: boolean
   readonly image: string
-  /** Only the effective ones, without a key that another source overrides. */
+  /** The inputs that are in effect. A key that another source overrides is left out. */
   readonly inputs: readonly Input[]
   /** The volumes that it mounts and in which a container can store files, such as an emptyDir. */
   readonly writableVolumes: readonly string[]

@@ -30,16 +30,19 @@ export interface Inventory {
   readonly services: readonly V1Service[]
   /** The deployed revision of each Helm release. */
   readonly releases: readonly Release[]
-  /** Has every Secret and ConfigMap that the workloads and their pods name. */
+  /** The data of every Secret and ConfigMap that the workloads and their pods name. */
   readonly data: ObjectData
-  /** Undefined if the call is forbidden, which `listDenied` then includes. */
+  /** Returns the result of a call, or undefined if the call is forbidden. `listDenied` then includes the permission. */
   readonly attempt: Permissions['attempt']
   readonly listEverywhere: Permissions['listEverywhere']
   /** The permissions that the search lacked, such as "list pods in the cluster". */
   readonly listDenied: () => readonly string[]
 }
 
-/** `namespaces` are searched if the user may not list the whole cluster. */
+/**
+ * Reads the inventory of the whole cluster. If the user may not list a kind in the whole cluster, it searches only
+ * `namespaces` for that kind.
+ */
 export async function readInventory(
   reader: ClusterReader,
   namespaces: readonly string[],
@@ -105,7 +108,10 @@ async function listTemplates(
   return lists.flat()
 }
 
-/** The pods of a CronJob's Job count as those of the CronJob. */
+/**
+ * Returns a running Job as a template, and a finished one as a past run. The Job of a CronJob is skipped, because its
+ * pods count as those of the CronJob.
+ */
 function toListedJob(job: Manifest): Listed | undefined {
   if (job.metadata?.ownerReferences?.some(({ kind }) => kind === 'CronJob')) return undefined
   return isFinishedJob(job) ? { pastRun: toPastRun('Job', job) } : { template: toTemplate('Job', job) }

@@ -4,14 +4,17 @@ import { fullName, type Name } from '../../../k8s/crds/login.ts'
 import { LAST_APPLIED } from '../../../k8s/objects.ts'
 
 export type Manager =
-  /** `flux` is the HelmRelease, if Flux runs Helm. */
+  /** Helm deploys the workload. `flux` is the HelmRelease, if Flux runs Helm. */
   | { readonly tool: 'helm'; readonly release: Name; readonly flux?: Name | undefined }
-  /** `release` is the Helm release from which the tool has taken over the object. */
+  /** A GitOps tool deploys the workload. `release` is the Helm release from which it has taken over the object. */
   | { readonly tool: 'flux' | 'argo-cd'; readonly name: string; readonly release?: Name | undefined }
 
 export const FIELD_MANAGERS = { flux: 'kustomize-controller', 'argo-cd': 'argocd-controller' } as const
 
-/** GitOps tracking takes precedence, because Helm's annotations stay on an object that another tool has taken over. */
+/**
+ * Returns the tool that deploys the object, according to its metadata. GitOps tracking takes precedence, because Helm's
+ * annotations stay on an object that another tool has taken over.
+ */
 export function findManager(metadata: V1ObjectMeta): Manager | undefined {
   const release = toNamed(metadata.annotations, 'meta.helm.sh/release-')
   const flux = release && toNamed(metadata.labels, 'helm.toolkit.fluxcd.io/')

@@ -37,7 +37,7 @@ export function createObjectData(reader: ClusterReader, permissions: Permissions
       failure.signal.throwIfAborted()
     },
 
-    /** Knows only what `load` has read. */
+    /** Returns a lookup for one namespace. It knows only the objects that `load` has read. */
     lookupIn:
       (namespace: string): Lookup =>
       (object) =>

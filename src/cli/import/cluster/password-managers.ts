@@ -9,14 +9,14 @@ import type { Target } from '../connect.ts'
 import { ImportError } from '../findings.ts'
 
 export interface PasswordManager {
-  /** For example, "the User db/app of mariadb-operator". */
+  /** Its name in messages, such as "the User db/app of mariadb-operator". */
   readonly title: string
   /**
    * A sentence on how to retire the old user at its source. Undefined if locking the user through mintonce lasts,
    * although the password would be set again.
    */
   readonly advice: string | undefined
-  /** Only for a user of Cozystack's Postgres chart: the databases that list it as an admin. */
+  /** The databases that list the user as an admin. Only set for a user of Cozystack's Postgres chart. */
   readonly chartAdminOf?: readonly string[]
 }
 
@@ -30,8 +30,8 @@ const SERVICE = {
 type Service = Shaped<typeof SERVICE>
 
 /**
- * By username. Throws if the Service belongs to an operator whose resources the caller may not read, because any
- * user could then have a second writer.
+ * Returns the controllers that also set passwords on the server, by username. Throws if the Service belongs to an
+ * operator whose resources the caller may not read, because any user could then have a second writer.
  */
 export async function findPasswordManagers(
   reader: ClusterReader,
@@ -53,12 +53,18 @@ export async function findPasswordManagers(
   }
 }
 
-/** For a read that is only a guess, because nothing shows that the operator is in use. */
+/**
+ * Rethrows any error other than a missing permission. It is for a read that is only a guess, because nothing shows that
+ * the operator is in use.
+ */
 function ignoreForbidden(error: unknown): undefined {
   if (!isForbidden(error)) throw error
 }
 
-/** A Service that somebody added manually has the operator's labels only in its selector. */
+/**
+ * Returns a label of the Service, or else of its selector. A Service that somebody added manually has the operator's
+ * labels only in its selector.
+ */
 function labelOf({ metadata, spec }: Service, key: string): string | undefined {
   const value = metadata.labels[key] ?? spec.selector[key]
   return typeof value === 'string' ? value : undefined
@@ -164,7 +170,10 @@ async function findMariaDb(reader: ClusterReader, service: Service): Promise<obj
   return instance && isMariaDb ? getServer(instance).catch(ignoreForbidden) : undefined
 }
 
-/** mariadb-operator can also manage the users of a server that it does not run. */
+/**
+ * Returns the Users of each ExternalMariaDB with this host. That is how mariadb-operator manages the users of a server
+ * that it does not run.
+ */
 async function findExternalMariaDbUsers(
   reader: ClusterReader,
   host: string,
@@ -182,7 +191,10 @@ function withoutClusterDomain(host: string): string {
   return name && domain === DEFAULT_CLUSTER_DOMAIN ? [pod, name, namespace].filter(Boolean).join('.') : host
 }
 
-/** A User can be in any namespace. A caller who may not list them all sees those next to the server. */
+/**
+ * Returns the users that mariadb-operator's User resources declare for this server. A User can be in any namespace. A
+ * caller who may not list them all sees those in the server's namespace.
+ */
 async function listUsersOf(
   reader: ClusterReader,
   server: Shaped<typeof SERVER_REFERENCE>,
@@ -211,7 +223,10 @@ const RELEASE = {
   spec: { values: { users: Object, databases: Object } },
 }
 
-/** Cozystack's charts set the password of each entry of `users` again at every upgrade. */
+/**
+ * Returns the `users` of the Cozystack application that the server belongs to, if any. Cozystack's charts set their
+ * passwords again at every upgrade.
+ */
 async function findCozystackUsers(reader: ClusterReader, server: object): Promise<readonly ManagedUser[]> {
   const { namespace, labels } = read({ metadata: METADATA }, server).metadata
   const releaseName = labels['helm.toolkit.fluxcd.io/name']

@@ -3,11 +3,14 @@ import { isForbidden } from '../../shared/cluster/reader.ts'
 
 export type Permissions = ReturnType<typeof trackPermissions>
 
-/** `namespaces` are searched if the user may not list a kind in the whole cluster. */
+/**
+ * Creates helpers that skip forbidden calls and record the missing permissions. `namespaces` are searched if the user
+ * may not list a kind in the whole cluster.
+ */
 export function trackPermissions(namespaces: readonly string[]) {
   const denied = new Set<string>()
 
-  /** Undefined if the call is forbidden. */
+  /** Returns the result of the call. If the call is forbidden, it records the permission and returns undefined. */
   async function attempt<T>(call: Promise<T>): Promise<T | undefined> {
     try {
       return await call

@@ -8,7 +8,10 @@ import type { ClusterReader } from '../../shared/cluster/reader.ts'
 import { lookUpServiceHost, undefinedIfUnreadable } from '../../shared/cluster/service-host.ts'
 import { ImportError } from '../findings.ts'
 
-/** Undefined if the host is outside the cluster. */
+/**
+ * Returns the Service that the host names, or undefined if the host is outside the cluster. Throws if the Service does
+ * not exist, or if the host is ambiguous.
+ */
 export async function findServiceOf(reader: ClusterReader, host: string): Promise<V1Service | undefined> {
   const found = await lookUpServiceHost(reader, host)
   if (!found) return undefined
@@ -23,7 +26,7 @@ export async function findServiceOf(reader: ClusterReader, host: string): Promis
   )
 }
 
-/** Reports a wrong name or port before the tunnel is opened, whose own error would not name the setting. */
+/** Throws unless the tunnel's Service exists and has its port. The tunnel's own error would not name the wrong setting. */
 export async function requireTunnelService(
   reader: ClusterReader,
   namespace: string,

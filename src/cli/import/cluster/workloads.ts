@@ -1,4 +1,7 @@
-/** A workload is anything that has a pod template, or a pod that has no such controller. */
+/**
+ * Models workloads and their pods. A workload is anything that has a pod template, or a pod that has no such
+ * controller.
+ */
 import type * as k8s from '@kubernetes/client-node'
 import { findKind, findKubectlKind, findTemplate } from '../../../k8s/pods/kinds.ts'
 import { findController, findOwner } from '../../../k8s/pods/owners.ts'
@@ -24,23 +27,23 @@ export interface Pod {
   readonly namespace: string
   readonly name: string
   readonly labels: Readonly<Record<string, string>>
-  /** As kubectl names it, such as `deployment/web`. */
+  /** The pod's controller as kubectl names it, such as `deployment/web`. */
   readonly controller: string | undefined
   readonly spec: k8s.V1PodSpec
-  /** Empty on the host's network, where the address is the node's. */
+  /** The pod's IP addresses. Empty on the host's network, where the address is the node's. */
   readonly addresses: readonly string[]
   readonly nodeAddresses: readonly string[]
   readonly isTerminating: boolean
   readonly isFinished: boolean
 }
 
-/** It is terminating, or belongs to a Job, which ends by itself. */
+/** Whether the pod will go away by itself, because it is terminating or belongs to a Job. */
 export const isLeaving = ({ isTerminating, controller }: Pod): boolean =>
   isTerminating || findKubectlKind(controller)?.isBatch === true
 
 /** A workload before its Secrets and ConfigMaps are read. */
 export interface Template {
-  /** Such as `Deployment`. */
+  /** The Kubernetes kind, such as `Deployment`. */
   readonly kind: string
   readonly namespace: string
   readonly name: string
@@ -58,19 +61,22 @@ export interface Template {
   /** For an Argo Rollout: the object that holds its pod template. */
   readonly workloadRef?: WorkloadName | undefined
   readonly isRollingOut?: boolean
-  /** Only a Helm release has this template. Helm creates the object during an operation. */
+  /** Whether it is a Helm hook. Only the release has this template, and Helm creates the object during an operation. */
   readonly isHook?: boolean
-  /** This is the template of a Job in the manifest of a Helm release. The Job may no longer exist. */
+  /** Whether it is the template of a Job in the manifest of a Helm release. The Job may no longer exist. */
   readonly isReleaseJob?: boolean
 }
 
-/** Helm creates the object from its template during an operation, so the template counts, and not the live object. */
+/**
+ * Whether Helm creates the object from its template during an operation. The template then counts, and not the live
+ * object.
+ */
 export const isCreatedAnew = ({ isHook, isReleaseJob }: Pick<Template, 'isHook' | 'isReleaseJob'>): boolean =>
   Boolean(isHook || isReleaseJob)
 
 export interface Workload extends Template {
   readonly containers: readonly Container[]
-  /** Those that have not finished. */
+  /** Its pods that have not finished. */
   readonly pods: readonly Pod[]
   /** The addresses of its finished pods. A Job can end between the listings of sessions and of pods. */
   readonly pastAddresses?: readonly string[]
@@ -78,7 +84,7 @@ export interface Workload extends Template {
 
 export type WorkloadName = Pick<Template, 'kind' | 'namespace' | 'name'>
 
-/** As kubectl names it within its namespace. */
+/** Returns KIND/NAME, as kubectl names the workload within its namespace. */
 export const resourceOf = ({ kind, name }: WorkloadName): string => `${kind.toLowerCase()}/${name}`
 
 export const titleOf = (workload: WorkloadName): string => `${workload.namespace}/${resourceOf(workload)}`
@@ -126,7 +132,7 @@ function findRolloutObstacle(kind: string, { spec }: Manifest): string | undefin
   return spec?.updateStrategy?.rollingUpdate?.partition ? 'its rolling update has a partition' : undefined
 }
 
-/** A rollout is complete when every pod has the current template, and is available. */
+/** Whether a rollout is in progress. It is complete when every pod has the current template and is available. */
 function isRollingOut(kind: string, { metadata, spec, status }: Manifest): boolean {
   if (status?.observedGeneration === undefined || findKind(kind)?.isBatch) return false
   // An Argo Rollout reports its generation as text.
@@ -144,9 +150,9 @@ export function isFinishedJob({ status }: Manifest): boolean {
 }
 
 /**
- * A completed pod or Job is the only trace of an idle controller of an unknown kind, such as an Argo CronWorkflow, or of
- * an application that creates its own. The result is named after its owner, if it has one. Undefined if the owner is of
- * a known kind, or if a person or a deployment tool has created it.
+ * Returns the template of a completed pod or Job, named after its owner if it has one. Such a run is the only trace of
+ * an idle controller of an unknown kind, such as an Argo CronWorkflow, or of an application that creates its own.
+ * Undefined if the owner is of a known kind, or if there is no owner and a person or a deployment tool has created it.
  */
 export function toPastRun(kind: 'Pod' | 'Job', object: k8s.KubernetesObject): Template | undefined {
   const owner = findOwner(object) ?? object.metadata?.ownerReferences?.[0]

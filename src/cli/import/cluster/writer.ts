@@ -17,7 +17,7 @@ export function createClusterWriter(fetch: Fetch) {
       const what = `create the ${kind} ${namespace}/${name}`
       await send(fetch, { what, method: 'POST', path: PATHS[kind](namespace), query, body }, discard)
     },
-    /** With a resourceVersion in it, the patch fails if the object has changed. */
+    /** Patches the object. With a resourceVersion in `body`, the patch fails if the object has changed. */
     async patch(kind: Kind, { namespace, name }: Name, body: object, stored?: Secret): Promise<void> {
       const what = `change the ${kind} ${namespace}/${name}`
       const path = PATHS[kind](namespace, name)

@@ -23,7 +23,7 @@ export interface Redirection {
 
 /** A setting that names a Secret from which the client gets its credentials. */
 interface SecretSetting {
-  /** The Secret's. */
+  /** The name of the Secret. */
   readonly name: string
   readonly place: string
   /** The keys that the setting may select, with their new values as a Login's templates. */
@@ -31,15 +31,15 @@ interface SecretSetting {
 }
 
 export interface Changes {
-  /** In the order in which each container defines its variables. */
+  /** The redirections of the password, in the order in which each container defines its variables. */
   readonly ofPassword: readonly Redirection[]
-  /** Needed only if the username changes. */
+  /** The redirections of the username. They are needed only if the username changes. */
   readonly ofUsername: readonly Redirection[]
   /** Why a person must move the client, as clauses. */
   readonly manual: readonly string[]
-  /** Something else depends on a copy of the password, so no change of that copy is safe. */
+  /** Whether something else depends on a copy of the password. No change of that copy is then safe. */
   readonly hasOtherUses?: boolean
-  /** No patch changes these. */
+  /** The settings that name the Secret with the credentials. No patch changes these. */
   readonly namedSecrets?: readonly SecretSetting[]
   /** Why it cannot take the username from a Secret, as a clause. */
   readonly fixedUsername: string | undefined
@@ -47,7 +47,7 @@ export interface Changes {
   readonly usernameEdit?: string | undefined
 }
 
-/** `copies` are those without a doubt. */
+/** Determines what must change in a client. `copies` are its copies of the password that are not in doubt. */
 export function findChanges(
   copies: readonly Copy[],
   username: string,
@@ -109,7 +109,10 @@ function findSecretSettings(
   })
 }
 
-/** The pods that the application creates would get the new password, and keep the old username. */
+/**
+ * Describes an obstacle if the settings name a Secret for the password, but none for the username. The pods that the
+ * application creates would then get the new password and keep the old username.
+ */
 function findSettingObstacle(settings: readonly SecretSetting[]): string | undefined {
   const templates = settings.flatMap(({ keys }) => Object.values(keys))
   const [first] = settings
@@ -125,7 +128,10 @@ function templateOf({ parameter, string }: Copy): string | undefined {
   return scheme === '' && percentEncode(username) !== username ? undefined : template
 }
 
-/** A derived value follows its variables. Only a username that is written in it needs a template. */
+/**
+ * Whether the copy must be redirected to the Login's Secret. A derived value follows its variables, and needs a
+ * template only if the username is written in it.
+ */
 function needsRedirection(copy: Copy, username: string): boolean {
   if (!copy.isDerived) return true
   return (
@@ -171,8 +177,9 @@ interface UsernameChanges {
 }
 
 /**
- * A password and a username that change at different times would lock the client out, so any doubt is an obstacle.
- * `copies` is empty for a container that may get the password from another container.
+ * Finds the redirections of the username in one container, and any obstacle to them. A password and a username that
+ * change at different times would lock the client out, so any doubt is an obstacle. `copies` is empty for a container
+ * that may get the password from another container.
  */
 function findUsernameChanges(
   container: SubjectContainer,
@@ -228,7 +235,7 @@ function findUsernameSources({ parameters }: SubjectContainer, copies: readonly 
   const sources: Parameter[] = []
   const unexplained: Parameter[] = []
   const isCopy = (parameter: Parameter) => copies.some(({ input }) => input === parameter.input)
-  // As in PGUSER=$(NAME).
+  // A username variable can repeat another variable, as in PGUSER=$(NAME).
   const repeated = parameters
     .filter((each) => each.field === 'username' && isForDatabase(each))
     .map(({ input }) => input)

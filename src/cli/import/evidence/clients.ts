@@ -15,7 +15,7 @@ import { isPooler, type Topology } from './topology.ts'
 
 /** What goes with one copy of the password. */
 interface ConnectionParameters {
-  /** Undefined if its configuration names none. */
+  /** The database that it connects to. Undefined if its configuration names none. */
   readonly database?: string | undefined
   /** The settings of PostgreSQL's `options` that are never secret. */
   readonly options?: string | undefined
@@ -26,13 +26,13 @@ export interface Client {
   readonly workload: Workload
   readonly username: string
   readonly sessions: number
-  /** Those of its sessions and its connection parameters. */
+  /** The databases of its sessions and of its connection parameters. */
   readonly databases: readonly string[]
   readonly connections: readonly ConnectionParameters[]
-  /** Never show their values. */
+  /** The places where it has the password. Never show their values. */
   readonly copies: readonly Copy[]
   readonly changes: Changes
-  /** It also has credentials for another SQL database or user, which another import may move. */
+  /** Whether it also has credentials for another SQL database or user, which another import may move. */
   readonly hasOtherCredentials: boolean
 }
 
@@ -40,7 +40,7 @@ export interface Client {
 export interface Suspect {
   readonly workload: Workload
   readonly username: string
-  /** `wrong-password` is the only kind that a revocation cannot harm. */
+  /** Why it is suspected. `wrong-password` is the only kind that a revocation cannot harm. */
   readonly kind: 'wrong-password' | 'unknown-password' | 'doubtful-copy' | 'sidecar' | 'pooler'
   /** A clause about the workload, such as "its password is wrong". */
   readonly reason: string
@@ -53,7 +53,7 @@ export interface Evidence {
   readonly unclear: readonly Workload[]
 }
 
-/** `passwords` has an entry for each user to look for. */
+/** Finds the clients and suspects among the subjects. `passwords` has an entry for each user to look for. */
 export function findClients(
   subjects: readonly Subject[],
   passwords: ReadonlyMap<string, Passwords>,
@@ -107,7 +107,10 @@ const keyOf = ({ workload }: Subject, { source }: Input): string | undefined =>
 
 type Reason = Pick<Suspect, 'kind' | 'reason'>
 
-/** A patch would restart the database, or lock out all clients of a pooler. */
+/**
+ * Returns the reason if the workload is a pooler or a database server with the user's credentials. Neither counts as a
+ * client, because a patch would restart the database or lock out all clients of the pooler.
+ */
 function findBystander(
   subject: Subject,
   username: string,
@@ -183,7 +186,10 @@ function toClient(subject: Subject, username: string, all: readonly Copy[]): Cli
   }
 }
 
-/** The plan records this name, and a variable such as DATABASE can also hold a whole connection string. */
+/**
+ * Whether the text can be the name of a database. The plan records this name, and a variable such as DATABASE can also
+ * hold a whole connection string.
+ */
 const isDatabaseName = (text: string | undefined): boolean =>
   text !== undefined && text.length <= MAX_DATABASE_LENGTH && !/^$|^\$[({]|:.*@|(password|pwd)=/i.test(text)
 

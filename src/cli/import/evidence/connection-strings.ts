@@ -1,28 +1,31 @@
 /** Reads URIs and other connection strings, and puts a Login's placeholders in place of their credentials. */
 
 export interface ConnectionString {
-  /** Lower case. Empty for a form that has none. */
+  /** The scheme, in lower case. Empty for a form that has none. */
   readonly scheme: string
   readonly username: string | undefined
-  /** As written, and decoded as a part of a URI or of a form. Drivers disagree on which one they use. */
+  /** The password as written, and decoded as a part of a URI or of a form. Drivers disagree on which one they use. */
   readonly passwords: readonly string[]
   readonly hosts: readonly string[]
   readonly database: string | undefined
   /** PostgreSQL's `options`, such as `-c search_path=store`. */
   readonly options: string | undefined
-  /** For a Login's `spec.secret.data`. Undefined if it could hold another secret, or would not mean the same there. */
+  /**
+   * The string with placeholders, for a Login's `spec.secret.data`. Undefined if it could hold another secret, or would
+   * not mean the same there.
+   */
   readonly template: string | undefined
   /** The names of the options that prevent a template. */
   readonly rejectedOptions?: readonly string[]
 }
 
-/** Longer text is a configuration file. */
+/** The maximum length of a connection string. Longer text is treated as a configuration file. */
 const MAX_LENGTH = 2048
 
 /** SCHEME://[USER[:PASSWORD]@]HOSTS[/DATABASE][?OPTIONS]. The last "@" ends the password. */
 const URI =
   /^(?<start>(?:[a-z][\w+.-]*:)+\/\/)(?:(?<user>[^:@/?]*)(?::(?<password>.*))?@)?(?<place>[^@?;\s]*)(?<query>[?;].*)?$/is
-/** The same for Go's MySQL driver. */
+/** The DSN of Go's MySQL driver, with the same groups as `URI`. */
 const GO_DSN = /^(?<start>)(?<user>[^:@/]+):(?<password>.*)@(?<place>tcp\([^@?]*)(?<query>\?.*)?$/is
 /** A line of a .pgpass file. */
 const PGPASS = /^(?<host>[-.\w*]+):(?:\d+|\*):(?<database>[^:\s]+):(?<user>[^:\s]+):(?<password>[^\n]+)$/
@@ -65,14 +68,17 @@ export function percentDecode(text: string): string {
   })
 }
 
-/** Undefined unless the whole value is one connection string. */
+/** Parses a URI, a list of keywords or a .pgpass line. Undefined unless the whole value is one connection string. */
 export function parseConnectionString(value: string): ConnectionString | undefined {
   const text = value.trim()
   if (text.length > MAX_LENGTH || text.includes('\n') || text.split('://').length > 2) return undefined
   return parseUri(text) ?? parseKeywords(text) ?? parsePgpass(text)
 }
 
-/** The connection strings in any text, such as a configuration file, a script or a list of URIs. They have no template. */
+/**
+ * Finds the connection strings in any text, such as a configuration file, a script or a list of URIs. One that is only
+ * a part of the text has no template.
+ */
 export function findConnectionStrings(text: string): readonly ConnectionString[] {
   const whole = parseConnectionString(text)
   if (whole) return [whole]
@@ -119,7 +125,7 @@ function parseUri(text: string): ConnectionString | undefined {
   }
 }
 
-/** libpq's list with spaces, and that of .NET with semicolons. */
+/** Parses a list of KEY=VALUE options: that of libpq with spaces, or that of .NET with semicolons. */
 function parseKeywords(text: string): ConnectionString | undefined {
   if (!/^\w[\w ]{0,30}=/.test(text)) return undefined
   const unquoted = text.replace(/=\s*'(?:\\.|[^'\\])*'/g, '=')
@@ -165,7 +171,7 @@ const DOTNET_SYNTAX: Syntax = {
 }
 
 interface Item {
-  /** Empty unless the item is an option. */
+  /** The name of the option. Empty if the item is not an option. */
   readonly key: string
   readonly values: readonly string[]
   /** Its text, with a placeholder for a credential. Undefined unless it is known to be harmless. */

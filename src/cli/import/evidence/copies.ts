@@ -24,24 +24,24 @@ import { findPasswordValues, hasPasswordValue, isCommonPassword } from './text.t
 export interface Copy {
   readonly container: SubjectContainer
   readonly input: Input
-  /** Set if the password is the whole value. */
+  /** The parameter whose whole value is the password, if there is one. */
   readonly parameter?: Parameter | undefined
-  /** Set if the password is part of a connection string. */
+  /** The connection string that contains the password, if there is one. */
   readonly string?: ConnectionString | undefined
-  /** The input gets the password only from another variable, through $(NAME). */
+  /** Whether the input gets the password only from another variable, through $(NAME). */
   readonly isDerived: boolean
   /** Why the copy may be for something else, as a clause. Undefined if it is for this user on this server. */
   readonly doubt?: string | undefined
 }
 
 export interface Sought extends UserCredentials {
-  /** Another user of the server has the same password. */
+  /** Whether another user of the server has the same password. */
   readonly isShared?: boolean
 }
 
 type Place = Omit<Copy, 'doubt'>
 
-/** A doubt, undefined for none, or `ELSEWHERE`. */
+/** The result of attributing a copy: a doubt as a clause, undefined if there is no doubt, or `ELSEWHERE`. */
 type Verdict = string | undefined | typeof ELSEWHERE
 const ELSEWHERE = Symbol('the copy is for another user or another server')
 export const UNKNOWN_HOST = 'its host'
@@ -53,7 +53,7 @@ export function findCopies(subject: Subject, sought: Sought): readonly Copy[] {
     const doubt = attribute(place, subject, sought, places)
     return doubt === ELSEWHERE ? [] : { ...place, doubt }
   })
-  // A variable is for whatever the connection string is for that includes it.
+  // A variable has the same purpose as the connection string that includes it.
   const certain = copies.filter(({ doubt }) => !doubt)
   return copies.map((copy) =>
     copy.doubt && isIncluded(copy, certain) ? { ...copy, doubt: undefined } : copy,
@@ -65,7 +65,10 @@ export const isIncluded = ({ container, input }: Copy, others: readonly Copy[]):
   input.type === 'variable' &&
   others.some((other) => other.container === container && referencesIn(other.input).includes(input.name))
 
-/** Whoever reads the same Secret key as a client is a client too, unless something speaks against it. */
+/**
+ * Clears the doubt about a copy that comes from the same Secret or ConfigMap key as a client's, if the only doubt was a
+ * lack of evidence.
+ */
 export function withKnownKeys(copy: Copy, isKnownKey: (input: Input) => boolean): Copy {
   return copy.doubt === NO_SIGN && isKnownKey(copy.input) ? { ...copy, doubt: undefined } : copy
 }
@@ -96,7 +99,7 @@ function findPlaces(container: SubjectContainer, { username, password }: Sought)
   })
 }
 
-/** As in `postgres://app:$(NAME)@db/shop`. */
+/** Whether another input includes this variable where a password would stand, as in `postgres://app:$(NAME)@db/shop`. */
 const isIncludedAsPassword = ({ input }: Parameter, { inputs }: SubjectContainer): boolean =>
   input.type === 'variable' &&
   inputs.some(
@@ -168,7 +171,10 @@ function attribute(place: Place, subject: Subject, sought: Sought, all: readonly
     : NO_SIGN
 }
 
-/** What looks like a host may be a piece of a connection string that has an unknown form. */
+/**
+ * Returns the doubt about an unknown host. It omits a host that could reveal the password, because what looks like a
+ * host may be a piece of a connection string that has an unknown form.
+ */
 function describeUnknownHost({ hosts: [host = ''] }: Signs, { username, password }: Sought): string {
   const isPiece =
     !isCommonPassword(password, username) && (host.includes(password) || password.includes(host))

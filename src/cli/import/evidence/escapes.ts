@@ -10,7 +10,10 @@ const XML_ENTITIES: Readonly<Record<string, string>> = {
   "'": 'apos',
 }
 
-/** What some formats write in place of these. A shell ends its quotes for a single quote, and starts them again. */
+/**
+ * What some formats write in place of these characters. A shell ends its quotes for a single quote, and starts them
+ * again.
+ */
 const REPLACEMENTS: Readonly<Record<string, readonly string[]>> = {
   ' ': ['+'],
   "'": ["''", String.raw`'\''`, `'"'"'`],
@@ -39,7 +42,10 @@ function formsOf(character: string): string {
   return `(?:${forms.join('|')})`
 }
 
-/** A search looks for the same few passwords in every value of the cluster. */
+/**
+ * The compiled patterns by password. They are cached, because a search looks for the same few in every value of the
+ * cluster.
+ */
 const patterns = new Map<string, { readonly anywhere: RegExp; readonly whole: RegExp }>()
 
 function patternsOf(password: string) {
@@ -54,7 +60,7 @@ function patternsOf(password: string) {
   return compiled
 }
 
-/** At least 12 bytes. The `base64` command wraps its output after 76 characters, and OpenSSL after 64. */
+/** Matches base64 of at least 12 bytes. The `base64` command wraps its output after 76 characters, and OpenSSL after 64. */
 const BASE64 = /(?:[\w+/-]{76}\n|[\w+/-]{64}\n)+[\w+/-]*|[\w+/-]{16,}/g
 
 export const decodeBase64Parts = (text: string): readonly string[] =>
@@ -70,7 +76,10 @@ export function containsPassword(text: string, password: string): boolean {
 /** Whether the whole value is the password, with or without escapes. */
 export const isPassword = (value: string, password: string): boolean => patternsOf(password).whole.test(value)
 
-/** Only the application knows what this value stands for. */
+/**
+ * Whether the value has a character that could be part of an escape. Only the application knows what it then stands
+ * for.
+ */
 export const mayBeEscaped = (value: string): boolean => /[\\%+&'"$]/.test(value)
 
 /** The value without the most common escapes. */

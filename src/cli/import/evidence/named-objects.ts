@@ -5,16 +5,22 @@
  */
 import type { ObjectRef } from '../../../k8s/pods/spec.ts'
 
-/** Never show or request a Secret by this name before it matches a known one. `client_secret: TEXT` looks the same. */
+/**
+ * A Secret or ConfigMap that a configuration seems to name. Never show or request a Secret by this name before it
+ * matches a known one, because `client_secret: TEXT` looks the same.
+ */
 export interface NamedObject {
   readonly name: string
-  /** Undefined if the setting does not select one. */
+  /** The key that the setting selects, if any. */
   readonly key?: string | undefined
 }
 
 const QUOTE = String.raw`(?:\\?["'])?`
 
-/** Such as `secretKeyRef:`, `"env_secrets":`, `PASSWORD_SECRET_NAME=` and `--configmap `. */
+/**
+ * Returns a pattern for the settings that are called after a kind, such as `secretKeyRef:`, `"env_secrets":`,
+ * `PASSWORD_SECRET_NAME=` and `--configmap `.
+ */
 const settingFor = (noun: string): RegExp =>
   new RegExp(
     String.raw`${noun}s?(?:[-_.]?(?:key[-_]?ref|ref|name)s?)?(?:${QUOTE} ?[:=]|(?<=--[-\w]{1,64}) ) {0,16}`,
@@ -26,7 +32,10 @@ const MAX_VALUE_LENGTH = 2048
 const COMMENT_LINE = /^[ \t]*[#;].*/gm
 const SCALAR = new RegExp(String.raw`^${QUOTE}([-\w.,]+)`)
 
-/** `setting` is the name of the variable or the key that has this value. */
+/**
+ * Finds the objects of this kind that the value names. `setting` is the name of the variable or the key that has the
+ * value.
+ */
 export function findNamedObjects(
   kind: ObjectRef['kind'],
   value: string,
@@ -60,7 +69,7 @@ function readField(text: string, field: string): readonly string[] {
   return [...text.matchAll(pattern)].map(([, value = '']) => value)
 }
 
-/** A list of names, or one or more references with a name and a key. */
+/** Reads a list of names, or one or more references with a name and a key. */
 function readCollection(text: string): readonly NamedObject[] {
   if (!/[:=]/.test(text)) return (text.match(/\w[-\w.]*/g) ?? []).map((name) => ({ name }))
   const [names, keys] = [readField(text, 'name'), readField(text, 'key')]

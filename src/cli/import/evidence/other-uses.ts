@@ -10,7 +10,10 @@ import { BEFORE_USERNAME, namesUser, withoutReadinessChecks } from './text.ts'
 const countReferences = (input: Input, name: string): number =>
   referencesIn(input).filter((each) => each === name).length
 
-/** Also in the syntax of a shell or of the application, as in `redis://:$NAME@cache` or `--smtp-password=${NAME}`. */
+/**
+ * Whether the input passes the variable to another kind of service. This also recognizes the syntax of a shell or of
+ * the application, as in `redis://:$NAME@cache` or `--smtp-password=${NAME}`.
+ */
 function isGivenToOtherService({ literal }: Input, name: string): boolean {
   if (!literal.includes(name)) return false
   const reference = String.raw`\$[({]?${RegExp.escape(name)}\b`
@@ -41,7 +44,10 @@ const isSameFile = (one: Input, other: Input): boolean =>
   one.volume === other.volume &&
   one.pathInVolume === other.pathInVolume
 
-/** A volume changes for every container that mounts it. */
+/**
+ * Returns the parameters that read this file, in any of the containers. All of them matter, because a change to the
+ * volume affects every container that mounts it.
+ */
 const findFileReaders = (file: Input, containers: readonly SubjectContainer[]): readonly Parameter[] =>
   containers.flatMap(({ parameters }) =>
     parameters.filter(({ input, isIncidental }) => !isIncidental && isSameFile(input, file)),

@@ -4,7 +4,7 @@ import type { Sessions } from '../findings.ts'
 import type { Suspect } from './clients.ts'
 import { isOperator, isPooler, type Topology } from './topology.ts'
 
-/** A pooler's sessions belong to its clients, and outlast them for a while. */
+/** Whether the sessions come from a pooler. They then belong to its clients, and outlast them for a while. */
 export const isFromPooler = ({ address }: Sessions, topology: Topology): boolean =>
   topology.workloadAt(address)?.containers.some(isPooler) === true
 
@@ -13,7 +13,10 @@ export function isFromOperator({ address }: Sessions, topology: Topology): boole
   return workload !== undefined && isOperator(workload)
 }
 
-/** The sidecar is reported as a suspect. Once it has another user, any local session that remains counts again. */
+/**
+ * Whether these are local sessions of a sidecar of the server, which is already reported as a suspect. Once the sidecar
+ * has another user, any local session that remains counts again.
+ */
 export function isFromSidecar(
   { username, address }: Sessions,
   suspects: readonly Suspect[],
@@ -28,7 +31,10 @@ export function isFromSidecar(
   )
 }
 
-/** `sessions` are those of one user. */
+/**
+ * Returns the sessions that neither the clients, a pooler nor the operator accounts for. `sessions` are those of one
+ * user.
+ */
 export function findOutsideSessions(
   sessions: readonly Sessions[],
   clients: readonly Workload[],

@@ -12,15 +12,15 @@ type Field = 'password' | 'username' | 'host' | 'database' | 'options'
 export interface Parameter {
   /** Where the value is. For DB_PASSWORD_FILE, that is the file. */
   readonly input: Variable | MountedFile
-  /** Without the line break that ends many files. */
+  /** The value, without the line break that ends many files. */
   readonly value: string
-  /** In capitals, and without separators. */
+  /** The name of the variable or the path of the file, in capitals and without separators. */
   readonly name: string
-  /** Undefined if its name has none of the usual endings. */
+  /** What it holds, according to the ending of its name. Undefined if that is none of the usual endings. */
   readonly field: Field | undefined
   /** Its name without that ending. */
   readonly group: string
-  /** Nothing in the pod's spec names it, so the container may not use it. */
+  /** Whether nothing in the pod's spec names it. The container might then not use it. */
   readonly isIncidental: boolean
 }
 
@@ -36,10 +36,10 @@ const DATABASE_NAME = /DB|DATABASE|DATASOURCE|SQL|^PG|POSTGRES|MARIA|JDBC|FLYWAY
 export const OTHER_SERVICE_NAME =
   /REDIS|VALKEY|SMTP|MAIL|AMQP|RABBIT|KAFKA|LDAP|MONGO|ELASTIC|OPENSEARCH|CLICKHOUSE|INFLUX|MINIO/
 
-/** The name shows that it is for another kind of server. */
+/** Whether the parameter's name shows that it is for another kind of server. */
 export const isForOtherService = ({ name }: Parameter): boolean => OTHER_SERVICE_NAME.test(name)
 
-/** The name suggests a SQL database. */
+/** Whether the parameter's name suggests a SQL database. */
 export const isForDatabase = (parameter: Parameter): boolean =>
   DATABASE_NAME.test(parameter.name) && !isForOtherService(parameter)
 
@@ -79,7 +79,10 @@ export function readParameters({ inputs }: Container): readonly Parameter[] {
   return [...ofVariables, ...ofFiles]
 }
 
-/** The parameter of the same group that holds another field. DB_NAME can be the NAME of DB, or the DB_NAME of no group. */
+/**
+ * Returns the parameter of the same group that holds this field. DB_NAME can be the NAME of DB, or the DB_NAME of no
+ * group.
+ */
 export function findSibling(
   all: readonly Parameter[],
   { group, input }: Parameter,

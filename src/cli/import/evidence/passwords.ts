@@ -6,32 +6,35 @@ import { classifyHosts, hasSessionAs, hostsIn, isConfiguredAs, isSqlScheme, type
 import { findPasswordValues, isPlaceholder } from './text.ts'
 import type { HostKind } from './topology.ts'
 
-/** Never log or show this. */
+/** The results of checking one user's possible passwords. Never log or show this. */
 export interface Passwords {
-  /** They are confirmed, or a workload with a session uses them and the server cannot tell. */
+  /**
+   * The confirmed passwords. Without any, those that the server cannot check, but that an earlier import has recorded
+   * or a workload with a session uses.
+   */
   readonly current: readonly string[]
-  /** The server has rejected these. */
+  /** The passwords that the server has rejected. */
   readonly rejected: ReadonlySet<string>
 }
 
 interface Candidate {
   readonly password: string
-  /** It was found where the workloads kept the password at the time of the import. */
+  /** Whether it was found where the workloads kept the password at the time of the import. */
   readonly isRecorded?: boolean
-  /** The workload has it together with this username. */
+  /** Whether the workload has it together with this username. */
   readonly isPaired?: boolean
   readonly hasSession?: boolean
   readonly namesServer?: boolean
 }
 
-/** A check against a verifier takes up to 30 ms. */
+/** The maximum number of candidates to check for one user. A check against a verifier takes up to 30 ms. */
 const MAX_CHECKS_PER_USER = 200
 const MAX_PASSWORD_LENGTH = 256
 
 /** A username and a password that a workload has together. */
 export interface Pair extends UserCredentials {
   readonly hostKind: HostKind | undefined
-  /** Its scheme or its name suggests a SQL database. */
+  /** Whether its scheme or its name suggests a SQL database. */
   readonly isForDatabase: boolean
 }
 
@@ -60,7 +63,7 @@ export function findPairs(subject: Subject): readonly Pair[] {
   })
 }
 
-/** Anything else in the workload that could be a password. */
+/** Returns the values in the workload that could be a password, whether or not they are paired with a username. */
 function findLoosePasswords({ containers }: Subject): readonly string[] {
   return containers.flatMap(({ inputs, parameters }) => [
     ...parameters.filter(({ field }) => field === 'password').map(({ value }) => value),
@@ -71,7 +74,10 @@ function findLoosePasswords({ containers }: Subject): readonly string[] {
   ])
 }
 
-/** By username. A workload that names the server, but none of its users, may rely on a default username. */
+/**
+ * Collects the candidate passwords by username. A workload that names the server, but none of its users, may rely on a
+ * default username, so its values count for every user.
+ */
 function collectCandidates(subjects: readonly Subject[], usernames: readonly string[]) {
   const candidates = new Map(usernames.map((username) => [username, [] as Candidate[]]))
   for (const subject of subjects) {
@@ -96,7 +102,10 @@ function collectCandidates(subjects: readonly Subject[], usernames: readonly str
   return candidates
 }
 
-/** The most likely comes first, because only two logins are tried. */
+/**
+ * Returns each usable password once, with the most likely first. The order matters, because at most two logins are
+ * tried.
+ */
 function inOrder(candidates: readonly Candidate[]): readonly Candidate[] {
   const rankOf = ({ isRecorded, isPaired, hasSession, namesServer }: Candidate) =>
     [isRecorded, hasSession, isPaired && namesServer, isPaired, namesServer].reduce(
@@ -146,7 +155,7 @@ export interface PasswordSearch {
   readonly progress: (activity: string) => void
 }
 
-/** By username. */
+/** Finds and checks the passwords of each user, and returns them by username. */
 export async function findPasswords(search: PasswordSearch): Promise<ReadonlyMap<string, Passwords>> {
   const { subjects, usernames, checkPassword, recorded, ignored = [], progress } = search
   const passwords = new Map<string, Passwords>()

@@ -1,4 +1,4 @@
-/** What the search for clients works with. */
+/** The workloads that the search for clients examines, and the checks that it applies to them. */
 import { type Container, findVariable, type Input } from '../cluster/inputs.ts'
 import type { Workload } from '../cluster/workloads.ts'
 import type { Sessions } from '../findings.ts'
@@ -17,7 +17,7 @@ import { type HostKind, isOperator, type Topology } from './topology.ts'
 export interface Subject {
   readonly workload: Workload
   readonly containers: readonly (Container & { readonly parameters: readonly Parameter[] })[]
-  /** Those that come from the addresses of its pods. */
+  /** The sessions that come from the addresses of its pods. */
   readonly sessions: readonly Sessions[]
   readonly namesServer: boolean
   readonly classifyHost: (host: string) => HostKind
@@ -49,7 +49,10 @@ export function toSubject(
   }
 }
 
-/** postgres_exporter prefers DATA_SOURCE_NAME to its other variables, which Bitnami's chart always sets. */
+/**
+ * Removes the credentials that postgres_exporter ignores from the sidecar's inputs. It prefers DATA_SOURCE_NAME to its
+ * other variables, which Bitnami's chart always sets.
+ */
 function withoutIgnoredCredentials(sidecar: Container): Container {
   if (!findVariable(sidecar, 'DATA_SOURCE_NAME')?.value) return sidecar
   const passwordFile = findVariable(sidecar, 'DATA_SOURCE_PASS_FILE')?.value
@@ -59,7 +62,10 @@ function withoutIgnoredCredentials(sidecar: Container): Container {
   return { ...sidecar, inputs: sidecar.inputs.filter((input) => !isIgnored(input)) }
 }
 
-/** On MySQL and MariaDB, only its address tells the operator's session from an application's. */
+/**
+ * Returns a subject with its sessions for each workload except the operator. On MySQL and MariaDB, only the address
+ * tells the operator's session from an application's.
+ */
 export function toSubjects(
   workloads: readonly Workload[],
   topology: Topology,
@@ -81,17 +87,20 @@ export const hostsIn = ({ value }: Parameter): readonly string[] =>
   parseConnectionString(value)?.hosts ??
   value.split(',').map((host) => withoutPort(host.trim().replace(/\/.*/, '')))
 
-/** Undefined if there is no host. */
+/**
+ * Returns `server` if any of the hosts is this server, and otherwise the kind of the first one. Undefined if there is
+ * no host.
+ */
 export function classifyHosts({ classifyHost }: Subject, hosts: readonly string[]): HostKind | undefined {
   const kinds = hosts.filter(Boolean).map(classifyHost)
   return kinds.includes('server') ? 'server' : kinds[0]
 }
 
-/** Other kinds of server have URIs too. */
+/** Whether the scheme is empty or belongs to a SQL database. Other kinds of server have URIs too. */
 export const isSqlScheme = (scheme: string): boolean =>
   scheme === '' || /postg|pg|psql|mysql|maria|ecto|^jdbc/.test(scheme)
 
-/** It has the address of a SQL database that is not known to be this server. */
+/** Whether the workload has the address of a SQL database that is not known to be this server. */
 export const namesOtherServer = (subject: Subject): boolean =>
   subject.containers.some(({ parameters }) =>
     parameters.some(

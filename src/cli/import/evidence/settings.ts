@@ -6,11 +6,11 @@ import { type Container, describeInput } from '../cluster/inputs.ts'
 import { findNamedObjects, type NamedObject } from './named-objects.ts'
 
 export interface Setting {
-  /** That of the variable, or the key in a ConfigMap. */
+  /** The name of the variable, or the key in a ConfigMap. Empty for a file or a command line. */
   readonly name: string
-  /** Never show it. */
+  /** The text of the setting. Never show it, because it may be a password. */
   readonly value: string
-  /** Undefined if the pod template has the value itself. */
+  /** The Secret or ConfigMap that holds the value. Undefined if the pod template has the value itself. */
   readonly source: ObjectRef | undefined
   /** Where a person finds it, such as "the ConfigMap web". */
   readonly place: string
@@ -32,14 +32,20 @@ const listSettings = (containers: readonly Container[]): readonly Setting[] =>
     })),
   )
 
-/** A controller often reads its ConfigMap through the API, and gets only the name as a flag. */
+/**
+ * Returns the ConfigMaps that the containers' settings name. A controller often reads its ConfigMap through the API,
+ * and gets only the name as a flag.
+ */
 export const listNamedConfigMaps = (containers: readonly Container[]): readonly ObjectRef[] =>
   listSettings(containers)
     .flatMap(({ name, value }) => findNamedObjects('ConfigMap', value, name))
     .filter(({ name }) => isDnsSubdomain(name))
     .map(({ name }) => ({ kind: 'ConfigMap', name }))
 
-/** With `lookup`, it also searches the ConfigMaps that the containers name. */
+/**
+ * Returns the Secrets that the containers' settings name. With `lookup`, it also searches the ConfigMaps that they
+ * name.
+ */
 export function listNamedSecrets(containers: readonly Container[], lookup?: Lookup): readonly NamedSecret[] {
   const inConfigMaps = (lookup ? listNamedConfigMaps(containers) : []).flatMap((source) =>
     Object.entries(lookup?.(source) ?? {}).map(([name, value]) => ({

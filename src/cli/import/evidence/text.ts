@@ -4,7 +4,7 @@ import { decodeBase64Parts, isPassword, unescaped } from './escapes.ts'
 
 const ASSIGNED_PASSWORD =
   /(?:password|passwd|pass|pwd)['"]?(?:\s{0,8}(?:=>|[=:,>])\s{0,8}| )(?:"((?:[^"\\\n]|\\.){1,256})"|'((?:[^'\n]|(?<=\\)'|''){1,256})'|([^\s"'<]{1,256}))/gi
-/** The form of the mysql client. */
+/** Matches a password that is attached to -p, as the mysql client takes it. */
 const ATTACHED_PASSWORD = /(?<=\s)-p(?:"([^"\n]{1,256})"|'([^'\n]{1,256})'|(\S{1,256}))/g
 
 /** The values that stand where a password would: in a connection string, or after a name such as `password`. */
@@ -17,7 +17,10 @@ export function findPasswordValues(text: string): readonly string[] {
 
 const MIN_DISTINCTIVE_LENGTH = 12
 
-/** Such a password also occurs by chance, for example as a username or within a hostname. */
+/**
+ * Whether the password is too short or too plain to be distinctive. Such a password also occurs by chance, for example
+ * as a username or within a hostname.
+ */
 export const isCommonPassword = (password: string, username: string): boolean =>
   password.length < MIN_DISTINCTIVE_LENGTH || /^[a-z]+$/.test(password) || username.includes(password)
 
@@ -28,10 +31,10 @@ export const hasPasswordValue = (text: string, password: string): boolean =>
 /** What precedes a username: -U, or a name such as `user`. */
 export const BEFORE_USERNAME = String.raw`(?:\s-u\s*|(?:user|user_?name|login|uid)['"]?\s{0,8}(?:=>|[=:,> ])\s{0,8})['"]?`
 
-/** pg_isready takes a username, but does not log in. */
+/** Removes the pg_isready commands from the text. That program takes a username, but does not log in. */
 export const withoutReadinessChecks = (text: string): string => text.replace(/pg_isready[^;|&\n]*/g, '')
 
-/** These programs take their defaults from PGUSER and PGDATABASE. */
+/** Whether the text runs one of the PostgreSQL programs that take their defaults from PGUSER and PGDATABASE. */
 export const runsLibpqTool = (text: string): boolean =>
   /\b(psql|pg_dump|pg_restore|vacuumdb|reindexdb)(\s|$)/.test(text)
 
@@ -51,6 +54,9 @@ export function namesUser(text: string, username: string): boolean {
   return pattern.test(withoutReadinessChecks(text))
 }
 
-/** A reference to a password that a webhook or a wrapper resolves, such as `vault:secret/shop#password`. */
+/**
+ * Whether the value is a reference to a password that a webhook or a wrapper resolves, such as
+ * `vault:secret/shop#password`.
+ */
 export const isPlaceholder = (value: string): boolean =>
   /^(vault:|ref\+|secret:|sm:|gcp:|arn:|op:|<path:|\$[({A-Z_]|\{\{|%\()|@azurekeyvault/.test(value)

@@ -8,18 +8,21 @@ import { type Template, titleOf, type Workload } from '../cluster/workloads.ts'
 import type { Target } from '../connect.ts'
 import type { Sessions } from '../findings.ts'
 
-/** `other` is certainly another database server. An `unknown` host could be a replica, a pooler or an alias. */
+/**
+ * What a host leads to: this server, certainly another database server, or something unknown, which could be a replica,
+ * a pooler or an alias.
+ */
 export type HostKind = 'server' | 'other' | 'unknown'
 
 export interface Topology {
-  /** `namespace` is that of the pod that resolves the name. */
+  /** Determines what a host leads to. `namespace` is that of the pod that resolves the name. */
   readonly classifyHost: (host: string, namespace: string) => HostKind
   readonly isNamedIn: (text: string, namespace: string) => boolean
-  /** It runs this or another database server. Its first container is the server itself. */
+  /** Whether the workload runs this or another database server. Its first container is then the server itself. */
   readonly isServer: (workload: Template) => boolean
   /** The workload whose pod has this address. */
   readonly workloadAt: (address: string | null) => Workload | undefined
-  /** The address says nothing about the client, as with a Unix socket, a tunnel or a service mesh. */
+  /** Whether the address reveals nothing about the client, as with a Unix socket, a tunnel or a service mesh. */
   readonly isOpaque: (address: string | null) => boolean
 }
 
@@ -32,7 +35,10 @@ export const isOperator = ({ podLabels }: Template): boolean =>
   podLabels['app.kubernetes.io/name'] === 'mintonce' &&
   podLabels['app.kubernetes.io/component'] === 'operator'
 
-/** A workload that runs a command in the server's image is a client, such as a backup. */
+/**
+ * Whether the workload runs a database server. One that only runs a command in the server's image is a client, such as
+ * a backup.
+ */
 function runsDatabase({ kind, spec, podLabels }: Template): boolean {
   if (podLabels['cnpg.io/podRole'] === 'instance') return true
   const { image = '', command } = spec.containers[0] ?? {}
@@ -48,7 +54,10 @@ function selects({ metadata, spec }: V1Service, { namespace, podLabels }: Templa
   )
 }
 
-/** The Services of one database cluster, such as those of its replicas, agree in one of these sets of labels. */
+/**
+ * The sets of labels that identify a database cluster. Its Services, such as those of its replicas, agree in one of
+ * these sets.
+ */
 const CLUSTER_LABELS = [
   ['cnpg.io/cluster'],
   ['cluster-name'],
@@ -62,7 +71,7 @@ function isOfSameCluster({ metadata: one }: V1Service, { metadata: other }: V1Se
   return one?.namespace === other?.namespace && CLUSTER_LABELS.some((keys) => keys.every(isShared))
 }
 
-/** NAME.NAMESPACE for each way to write a Service, also for one of its pods. */
+/** Returns the host in lower case. For any way to write a Service or one of its pods, it also returns NAME.NAMESPACE. */
 function normalize(host: string, namespace: string): readonly string[] {
   const name = host.toLowerCase().replace(/\.$/, '')
   const service = parseServiceHost(name)
@@ -74,7 +83,10 @@ const namesOf = ({ metadata, spec }: V1Service): readonly string[] => [
   ...(spec?.clusterIP && isIP(spec.clusterIP) ? [spec.clusterIP] : []),
 ]
 
-/** A host stands alone, or after "//", "@", "=", "(" or a space. It is never a URI's scheme, user or path. */
+/**
+ * Matches the words that can be a host. A host stands alone, or after a delimiter such as "//", "@", "=", "(" or a
+ * space. It is never a URI's scheme, user or path.
+ */
 const HOST_IN_TEXT = /(?<=^|\/\/|[@=(,\s"'])[-.\w]{1,253}(?![-.\w]|:\/\/|:[^@/\s]{0,256}@)/g
 
 export function readTopology(
