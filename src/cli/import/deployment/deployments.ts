@@ -14,9 +14,9 @@ import type { Patch } from './patches.ts'
 import type { SecretSwap } from './secret-swap.ts'
 
 interface Change {
-  /** Those that it changes. */
+  /** The workloads that it changes. */
   readonly workloads: readonly Workload[]
-  /** They are written even if values make the change, because scripts name their files. */
+  /** The patches for the workloads. They are written even if values make the change, because scripts name their files. */
   readonly patches: readonly Patch[]
 }
 
@@ -35,7 +35,10 @@ export interface HelmDeployment extends Change {
   readonly indirectClients: readonly Workload[]
 }
 
-/** A person changes the source. The manager is Helm only if its record of the release cannot be read. */
+/**
+ * A change that a person makes in the source of a deployment tool. The manager is Helm only if its record of the
+ * release cannot be read.
+ */
 interface SourceDeployment extends Change {
   readonly by: 'source'
   readonly manager: Manager
@@ -47,7 +50,10 @@ export type Deployment = (Change & { readonly by: 'kubectl' }) | SourceDeploymen
 
 export const fluxFileOf = ({ namespace, name }: Name): string => `flux/${namespace}.${name}.yaml`
 
-/** The namespace is part of the name only if two releases would share the file. */
+/**
+ * Returns the path of the release's values file. The namespace is part of the name only if two releases would share the
+ * file.
+ */
 export function valuesFileOf({ release }: HelmDeployment, all: readonly Deployment[]): string {
   const namesakes = all.filter((each) => each.by === 'helm' && each.release.name === release.name)
   return `values/${namesakes.length > 1 ? `${release.namespace}.` : ''}${release.name}.yaml`
@@ -56,7 +62,7 @@ export function valuesFileOf({ release }: HelmDeployment, all: readonly Deployme
 const HELM_PATCH_NOTE =
   'A strategic merge patch. Helm can revert it, so change the release instead. See README.md.'
 
-/** The files by their paths within the folder. */
+/** Returns the contents of the deployments' files, by their paths within the folder. */
 export function writeDeploymentFiles(deployments: readonly Deployment[]): ReadonlyMap<string, string> {
   const files = new Map(
     deployments.flatMap((each) => (each.by === 'helm' ? [...writeHelmFiles(each, deployments)] : [])),

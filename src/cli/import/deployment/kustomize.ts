@@ -6,7 +6,10 @@ import { block, comment, fields, flow, item, textOf, under } from '../output/yam
 import type { Patch } from './patches.ts'
 
 export interface TargetedPatch {
-  /** The name is a regular expression. There is no namespace, because a kustomization may set that after its patches. */
+  /**
+   * The workload to patch. The name is a regular expression. There is no namespace, because a kustomization may set
+   * that after its patches.
+   */
   readonly target: { readonly kind: string; readonly name: string }
   readonly body: object
 }
@@ -33,14 +36,14 @@ const NAMES = {
 type Operations = readonly object[]
 
 /**
- * A strategic merge is the only patch that finds a container by name. However, kustomize moves that container to the front
- * of its list, and drops repeated ports and variables (https://github.com/kubernetes-sigs/kustomize/issues/3912). These
- * JSON patches therefore take only the patched variables and volumes from the merge.
+ * Returns the JSON patches that confine a strategic merge to the patched variables and volumes. A strategic merge is
+ * the only patch that finds a container by name. However, kustomize moves that container to the front of its list, and
+ * drops repeated ports and variables (https://github.com/kubernetes-sigs/kustomize/issues/3912).
  *
- * They cannot know a container's position, which an overlay or a chart's values can change. Instead, they use the way in
- * which every merge treats two items with the same name: the second one replaces the first. That happens in a scratch
- * list. It is the `env` of an ephemeral container, because no template has those, and kustomize merges the items of `env`
- * by name without changing their fields.
+ * The JSON patches cannot know a container's position, which an overlay or a chart's values can change. Instead, they
+ * use the way in which every merge treats two items with the same name: the second one replaces the first. That happens
+ * in a scratch list. It is the `env` of an ephemeral container, because no template has those, and kustomize merges the
+ * items of `env` by name without changing their fields.
  */
 function confineMerge({
   target,
@@ -116,7 +119,7 @@ export const componentFolderOf = (namespace: string): string => `components/${na
 export const COMPONENT_ADVICE =
   'kustomize applies a component before the namePrefix, nameSuffix and patches of the same kustomization, and ignores a target that matches nothing. If those rename a workload, or add the container or the variable that has the password, create a second kustomization that lists yours under "resources" and the component under "components", and deploy that one.'
 
-/** `patches` are those of one namespace. */
+/** Returns the kustomization of a component that applies the patches of one namespace. */
 export const writeComponent = (patches: readonly Patch[]): string =>
   textOf([
     comment('List this folder under "components" in the kustomization that deploys these workloads.'),

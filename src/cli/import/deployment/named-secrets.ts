@@ -8,7 +8,10 @@ import { distinct, listOf } from '../wording.ts'
 import type { Deployment } from './deployments.ts'
 import { secretDataOf } from './secret-keys.ts'
 
-/** An application may have a key built in, so the Login also supplies the credentials under their current keys. */
+/**
+ * Returns the additional keys that the Login must write for the settings that name a Secret. An application may have a
+ * key built in, so the Login also supplies the credentials under their current keys.
+ */
 export function keysForSettings(application: Application): Data {
   const taken = ['username', 'password', ...Object.keys(secretDataOf(application))]
   const keys = application.clients

@@ -8,16 +8,16 @@ import type { Application } from '../plan.ts'
 import { findMissingOverrides } from './saved-passwords.ts'
 import { keysOf, redirectionsOf } from './secret-keys.ts'
 
-/** One for each workload, even if it has several users. */
+/** The patch for one workload. A workload has only one, even if it has several users. */
 export interface Patch {
   readonly workload: Workload
-  /** Within the folder. */
+  /** The path of the patch within the folder. */
   readonly file: string
   readonly body: object
 }
 
 interface Change extends Pick<Redirection, 'container' | 'place'> {
-  /** A key of the Login's Secret. Only a variable can have a literal value instead. */
+  /** The new value: a key of the Login's Secret. Only a variable can have a literal value instead. */
   readonly source: { readonly name: string; readonly key: string } | string
 }
 
@@ -100,8 +100,9 @@ function patchContainers(
 }
 
 /**
- * The volume becomes a projected one, whose last source has the credentials at the same paths as before. That source
- * overrides a key of a whole Secret, so the volume still follows that Secret's other keys.
+ * Returns the patch that turns the volume into a projected one, or undefined if none of its files changes. Its last
+ * source has the credentials at the same paths as before. That source overrides a key of a whole Secret, so the volume
+ * still follows that Secret's other keys.
  */
 function patchVolume(volume: k8s.V1Volume, changes: readonly Change[]): object | undefined {
   const files = new Map(
@@ -140,7 +141,10 @@ function toProjected({ secret, configMap, projected }: k8s.V1Volume) {
   return { ...(defaultMode !== undefined && { defaultMode }), sources: [source] }
 }
 
-/** Two sources may not list the same path. Undefined if no item is left, because an empty list means all keys. */
+/**
+ * Removes these paths from the items of the source, because two sources may not list the same path. Undefined if no
+ * item is left, because an empty list means all keys.
+ */
 function withoutPaths(source: k8s.V1VolumeProjection, paths: readonly string[]): object | undefined {
   const type = source.secret ? 'secret' : 'configMap'
   const object = source[type]

@@ -82,7 +82,7 @@ async function addDeployments(
     return { by: 'helm', release, flux, indirectClients, workloads, patches, values, reason, oldValues }
   }
 
-  /** The workloads of these patches have the same manager. */
+  /** Plans the deployment of patches that no Helm target covers. Their workloads must have the same manager. */
   function planOthers(patches: readonly Patch[]): Deployment {
     const workloads = patches.map(({ workload }) => workload)
     const manager = workloads[0]?.manager
@@ -111,7 +111,10 @@ async function addDeployments(
   }
 }
 
-/** The client as the choice of a strategy should see it. */
+/**
+ * Returns the client as the choice of a strategy should see it. If a chart's recipe moves it, it needs no manual
+ * change.
+ */
 function asMovedByValues(client: Client, target: HelmTarget | undefined, request: Request): Client {
   if (!target?.recipe) return client
   const fixedUsername = target.recipe.setsUsername ? undefined : client.changes.fixedUsername

@@ -1,4 +1,4 @@
-/** Some applications save their password at the first start, and ignore a changed variable afterwards. */
+/** Handles the applications that save their password at the first start, and ignore a changed variable afterwards. */
 
 import type { Override } from '../../shared/charts/chart.ts'
 import {
@@ -29,7 +29,10 @@ const findSavingContainers = ({ containers, podLabels }: Workload): readonly Sav
     return container.isInit && !hasVariable ? [] : { container, application }
   })
 
-/** Empty if only a sidecar has this user's password. Otherwise they all count, because they share the saved file. */
+/**
+ * Returns the client's containers that save the password. They all count, because they share the saved file. Empty if
+ * only a sidecar has this user's password.
+ */
 function savingContainersOf({ workload, copies }: Client): readonly SavingContainer[] {
   const all = findSavingContainers(workload)
   const hasCopy = ({ container }: SavingContainer) =>
@@ -37,7 +40,10 @@ function savingContainersOf({ workload, copies }: Client): readonly SavingContai
   return copies.length === 0 || all.some(hasCopy) ? all : []
 }
 
-/** An existing variable that holds the credentials is redirected like any other. */
+/**
+ * Returns the overrides of a saved password that the client's containers lack. An existing variable that holds the
+ * credentials does not count, because it is redirected like any other.
+ */
 export function findMissingOverrides(client: Client): readonly (SavingContainer & { override: Override })[] {
   return savingContainersOf(client).flatMap(({ container, application }) =>
     application.overrides.flatMap((override) => {
@@ -61,7 +67,11 @@ function findUnmovable(client: Client): SavingApplication | undefined {
   return (withoutOverride ?? withOtherSyntax)?.application
 }
 
-/** The password of an ordinary user would be revoked, so all of its clients stay. That of an admin user stays valid. */
+/**
+ * Excludes the clients whose saved password no patch can replace, and returns the others with the exclusions. The
+ * password of an ordinary user would be revoked, so all of its clients stay. That of an admin user stays valid, so its
+ * other clients can move.
+ */
 export function setAsideSavingClients(all: readonly Client[], users: readonly User[]) {
   const exclusions: Exclusion[] = []
   for (const [username, own] of Map.groupBy(all, (client) => client.username)) {

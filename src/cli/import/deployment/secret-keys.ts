@@ -13,7 +13,10 @@ export function findManualReasons(
   return [workload.patchObstacle, ...changes.manual, fixedUsername].filter((reason) => reason !== undefined)
 }
 
-/** A partial patch could pair the new password with the old username, so a client gets all of its changes or none. */
+/**
+ * Returns the variables and files that a patch redirects in this client. A partial patch could pair the new password
+ * with the old username, so a client gets all of its changes or none.
+ */
 export function redirectionsOf(application: Application, client: Client): readonly Redirection[] {
   if (findManualReasons(application, client).length > 0) return []
   const { ofUsername, ofPassword } = client.changes
@@ -26,7 +29,10 @@ const USUAL_KEYS: ReadonlyMap<string, string> = new Map([
   ['{password}', 'password'],
 ])
 
-/** By template. The Secret also has the keys for the clients that a person moves. */
+/**
+ * Returns the keys of the Login's Secret, by template. They include the keys for the clients that must be moved
+ * manually.
+ */
 export function keysOf({ clients }: Application): ReadonlyMap<string, string> {
   const keys = new Map(USUAL_KEYS)
   for (const { place, template } of clients.flatMap(({ changes }) => changes.ofPassword)) {

@@ -42,7 +42,10 @@ interface Use {
   readonly template: string | undefined
 }
 
-/** `templates` are all workloads in which the name would change. Returns the swap, or a clause on why it is unsafe. */
+/**
+ * Returns the swap, or a clause on why it is unsafe. `templates` are all workloads in which the Secret's name would
+ * change.
+ */
 export function planSecretSwap(
   applications: readonly DeployedApplication[],
   templates: readonly Template[],
@@ -126,7 +129,7 @@ const isAt = (input: Input, place: Redirection['place']): boolean =>
 
 function listUses(application: DeployedApplication, client: Client): readonly Use[] {
   const redirections = redirectionsOf(application, client)
-  // As in postgres://app:$(PASSWORD)@db/shop, whose username can stay if the user is kept.
+  // A derived value, as in postgres://app:$(PASSWORD)@db/shop, needs no template of its own if the user is kept.
   const follows = (input: Input) =>
     !changesUsername(application.strategy) &&
     client.copies.some((copy) => copy.input === input && copy.isDerived)
@@ -209,7 +212,10 @@ const listReads = ({ spec }: Template, secrets: readonly string[], lookup: Looku
     })),
   )
 
-/** A pod that takes a whole Secret, or an optional key, also gets the keys that only the Login has. */
+/**
+ * Describes an input that the swap would add to the workload, as a clause. A pod that takes a whole Secret, or an
+ * optional key, also gets the keys that only the Login has.
+ */
 function findAddedKey(
   template: Template,
   secrets: readonly string[],

@@ -78,7 +78,10 @@ function deploy(proposal: Proposal, deployment: Deployment): readonly ImportStep
 
 const fluxTitleOf = (flux: Name): string => `the Flux HelmRelease ${flux.namespace}/${flux.name}`
 
-/** Some versions of helm-controller overlook a change that affects only the post-renderers. */
+/**
+ * The advice to force an upgrade, because some versions of helm-controller overlook a change that affects only the
+ * post-renderers.
+ */
 const FORCE_UPGRADE =
   'If Flux does not upgrade the release, force it: see docs/import/helm-and-gitops.md#flux.'
 
@@ -141,7 +144,7 @@ function rollBackRelease(proposal: Proposal, deployment: HelmDeployment): readon
   ]
 }
 
-/** Returns the applications to the old password. */
+/** Returns the steps that move the applications back to the old password. */
 export function toRollbackSteps(proposal: Proposal): readonly ImportStep[] {
   return proposal.deployments.flatMap((deployment): readonly ImportStep[] => {
     if (deployment.by === 'helm') return rollBackRelease(proposal, deployment)

@@ -1,13 +1,17 @@
 /**
- * Helm runs only one post-renderer, and does not record which. Each patch therefore stores itself in an annotation, from
- * which a later import of the same release copies it into its own post-renderer.
+ * Records the applied patches in the release. Helm runs only one post-renderer, and does not record which. Each patch
+ * therefore stores itself in an annotation, from which a later import of the same release copies it into its own
+ * post-renderer.
  */
 import { at, parseJson } from '../../../core/json.ts'
 import { read } from '../../../core/shape.ts'
 import type { TargetedPatch } from '../deployment/kustomize.ts'
 import type { FullRelease } from './releases.ts'
 
-/** The patch's position follows, because a later patch of a volume must replace an earlier one. */
+/**
+ * The prefix of the annotations. The patch's position follows, because a later patch of a volume must replace an
+ * earlier one.
+ */
 const PREFIX = 'delivery.credentials.cozystack.io/import-patch-'
 
 const STORED = { target: { kind: String, name: String }, body: Object }
@@ -19,7 +23,7 @@ export function withAnnotation<T extends TargetedPatch>(patch: T, position: numb
   return { ...patch, body: { ...body, metadata } }
 }
 
-/** In the order in which they were applied. */
+/** Returns the patches that earlier imports have stored in the release, in the order in which they were applied. */
 export function readAppliedPatches({ manifest, hooks }: FullRelease): readonly TargetedPatch[] {
   const stored = [...manifest.annotations, ...hooks.annotations].filter(([name]) => name.startsWith(PREFIX))
   return [...new Map(stored)]

@@ -1,4 +1,7 @@
-/** The printed `helm upgrade` command matches the release at the time of the import. It would revert some later changes. */
+/**
+ * Detects the changes to a release that the printed `helm upgrade` command would revert. That command matches the
+ * release at the time of the import.
+ */
 import { isSameJson } from '../../../core/json.ts'
 import { readAppliedPatches } from './applied-patches.ts'
 import type { FullRelease } from './releases.ts'

@@ -1,4 +1,7 @@
-/** Many charts put the revision, a version or random characters into the name of a hook. A patch must match the next name too. */
+/**
+ * Builds patterns for the names of hooks. Many charts put the revision, a version or random characters into such a
+ * name, and a patch must match the next name too.
+ */
 
 import { read } from '../../../core/shape.ts'
 import type { Template } from '../cluster/workloads.ts'
@@ -7,12 +10,15 @@ import type { FullRelease } from './releases.ts'
 import { leavesOf } from './values.ts'
 
 const ANY_WORD = '[a-z0-9.]+'
-/** A version can have any number of parts. */
+/** Matches several words, because a version can have any number of parts. */
 const ANY_WORDS = '[-a-z0-9.]+'
 
 const wordsIn = (text: string): readonly string[] => text.toLowerCase().match(/[a-z0-9]+/g) ?? []
 
-/** A part of the name is constant if it is a word of the chart or its values, and does not look like a version. */
+/**
+ * Returns a pattern for the name, with `variable` in place of each part that may change. A part is constant if it is a
+ * word of the chart or its values, and does not look like a version.
+ */
 function generalize(name: string, release: FullRelease, spec: Template['spec'], variable: string): string {
   const containerNames = read([{ name: String }], spec.containers).map((each) => each.name)
   const values = leavesOf([release.values, release.defaults]).map(({ value }) => String(value))
@@ -39,6 +45,9 @@ export function toHookPattern({ kind, name, spec }: Template, release: FullRelea
   return patterns.find(isUnique) ?? toPattern(name)
 }
 
-/** Only a `generateName` ends with a hyphen, and the post-renderer completes it. */
+/**
+ * Whether the pattern matches the whole name. Only a `generateName` ends with a hyphen, and the post-renderer completes
+ * it.
+ */
 const matches = (pattern: string, name: string): boolean =>
   new RegExp(`^${pattern}$`).test(name.replace(/-$/, '-x'))

@@ -28,7 +28,7 @@ export const toTargetedPatches = (
     withTarget(patch, isCreatedAnew(patch.workload) ? toHookPattern(patch.workload, release) : undefined),
   )
 
-/** Helm 3 does not pass hooks to a post-renderer. */
+/** Whether these patches, or those of an earlier import, change a hook. Helm 3 does not pass hooks to a post-renderer. */
 export const needsHelm4 = (release: FullRelease, patches: readonly Patch[]): boolean =>
   patches.some(({ workload }) => workload.isHook) ||
   readAppliedPatches({ ...release, manifest: release.hooks }).length > 0
@@ -81,7 +81,10 @@ echo ---
 sed '/^  name: .*unnamed[0-9]*x$/d' "$folder/patched.yaml"
 `
 
-/** The files by their paths within the import's folder. The patches of earlier imports come first. */
+/**
+ * Returns the files of the post-renderer, by their paths within the import's folder. The patches of earlier imports
+ * come first.
+ */
 export function writePostRenderer(
   release: FullRelease,
   patches: readonly Patch[],

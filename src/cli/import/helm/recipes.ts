@@ -14,7 +14,7 @@ export const findChart = ({ chart }: FullRelease): Chart | undefined =>
 
 interface Situation {
   readonly release: FullRelease
-  /** Those in the release, of any user of the server. */
+  /** The clients in the release, of any user of the server. */
   readonly clients: readonly Client[]
   readonly otherClients: readonly Client[]
 }

@@ -13,7 +13,7 @@ import { parseRendered, type Rendered, splitDocuments } from './rendered.ts'
 
 export interface ReleaseRef extends Name {
   readonly revision: number
-  /** Flux can store Helm's record in another namespace than the release's objects. */
+  /** The namespace of Helm's record. Flux can store it in another namespace than the release's objects. */
   readonly storageNamespace: string
 }
 
@@ -24,7 +24,10 @@ export interface Release extends ReleaseRef {
   readonly jobs: readonly Template[]
 }
 
-/** What only a release with a client needs. It is too large to keep for every release of a cluster. */
+/**
+ * A release with the details that are only needed if it has a client. They are too large to keep for every release of a
+ * cluster.
+ */
 export interface FullRelease extends Release {
   /** The values that the user has supplied. */
   readonly values: Json
@@ -49,10 +52,13 @@ const RECORD = {
   hooks: [{ manifest: String, path: String }],
 }
 
-/** A Secret holds at most 1 MiB, and manifests compress to about a twentieth. */
+/** The maximum size of a decompressed record. A Secret holds at most 1 MiB, and manifests compress to about a twentieth. */
 const MAX_RECORD_BYTES = 64 * 1024 * 1024
 
-/** Inside the Secret's own base64, Helm stores base64 of gzip of JSON. Undefined for anything else. */
+/**
+ * Decodes Helm's record, which is base64 of gzip of JSON inside the Secret's own base64. Undefined if it cannot be
+ * decoded.
+ */
 function decode({ data }: StoredSecret) {
   try {
     const compressed = Buffer.from(decodeData(data?.release) ?? '', 'base64')
@@ -97,7 +103,10 @@ export async function listReleases(reader: ClusterReader, namespace: string | un
   return distinctBy(inOrder, fullName)
 }
 
-/** Undefined if Helm has pruned that revision. */
+/**
+ * Reads one revision of a release in full. Undefined if Helm has pruned that revision, or if its record cannot be
+ * decoded.
+ */
 export async function readRelease(reader: ClusterReader, ref: ReleaseRef): Promise<FullRelease | undefined> {
   const secret = await reader.get(
     'v1/secrets',
@@ -121,7 +130,10 @@ export async function readRelease(reader: ClusterReader, ref: ReleaseRef): Promi
   }
 }
 
-/** Helm's record stays behind when a GitOps tool takes over a release, and no longer describes what is deployed. */
+/**
+ * Leaves out the releases that a GitOps tool has taken over. Helm's record then stays behind, and no longer describes
+ * what is deployed.
+ */
 export function withoutTakenOver(
   releases: readonly Release[],
   live: readonly Template[],

@@ -11,13 +11,13 @@ export interface Rendered {
   readonly templates: readonly Template[]
   /** The annotations of the workloads, each as a name and a value. */
   readonly annotations: readonly (readonly [string, unknown])[]
-  /** Prefers the rendered Secrets and ConfigMaps, because Helm applies them at its next operation. */
+  /** Returns a lookup that prefers the rendered Secrets and ConfigMaps, because Helm applies them at its next operation. */
   readonly overlay: (namespace: string, live: Lookup) => Lookup
 }
 
 export const TEMPLATE_KINDS = WORKLOAD_KINDS.filter((each) => each.import).map(({ kind }) => kind)
 
-/** Large charts are mostly CRDs, which take seconds to parse. */
+/** Matches the documents that are worth parsing. Large charts are mostly CRDs, which take seconds to parse. */
 const IS_RELEVANT = new RegExp(
   `\\bkind"?: *["']?(${[...TEMPLATE_KINDS, 'Secret', 'ConfigMap'].join('|')})\\b`,
 )
@@ -28,8 +28,8 @@ const OBJECT = {
 }
 
 /**
- * Helm accepts repeated keys, and so do many charts. It has already limited the aliases. A document that is not YAML was
- * never applied.
+ * Parses one YAML document leniently, because Helm accepts repeated keys and has already limited the aliases. Undefined
+ * if the document is not YAML, in which case it was never applied.
  */
 function parseDocument(text: string): unknown {
   try {
@@ -44,7 +44,10 @@ export const parseObjects = (documents: readonly string[]): readonly Json[] =>
 
 export const splitDocuments = (manifest: string): readonly string[] => manifest.split(/^---.*$/m)
 
-/** `namespace` is the release's, for the objects that name none. */
+/**
+ * Extracts the workloads, Secrets and ConfigMaps from the manifests. `namespace` is the release's, for the objects that
+ * name none.
+ */
 export function parseRendered(
   manifests: readonly string[],
   namespace: string,

@@ -61,11 +61,17 @@ function toRenderedObject(object: Json) {
   return { kind, name: textAt(object, 'metadata', 'name') ?? '', leaves: leavesOf(decoded) }
 }
 
-/** In a workload: a reference to a Secret, the name of a volume, or Reloader's list of the Secrets to watch. */
+/**
+ * Matches the paths in a workload where the Secret's name is harmless: a reference to a Secret, the name of a volume,
+ * or Reloader's list of the Secrets to watch.
+ */
 const HARMLESS_PATH =
   /\/(secretKeyRef|secretRef|secret|volumes\/\d+|volumeMounts\/\d+)\/(name|secretName)$|reloader\.stakater\.com/
 
-/** For example, an ExternalSecret would overwrite the Login's Secret, and a database operator would read it. */
+/**
+ * Describes an object of the release that has another use for the Secret's name, as a clause. For example, an
+ * ExternalSecret would overwrite the Login's Secret, and a database operator would read it.
+ */
 function findOtherMention(
   objects: readonly RenderedObject[],
   secret: string,
@@ -92,8 +98,9 @@ function namesOnlyAsSecret({ path, value }: Leaf, secret: string): boolean {
 const DATA_REFERENCE = /\/((secret|configMap)(Ref|KeyRef)?\/name|secretName|claimName)$/
 
 /**
- * A name such as `{{ .Values.existingSecret }}-api` would change with the value. A helper or a subchart can hide that, so
- * a reference to data is always suspect. Hosts and workloads often have such a name by coincidence.
+ * Describes an object that uses a name that may be derived from the Secret's, as a clause. A name such as
+ * `{{ .Values.existingSecret }}-api` would change with the value. A helper or a subchart can hide that, so a reference
+ * to data is always suspect. Hosts and workloads often have such a name by coincidence.
  */
 function findDerivedName(
   release: FullRelease,

@@ -20,13 +20,13 @@ import { toSecretValues } from './secret-values.ts'
 import { findValuesWith } from './values.ts'
 
 export interface HelmTarget extends Pick<HelmDeployment, 'release' | 'flux' | 'reason' | 'indirectClients'> {
-  /** Those of any user of the server, without the indirect ones. */
+  /** The release's clients, of any user of the server, without the indirect ones. */
   readonly clients: readonly Client[]
-  /** Undefined unless the chart is known, and its recipe fits the release. */
+  /** The chart's recipe. Undefined unless the chart is known, and its recipe fits the release. */
   readonly recipe: Recipe | undefined
 }
 
-/** One for each readable release that has one of the `candidates`. */
+/** Returns a target for each readable release that contains one of the `candidates`. */
 export async function readHelmTargets(
   reader: ClusterReader,
   candidates: readonly Client[],
@@ -71,7 +71,10 @@ type Route = Pick<HelmDeployment, 'values' | 'reason'> & {
   readonly keys?: Data | undefined
 }
 
-/** Prefers the recipe of a known chart, then the values that name the current Secret, and then the post-renderer. */
+/**
+ * Chooses how to change the release. It prefers the recipe of a known chart, then the values that name the current
+ * Secret, and then the post-renderer.
+ */
 export function chooseRoute(
   { release, recipe, reason }: HelmTarget,
   applications: readonly [DeployedApplication, ...DeployedApplication[]],

@@ -17,8 +17,9 @@ const versionOf = ({ release, patches }: HelmDeployment): 3 | 4 =>
   release.isFromHelm4 || needsHelm4(release, patches) ? 4 : 3
 
 /**
- * The release does not record where its chart came from, so the command takes that from $CHART. `--reuse-values` also
- * keeps the installed defaults, such as the image tag. That suits the import, but not an upgrade to another version.
+ * Returns the `helm upgrade` command for the deployment. The release does not record where its chart came from, so the
+ * command takes that from $CHART. `--reuse-values` also keeps the installed defaults, such as the image tag. That suits
+ * the import, but not an upgrade to another version.
  */
 export function toUpgradeCommand(
   proposal: Proposal,
@@ -79,7 +80,7 @@ export function warnOfRelease(deployment: HelmDeployment): readonly string[] {
   ].filter((warning) => typeof warning === 'string')
 }
 
-/** The lines of a section of the folder's README. */
+/** Returns the lines of the section "Later upgrades" of the folder's README. */
 export function describeLaterUpgrades(proposal: Proposal): readonly string[] {
   const block = (text: string, command: string) => [text, '', '```sh', oneLine(command), '```', '']
   const blocks = proposal.deployments.flatMap((deployment) => {

@@ -8,7 +8,7 @@ import { hasPasswordValue, isCommonPassword } from '../evidence/text.ts'
 import type { FullRelease } from './releases.ts'
 
 export interface Leaf {
-  /** With a number for an item of a list. */
+  /** The keys that lead to the value, with a number for an item of a list. */
   readonly path: readonly (string | number)[]
   readonly value: unknown
 }
@@ -19,7 +19,7 @@ export function leavesOf(value: unknown, path: Leaf['path'] = []): readonly Leaf
   return Object.entries(value).flatMap(([key, each]) => leavesOf(each, [...path, key]))
 }
 
-/** As in Helm, the user's null removes a default. */
+/** Returns the user's value at this path, or else the chart's default. As in Helm, the user's null removes a default. */
 export function effectiveValue({ values, defaults }: FullRelease, path: ValuePath): unknown {
   const supplied = at(values, ...path.split('.'))
   return supplied === undefined ? at(defaults, ...path.split('.')) : supplied
@@ -55,14 +55,17 @@ export function hasValue({ defaults, source }: FullRelease, path: Leaf['path']):
   return at(defaults, ...keys) !== undefined || isInOpenMap || inTemplate.test(source)
 }
 
-/** In the syntax of `helm --set`. */
+/** Formats the path in the syntax of `helm --set`. */
 export const formatPath = (path: Leaf['path']): string =>
   path
     .map((key) => (typeof key === 'number' ? `[${key}]` : `.${key.replaceAll('.', '\\.')}`))
     .join('')
     .slice(1)
 
-/** People reuse a password for other accounts, where it stays valid. */
+/**
+ * Whether the path of a value suggests another service or an admin account. People reuse a password for such accounts,
+ * where it stays valid.
+ */
 const isForOtherAccount = (path: string): boolean =>
   OTHER_SERVICE_NAME.test(path.toUpperCase()) ||
   /(admin|root|superuser|replication)[._]?pass|auth\.postgresPassword/i.test(path)
