@@ -8,32 +8,38 @@ import type { MysqlEngine } from './patterns.ts'
 import { literal } from './sql.ts'
 
 export interface MysqlAccount extends AccountName {
-  /** Also true for a role. */
+  /** Whether the account is locked. Also true for a role. */
   readonly isLocked: boolean
-  /** It uses only the plugin with which the operator sets passwords. */
+  /** Whether it uses only the plugin with which the operator sets passwords. */
   readonly hasUsualPlugin: boolean
   readonly hasTwoPasswords: boolean
   /** Why the server cannot keep its password beside a minted one, as a predicate. */
   readonly secondPasswordObstacle: string | undefined
-  /** The operator never adopts a user with SUPER, CREATE USER or SYSTEM_USER. Its roles are not considered here. */
+  /**
+   * Whether it has SUPER, CREATE USER or SYSTEM_USER, without counting its roles. The operator never adopts such a
+   * user.
+   */
   readonly hasAdminPrivilege: boolean
   /** Those of its global privileges that apply to the contents of a database. */
   readonly onAllDatabases: readonly string[]
   readonly roles: readonly AccountName[]
   readonly defaultRoles: readonly AccountName[]
-  /** Such as "REQUIRE SSL". */
+  /** Its TLS requirement, such as "REQUIRE SSL". */
   readonly tls: string | undefined
-  /** Such as "MAX_USER_CONNECTIONS 5". */
+  /** Its resource limits, such as "MAX_USER_CONNECTIONS 5". */
   readonly limits: readonly string[]
 }
 
-/** One for each way to log in with a password. Undefined for a plugin that stores none. Never show them. */
+/**
+ * The verifiers of an account, one for each way to log in with a password. An item is undefined for an unsupported
+ * plugin. Never show them.
+ */
 type Verifiers = readonly (string | undefined)[]
 
 export const toSql = ({ name, host }: AccountName): string =>
   host === '' && name !== '' ? identifier(name) : accountOf(name, host)
 
-/** As `status.otherUsers` shows it. */
+/** Returns the account's name as `status.otherUsers` shows it. */
 export const toTitle = ({ name, host }: AccountName): string =>
   host === '' ? name : `${name || "''"}@${host}`
 
@@ -49,7 +55,10 @@ const LIMITS = {
 }
 const CERTIFICATE = { CIPHER: 'ssl_cipher', ISSUER: 'x509_issuer', SUBJECT: 'x509_subject' }
 
-/** JSON is read as bytes, because the driver parses it only for some servers. */
+/**
+ * The queries for accounts and roles, by engine. JSON is read as bytes, because the driver parses it only for some
+ * servers.
+ */
 const QUERIES = {
   mysql: {
     accounts: `
@@ -116,7 +125,10 @@ export interface StoredPasswords extends AccountName, Pick<MysqlAccount, 'isLock
   readonly verifiers: Verifiers
 }
 
-/** The verifiers are read separately, so that an `Account` is safe to print. The roles of MariaDB are left out. */
+/**
+ * Reads the verifiers of all accounts except the roles of MariaDB. They are read separately, so that a `MysqlAccount`
+ * is safe to print.
+ */
 export async function readStoredPasswords(
   query: Query,
   engine: MysqlEngine,
@@ -207,6 +219,6 @@ export function expandRoles(
   return [...reached]
 }
 
-/** Also through its roles. */
+/** Whether the account has an admin privilege, directly or through its roles. */
 export const isAdministrator = (accounts: readonly MysqlAccount[], account: MysqlAccount): boolean =>
   [account, ...expandRoles(accounts, account.roles)].some(({ hasAdminPrivilege }) => hasAdminPrivilege)

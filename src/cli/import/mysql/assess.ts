@@ -32,7 +32,10 @@ import {
   withoutAdminPowers,
 } from './profile.ts'
 
-/** The operator adopts neither an administrator nor the user that it logs in as. */
+/**
+ * Whether the user is an administrator at any host, or the user that the operator logs in as. The operator adopts
+ * neither.
+ */
 export const isAdminUser = (catalog: Catalog, username: string): boolean =>
   username === catalog.admin.name ||
   accountsOf(catalog, username).some((each) => isAdministrator(catalog.accounts, each))
@@ -66,7 +69,10 @@ export async function findExclusions(
   return [{ username, clients, reason }]
 }
 
-/** An admin user can use every database, so only the client's own sessions and settings show which ones it needs. */
+/**
+ * Returns why this client of an admin user must stay, as sentences, or undefined if it can move. An admin user can use
+ * every database, so only the client's own sessions and settings show which ones it needs.
+ */
 function findAdminExclusion(
   catalog: Catalog,
   target: Profile,

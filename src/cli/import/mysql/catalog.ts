@@ -14,14 +14,17 @@ export interface Catalog extends HostRules {
   /** The account of this session. */
   readonly admin: AccountName
   readonly accounts: readonly MysqlAccount[]
-  /** The application's, as the server spells them. */
+  /** The application's databases, as the server spells them. */
   readonly databases: readonly string[]
-  /** The server hides a database on which the admin user has no privilege. Without the server's own. */
+  /**
+   * The databases that the admin user sees, without the server's own. The server hides one on which it has no
+   * privilege.
+   */
   readonly visibleDatabases: readonly string[]
-  /** `partial_revokes` is off. Otherwise % and _ are ordinary characters in a grant. */
+  /** Whether % and _ are wildcards in a grant. They are ordinary characters if `partial_revokes` is on. */
   readonly hasWildcards: boolean
   readonly lowersDatabaseNames: boolean
-  /** Without an account: those of this session, with its active roles. */
+  /** Reads the grants of an account. Without one, it reads those of this session, with its active roles. */
   readonly readGrants: (account?: AccountName) => Promise<Grants>
 }
 

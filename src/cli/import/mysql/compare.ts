@@ -131,7 +131,7 @@ function describeHiddenCode(catalog: Catalog, { account, grants }: Profile): rea
   ]
 }
 
-/** One difference for each place. */
+/** Turns the facts into differences, one for each topic and place. */
 function describeFacts(subject: string, facts: readonly Fact[]): readonly Difference[] {
   const groups = Map.groupBy(facts, ({ topic, place }) => `${topic} ${place}`)
   return [...groups.values()].map((group) => {

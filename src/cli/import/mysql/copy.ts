@@ -10,7 +10,7 @@ import { formatGrant, type Grant } from './grants.ts'
 import type { Profile } from './profile.ts'
 import { toPrintable } from './sql.ts'
 
-/** The grant that the operator would make or extend for this database. */
+/** Whether this is the grant that the operator would make or extend for this database. */
 const isOperatorGrant = (catalog: Catalog, grant: Grant, database: string): boolean =>
   grant.level === 'database' && !grant.isRevoke && grant.database === patternOf(catalog, database)
 
@@ -19,8 +19,9 @@ export const expandSpec = ({ access, privileges = [] }: PrivilegeSpec): readonly
   (access ? LEVEL_PRIVILEGES[access] : privileges).flatMap((word) => expandPrivilege(PRIVILEGES, word))
 
 /**
- * Lists only privileges that the user has on the exact name of a database. The server uses just one grant for each
- * database, so a new grant on that name would hide those on wildcards, such as `shop%` or an unescaped `my_shop`.
+ * Returns the `access` or `privileges` of an entry for this profile. It lists only privileges that the user has on the
+ * exact name of a database. The server uses just one grant for each database, so a new grant on that name would hide
+ * those on wildcards, such as `shop%` or an unescaped `my_shop`.
  */
 export function toPrivilegeSpec(catalog: Catalog, { grants }: Profile): PrivilegeSpec {
   const held = catalog.databases.map((database) => {
@@ -39,7 +40,10 @@ export function toPrivilegeSpec(catalog: Catalog, { grants }: Profile): Privileg
   return privileges.length > 0 ? { privileges } : {}
 }
 
-/** The operator grants roles only on MySQL and at '%', makes all of them default roles, and gives no ADMIN OPTION. */
+/**
+ * Whether `memberOf` can express the profile's roles. The operator grants roles only on MySQL and at '%', makes all of
+ * them default roles, and gives no ADMIN OPTION.
+ */
 function fitsMemberOf({ engine }: Catalog, { roles, defaultRoles }: Profile): boolean {
   const fits = roles.every(
     (role) =>
@@ -53,7 +57,7 @@ function fitsMemberOf({ engine }: Catalog, { roles, defaultRoles }: Profile): bo
 
 export interface Copy {
   readonly spec: PrivilegeSpec
-  /** To run once the operator has created the user. They can be repeated. */
+  /** The SQL to run once the operator has created the user. It is safe to repeat. */
   readonly statements: readonly string[]
 }
 

@@ -42,7 +42,7 @@ interface Context {
   readonly nameUser: Namer
 }
 
-/** Otherwise a GRANT that runs too early would create the user without a password. */
+/** The statement that keeps a GRANT on MariaDB from creating the user without a password if it runs too early. */
 const NO_AUTO_CREATE_USER = "SET SESSION sql_mode = 'NO_AUTO_CREATE_USER';"
 
 export async function decideForMysql(
@@ -139,7 +139,10 @@ function toEntry(
   }
 }
 
-/** The entry lists only privileges that the user already has, so the operator grants nothing. */
+/**
+ * Plans an application that keeps its user. The entry lists only privileges that the user already has, so the operator
+ * grants nothing.
+ */
 async function keepUser(catalog: Catalog, group: ClientGroup): Promise<Decision> {
   const { username } = group
   const [profile] = (await readProfiles(catalog, username, addressesOf(group))) as readonly [Profile]

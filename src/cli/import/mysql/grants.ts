@@ -3,21 +3,21 @@ import { ImportError } from '../findings.ts'
 
 /** Privileges on one target. */
 export interface Grant {
-  /** MySQL's partial revoke, which excludes a database from a global grant. */
+  /** Whether this is MySQL's partial revoke, which excludes a database from a global grant. */
   readonly isRevoke: boolean
-  /** A privilege on columns appears once for each, as in "SELECT (`id`)". Empty for USAGE. */
+  /** The names of the privileges. One on columns appears once for each column, as in "SELECT (`id`)". Empty for USAGE. */
   readonly privileges: readonly string[]
   readonly level: 'global' | 'database' | 'object' | 'proxy'
   /** What follows ON, in SQL. */
   readonly target: string
-  /** A pattern on the level `database`, and a name on the level `object`. */
+  /** The database of the target: a pattern on the level `database`, and a name on the level `object`. */
   readonly database: string | undefined
   readonly hasGrantOption: boolean
 }
 
 export interface AccountName {
   readonly name: string
-  /** Empty for a role of MariaDB. */
+  /** The host pattern. Empty for a role of MariaDB. */
   readonly host: string
 }
 
@@ -48,13 +48,13 @@ const ROLE_LINE = new RegExp(
 const unquote = (name: string): string => name.slice(1, -1).replaceAll('``', '`')
 const findAll = (pattern: string, text: string) => [...text.matchAll(new RegExp(pattern, 'gs'))]
 
-/** `allOnDatabase` is what ALL PRIVILEGES means on a database of this server. */
+/** Parses the output of SHOW GRANTS. `allOnDatabase` is what ALL PRIVILEGES means on a database of this server. */
 export function parseGrants(lines: readonly string[], allOnDatabase: readonly string[]): Grants {
   const grants: Grant[] = []
   const roles: RoleGrant[] = []
   for (const line of lines.filter((each) => !each.startsWith('SET DEFAULT ROLE '))) {
     const parts = (PRIVILEGE_LINE.exec(line) ?? ROLE_LINE.exec(line))?.groups
-    // The message must not quote the line.
+    // The message must not quote the line, which can contain a verifier.
     if (!parts)
       throw new ImportError(
         'SHOW GRANTS returned a statement of an unknown form, so the privileges cannot be compared. Report this with the version of the server, and write the entries manually: see docs/databases/accountsets.md',

@@ -40,7 +40,10 @@ const TABLES = `
 
 const MARKERS = 'SELECT CONVERT(username USING utf8mb4) AS username, note FROM mintonce.users'
 
-/** The number of queries does not depend on the number of users. */
+/**
+ * Reads the users, sessions and table counts of the server. The number of queries does not depend on the number of
+ * users.
+ */
 export async function inspectMysql(catalog: Catalog): Promise<MysqlFindings> {
   const { query, databases, accounts } = catalog
   requireDatabases(catalog)
@@ -96,11 +99,17 @@ function requireDatabases(catalog: Catalog): void {
 export const readSessions = async (query: Query): Promise<readonly Sessions[]> =>
   (await query<Sessions>(SESSIONS)).map((each) => ({ ...each, address: toAddress(each.address) }))
 
-/** Unless skip_name_resolve is on, the server shows a pod by a name such as 10-244-0-7.web.shop.svc. */
+/**
+ * Returns the client's IP address where the host shows it, and otherwise the host. Unless skip_name_resolve is on, the
+ * server shows a pod by a name such as 10-244-0-7.web.shop.svc.
+ */
 const toAddress = (host: string | null): string | null =>
   host?.replace(/^(\d+)-(\d+)-(\d+)-(\d+)\..*/, '$1.$2.$3.$4').replace(/^::ffff:/, '') || null
 
-/** Undefined if neither the account nor any of its roles has a privilege in the application's databases. */
+/**
+ * Summarizes the account's privileges in the application's databases. Undefined if neither the account nor any of its
+ * roles has any.
+ */
 function summarizePrivileges(
   catalog: Catalog,
   tables: GrantTables,

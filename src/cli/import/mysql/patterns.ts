@@ -7,8 +7,9 @@ export type MysqlEngine = 'mysql' | 'mariadb'
 const EXACT = 1_000_000
 
 /**
- * Of the patterns that match, the server uses only the one with the highest rank. MariaDB prefers the one with more
- * literal characters, and MySQL the one whose first wildcard comes later. A tie depends on the order of creation.
+ * Returns the rank of a pattern. Of those that match, the server uses only the one with the highest rank. MariaDB
+ * prefers the one with more literal characters, and MySQL the one whose first wildcard comes later. A tie depends on
+ * the order of creation.
  */
 export function rankPattern(engine: MysqlEngine, pattern: string): number {
   const parts = partsOf(pattern)
@@ -18,7 +19,10 @@ export function rankPattern(engine: MysqlEngine, pattern: string): number {
   return parts.slice(0, parts.findIndex(isWildcard)).join('').length
 }
 
-/** An address outranks CIDR notation, which outranks a netmask, which outranks any wildcard. */
+/**
+ * Returns the rank of an account's host. An address outranks CIDR notation, which outranks a netmask, which outranks
+ * any wildcard.
+ */
 export function rankHost(engine: MysqlEngine, host: string): number {
   const [, mask] = host.split('/')
   if (mask === undefined) return rankPattern(engine, host || '%')
@@ -33,7 +37,7 @@ export function bestOf<T>(items: readonly T[], rank: (item: T) => number): reado
 
 export interface HostRules {
   readonly engine: MysqlEngine
-  /** `skip_name_resolve` is off. */
+  /** Whether the server resolves client addresses to names, as it does if `skip_name_resolve` is off. */
   readonly resolvesNames: boolean
 }
 

@@ -11,7 +11,10 @@ import type { Grant } from './grants.ts'
 import type { MysqlFindings } from './inspect.ts'
 import { toPrintable } from './sql.ts'
 
-/** A managed service has a procedure that terminates a session. */
+/**
+ * Reads whether the session has an active role, and whether the server has a managed service's procedure that
+ * terminates a session.
+ */
 const SESSION = `
   SELECT IFNULL(CURRENT_ROLE(), 'NONE') <> 'NONE' AS hasActiveRole,
     EXISTS (SELECT 1 FROM information_schema.ROUTINES
@@ -20,7 +23,10 @@ const SESSION = `
 const includes = (grants: readonly Grant[], privilege: string): boolean =>
   grants.some(({ privileges }) => privileges.includes(privilege) || privileges.includes('ALL PRIVILEGES'))
 
-/** The operator's own check would do, but it creates the table of ownership markers. */
+/**
+ * Returns the SQL that gives the admin user what it lacks for these entries. The operator's own check cannot be used,
+ * because it creates the table of ownership markers.
+ */
 export async function findPreparations(
   catalog: Catalog,
   { hasMarkerTable }: MysqlFindings,
@@ -76,7 +82,7 @@ export async function findPreparations(
   return statements.map(toPrintable)
 }
 
-/** Without one, terminating a session can deadlock MySQL. */
+/** Returns the SQL that gives the account an active role. Without one, terminating a session can deadlock MySQL. */
 const giveActiveRole = (account: string): readonly string[] => [
   'CREATE ROLE IF NOT EXISTS mintonce_role',
   `GRANT mintonce_role TO ${account}`,

@@ -21,7 +21,7 @@ export const accountsOf = ({ accounts }: Catalog, username: string): readonly My
   accounts.filter(({ name, host }) => name === username && host !== '')
 
 /**
- * One profile for each way in which the addresses can match the user's accounts. If none matches, the server sees
+ * Reads one profile for each way in which the addresses can match the user's accounts. If none matches, the server sees
  * other addresses, as it does behind NAT, and every remote account is possible.
  */
 export async function readProfiles(
@@ -48,8 +48,9 @@ export async function readProfiles(
 }
 
 /**
- * The server looks up grants on databases, tables and routines by username and client address, and not by account.
- * A session therefore also gets those of the user's other matching accounts, unless an earlier one hides them.
+ * Reads the profile of a session that logs in to the first account and also matches the others. The server looks up
+ * grants on databases, tables and routines by username and client address, and not by account. The session therefore
+ * also gets those of the other accounts, unless an earlier one hides them.
  */
 export async function readProfile(
   catalog: Catalog,
@@ -89,7 +90,10 @@ function hides(catalog: Catalog, earlier: Grant, later: Grant): boolean {
   )
 }
 
-/** In a copy, only the rank of the patterns decides. In the original, the host and the order of creation do too. */
+/**
+ * Returns the databases on which a copy of the grants could have another effect. In a copy, only the rank of the
+ * patterns decides. In the original, the host and the order of creation do too.
+ */
 function findAmbiguousDatabases(catalog: Catalog, layers: readonly (readonly Grant[])[]): readonly string[] {
   const named = layers
     .flat()
@@ -174,7 +178,7 @@ export interface Fact {
   readonly place: string
 }
 
-/** Two profiles are equivalent if they have the same facts. */
+/** Lists the profile's privileges, roles and options as facts. Two profiles are equivalent if they have the same facts. */
 export async function listFacts(catalog: Catalog, profile: Profile): Promise<readonly Fact[]> {
   const { grants, roles, defaultRoles, tls, limits } = profile
   const fromRoles: Fact[] = []

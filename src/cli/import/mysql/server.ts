@@ -25,7 +25,10 @@ export async function openMysql(
 ): Promise<ImportServer> {
   const engine = endpoint.engine === 'mysql' ? 'mysql' : 'mariadb'
 
-  /** Each piece of work has its own connection, because `finish` can wait for minutes between two of them. */
+  /**
+   * Runs `work` on a new connection of the admin user. Connections are not reused, because `finish` can wait for
+   * minutes between two calls.
+   */
   async function asAdmin<T>(
     work: (query: Query) => Promise<T>,
     mode: 'READ ONLY' | 'READ WRITE' = 'READ ONLY',

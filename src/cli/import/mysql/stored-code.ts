@@ -21,16 +21,25 @@ const SOURCES = [
   "SELECT 'event' AS kind, EVENT_SCHEMA AS db, EVENT_NAME AS name FROM information_schema.EVENTS",
 ]
 
-/** The server stores a view in a normal form, in which USER, SESSION_USER and CURRENT_USER all end like this. */
+/**
+ * The text that shows a call of USER, SESSION_USER or CURRENT_USER. All of them end like this in the normal form in
+ * which the server stores a view.
+ */
 const USER_CALL = 'user()'
 
-/** MySQL 8.0.22 shows an empty definition here even to a user who may run SHOW CREATE VIEW. */
+/**
+ * Lists the views that contain `USER_CALL`, or whose definition is hidden. MySQL 8.0.22 shows an empty definition here
+ * even to a user who may run SHOW CREATE VIEW.
+ */
 const VIEWS = `
   SELECT 'view' AS kind, TABLE_SCHEMA AS db, TABLE_NAME AS name, VIEW_DEFINITION = '' AS isHidden
   FROM information_schema.VIEWS
   WHERE TABLE_SCHEMA IN (?) AND (VIEW_DEFINITION LIKE '%${USER_CALL}%' OR VIEW_DEFINITION = '') ORDER BY 2, 3`
 
-/** A view whose definition cannot be read counts too. */
+/**
+ * Returns the views in the application's databases that call USER() or CURRENT_USER(). A view whose definition cannot
+ * be read counts too.
+ */
 async function findViewsCallingUser({ query, databases }: Catalog): Promise<readonly CodeRow[]> {
   async function mayCallUser({ db, name }: CodeRow): Promise<boolean> {
     try {

@@ -5,7 +5,7 @@
 import type { Difference } from '../server.ts'
 import { distinct, listOf } from '../wording.ts'
 
-/** One clause for each kind. What an application is most likely to miss comes first. */
+/** The clause for each kind of admin power. What an application is most likely to miss comes first. */
 const CLAUSES = {
   attributes: (names: string) => `it lacks ${names}`,
   views: (names: string) =>

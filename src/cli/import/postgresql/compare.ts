@@ -26,7 +26,7 @@ export interface Prediction extends Pick<Comparison, 'oldUsername' | 'connection
 const MAY_CONNECT = `
   SELECT datname AS name FROM pg_database WHERE datallowconn AND has_database_privilege(oid, 'CONNECT')`
 
-/** The databases $2, and unless $3 is true, those in which the user $1 has an object, a privilege or a setting. */
+/** Lists the databases $2 and, unless $3 is true, those in which the user $1 has an object, a privilege or a setting. */
 const USED_DATABASES = `
   SELECT datname AS name FROM pg_database d, pg_roles r
   WHERE rolname = $1::name AND datallowconn AND NOT datistemplate AND has_database_privilege(r.oid, d.oid, 'CONNECT')
@@ -38,8 +38,9 @@ const USED_DATABASES = `
 type OldUser = Pick<Comparison, 'oldUsername' | 'connections' | 'dropsAdminPowers'>
 
 /**
- * An application can use a database that neither its sessions nor its configuration have shown. That of an admin user
- * is meant to keep only the AccountSet's databases.
+ * Returns the known connections, plus one for each other database that the old user may use. An application can use a
+ * database that neither its sessions nor its configuration have shown. For an admin user, only the AccountSet's
+ * databases are added, because its application is meant to keep only those.
  */
 async function listConnections(
   query: Query,
@@ -203,7 +204,10 @@ function judgeLogins(
   return { differences: [], skipped: [onlyCatalog(why)] }
 }
 
-/** Where the admin user may not connect, the shared catalogs still show settings, roles and CONNECT. */
+/**
+ * Runs `read` as the admin user in the connection's database, or in the admin database if it may not connect there. The
+ * shared catalogs then still show settings, roles and CONNECT.
+ */
 const inDatabase = <T>(
   connected: ConnectedServer,
   server: Server,
@@ -211,7 +215,7 @@ const inDatabase = <T>(
   read: (query: Query) => Promise<T>,
 ) => asAdmin(connected, server.openDatabases.includes(database) ? database : undefined, read)
 
-/** The first user is the old one. */
+/** Returns the differences in how pg_hba.conf treats the first user, which is the old one, and each of the others. */
 async function compareHba(
   query: Query,
   { hbaRules }: Server,

@@ -25,7 +25,7 @@ import { selectClients } from './selection.ts'
 import { chooseStrategies, type Predict } from './strategy.ts'
 import { writeWarnings } from './warnings.ts'
 
-/** The CRD allows no more. */
+/** The maximum number of owners that the CRD allows. */
 const MAX_OWNERS = 16
 
 type Roles = ReadonlyMap<string, Role>
@@ -90,7 +90,7 @@ export async function decideForPostgresql(
   }
 }
 
-/** The operator would reject the AccountSet. */
+/** Throws if the name of a role has a control character, because the operator would reject the AccountSet. */
 function requirePrintable(roleNames: readonly string[]): void {
   const name = roleNames.find((each) => /\p{Cc}/u.test(each))
   if (name !== undefined)
@@ -133,7 +133,10 @@ function findNewRole({ name, actsAs }: Role, roles: Roles): string | undefined {
   return role && !role.isAdministrator ? role.name : undefined
 }
 
-/** The operator keeps the role that it has once chosen for `access: owner`. */
+/**
+ * Returns the role that the operator has recorded for `access: owner`, if any. It keeps the role that it has once
+ * chosen.
+ */
 function findRecordedOwnerRole(roles: Roles, { databases: [database] }: Request): string | undefined {
   const markerRole = roles.get(roleNameOf(database, 'markerRole'))
   return readDatabaseMarker(markerRole?.comment)?.ownerRole
@@ -152,7 +155,10 @@ function toEntry(
   }
 }
 
-/** Without `access` or `role`, the operator leaves the user's privileges and settings alone. */
+/**
+ * Returns the entry for an application that keeps its user. It has neither `access` nor `role`, so the operator leaves
+ * the user's privileges and settings alone.
+ */
 const toKeptEntry = (application: Application): Entry => ({
   account: {
     name: application.name,
@@ -178,7 +184,10 @@ function toAdoption(retirement: Retirement, { outsideAddresses }: Request): read
   return [{ account, comments: [comment], isCommentedOut: true }]
 }
 
-/** Ordinary roles come first, because `owner` acts as the first of them. */
+/**
+ * Returns the roles in `--owners`, or else the owners of the objects, or else the ordinary owners of the databases. Of
+ * the roles that it finds itself, ordinary ones come first, because `owner` acts as the first of them.
+ */
 function findOwners(found: PostgresqlFindings, { server }: Request, roles: Roles) {
   const toRoles = (names: readonly string[]) => names.flatMap((name) => roles.get(name) ?? [])
   if (server.owners) return toRoles(server.owners)

@@ -7,7 +7,7 @@ import { HANDOVER_TEMPLATE } from './handover-template.ts'
 import { quoteText } from './quote.ts'
 
 interface Names {
-  /** The AccountSet's roles are named after the first one. */
+  /** The application's databases. The AccountSet's roles are named after the first one. */
   readonly databases: readonly [string, ...string[]]
   /** The admin user whose objects move. */
   readonly oldOwner: string

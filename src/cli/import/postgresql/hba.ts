@@ -27,25 +27,34 @@ const RULES = `
   SELECT line_number AS line, type, database AS databases, user_name AS users, address, netmask, auth_method AS method, options
   FROM pg_hba_file_rules WHERE error IS NULL AND type <> 'local'`
 
-/** Undefined if the admin user may not read them. Usually only a superuser may. */
+/**
+ * Reads the rules of pg_hba.conf for network connections. Undefined if the admin user may not read them, as usually
+ * only a superuser may.
+ */
 export async function readHbaRules(query: Query): Promise<readonly HbaRule[] | undefined> {
   const mayRead =
     "SELECT WHERE has_table_privilege('pg_hba_file_rules', 'SELECT') AND has_function_privilege('pg_hba_file_rules()', 'EXECUTE')"
   return (await query(mayRead)).length > 0 ? query<HbaRule>(RULES) : undefined
 }
 
-/** The official image trusts the loopback addresses, which no other pod can have. */
+/**
+ * Whether the rule lets clients on the network in without a password. The official image trusts the loopback addresses,
+ * which do not count, because no other pod can have them.
+ */
 export const trustsNetwork = ({ method, address }: HbaRule): boolean =>
   method === 'trust' && !/^(127\.|::1$|localhost$|samehost$)/.test(address ?? '')
 
-/** Here, a superuser is a member only of the roles that it was granted. */
+/**
+ * Lists the role $1 and all roles that it is a member of. As in pg_hba.conf, a superuser is a member only of the roles
+ * that it was granted.
+ */
 const ROLES = `
   WITH RECURSIVE roles (id) AS (
     SELECT oid FROM pg_roles WHERE rolname = $1::name
     UNION SELECT roleid FROM pg_auth_members JOIN roles ON member = id)
   SELECT pg_get_userbyid(id) AS name FROM roles`
 
-/** `memberOf` is for a user that does not exist yet. */
+/** Reads the roles of a user. For one that does not exist yet, `memberOf` is the role whose member it will be. */
 export async function readHbaUser(query: Query, name: string, memberOf = name): Promise<HbaUser> {
   const rows = await query<{ name: string }>(ROLES, [memberOf])
   return { name, roles: [name, ...rows.map((row) => row.name)] }
@@ -80,7 +89,7 @@ const prefixLengthOf = (netmask: string): number =>
     .join('')
     .replaceAll('0', '').length
 
-/** Undefined if only the server can tell, as for a hostname or `samenet`. */
+/** Whether the rule covers the client's address. Undefined if only the server can tell, as for a hostname or `samenet`. */
 function covers({ address, netmask }: HbaRule, client: string): boolean | undefined {
   if (address === 'all') return true
   if (address === null || netmask === null || !isIP(address)) return undefined
@@ -90,7 +99,7 @@ function covers({ address, netmask }: HbaRule, client: string): boolean | undefi
   return subnet.check(client, familyOf(client))
 }
 
-/** An application with a password gets past all of these. */
+/** The authentication methods that let in an application with a password. */
 const ACCEPTS_PASSWORD = ['trust', 'password', 'md5', 'scram-sha-256']
 
 /** What happens to a connection, as a phrase. Undefined if that depends on a rule that only the server can resolve. */
@@ -117,7 +126,7 @@ export function diffHba(
   if (!distinctive) return []
 
   const unresolved = `line ${distinctive.line} of pg_hba.conf applies to only one of ${old.name} and ${next.name}`
-  // Without a pod, it takes the networks in the rules to show a difference.
+  // Without a pod's address, the networks in the rules stand in for the clients.
   const clients =
     addresses.length > 0
       ? addresses

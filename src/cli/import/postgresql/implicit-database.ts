@@ -1,4 +1,7 @@
-/** A client that names no database connects to the one with its user's name. A new user would look for another one. */
+/**
+ * Finds the clients that name no database. They connect to the one with their user's name, so a new user would look for
+ * another one.
+ */
 import { titleOf } from '../cluster/workloads.ts'
 import type { Client } from '../evidence/clients.ts'
 import type { Copy } from '../evidence/copies.ts'
@@ -7,7 +10,10 @@ import { ImportError } from '../findings.ts'
 import { type ClientObstacle, describeEdits } from '../plan.ts'
 import type { PostgresqlFindings } from './inspect.ts'
 
-/** The name may also be in a place that import does not recognize. Sessions in other databases show that it is. */
+/**
+ * Whether the client may rely on its username as the name of the database. If it has sessions only in other databases,
+ * it must name the database in a place that import does not recognize.
+ */
 function mayRelyOnUsername(client: Client, { allDatabases }: PostgresqlFindings): boolean {
   const { username, connections, sessions, databases } = client
   return (
@@ -20,7 +26,10 @@ function mayRelyOnUsername(client: Client, { allDatabases }: PostgresqlFindings)
 const hasBareString = ({ copies }: Client): boolean =>
   copies.some(({ string }) => string && string.database === undefined)
 
-/** Other drivers may ignore PGDATABASE, even if a script runs psql in the same container. */
+/**
+ * Whether the copy is PGPASSWORD or a .pgpass file in a container that runs a libpq tool. Other drivers may ignore
+ * PGDATABASE, even if a script runs psql in the same container.
+ */
 const isForLibpqTool = ({ container, input, parameter }: Copy): boolean =>
   (parameter?.name === 'PGPASSWORD' || (input.type === 'file' && input.path.includes('pgpass'))) &&
   container.inputs.some(({ literal }) => runsLibpqTool(literal))
@@ -45,7 +54,10 @@ export const findImplicitDatabases = (
   found: PostgresqlFindings,
 ): readonly ClientObstacle[] => clients.filter((each) => mayRelyOnUsername(each, found)).map(toObstacle)
 
-/** `verify` always names the database when it logs in. It would not notice, so `--strategy new` cannot override this. */
+/**
+ * Throws if a client with a connection string that names no database may rely on its username for it. `--strategy new`
+ * cannot override this, because `verify` always names the database when it logs in, and would not notice.
+ */
 export function requireNamedDatabase(clients: readonly Client[], found: PostgresqlFindings): void {
   const obstacles = findImplicitDatabases(clients.filter(hasBareString), found)
   if (obstacles[0])

@@ -20,28 +20,28 @@ import { quoteName } from './quote.ts'
 
 export interface Role {
   readonly name: string
-  /** To one of the application's databases. */
+  /** Whether it can log in to one of the application's databases. */
   readonly canLogIn: boolean
   readonly isAdministrator: boolean
   readonly isSuperuser: boolean
-  /** It can become a superuser or create roles, so the operator never adopts it. */
+  /** Whether it can become a superuser or create roles. The operator never adopts such a user. */
   readonly managesUsers: boolean
   readonly replicates: boolean
-  /** It can read the statistics of all sessions. */
+  /** Whether it can read the statistics of all sessions. */
   readonly monitors: boolean
   readonly comment: string | null
   /** The role that its sessions act as in the first database, through its own setting or that of the database. */
   readonly actsAs: string | null
-  /** Its own setting in the first database. */
+  /** Its own `search_path` setting in the first database. */
   readonly searchPath: string | null
   /** The databases, apart from the application's, that it owns or has tables in. */
   readonly otherDatabases: readonly string[]
-  /** It has the privileges of the role that a handover creates. */
+  /** Whether it has the privileges of the role that a handover creates. */
   readonly inheritsNewOwner: boolean
   readonly adminHasAdminOption: boolean
   readonly adminMaySet: boolean
   readonly adminInherits: boolean
-  /** As its member, the admin user could no longer log in with a password. */
+  /** Whether the admin user could no longer log in with a password as a member of this role. */
   readonly locksOutAdmin: boolean
 }
 
@@ -49,7 +49,7 @@ interface AdminUser {
   readonly name: string
   readonly version: string
   readonly isSuperuser: boolean
-  /** From version 16 on, an admin user that is not a superuser needs ADMIN and SET on each role. */
+  /** Whether it needs ADMIN and SET on each role, as an admin user that is not a superuser does from version 16 on. */
   readonly needsAdmin: boolean
   readonly createsRoles: boolean
   readonly seesSessions: boolean
@@ -95,7 +95,7 @@ export interface PostgresqlFindings extends Findings {
   readonly databaseOwners: readonly string[]
   /** The users with an md5 verifier, if the admin user may read that. */
   readonly md5Users: readonly string[]
-  /** The one with the most tables comes first. */
+  /** The owners of the objects. The one with the most tables comes first. */
   readonly owners: readonly Owner[]
   readonly tableAccess: readonly TableAccess[]
   readonly obstacles: readonly Obstacle[]
@@ -118,7 +118,10 @@ const ADMIN_USER = `
       FROM pg_database WHERE NOT datistemplate) AS databases
   FROM pg_roles WHERE rolname = current_user`
 
-/** A role's setting overrides that of the database, and one for the database overrides one for all databases. */
+/**
+ * Returns the SQL for the value of a setting for these roles in the first database. A role's setting overrides that of
+ * the database, and one for the database overrides one for all databases.
+ */
 const settingOf = (name: string, roles: string): string => `(
   SELECT substr(setting, length('${name}=') + 1)
   FROM pg_db_role_setting LEFT JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting
@@ -146,7 +149,10 @@ const ROLES = `
     pg_has_role(r.oid, 'USAGE') AS "adminInherits", ${locksOutCurrentUser('r.oid')} AS "locksOutAdmin"
   FROM pg_roles r WHERE NOT starts_with(rolname, 'pg_') ORDER BY rolname`
 
-/** Without pg_read_all_stats, the address and the type of another user's session are null. */
+/**
+ * Counts the client sessions by user, database and address. Without pg_read_all_stats, the address and the type of
+ * another user's session are null.
+ */
 export const SESSIONS = `
   SELECT usename AS username, datname AS database, host(client_addr) AS address, count(*)::int AS count,
     bool_and(state = 'idle') AS "isIdle"
@@ -158,7 +164,10 @@ export const SESSIONS = `
 /** The relations, as `c`, without those of Supabase's services. */
 const OWN_RELATIONS = `${RELATIONS} AND NOT ${isServiceRoleId('relowner', [])}`
 
-/** Every database has the schema `public`, so its owner says nothing about the application. */
+/**
+ * Counts the objects of each owner. The schema `public` is left out, because every database has it, and its owner
+ * reveals nothing about the application.
+ */
 const OWNERS = `
   SELECT pg_get_userbyid(owner) AS name, count(*) FILTER (WHERE kind IN ('r', 'p', 'f'))::int AS tables,
     count(*) FILTER (WHERE kind IN ('v', 'm'))::int AS views, count(*) FILTER (WHERE kind = 'S')::int AS sequences,
@@ -168,7 +177,10 @@ const OWNERS = `
       AND NOT ${IS_SERVICE_SCHEMA}
   ) objects (owner, kind) GROUP BY owner`
 
-/** Tables with the same schema, owner and grants give the same privileges, so one of them answers for all. */
+/**
+ * Counts the tables and views that each user reads, writes and owns. Those with the same schema, owner and grants give
+ * the same privileges, so only one of them is checked.
+ */
 const TABLE_ACCESS = `
   WITH alike AS MATERIALIZED (
     SELECT min(c.oid) AS id, relnamespace, relowner, count(*) AS size FROM ${OWN_RELATIONS}
@@ -250,7 +262,10 @@ async function findPublicPrivileges(query: Query): Promise<PublicPrivileges> {
   return { ...(publicPrivileges as PublicPrivileges), openFunctions: functions.map(({ name }) => name) }
 }
 
-/** The usual mistake is the application's own Secret, whose user must not get CREATEROLE. */
+/**
+ * Throws unless the admin user can create roles. The usual mistake is to give the application's own Secret, whose user
+ * must not get CREATEROLE.
+ */
 function requireAdministrator({ name, createsRoles }: AdminUser): void {
   if (createsRoles) return
   throw new ImportError(

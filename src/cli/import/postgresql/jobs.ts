@@ -6,7 +6,7 @@ import type { Difference } from '../server.ts'
 import { distinct } from '../wording.ts'
 import { asAdmin, listIfAdmitted } from './connection.ts'
 
-/** `condition` is true for the jobs of the user $1. */
+/** The job schedulers, each with its table of jobs. `condition` is true for the jobs of the user $1. */
 const SCHEDULERS = [
   { name: 'pg_cron', schema: 'cron', table: 'job', condition: 'username = $1 AND active' },
   {
@@ -17,7 +17,10 @@ const SCHEDULERS = [
   },
 ]
 
-/** pg_cron shows an admin user only its own jobs, unless it is a superuser. */
+/**
+ * Reads whether the user $1 may schedule jobs, and whether the admin user sees all of them. pg_cron shows an admin user
+ * only its own jobs, unless it is a superuser.
+ */
 const ACCESS = `
   SELECT has_schema_privilege($1::name, n.oid, 'USAGE') AS "userMaySchedule",
     has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT') AND NOT row_security_active(c.oid) AS "adminSeesAll"
@@ -25,7 +28,10 @@ const ACCESS = `
   WHERE nspname = $2 AND relname = $3
     AND EXISTS (SELECT FROM pg_depend WHERE (classid, objid, deptype) = (c.tableoid, c.oid, 'e'))`
 
-/** pg_cron has one database for all jobs. Only some admin users can read the setting that names it. */
+/**
+ * Lists the databases that may have jobs of the user $2. pg_cron has one database for all jobs, and only some admin
+ * users can read the setting that names it.
+ */
 const OTHER_DATABASES = `
   SELECT datname AS name FROM pg_database d
   WHERE datallowconn AND has_database_privilege(d.oid, 'CONNECT')

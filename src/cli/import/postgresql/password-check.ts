@@ -6,14 +6,20 @@ import type { ConnectedServer } from '../connect.ts'
 import type { CheckPassword, UserCredentials } from '../credentials.ts'
 import { asAdmin, logIn } from './connection.ts'
 
-/** More failed logins could set off an alert, or lock the user on a server that counts them. */
+/**
+ * The maximum number of test logins for one user. More failed logins could set off an alert, or lock the user on a
+ * server that counts them.
+ */
 const MAX_LOGINS_PER_USER = 2
 
 const WRONG_PASSWORD = '28P01'
-/** The server checks these only after the password: CONNECT, whether the database exists, and the connection limits. */
+/**
+ * The SQLSTATEs that prove the password right, because the server checks CONNECT, whether the database exists, and the
+ * connection limits only after the password.
+ */
 const AFTER_AUTHENTICATION = ['42501', '3D000', '53300']
 
-/** By username. Empty if the admin user may not read them. */
+/** Reads the verifiers by username. Empty if the admin user may not read them. */
 export async function readVerifiers(query: Query): Promise<ReadonlyMap<string, string>> {
   const mayRead = (await query("SELECT WHERE has_table_privilege('pg_authid', 'SELECT')")).length > 0
   const sql = 'SELECT rolname AS name, rolpassword AS verifier FROM pg_authid WHERE rolpassword IS NOT NULL'

@@ -40,7 +40,10 @@ export function findPreparations(
   return statements.length > 0 ? toSafeStatements(statements) : []
 }
 
-/** The admin user needs ADMIN to grant a role or lock a user, and SET to grant on an owner's objects. */
+/**
+ * Returns the GRANT statements for the role options that the admin user lacks. It needs ADMIN to grant a role or lock a
+ * user, and SET to grant on an owner's objects.
+ */
 function grantRoles({ admin, roles, databaseOwners }: PostgresqlFindings, { owners, adopted, moves }: Needs) {
   const handedOut = moves.flatMap(({ role }) => role ?? [])
   const sources = [...owners, ...databaseOwners]
@@ -60,7 +63,10 @@ function grantRoles({ admin, roles, databaseOwners }: PostgresqlFindings, { owne
   })
 }
 
-/** A new user gets the settings of its role, and not those of the user that it replaces. */
+/**
+ * Returns the old user's `search_path` if it should be copied to the role. A new user gets the settings of its role,
+ * and not those of the user that it replaces.
+ */
 export function findSearchPathToCopy({ user, role }: Move): string | undefined {
   // A role that can log in has its own sessions, whose settings must not change.
   if (!role || role.searchPath !== null || role.canLogIn) return undefined

@@ -5,7 +5,10 @@ import type { AdminPower } from './admin-powers.ts'
 import type { Grant, Profile } from './profile.ts'
 
 export interface ProfileDifference extends Difference {
-  /** Set if an application that stops using an admin user is meant to lose this. */
+  /**
+   * The admin power that this difference stands for. Only set if an application that stops using an admin user is meant
+   * to lose it.
+   */
   readonly power?: AdminPower | undefined
 }
 
@@ -53,7 +56,7 @@ function diffTraits(old: Profile, next: Profile): readonly ProfileDifference[] {
   ]
 }
 
-/** A setting that one of the sessions cannot see is left out. */
+/** Returns the settings whose values differ. A setting that one of the sessions cannot see is left out. */
 function diffSettings(old: Profile, next: Profile): readonly Difference[] {
   return [...old.settings].flatMap(([name, before]) => {
     const after = next.settings.get(name)
@@ -66,10 +69,10 @@ function diffSettings(old: Profile, next: Profile): readonly Difference[] {
   })
 }
 
-/** An application alters and refreshes these, so it needs to own them. */
+/** The kinds of object that an application alters and refreshes, and therefore needs to own. */
 const MIGRATED_KINDS = ['table', 'materialized view', 'sequence']
 
-/** Undefined if an application can be expected to need what it has lost. */
+/** Classifies the lost privileges as an admin power. Undefined if an application can be expected to need them. */
 function toAdminPower(
   { kind, name, extension, isSystem }: Grant,
   lost: readonly string[],
@@ -82,7 +85,10 @@ function toAdminPower(
   return isNeeded ? undefined : { kind: 'ownership', subject: `the ${kind} ${name}` }
 }
 
-/** An object that a migration has created or dropped between the two profiles is left out. */
+/**
+ * Returns the privileges that the new user lacks or gains on each object. An object that a migration has created or
+ * dropped between the two profiles is left out.
+ */
 function diffGrants(old: Profile, next: Profile): readonly ProfileDifference[] {
   const keyOf = ({ kind, id }: Grant) => `${kind}/${id}`
   const after = new Map(next.grants.map((grant) => [keyOf(grant), grant.privileges]))

@@ -1,7 +1,7 @@
 /** The queries that describe what a session can do. They read only the catalog, and any user may run them. */
 import { IS_USER_SCHEMA, inExtension, viewsReaching } from '../../../databases/postgresql/objects.ts'
 
-/** Objects with a lower OID belong to the server itself. */
+/** The first OID of user-defined objects. Those with a lower one belong to the server itself. */
 const FIRST_USER_OID = 16_384
 
 /** The privileges that the role $1 has, according to a function such as has_table_privilege. */
@@ -15,7 +15,10 @@ const extensionOf = (catalog: string, id: string): string => `(
 const ownership = (owner: string): string =>
   `CASE WHEN pg_has_role($1::name, ${owner}, 'USAGE') THEN '{ownership}'::text[] END`
 
-/** The bits of pg_relation_is_updatable. A privilege to write means nothing on a view that accepts no writes. */
+/**
+ * The privileges to check on a view, according to the bits of pg_relation_is_updatable. A privilege to write means
+ * nothing on a view that accepts no writes.
+ */
 const VIEW_PRIVILEGES = `ARRAY(SELECT name FROM (VALUES ('SELECT', 0), ('UPDATE', 4), ('INSERT', 8), ('DELETE', 16)) p (name, bit),
   pg_relation_is_updatable(c.oid, true) bits WHERE bits & bit = bit)`
 
@@ -28,8 +31,8 @@ const RELATION_KIND = `CASE relkind
   WHEN 'v' THEN 'view' WHEN 'm' THEN 'materialized view' WHEN 'S' THEN 'sequence' WHEN 'f' THEN 'foreign table' ELSE 'table' END`
 
 /**
- * One row for each object, also if the role $1 has no privilege on it. `isSystem` marks the server's own functions,
- * and the views that read the catalog or an extension's table.
+ * Lists the privileges of the role $1, with one row for each object, also if it has none there. `isSystem` marks the
+ * server's own functions, and the views that read the catalog or an extension's table.
  */
 export const GRANTS = `
   WITH relations AS MATERIALIZED (
@@ -75,10 +78,11 @@ const FUTURE_OBJECTS = `concat(
   ' in ' || nullif(defaclnamespace, 0)::regnamespace)`
 
 /**
- * Everything else, each as a phrase that follows a username. $1 is the role that the session acts as, and $2 the role whose
- * memberships it has. $3 is true for a user that does not exist yet, and will be an ordinary member of $2.
- * `power` is set if an admin user is meant to lose the trait, and `subject` is then the name to list.
- * SET ROLE NONE gives any session the attributes and privileges of its own user, so those count too.
+ * Lists the traits of a session that `GRANTS` does not cover, each as a phrase that follows a username. $1 is the role
+ * that the session acts as, and $2 the role whose memberships it has. $3 is true for a user that does not exist yet,
+ * and will be an ordinary member of $2. `power` is set if an admin user is meant to lose the trait, and `subject` is
+ * then the name to list. SET ROLE NONE gives any session the attributes and privileges of its own user, so those count
+ * too.
  */
 export const TRAITS = `
   WITH acting AS (SELECT * FROM pg_roles WHERE rolname = $1::name),
@@ -149,8 +153,9 @@ export const USABLE_SCHEMAS = `
   WHERE has_schema_privilege($1::name, n.oid, 'USAGE') GROUP BY nspname ORDER BY min(position)`
 
 /**
- * How the server stores these in a parsed expression: as a keyword, or as a call of the function with that OID. Unlike
- * pg_get_expr, a search of the stored form takes no locks. A string, such as the name of a setting, is stored as its bytes.
+ * Patterns for `session_user` and `current_user` as the server stores them in a parsed expression: as a keyword, or as
+ * a call of the function with that OID. Unlike pg_get_expr, a search of the stored form takes no locks. A string, such
+ * as the name of a setting, is stored as its bytes.
  */
 const SESSION_USER = `SQLVALUEFUNCTION :op 12 |:funcid (746|6311) | ${Buffer.from('session_authorization').join(' ')} `
 const CURRENT_USER = 'SQLVALUEFUNCTION :op (9|10|11) |:funcid (710|745) '

@@ -10,7 +10,7 @@ import type { TestSession } from './connection.ts'
 import { GRANTS, TRAITS, USABLE_SCHEMAS, USERNAME_READERS } from './profile-sql.ts'
 
 export interface Grant {
-  /** Such as `table`. */
+  /** The kind of object, such as `table`. */
   readonly kind: string
   readonly id: string
   readonly name: string
@@ -22,7 +22,7 @@ export interface Grant {
 interface Trait {
   readonly topic: Difference['topic']
   readonly text: string
-  /** Set if an admin user is meant to lose it. */
+  /** The kind of admin power. Null unless an admin user is meant to lose the trait. */
   readonly power: AdminPower['kind'] | null
   readonly subject: string
 }
@@ -39,20 +39,26 @@ export interface Profile {
   readonly role: string
   /** The effective `search_path`. */
   readonly schemas: readonly string[]
-  /** By lower-case name. Null stands for the default. Never show the value of one with a dot in its name: it may be a key. */
+  /**
+   * The settings by lower-case name. Null stands for the default. Never show the value of one with a dot in its name,
+   * because it may be a key.
+   */
   readonly settings: ReadonlyMap<string, string | null>
   readonly grants: readonly Grant[]
   readonly traits: readonly Trait[]
   readonly usernameReaders: readonly UsernameReader[]
 }
 
-/** These differ for another reason, or the profile has their effect instead. */
+/** The settings that are not compared. They differ for another reason, or the profile has their effect instead. */
 const IGNORED_SETTINGS = ['application_name', 'role', 'search_path', 'session_authorization']
 
 const withoutIgnored = <T>(settings: Iterable<readonly [string, T]>) =>
   new Map([...settings].filter(([name]) => !IGNORED_SETTINGS.includes(name)))
 
-/** It runs with the application's search_path, so it qualifies every name. pg_settings omits an application's own settings. */
+/**
+ * Reads the user, role, schemas and settings of the session. It runs with the application's search_path, so it
+ * qualifies every name. $1 names the application's own settings, which pg_settings omits.
+ */
 const SESSION = `
   SELECT session_user AS username, current_user AS role, pg_catalog.current_schemas(false)::pg_catalog.text[] AS schemas,
     (SELECT pg_catalog.json_object_agg(pg_catalog.lower(name), pg_catalog.current_setting(name, true)) FROM (
@@ -63,7 +69,7 @@ interface SessionRow extends Pick<Profile, 'username' | 'role' | 'schemas'> {
   readonly settings: Readonly<Record<string, string | null>>
 }
 
-/** `ownSettings` are the names of the applications' own settings. */
+/** Reads the profile of a test session. `ownSettings` are the names of the applications' own settings. */
 export async function readSessionProfile(
   { query, queryCatalog }: TestSession,
   ownSettings: readonly string[],
@@ -84,19 +90,22 @@ export async function readSessionProfile(
 /** A user as the catalog describes it in one database. */
 export interface StoredUser {
   readonly username: string
-  /** Set if the user does not exist yet: the role whose member it will be. */
+  /** The role whose member the user will be. Only set if the user does not exist yet. */
   readonly plannedMemberOf?: string
-  /** The effective ones, by lower-case name. */
+  /** The settings in effect, by lower-case name. */
   readonly settings: ReadonlyMap<string, string>
 }
 
 const DEFAULT_SEARCH_PATH = '"$user", public'
 
-/** The server ignores the setting `role` if the user is not a member of that role. */
+/** Selects the role $2 if $1 is a member of it. Otherwise the server ignores the setting `role`. */
 const CURRENT_USER = `
   SELECT rolname AS name FROM pg_roles WHERE rolname = $2::name AND pg_has_role($1::name, oid, 'MEMBER')`
 
-/** `query` is the admin user's. Privileges on objects depend only on the role, so equal roles need no comparison. */
+/**
+ * Reads the users' profiles from the catalog, through the admin user's `query`. Privileges on objects depend only on
+ * the role, so they are left empty if all users act as the same one.
+ */
 export async function readCatalogProfiles(
   query: Query,
   users: readonly StoredUser[],

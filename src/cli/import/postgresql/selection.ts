@@ -16,10 +16,10 @@ export interface Selection {
   readonly exclusions: readonly Exclusion[]
 }
 
-/** The client uses another database, which needs no explanation. */
+/** The verdict for a client that uses another database, which needs no explanation. */
 const UNRELATED = Symbol('unrelated')
 
-/** Undefined if the client moves. */
+/** Why a client stays, as sentences, or `UNRELATED`. Undefined if the client moves. */
 type Verdict = string | typeof UNRELATED | undefined
 
 export function selectClients(found: PostgresqlFindings, request: Request): Selection {
@@ -49,7 +49,10 @@ function accessOf({ tableAccess }: PostgresqlFindings, { name, actsAs }: Role) {
   return { reads, writes, owns }
 }
 
-/** All clients of an ordinary user move together, because its password is revoked for all of them. */
+/**
+ * Decides whether the clients of an ordinary user move. They all move together, because its password is revoked for all
+ * of them.
+ */
 function judgeUser(
   clients: readonly Client[],
   role: Role,
@@ -78,7 +81,10 @@ function judgeUser(
     : undefined
 }
 
-/** An admin user's password is never revoked, so a client that stays is never harmed. */
+/**
+ * Decides whether one client of an admin user moves. That user's password is never revoked, so a client that stays is
+ * never harmed.
+ */
 function judgeAdminClient(client: Client, role: Role, found: PostgresqlFindings, request: Request): Verdict {
   const { name, actsAs } = role
   const { databases } = request
@@ -114,7 +120,10 @@ function judgeAdminClient(client: Client, role: Role, found: PostgresqlFindings,
   return `${name} is an admin user that owns nothing in this database. If its client needs only the tables, add ${strategyFlag(name, 'new')}.`
 }
 
-/** A handover creates one owner for the database, which would give each application the other's tables. */
+/**
+ * Throws if several admin users that act as themselves have an application here. A handover creates one owner for the
+ * database, which would give each application the other's tables.
+ */
 function requireOneAdminUser(users: readonly Role[]): void {
   const names = users.filter(({ managesUsers, actsAs }) => managesUsers && !actsAs).map(({ name }) => name)
   if (names.length < 2) return

@@ -8,7 +8,10 @@ const DATABASES = `
   SELECT datname AS name FROM pg_database
   WHERE datallowconn AND NOT datistemplate AND has_database_privilege(oid, 'CONNECT') ORDER BY 1`
 
-/** The options of a user mapping are null unless the admin user may see them. A function can have a string for dblink. */
+/**
+ * Lists the user mappings of a database, and the functions that may have a connection string for dblink. The options of
+ * a user mapping are null unless the admin user may see them.
+ */
 const IN_DATABASE = `
   SELECT format('the user mapping of %I for the foreign server %I', usename, srvname) AS place,
     array_to_string(umoptions, E'\\n') || CASE WHEN array_to_string(umoptions, ',') !~ '(^|,)user=' THEN E'\\nuser=' || usename ELSE '' END AS text

@@ -5,19 +5,22 @@ import type { Connection } from '../plan.ts'
 import type { StoredUser } from './profile.ts'
 
 export interface StoredSetting {
-  /** Null for all roles. */
+  /** The role that it applies to. Null for all roles. */
   readonly role: string | null
-  /** Null for all databases. */
+  /** The database that it applies to. Null for all databases. */
   readonly database: string | null
   readonly name: string
   readonly value: string
-  /** The admin user may set it on a role. */
+  /** Whether the admin user may set it on a role. */
   readonly isSettable: boolean
-  /** An application has defined it, such as `app.tenant`. The server does not know it. */
+  /** Whether it is an application's own setting, such as `app.tenant`, which the server does not know. */
   readonly isOwn?: boolean
 }
 
-/** A later row overrides an earlier one. Only a superuser may set an application's own setting on a role. */
+/**
+ * Lists the settings of roles and databases, in an order in which a later row overrides an earlier one. Only a
+ * superuser may set an application's own setting on a role.
+ */
 const SETTINGS = `
   SELECT rolname AS role, datname AS database, lower(stored.name) AS name, substr(entry, length(stored.name) + 2) AS value,
     current_setting('is_superuser')::boolean OR coalesce(context = 'user', false) AS "isSettable",

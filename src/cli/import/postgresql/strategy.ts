@@ -25,7 +25,7 @@ interface Context {
   readonly predict: Predict
 }
 
-/** `groups` are those of one user. */
+/** Chooses the strategy for each of the groups of one user. */
 export async function chooseStrategies(
   user: Role,
   groups: readonly ClientGroup[],
@@ -54,7 +54,7 @@ export async function chooseStrategies(
 const actsAsAdministrativeRole = ({ name, actsAs }: Role, { roles }: PostgresqlFindings): boolean =>
   roles.some((role) => role.name === (actsAs ?? name) && role.isAdministrator)
 
-/** Undefined if new users would work. */
+/** Returns why the group should keep its user, with a remedy if one is known. Undefined if new users would work. */
 async function findReasonToKeep(
   user: Role,
   group: ClientGroup,

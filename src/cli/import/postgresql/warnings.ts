@@ -4,7 +4,7 @@ import type { Plan, Request } from '../plan.ts'
 import { listOf } from '../wording.ts'
 import type { Obstacle, PostgresqlFindings, Role } from './inspect.ts'
 
-/** `users` are those that new users replace. */
+/** Returns the warnings, as sentences. `users` are those that new users replace. */
 export function writeWarnings(
   found: PostgresqlFindings,
   request: Request,
@@ -44,7 +44,10 @@ export function writeWarnings(
   ].filter((warning) => typeof warning === 'string')
 }
 
-/** `definers` are the functions that would make revoking the user fail. Those of a role in `owners` do not. */
+/**
+ * Returns a warning if the replaced user is an administrator or has `definers`. Those are the functions that would make
+ * revoking the user fail, which the functions of a role in `owners` do not.
+ */
 function describeUser({ name, isAdministrator }: Role, definers: readonly string[]): string | undefined {
   if (isAdministrator)
     return `${name} is an administrator, so no step revokes its password. Change it afterwards, because the application has known it. As owner, the application cannot create roles or most extensions.`
@@ -58,7 +61,10 @@ function describeOtherDatabases({ name, isAdministrator, otherDatabases }: Role,
   return `${name} also has ${listOf(otherDatabases)}. The application keeps its privileges there. To grant read access there too, add flags such as --additional-databases ${shellWord(example)}.`
 }
 
-/** The operator's SQL refers to the access level roles, which do not exist yet. It therefore cannot be one of the steps. */
+/**
+ * Returns a warning about the privileges of PUBLIC that undermine the access levels. The fix cannot be one of the
+ * steps, because the operator's SQL refers to the access level roles, which do not exist yet.
+ */
 function describePublicPrivileges(
   { publicPrivileges, roles }: PostgresqlFindings,
   owners: readonly string[],
