@@ -11,7 +11,7 @@ export type ImportAction =
   | ({ readonly action: 'verify' } & VerifyOptions)
   | ({ readonly action: 'finish' } & FinishOptions)
 
-/** Returns the exit code. */
+/** Runs `mintonce import` or one of its subcommands, and returns the exit code. */
 export function runImportCommand(command: ImportAction, services: ImportServices): Promise<number> {
   switch (command.action) {
     case 'plan':

@@ -23,15 +23,15 @@ export type OpenTunnel = (route: Route) => Promise<{ host: string; port: number;
 export interface ServerPath {
   /** The Service that the host names. */
   readonly service: V1Service | undefined
-  /** Undefined for a direct connection. */
+  /** The route for a tunnel. Undefined for a direct connection. */
   readonly route: Route | undefined
 }
 
 export interface Target extends ServerPath {
-  /** The AccountSet's. */
+  /** The namespace of the AccountSet. */
   readonly namespace: string
   readonly endpoint: Endpoint
-  /** `--database` first. */
+  /** The application's databases. The main one (`--database`) comes first. */
   readonly databases: readonly [string, ...string[]]
   /** The pods of `service`, if it has no selector. */
   readonly endpointPods: readonly PodPort[]
@@ -82,7 +82,10 @@ function listDatabases(server: ServerSpec, { database }: Endpoint): Target['data
   return databases
 }
 
-/** Prefers `server.tunnel` to the Service that the host names. In a pod, the connection is always direct. */
+/**
+ * Finds the Service that the host names and the route to the server. The route prefers `server.tunnel` to that Service.
+ * In a pod, there is no route, because the connection is always direct.
+ */
 export async function findServerPath(
   reader: ClusterReader,
   namespace: string,
@@ -102,7 +105,7 @@ export async function findServerPath(
 
 /** A server that has accepted the admin credentials. */
 export interface ConnectedServer {
-  /** Has the password that the server has accepted. */
+  /** The endpoint, with the admin password that the server has accepted. */
   readonly endpoint: Endpoint
   readonly host: HostAndPort
 }
@@ -150,6 +153,9 @@ async function logIn(endpoint: Endpoint, host: HostAndPort): Promise<Endpoint> {
   }
 }
 
-/** The key whose whole value is the password. There is none if that is part of a URI or of JSON. */
+/**
+ * Returns the key of the Secret whose whole value is the password. There is none if the password is part of a URI or of
+ * JSON.
+ */
 export const findPasswordKey = ({ data = {} }: Secret, { password }: Endpoint): string | undefined =>
   Object.keys(data).find((key) => password !== undefined && decodeData(data[key]) === password)

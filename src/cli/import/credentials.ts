@@ -1,6 +1,6 @@
 /** The credentials of a user, and how they are checked against the server. */
 
-/** Never log or show this. */
+/** A username and its password. Never log or show this. */
 export interface UserCredentials {
   readonly username: string
   readonly password: string

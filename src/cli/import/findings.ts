@@ -3,12 +3,12 @@ import { ExplainedError } from '../../core/message.ts'
 
 export interface User {
   readonly name: string
-  /** As `status.otherUsers` shows it: on MySQL and MariaDB, NAME@HOST. */
+  /** The account as `status.otherUsers` shows it: on MySQL and MariaDB, NAME@HOST. */
   readonly account: string
   readonly isAdministrator: boolean
   /** What it may do in the application's databases, in a few words. */
   readonly privilegeSummary: string
-  /** It has no privilege on the tables here, so it is probably another database's user. */
+  /** Whether it can neither read nor write the tables here. It is then probably another database's user. */
   readonly canOnlyConnect?: boolean
   /** The AccountSet in its ownership marker. */
   readonly managedBy: string | undefined
@@ -18,31 +18,34 @@ export interface User {
 export interface Sessions {
   readonly username: string
   readonly database: string | null
-  /** Null on a Unix socket, and if the admin user may not see it. */
+  /** The client's address. Null on a Unix socket, and if the admin user may not see it. */
   readonly address: string | null
   readonly count: number
-  /** None of them is running a statement or a transaction. Undefined if the admin user may not see that. */
+  /**
+   * Whether none of the sessions is running a statement or a transaction. Null if the admin user may not see that, and
+   * undefined on MySQL and MariaDB.
+   */
   readonly isIdle?: boolean | null
 }
 
 export interface Findings {
-  /** Such as "PostgreSQL 18.6". */
+  /** The server's product and version, such as "PostgreSQL 18.6". */
   readonly version: string
-  /** What is in the databases, in one line for each owner. */
+  /** What is in the databases: one line for each owner on PostgreSQL, and for each database on MySQL and MariaDB. */
   readonly contents: readonly string[]
-  /** Those that can log in to the application's databases. */
+  /** The users that can log in to the application's databases. */
   readonly users: readonly User[]
-  /** In all databases, because revoking the password terminates them all. */
+  /** The sessions in all databases of the server, because revoking a password terminates them all. */
   readonly sessions: readonly Sessions[]
-  /** It lets some clients on the network in without a password, so a wrong one may work too. */
+  /** Whether the server lets some clients on the network in without a password. A wrong one may then work too. */
   readonly trustsClients?: boolean
-  /** Undefined if the server may hide some from the admin user. */
+  /** The names of the server's databases. Undefined if the server may hide some from the admin user. */
   readonly allDatabases?: readonly string[]
   /** The names of all users and roles of the server. */
   readonly takenNames: readonly string[]
 }
 
-/** `import` cannot continue. The message is safe to show and explains what to do. */
+/** An error that stops `import`. The message is safe to show and explains what to do. */
 export class ImportError extends ExplainedError {}
 
 export const countSessions = (all: readonly Sessions[]) => all.reduce((sum, { count }) => sum + count, 0)

@@ -27,16 +27,16 @@ import { exitCodeOf, type ImportServices } from './services.ts'
 import { listOf, oneLine } from './wording.ts'
 
 export interface ImportOptions extends Choices {
-  /** Defaults to the context's namespace. */
+  /** The namespace of the AccountSet. Defaults to the context's namespace. */
   readonly namespace: string | undefined
-  /** The AccountSet's. Defaults to the database's name. */
+  /** The name of the AccountSet. Defaults to the database's name. */
   readonly name: string | undefined
   /** The folder to write. Defaults to the AccountSet's name. */
   readonly output: string | undefined
   readonly server: ServerSpec
 }
 
-/** Returns the exit code. */
+/** Runs `mintonce import`, and returns the exit code. */
 export async function runImport(command: ImportOptions, services: ImportServices): Promise<number> {
   const mistakes = findMistakes(command)
   for (const mistake of mistakes) services.printError(oneLine(inTermsOfFlags(mistake)))
@@ -53,7 +53,10 @@ export async function runImport(command: ImportOptions, services: ImportServices
   return exitCodeOf(services, run())
 }
 
-/** The flags must make an AccountSet that the API server accepts, and commands that fit on a line. */
+/**
+ * Returns the mistakes in the flags. They must make an AccountSet that the API server accepts, and commands that fit on
+ * a line.
+ */
 function findMistakes({ server, appNames, output = '' }: ImportOptions): readonly Message[] {
   const texts = [output, server.database ?? '', ...(server.additionalDatabases ?? [])]
   const object = {
@@ -79,7 +82,10 @@ interface Sources {
   readonly server: ImportServer
 }
 
-/** Returns the lines to print. */
+/**
+ * Finds the clients, plans the import and writes the folder, and returns the lines to print. If an AccountSet already
+ * manages the database, it only reports what is still unmanaged.
+ */
 async function importDatabase(
   command: ImportOptions,
   services: ImportServices,
@@ -146,12 +152,16 @@ async function importDatabase(
   return [...findings, ...describeProposal(proposal, files, steps)]
 }
 
-/** An admin user's password is never revoked, and most users that can only connect belong to other databases. */
+/**
+ * Whether the user's possible clients are worth reporting: the plan retires the user, or it is an ordinary user that
+ * can do more than connect. An admin user's password is never revoked, and most users that can only connect belong to
+ * other databases.
+ */
 const isApplicationUser = (username: string, { users }: Findings, { retirements }: Plan): boolean =>
   retirements.some((each) => each.username === username) ||
   users.some((user) => user.name === username && !user.isAdministrator && !user.canOnlyConnect)
 
-/** No command may take the path for a flag. */
+/** Returns the folder as a path that no command can mistake for a flag, by adding "./" where necessary. */
 const toPath = (folder: string): string =>
   isAbsolute(folder) || /^[\w.]/.test(folder) ? folder : `./${folder}`
 

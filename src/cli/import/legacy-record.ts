@@ -1,6 +1,6 @@
 /**
- * Version 0.5.0 did not write import.json. This derives the record from the rest of its folder. It plans only the
- * revocations listed in the README of the folder, and never guesses which user an application had.
+ * Derives the import record from a folder of version 0.5.0, which has no import.json. It plans only the revocations
+ * listed in the README of the folder, and never guesses which user an application had.
  */
 import type { Json } from '../../core/json.ts'
 import { read, type Shaped } from '../../core/shape.ts'
@@ -14,7 +14,7 @@ import type { ImportRecord, RecordedApplication } from './record.ts'
 import { distinct, listOf } from './wording.ts'
 
 export interface LegacyFolder {
-  /** Only for messages. */
+  /** The path of the folder. It is only used in messages. */
   readonly path: string
   readonly readme: string
   /** The text of accountset.yaml. Some facts are only in its comments. */
@@ -36,7 +36,7 @@ interface Move {
   readonly entry: Entry
   readonly strategy: Strategy
   readonly oldUsername: string
-  /** Undefined for an admin user. */
+  /** How the old password is revoked. Undefined for an admin user. */
   readonly retirement: Retirement | undefined
 }
 
@@ -82,13 +82,16 @@ export function deriveRecord(folder: LegacyFolder): ImportRecord {
   }
 }
 
-/** On MySQL and MariaDB, each is NAME@HOST. */
+/** Returns the admin users that the README mentions. On MySQL and MariaDB, each is NAME@HOST. */
 const listAdminUsers = ({ readme }: LegacyFolder): readonly string[] =>
   matchesIn(readme, /^- (.+?) is an administrator, so (?:no step revokes|a new user takes)/gm).map((name) =>
     name.replace(/\\(.)/g, '$1'),
   )
 
-/** New users act as the old user's own role, unless that was an admin user or acted as another role. */
+/**
+ * Matches each entry with the old user that it replaces, and throws if that is unclear. New users act as the old user's
+ * own role, unless that was an admin user or acted as another role.
+ */
 function findPostgresqlMoves(
   folder: LegacyFolder,
   { metadata, spec }: LegacySet,
@@ -173,7 +176,10 @@ function listPatched({ patches }: LegacyFolder, namespace: string, secret: strin
   })
 }
 
-/** From the connection strings that the entry's Login writes. */
+/**
+ * Returns the connections in the connection strings that the entry's Login writes. Without any, it returns one to the
+ * database `fallback`.
+ */
 function listConnections(
   { manifests }: LegacyFolder,
   { deliverTo }: Entry,

@@ -4,7 +4,10 @@ import type { AppName, ClientGroup, Request } from './plan.ts'
 import { stopFor } from './stops.ts'
 import { listOf } from './wording.ts'
 
-/** Leaves room for the endings that entries, users and Logins get. MySQL allows 32 characters. */
+/**
+ * The maximum length of a base name. MySQL allows 32 characters, and this leaves room for the suffixes that entries,
+ * users and Logins get.
+ */
 export const MAX_LABEL = 24
 
 export function toLabel(text: string, fallback: string): string {
@@ -14,7 +17,10 @@ export function toLabel(text: string, fallback: string): string {
 
 export type Namer = (wanted: string) => string
 
-/** Hands out each name once. With two users, an entry also takes NAME-a and NAME-b. */
+/**
+ * Creates a function that hands out each name once, and adds a number to a name that is taken. It also reserves NAME-a
+ * and NAME-b, which an entry with two users needs.
+ */
 export function createNamer(takenNames: Iterable<string> = []): Namer {
   const taken = new Set(takenNames)
   const formsOf = (name: string) => [name, `${name}-a`, `${name}-b`]
@@ -28,7 +34,7 @@ export function createNamer(takenNames: Iterable<string> = []): Namer {
 
 type UnnamedGroup = Pick<ClientGroup, 'namespace' | 'username' | 'clients'>
 
-/** Returns the groups of each username. */
+/** Groups the clients by namespace and user, and names each group. Returns the groups by username. */
 export function groupClients(
   clients: readonly Client[],
   request: Request,
@@ -61,7 +67,10 @@ export function groupClients(
 export const selectorOf = ({ namespace, username }: Omit<UnnamedGroup, 'clients'>): string =>
   `${namespace}/${username}`
 
-/** Names are permanent, so one that is taken stops the import instead of getting a number. */
+/**
+ * Reserves the names from `--app-name` for their groups. Names are permanent, so one that is taken stops the import
+ * instead of getting a number.
+ */
 function reserveChosenNames(
   groups: readonly UnnamedGroup[],
   appNames: readonly AppName[],
@@ -91,8 +100,9 @@ function reserveChosenNames(
 }
 
 /**
- * The workload's name. If it has other credentials too, the name also includes the user or the AccountSet, so that
- * neither this import nor another one gives two Logins the same name.
+ * Suggests a name for the client's application, based on the workload's name. If the workload has other credentials
+ * too, or a namesake that does not move, the name also includes the user or the AccountSet. That way, neither this
+ * import nor another one gives two Logins the same name.
  */
 function suggestName(client: Client, moving: readonly Client[], request: Request): string {
   const { workload, username, hasOtherCredentials } = client
@@ -106,7 +116,7 @@ function suggestName(client: Client, moving: readonly Client[], request: Request
   return hasOtherCredentials || hasNamesake ? withSuffix(workload.name, request.name) : workload.name
 }
 
-/** Shortens the name rather than lose the suffix. */
+/** Appends the end of `suffix` to the name. If the result would exceed `MAX_LABEL`, the name is shortened to make room. */
 function withSuffix(name: string, suffix: string): string {
   const ending = `-${suffix.slice(-MAX_LABEL / 2)}`
   return `${name.slice(0, MAX_LABEL - ending.length)}${ending}`

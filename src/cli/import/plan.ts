@@ -13,6 +13,7 @@ export interface Connection {
 }
 
 /**
+ * How an application moves to mintonce:
  * - `alternate`: two new PostgreSQL users take turns.
  * - `keep`: the application keeps its PostgreSQL user, which has one password.
  * - `dual-password`: it keeps its MySQL or MariaDB user, which gets a second password.
@@ -27,9 +28,9 @@ export const changesUsername = (strategy: Strategy): boolean =>
 /** What `--strategy` asks for: new users, the existing user, or no change. */
 export type StrategyChoice = 'new' | 'keep' | 'skip'
 
-/** From `--app-name`. */
+/** The name that `--app-name` gives to an application. */
 export interface AppName {
-  /** USER or NAMESPACE/USER. Undefined stands for the only application. */
+  /** Selects the application, as USER or NAMESPACE/USER. Undefined stands for the only application. */
   readonly selector: string | undefined
   readonly name: string
 }
@@ -38,7 +39,7 @@ export interface AppName {
 export interface Entry {
   readonly account: AccountSpec
   readonly comments: readonly string[]
-  /** It is only a suggestion. */
+  /** Whether the entry is only a suggestion, and is written as a comment. */
   readonly isCommentedOut?: boolean
 }
 
@@ -52,17 +53,20 @@ export interface ClientGroup {
   readonly name: string
   /** The name of its Login, and of that Login's Secret. */
   readonly login: string
-  /** The name is neither that of its workload nor one from `--app-name`. */
+  /** Whether the name is neither that of its workload nor one from `--app-name`. */
   readonly hasGeneratedName?: boolean
 }
 
 export interface Application extends ClientGroup {
   readonly strategy: Strategy
-  /** Why it does not get the usual strategy of its engine, as a clause. */
+  /**
+   * Why it does not get the usual strategy of its engine, as a clause. If `--strategy new` forces `alternate`, this is
+   * why it would otherwise keep its user.
+   */
   readonly reason?: string | undefined
   /** The edits to its clients that would allow the usual strategy, from `describeEdits`. */
   readonly remedy?: string | undefined
-  /** Its user is an admin user, whose powers it is meant to lose. */
+  /** Whether its current user is an admin user, whose powers it is meant to lose. */
   readonly dropsAdminPowers?: boolean
 }
 
@@ -82,7 +86,7 @@ export type Retirement = { readonly username: string } & (
 export interface Exclusion {
   readonly username: string
   readonly clients: readonly Client[]
-  /** One or more sentences. */
+  /** Why they stay, as one or more sentences. */
   readonly reason: string
 }
 
@@ -92,7 +96,7 @@ export interface Handover {
   readonly sql: string
   /** The user that must run it. */
   readonly runsAs: string
-  /** False if no application needs it yet. */
+  /** Whether running the SQL is one of the steps. False if no application needs it yet. */
   readonly isStep: boolean
 }
 
@@ -112,11 +116,11 @@ export interface Plan {
 }
 
 export interface Request {
-  /** The AccountSet's. */
+  /** The name of the AccountSet. */
   readonly name: string
   readonly server: ServerSpec
   readonly databases: readonly [string, ...string[]]
-  /** Without those of users that are excluded for a reason that has nothing to do with the engine. */
+  /** The clients to plan for, without those that are excluded for a reason that has nothing to do with the engine. */
   readonly clients: readonly Client[]
   readonly choiceFor: (username: string) => StrategyChoice | undefined
   readonly appNames: readonly AppName[]
@@ -139,13 +143,16 @@ export const titlesOf = ({ clients }: Pick<ClientGroup, 'clients'>): readonly st
 /** What keeps one workload from getting a new user. */
 export interface ClientObstacle {
   readonly title: string
-  /** A clause. */
+  /** Why it cannot get a new user, as a clause. */
   readonly reason: string
-  /** An imperative clause. */
+  /** The edit that removes the obstacle, as an imperative clause. */
   readonly edit: string
 }
 
-/** A client that a person moves can take a new username. */
+/**
+ * Returns an obstacle for each client that cannot take the username from a Secret. A client that must be moved manually
+ * does not count, because the person who moves it can change the username too.
+ */
 export const findFixedUsernames = ({ clients }: ClientGroup): readonly ClientObstacle[] =>
   clients
     .filter(({ changes }) => changes.fixedUsername !== undefined && changes.manual.length === 0)
@@ -155,7 +162,10 @@ export const findFixedUsernames = ({ clients }: ClientGroup): readonly ClientObs
       edit: changes.usernameEdit ?? 'take the username only from a dedicated variable, such as DB_USER',
     }))
 
-/** Sentences without the last period. They list every edit, so that the next run finds no further obstacle. */
+/**
+ * Describes the edits that remove the obstacles, as sentences without the last period. It lists every edit, so that the
+ * next run finds no further obstacle.
+ */
 export function describeEdits(obstacles: readonly ClientObstacle[]): string {
   const edits = [...Map.groupBy(obstacles, ({ title }) => title)].map(
     ([title, own]) => `In ${title}, ${own.map(({ edit }) => edit).join(', and ')}.`,
@@ -163,7 +173,10 @@ export function describeEdits(obstacles: readonly ClientObstacle[]): string {
   return `${edits.join(' ')} Then import again`
 }
 
-/** One for each distinct way in which the clients log in. `fallback` is the database of a client that names none. */
+/**
+ * Returns one connection for each distinct way in which the clients log in. `fallback` is the database of a client that
+ * names none.
+ */
 export function connectionsOf(
   { clients }: Pick<ClientGroup, 'clients'>,
   fallback: string,

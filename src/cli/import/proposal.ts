@@ -10,7 +10,7 @@ import type { ImportServices } from './services.ts'
 import { distinct, distinctBy } from './wording.ts'
 
 export interface Proposal extends Plan, Pick<Request, 'name' | 'server' | 'databases' | 'outsideAddresses'> {
-  /** The AccountSet's. */
+  /** The namespace of the AccountSet. */
   readonly namespace: string
   readonly folder: string
   readonly cluster: ImportServices['cluster']
@@ -30,7 +30,7 @@ export interface Proposal extends Plan, Pick<Request, 'name' | 'server' | 'datab
 /** The server's pod, which has psql. */
 export interface ServerPod {
   readonly namespace: string
-  /** For `kubectl exec`, such as `svc/NAME`. */
+  /** The target for `kubectl exec`, such as `svc/NAME`. */
   readonly resource: string
   /** The server's port in that pod. */
   readonly port: number

@@ -13,7 +13,10 @@ import { type Connection, changesUsername, type Retirement, STRATEGIES, type Str
 export const RECORD_FILE = 'import.json'
 const FORMAT_VERSION = 1
 
-/** `verify` prints these, and does not fail for them. */
+/**
+ * A difference between the old and the new user that the plan intends. `verify` prints these, and does not fail for
+ * them.
+ */
 export type IntendedDifference = 'admin-powers' | 'query-cancellation'
 
 export interface RecordedApplication {
@@ -24,7 +27,7 @@ export interface RecordedApplication {
   readonly entry: string
   readonly oldUsername: string
   readonly strategy: Strategy
-  /** As KIND/NAME. */
+  /** Its workloads, each as KIND/NAME. */
   readonly workloads: readonly string[]
   readonly connections: readonly Connection[]
   readonly intendedDifferences: readonly IntendedDifference[]
@@ -38,7 +41,7 @@ export interface PasswordSource extends KeyRef {
 
 export interface RecordedUser {
   readonly username: string
-  /** Undefined for an admin user. */
+  /** How the user's old password is revoked. Undefined for an admin user. */
   readonly retirement?: Retirement | undefined
   readonly passwordSources: readonly PasswordSource[]
   /** The addresses of the sessions that belonged to no client. */
@@ -49,11 +52,17 @@ export interface ImportRecord {
   readonly accountSet: { readonly namespace: string; readonly name: string }
   readonly applications: readonly RecordedApplication[]
   readonly users: readonly RecordedUser[]
-  /** These revisions have the old password, also after an upgrade has deleted its Secret. */
+  /**
+   * The revisions of the Helm releases at the time of the import. They have the old password, also after an upgrade has
+   * deleted its Secret.
+   */
   readonly helmRevisions: readonly ReleaseRef[]
 }
 
-/** Any text in it stays on its line, and cannot control a terminal. */
+/**
+ * Returns the text of import.json. Special characters are escaped, so that any text in it stays on its line and cannot
+ * control a terminal.
+ */
 export const writeRecord = (record: ImportRecord): string =>
   `${JSON.stringify({ formatVersion: FORMAT_VERSION, ...record }, undefined, 2).replace(
     /[\u007f-\u009f\u2028-\u202e\u2066-\u2069\ufeff]/g,
@@ -87,7 +96,7 @@ const STORED = {
   helmRevisions: [{ ...NAME, storageNamespace: String, revision: Number }],
 }
 
-/** `path` is only for messages. */
+/** Parses import.json, and throws if it is damaged or from a newer version. `path` is only used in messages. */
 export function parseRecord(text: string, path: string): ImportRecord {
   const damaged = (damage: string) =>
     new ImportError(`${path} is damaged: ${damage}. Restore the file as import wrote it`)
@@ -107,7 +116,10 @@ export function parseRecord(text: string, path: string): ImportRecord {
   return record
 }
 
-/** `read` replaces a value of the wrong type or a missing list with an empty one, which would turn off a check. */
+/**
+ * Describes the first field that has the wrong type or is a missing list. `read` replaces such a value with an empty
+ * one, which would turn off a check.
+ */
 function findWrongType(json: unknown, typed: unknown, field: string): string | undefined {
   const damage = `${field} is not valid`
   if (Array.isArray(typed)) {

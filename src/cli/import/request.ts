@@ -22,7 +22,7 @@ import { stopFor } from './stops.ts'
 import { distinct, listOf } from './wording.ts'
 
 export interface Choices {
-  /** From `--strategy`. A choice without a username is for all users that have none of their own. */
+  /** The choices from `--strategy`. One without a username is for all users that have none of their own. */
   readonly strategies: readonly { readonly username: string | undefined; readonly choice: StrategyChoice }[]
   readonly appNames: readonly AppName[]
   readonly accepted: readonly string[]
@@ -55,7 +55,10 @@ export async function surveyClients(
   return { inventory, topology, clients: { ...evidence, unmatchedSessions } }
 }
 
-/** A setting such as DB_NAME, or the flag -d of some command, may mean something else. */
+/**
+ * Removes the databases that the server is known not to have from the client. A setting such as DB_NAME, or the flag -d
+ * of some command, may mean something else.
+ */
 function withoutUnknownDatabases(client: Client, { allDatabases }: Findings): Client {
   const exists = (name: string | undefined) => name !== undefined && (allDatabases?.includes(name) ?? true)
   return {
@@ -169,7 +172,10 @@ function findExclusion(
   return `The pooler in ${titleOf(pooler.workload)} has its own copy of the credentials of ${username}, so it would reject new ones. Make it look users up in the database, as PgBouncer's auth_query does, and import again.${forManagedServices}`
 }
 
-/** A Login takes over the Secret that has its name. */
+/**
+ * Returns NAMESPACE/NAME of the Logins, Secrets and referenced objects in the clients' namespaces. A new Login must
+ * avoid these names, because it takes over the Secret that has its name.
+ */
 async function findTakenLogins(
   reader: ClusterReader,
   clients: readonly Client[],

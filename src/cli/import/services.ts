@@ -15,9 +15,9 @@ export type WithServer = <T>(target: Target, work: (server: ImportServer) => Pro
 export interface ImportServices {
   readonly fetch: Fetch
   readonly mintonce: Pick<Client, 'get' | 'revoke'>
-  /** Set with `--server`. */
+  /** Checks that the mint service belongs to this cluster. Only set with `--server`. */
   readonly serverCheck?: ServerCheck | undefined
-  /** The context's. */
+  /** The namespace of the kubeconfig context. */
   readonly namespace: string
   /** Selects this cluster in the printed commands. Undefined fields are left out. */
   readonly cluster: ClusterOptions

@@ -14,7 +14,7 @@ class Problems extends ImportError {
 export const problemsIn = (error: ExplainedError): readonly ExplainedError[] =>
   error instanceof Problems ? distinctBy(error.errors, ({ message }) => message) : [error]
 
-/** Throws unless the list is empty. */
+/** Throws one error with all of the problems, unless the list is empty. */
 export function stopFor(problems: readonly Message[]): void {
   if (problems.length > 0) throw new Problems(problems)
 }

@@ -5,7 +5,7 @@ import { visible } from '../../core/text.ts'
 
 const NAMED = 4
 
-/** "a, b and c", or the first few and how many more there are. */
+/** Joins the names as "a, b and c". A long list shows the first few and how many more there are. */
 export function listOf(names: readonly string[]): string {
   if (names.length > NAMED + 1) return shortList(names, NAMED)
   return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`
@@ -18,7 +18,7 @@ export function distinctBy<T>(values: readonly T[], keyOf: (value: T) => string)
   return [...new Map(values.map((value) => [keyOf(value), value])).values()]
 }
 
-/** Text that cannot end a line or move the cursor, in a terminal or in a file's comment. */
+/** Returns the text in a form that cannot end a line or move the cursor, in a terminal or in a file's comment. */
 export const oneLine = (text: string): string =>
   visible(text).replace(/[\u2028\u2029\ufeff\ufffe\uffff]/g, '\ufffd')
 

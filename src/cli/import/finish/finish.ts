@@ -10,19 +10,22 @@ import { requireRetirable, retire } from './retire.ts'
 import { describeMissingSchedules } from './schedule.ts'
 
 export interface FinishOptions extends FolderOptions {
-  /** For the findings that go away by themselves, and again for the revocation. */
+  /** How long to wait for the findings that go away by themselves, and then again for each revocation. */
   readonly timeoutMs: number
 }
 
-/** Each round reads the whole cluster, so the pause grows. */
+/** The pause between two attempts. It grows, because each attempt reads the whole cluster. */
 const PAUSE = { firstMs: 1000, longestMs: 15_000, growth: 1.5 }
 
-/** Returns the exit code. */
+/** Runs `mintonce import finish`, and returns the exit code. */
 export function runFinish(options: FinishOptions, services: ImportServices): Promise<number> {
   const { folder, accepted, timeoutMs } = options
   const deadline = services.now() + timeoutMs
 
-  /** Undefined if it is worth another try. */
+  /**
+   * Verifies the import and, if nothing blocks it, revokes the old passwords. Returns the exit code, or undefined if it
+   * is worth another try.
+   */
   async function tryToFinish(state: State): Promise<number | undefined> {
     const assessment = await assess(state, options, services)
     const { blockers } = assessment

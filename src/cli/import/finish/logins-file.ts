@@ -47,7 +47,10 @@ export async function editLoginsFile(
   return original.includes('\r\n') ? after.replaceAll('\n', '\r\n') : after
 }
 
-/** Returns whether the file has changed. An interruption leaves either the old file or the new one. */
+/**
+ * Updates logins.yaml, and returns whether the file has changed. An interruption leaves either the old file or the new
+ * one.
+ */
 export async function updateLoginsFile(folder: string, application: ApplicationState): Promise<boolean> {
   const text = await editLoginsFile(folder, application)
   if (text === undefined) return false
@@ -67,7 +70,7 @@ export async function updateLoginsFile(folder: string, application: ApplicationS
 }
 
 async function appendLogin(text: string, folder: string, application: ApplicationState): Promise<string> {
-  // It stops with an explanation if the other file is not valid, or lacks the Login.
+  // This call throws an explanation if the final Logins file is not valid, or lacks the Login.
   await readLoginManifest(folder, application)
   const final = withUnixLineEnds(await readIfPresent(pathIn(folder, FINAL_LOGINS_FILE)))
   const [start, , end] = findLogin(final, application)?.contents?.range ?? []

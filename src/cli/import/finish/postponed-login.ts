@@ -30,7 +30,10 @@ export interface PostponedLogin {
   readonly address: string | undefined
 }
 
-/** Throws if an edit has separated the Login from the kept user, or from the Secret that the patches name. */
+/**
+ * Reads what the postponed Login will write into its Secret. Throws if an edit has separated the Login from the kept
+ * user, or from the Secret that the patches name.
+ */
 export async function readPostponedLogin(
   { folder, state: { set }, services }: FolderContext,
   application: ApplicationState,
@@ -86,7 +89,7 @@ export async function requireSafeToCreate(
     )
 }
 
-/** Creates it as `kubectl apply` would, so that later edits of the folder can also remove fields. */
+/** Creates the Login as `kubectl apply` would, so that later edits of the folder can also remove fields. */
 export async function createPostponedLogin(
   { folder, state, services }: FolderContext,
   application: ApplicationState,

@@ -14,7 +14,7 @@ import { type ApplicationState, type State, type UserState, withState } from '..
 import { oneLine } from '../wording.ts'
 import { type FolderContext, type PostponedLogin, readPostponedLogin } from './postponed-login.ts'
 
-/** Returns the exit code. */
+/** Runs `mintonce import prepare`, and returns the exit code. */
 export function runPrepare(
   { folder }: { readonly folder: string },
   services: ImportServices,
@@ -33,7 +33,10 @@ export function runPrepare(
   return exitCodeOf(services, run(), describeStop)
 }
 
-/** Returns the line to print. */
+/**
+ * Writes the user's current password into the Login's Secret, unless the Login already exists. Returns the line to
+ * print.
+ */
 async function prepare(
   context: FolderContext,
   user: UserState,
@@ -70,7 +73,7 @@ async function prepare(
   return `The Secret ${namespace}/${login} has the current password of ${user.username}.`
 }
 
-/** The keys that the Login will write. */
+/** Returns the data of the Secret, with the keys that the Login will write and the current credentials. */
 function renderData(
   state: State,
   credentials: UserCredentials,

@@ -51,7 +51,7 @@ export async function requireRetirable(user: UserState, context: FolderContext):
     })
 }
 
-/** Returns the sentences to print. */
+/** Revokes the user's old password in the way that the plan has recorded, if it can. Returns the sentences to print. */
 export async function retire(user: UserState, context: RetireContext): Promise<readonly string[]> {
   const { username, retirement, isRetired, applications } = user
   const kept = keptApplicationOf(applications)
@@ -73,7 +73,10 @@ export async function retire(user: UserState, context: RetireContext): Promise<r
   return [`${username} is locked at every host.`]
 }
 
-/** `findObstacle` returns what is still missing, or undefined. */
+/**
+ * Polls until `findObstacle` returns undefined, and throws at the deadline. `findObstacle` returns what is still
+ * missing.
+ */
 async function waitUntil(
   goal: string,
   { services, deadline }: RetireContext,

@@ -1,4 +1,4 @@
-/** An imported Login rotates only on request until its owner chooses a schedule. */
+/** Suggests a schedule after the import. An imported Login rotates only on request until its owner chooses one. */
 import { at } from '../../../core/json.ts'
 import { pathIn } from '../output/commands.ts'
 import { wrap } from '../output/layout.ts'
@@ -8,7 +8,7 @@ import type { ApplicationState } from '../verify/state.ts'
 
 const MONTHLY = 'schedule: "0 3 1 * *"'
 
-/** Returns the lines to print. */
+/** Returns the lines that suggest a schedule for each Login that has none. */
 export async function describeMissingSchedules(
   folder: string,
   applications: readonly ApplicationState[],

@@ -5,17 +5,17 @@ import type { ImportServices } from '../services.ts'
 export interface ImportStep {
   readonly title: string
   readonly language: 'sh' | 'sql' | 'yaml'
-  /** One command or statement each. Empty if only a person can do this step. */
+  /** The commands or statements, one in each item. Empty if only a person can do this step. */
   readonly lines: readonly string[]
 }
 
-/** No step, if there is no command. */
+/** Returns a step with these shell commands, or no step if there are none. */
 export const shellStep = (title: string, lines: readonly string[]): readonly ImportStep[] =>
   lines.length > 0 ? [{ title, language: 'sh', lines }] : []
 
 export const manualStep = (title: string): ImportStep => ({ title, language: 'sh', lines: [] })
 
-/** `join` would drop a leading "./". */
+/** Returns the path of a file in the folder. Unlike `join`, it keeps a leading "./". */
 export const pathIn = (folder: string, file: string): string => `${folder.replace(/\/+$/, '')}/${file}`
 
 export const command = (...words: readonly string[]): string => words.map(shellWord).join(' ')

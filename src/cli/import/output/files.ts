@@ -10,7 +10,7 @@ import { writePsqlScript } from './psql-script.ts'
 import { writeReadme } from './readme.ts'
 import { comment, fields, textOf } from './yaml.ts'
 
-/** The contents by their paths within the folder. */
+/** The contents of the files, by their paths within the folder. */
 export type Files = ReadonlyMap<string, string>
 
 export function toFiles(proposal: Proposal, steps: readonly ImportStep[]): Files {

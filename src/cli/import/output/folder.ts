@@ -5,7 +5,7 @@ import { codeOf } from '../../../core/error-code.ts'
 import { ImportError } from '../findings.ts'
 import type { Files } from './files.ts'
 
-/** If one of the files exists, it writes none. */
+/** Writes the files into the folder. If one of them exists, it throws and writes none. */
 export async function writeFolder(folder: string, files: Files): Promise<void> {
   for (const file of files.keys()) {
     const path = join(folder, file)

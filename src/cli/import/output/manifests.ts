@@ -11,7 +11,7 @@ import { listOf } from '../wording.ts'
 import { comment, fields, flow, item, textOf, under } from './yaml.ts'
 
 export const LOGINS_FILE = 'logins.yaml'
-/** The Logins as they are after `finish`. It exists if an application keeps its user. */
+/** The file with the Logins as they are after `finish`. It exists only if an application keeps its user. */
 export const FINAL_LOGINS_FILE = 'last-step/logins.yaml'
 
 const headOf = (kind: string, name: string, namespace: string): readonly string[] =>

@@ -4,7 +4,10 @@ import { shellWord } from '../../../core/text.ts'
 import type { Proposal, ServerPod } from '../proposal.ts'
 import { commandsFor } from './commands.ts'
 
-/** These would win over the variables and flags that choose the server, the database and the role. */
+/**
+ * The command that unsets the variables that would override the script's choice of the server, the database and the
+ * role.
+ */
 const UNSET = 'unset PGSERVICE PGHOSTADDR PGOPTIONS'
 
 const ASK = [
@@ -35,7 +38,10 @@ export function writePsqlScript(proposal: Proposal, user: string): string {
   ].join('\n')}\n`
 }
 
-/** In a variable, a database's name is never taken for a connection string. */
+/**
+ * Returns the lines that run psql in the server's pod. The database's name is passed in a variable, where it is never
+ * taken for a connection string.
+ */
 function inPod(kubectl: (...words: readonly string[]) => string, pod: ServerPod) {
   const psql = `${UNSET}; IFS= read -r PGPASSWORD; export PGPASSWORD; PGUSER=$1 PGDATABASE=$2 exec psql -Xw -h 127.0.0.1 -p ${pod.port}`
   return [
@@ -59,7 +65,10 @@ function onThisMachine(proposal: Proposal): readonly string[] {
   ]
 }
 
-/** `psql` finds the local port in `$port`. The subshell has its own trap, and leaves the one for the CA's file alone. */
+/**
+ * Returns the lines that run the command `psql` through a port-forward, whose local port it finds in `$port`. The
+ * subshell has its own trap, and leaves the one for the CA's file alone.
+ */
 function throughTunnel(proposal: Proposal, { service, port }: Tunnel, psql: string): readonly string[] {
   const target = ['--address=127.0.0.1', `svc/${service}`, `:${port}`]
   return [
@@ -76,7 +85,10 @@ function throughTunnel(proposal: Proposal, { service, port }: Tunnel, psql: stri
   ]
 }
 
-/** Before version 16, psql does not know the system's own CAs. */
+/**
+ * Returns the lines that set PGSSLROOTCERT to the configured CA, or else to the system's bundle. Before version 16,
+ * psql does not know the system's own CAs.
+ */
 function findCa(proposal: Proposal): readonly string[] {
   const { server, adminConnection } = proposal
   if (!adminConnection.hasCa)

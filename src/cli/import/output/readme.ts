@@ -17,7 +17,7 @@ import { flow } from './yaml.ts'
 
 const FORGOTTEN_ENTRY = 'forgotten-client'
 
-/** Names from the database must not become links, images or HTML. */
+/** Escapes the text for Markdown, because names from the database must not become links, images or HTML. */
 const asMarkdown = (text: string): string => oneLine(text).replace(/[\\`*<>[\]&]|(?<!\w)_|_(?!\w)/g, '\\$&')
 
 const paragraph = (text: string): readonly string[] => [asMarkdown(text), '']
@@ -64,7 +64,10 @@ export function writeReadme(proposal: Proposal, steps: readonly ImportStep[]): s
   ].join('\n')
 }
 
-/** The patches were written for the release as it was, so the values must be undone first. */
+/**
+ * Returns the README lines on switching from values to the post-renderer. The patches were written for the release as
+ * it was, so the values must be undone first.
+ */
 function describeFallback(proposal: Proposal, deployment: Deployment): readonly string[] {
   if (deployment.by !== 'helm' || !deployment.values || deployment.patches.length === 0) return []
   const start = `If the last step stops because a workload of ${releaseTitleOf(deployment)} still has the old password, replace the new values with the post-renderer`

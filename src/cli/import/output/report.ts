@@ -17,7 +17,7 @@ import { describeLeftOut, describeStrategies, PROTECTION_ADVICE } from './explan
 import type { Files } from './files.ts'
 import { bullets, section, wrap } from './layout.ts'
 
-/** As in `status.otherUsers`. */
+/** The maximum number of users in the table, as in `status.otherUsers`. */
 const MAX_USERS = 20
 
 export interface Clients extends Evidence {
@@ -58,7 +58,7 @@ function describeUses(
   { users }: Findings,
   { clients, unmatchedSessions }: Clients,
 ): readonly string[] {
-  // Of several MySQL users with one name, pods are not the one at the server's own host.
+  // If several MySQL accounts have the same name, the pods do not use the one at localhost.
   const isLocalTwin =
     user.account.endsWith('@localhost') && users.some((other) => other !== user && other.name === user.name)
   if (isLocalTwin) return []
@@ -78,7 +78,7 @@ function describeUses(
 const hasPlace = (redirections: readonly Redirection[], type: Redirection['place']['type']): boolean =>
   redirections.some(({ place }) => place.type === type)
 
-/** What the search for applications has left open. */
+/** Returns warnings about what the search for applications has left open. */
 export function describeDoubts(
   plan: Plan,
   request: Request,
@@ -160,7 +160,7 @@ export interface Managed {
   readonly oldPasswords: readonly { readonly credential: string; readonly username: string }[]
 }
 
-/** For a database that has an AccountSet already. */
+/** Returns the report for a database that already has an AccountSet. It lists what is still unmanaged. */
 export function describeUnmanaged(
   { set, oldPasswords }: Managed,
   found: Findings,

@@ -52,9 +52,9 @@ export function toSteps(proposal: Proposal): readonly ImportStep[] {
 function create(proposal: Proposal): readonly ImportStep[] {
   const { name, namespace, folder, applications } = proposal
   const { kubectl } = commandsFor(proposal)
-  // The Login of a kept user would replace its password at once, so `finish` creates it.
   const waitFor = (namespace: string, resource: string, timeout: string) =>
     kubectl('-n', namespace, 'wait', '--for=condition=Ready', `--timeout=${timeout}`, resource)
+  // The Login of a kept user would replace its password at once, so `finish` creates it.
   const withLogin = applications.filter(({ strategy }) => strategy !== 'keep')
   const what = withLogin.length > 0 ? 'the users and their Logins' : 'the AccountSet'
   return shellStep(

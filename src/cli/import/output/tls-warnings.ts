@@ -15,7 +15,10 @@ import { LOGINS_FILE } from './manifests.ts'
 
 const CA_FILE = `/etc/database/${CA_KEY}`
 
-/** `operatorHasCa` is true if the operator has a CA, which the clients get by default. */
+/**
+ * Returns a warning for each generated key that lacks TLS settings. `operatorHasCa` is true if the operator has a CA,
+ * which the clients get by default.
+ */
 export function warnOfKeysWithoutTls(
   applications: readonly DeployedApplication[],
   { clientTLS, tls }: ServerSpec,
@@ -43,7 +46,10 @@ export function warnOfKeysWithoutTls(
   )
 }
 
-/** In the mode `require`, and in other syntaxes, the options depend on the library. */
+/**
+ * Describes the TLS options to set in a key. They are spelled out only for a PostgreSQL URI in a mode that checks the
+ * certificate, because they otherwise depend on the library.
+ */
 function describeOptions(template: string, mode: string, hasCa: boolean): string {
   if (!checksCertificate(mode) || !POSTGRESQL_URI.test(template)) return 'the TLS options of your library'
   return `the options sslmode=${mode}&sslrootcert=${hasCa ? CA_FILE : "FILE, where FILE is the image's CA bundle,"}`
@@ -61,7 +67,10 @@ function isConfiguredElsewhere({ clients }: DeployedApplication, template: strin
   return clients.every(({ workload }) => workload.containers.some(setsTls))
 }
 
-/** A connection string is not a setting for other connections, and may be the very one that turns TLS off. */
+/**
+ * Whether a variable or a command line of the container configures TLS. A connection string that lacks TLS does not
+ * count: it is not a setting for other connections, and may be the very one that turns TLS off.
+ */
 const setsTls = ({ inputs }: Container): boolean =>
   inputs.some((input) => {
     if (input.type === 'file') return false

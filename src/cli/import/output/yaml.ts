@@ -6,7 +6,7 @@ const PLAIN = /^(?!(y|n|yes|no|on|off|true|false|null)$)([a-z][-\w./]*|\d+h)$/i
 
 const escapeUnit = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`
 
-/** A value on one line. */
+/** Formats a value on one line. */
 export function flow(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(flow).join(', ')}]`
   if (typeof value === 'object' && value !== null) return `{ ${fields(value).join(', ')} }`
@@ -17,7 +17,7 @@ export function flow(value: unknown): string {
   )
 }
 
-/** One line for each field. */
+/** Formats the object with one line for each field. */
 export const fields = (object: object): readonly string[] =>
   Object.entries(object).map(([key, value]) => `${flow(key)}: ${flow(value)}`)
 
@@ -25,7 +25,7 @@ export const comment = (text: string): string => `# ${oneLine(text)}`
 
 const indent = (lines: readonly string[]): readonly string[] => lines.map((line) => `  ${line}`)
 
-/** An item of a list. */
+/** Formats the lines as an item of a list. */
 export const item = (lines: readonly string[]): readonly string[] =>
   lines.map((line, index) => `${index === 0 ? '-' : ' '} ${line}`)
 
