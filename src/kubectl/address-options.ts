@@ -4,7 +4,10 @@ import type { TlsWithFile } from '../core/tls-options.ts'
 
 export type Environment = Readonly<Record<string, string | undefined>>
 
-/** Options that name a key or a file to write are left out: the author of an address must not choose those for the user. */
+/**
+ * The libpq environment variable for each address option that is passed on. Options that name a key or a file to write
+ * are left out, because the author of an address must not choose those for the user.
+ */
 export const LIBPQ_VARIABLES: ReadonlyMap<string, string> = new Map([
   ['application_name', 'PGAPPNAME'],
   ['channel_binding', 'PGCHANNELBINDING'],
@@ -15,13 +18,16 @@ export const LIBPQ_VARIABLES: ReadonlyMap<string, string> = new Map([
   ['target_session_attrs', 'PGTARGETSESSIONATTRS'],
 ])
 
-/** The certificate does not name a tunnel, so a client that verifies the host it connects to can verify only the CA. */
+/**
+ * Lowers `verify-full` to `verify-ca` for a connection through a tunnel. The certificate does not name a tunnel, so a
+ * client that verifies the host it connects to can verify only the CA.
+ */
 export const throughTunnel = (tls: TlsWithFile | undefined): TlsWithFile | undefined =>
   tls?.mode === 'verify-full' ? { ...tls, mode: 'verify-ca' } : tls
 
 /**
- * Adds the options to `env`. Its own variables win over the address, and the address wins over `tls`. `dropped` names the
- * options that have no variable.
+ * Adds the address options and the TLS settings to `env`. Variables that are already set take precedence over the
+ * address, and the address over `tls`. `dropped` names the options that have no variable.
  */
 export function withAddressOptions(
   env: Environment,

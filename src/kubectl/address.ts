@@ -1,4 +1,4 @@
-/** What the plugins do with an account's address and tunnel. */
+/** Finds an account's address and the route of the tunnel that leads to it. */
 import { lookup } from 'node:dns/promises'
 import type { Issued } from '../client/client.ts'
 import { own } from '../core/json.ts'
@@ -13,7 +13,10 @@ import { BASE_URL, type Kubectl } from './kubectl.ts'
 /** How to reach the server of an account. Both a Credential spec and a mint response have these fields. */
 export type Location = Pick<Issued['status'], 'address' | 'tls' | 'tunnel'>
 
-/** A dry run shows the location to everyone who may mint. Throws a KubectlError if minting would fail. */
+/**
+ * Gets the location from a dry run, which shows it to everyone who may mint. Throws a KubectlError if minting would
+ * fail.
+ */
 export async function askForLocation(
   { force, parallel, expirationSeconds, timeoutMs }: Issue,
   calls: Calls,
@@ -23,7 +26,10 @@ export async function askForLocation(
   return trial.value.status
 }
 
-/** The route through the account's tunnel, or else to the Service in its address. `namespace` is the Credential's. */
+/**
+ * Returns the route through the account's tunnel, or else to the Service in its address. Returns undefined to connect
+ * directly. `namespace` is that of the Credential.
+ */
 export async function findRoute(
   { address, tunnel }: Location,
   namespace: string,
@@ -59,7 +65,7 @@ async function mayLeadToPods(
   return response.ok && own(own(await response.json(), 'spec'), 'type') !== 'ExternalName'
 }
 
-/** The name of a Service or a workload, or of one pod of a StatefulSet with that name. */
+/** Whether the target of a tunnel has the name `service`, or is a pod of a StatefulSet with that name. */
 function isNamedAfter({ resource }: Forward, service: string): boolean {
   const name = resource.split('/').at(-1) ?? ''
   return name === service || name.replace(/-\d+$/, '') === service

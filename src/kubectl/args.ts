@@ -14,7 +14,7 @@ export interface Args {
   readonly startsWithDashes: boolean
 }
 
-/** Returns the message of a usage error as a string. */
+/** Parses the arguments of a plugin. For a usage error, it returns the message as a string. */
 export function readArgs(verb: PluginVerb, args: readonly string[]): Args | string {
   const flags = flagsOf(verb)
   const options = Object.fromEntries(
@@ -57,7 +57,10 @@ function missingValue(flags: readonly Flag[], message: string): string | undefin
 
 export const oneOf = (texts: readonly string[]): string => texts.join(', ').replace(/, (?=[^,]*$)/, ' or ')
 
-/** kubectl accepts `-n=ns` for `-n ns`, `--flag=true`, `--flag=false` and optional values; `parseArgs` does not. */
+/**
+ * Rewrites the forms that kubectl accepts but `parseArgs` does not: `-n=ns`, `--flag=true`, `--flag=false` and a flag
+ * without its optional value.
+ */
 function normalise(flags: readonly Flag[], args: readonly string[]): string[] {
   const end = args.includes('--') ? args.indexOf('--') : args.length
   const given = args.slice(0, end).flatMap((arg, index, all) => {

@@ -19,14 +19,14 @@ interface Context {
   readonly say: (line: string) => void
   readonly before: Credential | undefined
   readonly route: Route | undefined
-  /** Its reason is the name of the process's signal. */
+  /** Aborts when the process receives a signal. The abort reason is the name of that signal. */
   readonly signal: AbortSignal
 }
 
-/** For an engine or a replica that does not report when it has applied a password. */
+/** How long to pause for an engine or a replica that does not report when it has applied a password. */
 const BLIND_PAUSE_MS = 2000
 
-/** Returns an exit code if the command must not run. */
+/** Waits until the password is applied, unless waiting is turned off. Returns an exit code if the command must not run. */
 export async function awaitPassword(minted: Obtained, context: Context): Promise<number | undefined> {
   const { command, calls, say, before, signal } = context
   const { waitMs } = command

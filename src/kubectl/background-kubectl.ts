@@ -1,7 +1,10 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { kubectlEnv } from './run-kubectl.ts'
 
-/** When standard input closes, this removes the folder in `$1`, if there is one, and terminates the kubectl process group. */
+/**
+ * A shell script that runs kubectl. When standard input closes, it removes the folder in `$1`, if there is one, and
+ * terminates the kubectl process group.
+ */
 const SUPERVISOR_SCRIPT =
   'exec 3<&0; (read _ <&3; [ -z "$1" ] || rm -rf "$1"; kill -TERM -$$) >&- 2>&- & shift; exec kubectl "$@" </dev/null'
 

@@ -36,10 +36,10 @@ export type Calls = ReturnType<typeof createCalls>
 const PAGE = 500
 const DRY_RUN_ATTEMPTS = 3
 
-/** The server warns that revoking a team name affects only the caller's password. */
+/** Whether this is the server's warning that revoking a team name affects only the caller's password. */
 export const isTeamNotice = (warning: string): boolean => warning.includes(REVOKE_EVERYONE)
 
-/** The calls for one credential. A failure comes with its exit code and message. */
+/** Creates the API calls for one Credential and its namespace. Each failure includes its exit code and message. */
 export function createCalls(attempt: Attempt, mintService: Transport, say: (line: string) => void) {
   const { group, namespace, name } = attempt
   const address = { namespace, name }
@@ -102,7 +102,7 @@ export function createCalls(attempt: Attempt, mintService: Transport, say: (line
       // The default hint applies only to minting and revoking.
       return read.ok || read.code !== EXIT.forbidden ? read : { ...read, lines: read.lines.slice(0, 1) }
     },
-    /** All pages of the credential's namespace, or of the cluster. */
+    /** Lists the Credentials of the namespace, or of all namespaces, and reads every page. */
     async list(allNamespaces: boolean, limitMs: number | undefined): Promise<Called<readonly Credential[]>> {
       const apiVersion = `${group}/v1alpha1`
       const url = `${BASE_URL}/apis/${apiVersion}${allNamespaces ? '' : `/namespaces/${namespace}`}/credentials`

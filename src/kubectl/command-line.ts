@@ -21,21 +21,24 @@ export interface Issue {
   readonly verb: PluginVerb
   readonly name: string
   readonly target: KubectlScope
-  /** Undefined without `-o`. */
+  /** Formats the response. Undefined unless `-o` or `--to-file` selects a format. */
   readonly render: ((issued: Issued) => string) | undefined
-  /** `-o uri` without `--template`: `render` needs the account's address first. */
+  /** Whether the account's address must be fetched before minting, which is the case for `-o uri` without `--template`. */
   readonly needsAddress: boolean
   readonly preconditions: Preconditions
   readonly dryRun: boolean
   readonly force: boolean
   readonly parallel: boolean
   readonly reason: string | undefined
-  /** Undefined means no timeout. */
+  /** The value of `--request-timeout`. Undefined means no timeout. */
   readonly timeoutMs: number | undefined
-  /** Undefined means not to wait for the engine. */
+  /** How long to wait for the engine to apply the change. Undefined means not to wait. */
   readonly waitMs: number | undefined
   readonly expirationSeconds: number | undefined
-  /** At most one of these three is set. Without them, the password goes to standard output. */
+  /**
+   * Where the password goes: to a file, a Secret, or a command or `--hold`. At most one of these three fields is set.
+   * Without them, the password goes to standard output.
+   */
   readonly toFile: string | undefined
   readonly toSecret: string | undefined
   readonly run: Run | undefined
@@ -51,7 +54,7 @@ export interface RevokeAll extends Pick<Issue, 'target' | 'dryRun' | 'reason' | 
 /** `kubectl mint` without a name. */
 export interface Unnamed extends Pick<Issue, 'target' | 'timeoutMs'> {
   readonly is: 'unnamed'
-  /** Its flags ask for a password, so the name was left out by mistake. */
+  /** Whether a flag that does not apply to listing was given, which suggests that the name was left out by mistake. */
   readonly needsName: boolean
   readonly allNamespaces: boolean
 }
@@ -60,10 +63,10 @@ export type Subject = { readonly person: string } | { readonly team: string }
 
 /** The command after `--`, or `--hold`, and its flags. */
 export interface Run {
-  /** Empty with `--hold`. */
+  /** The program and its arguments. Empty with `--hold`. */
   readonly argv: readonly string[]
   readonly hold: boolean
-  /** It replaces the local port of the tunnel. */
+  /** The value of `--local-port`, which sets the local port of the tunnel. */
   readonly localPort: number | undefined
   readonly prefix: string
   readonly forward: Forward | undefined
@@ -144,7 +147,10 @@ function toCommand(verb: PluginVerb, given: Args): Issue | RevokeAll | Unnamed {
   }
 }
 
-/** Reads the target from an unfinished command line, for completion. Undefined if it needs no further name. */
+/**
+ * Reads the target from an unfinished command line, for completion. Returns undefined if the line cannot be parsed, or
+ * already has a name or `--person`.
+ */
 export function targetSoFar(verb: PluginVerb, args: readonly string[]): KubectlScope | undefined {
   const given = readArgs(verb, args)
   if (typeof given === 'string' || given.positionals.length > 0 || given.values.has('person'))
@@ -176,14 +182,14 @@ const targetIn = (values: Values): KubectlScope => ({
 const FORWARD = /^((?:[a-z.]+\/)?[a-z0-9][a-z0-9.-]*):(?:(\d*):)?([a-z0-9][a-z0-9-]*)$/
 const HIGHEST_PORT = 65_535
 
-/** Undefined for a missing or invalid value. */
+/** Parses the value of `--forward`. Returns undefined if it is missing or invalid. */
 function parseForward(text = ''): Forward | undefined {
   const [, resource, local = '', port] = FORWARD.exec(text) ?? []
   const localPort = Number(local)
   return resource && port && localPort <= HIGHEST_PORT ? { text, resource, localPort, port } : undefined
 }
 
-/** Undefined for a missing or invalid value. */
+/** Parses a port number from 1 to 65535. Returns undefined if it is missing or invalid. */
 function parsePort(text = ''): number | undefined {
   return /^[1-9]\d*$/.test(text) && Number(text) <= HIGHEST_PORT ? Number(text) : undefined
 }
@@ -196,7 +202,7 @@ const isDryRun = (values: Values): boolean => last(values, 'dry-run') === 'serve
 /** The longest delay that `setTimeout` supports, about 24 days. */
 const LONGEST_MS = 2 ** 31 - 1
 
-/** Undefined for zero or a missing flag, `NaN` for an invalid duration. */
+/** Returns the duration of a flag in milliseconds: undefined for zero or a missing flag, and `NaN` for an invalid value. */
 function durationIn(values: Values, flag: string): number | undefined {
   const milliseconds = parseDuration(last(values, flag) ?? '0')
   return milliseconds === 0 ? undefined : Math.min(Math.ceil(milliseconds), LONGEST_MS)
@@ -254,7 +260,7 @@ function wrongAllNamespaces(verb: PluginVerb, { values, positionals }: Args): st
 
 function wrongSelection({ values, positionals }: Args): string | undefined {
   const people = values.get('person') ?? []
-  // The last value would win, and the other passwords would keep working.
+  // Only the last --id would be used, and the other passwords would keep working.
   if (new Set(values.get('id')).size > 1) return 'one --id at a time'
   if (people.length === 0 && !values.has('everyone')) return undefined
   if (people.length > 1) return 'one --person at a time'
@@ -270,7 +276,7 @@ function wrongSelection({ values, positionals }: Args): string | undefined {
 function wrongName(verb: PluginVerb, { values, positionals, startsWithDashes }: Args): string | undefined {
   const [name, another] = positionals
   if (name === undefined) return 'a credential is missing: give its name, such as orders.web'
-  // The extra word may belong to that command, which can hold a secret.
+  // Do not quote the extra word. It may be part of the token command, which can hold a secret.
   if (another !== undefined && values.has('token-command'))
     return 'too many arguments: give one credential, and put the command of --token-command in quotes'
   if (another !== undefined) {
@@ -336,7 +342,10 @@ function wrongOutput({ values, argv }: Args): string | undefined {
   return format?.check?.(format.flag && last(values, format.flag.name))
 }
 
-/** These values become HTTP headers, which cannot carry control characters. */
+/**
+ * Returns a usage error if an impersonation flag is given without `--as`, or has a control character. The values become
+ * HTTP headers, which cannot carry control characters.
+ */
 function wrongImpersonation(values: Values): string | undefined {
   const flags = ['as', 'as-group', 'as-uid', 'as-user-extra']
   const broken = flags.find((name) => values.get(name)?.some((text) => /\p{Cc}/u.test(text)))

@@ -13,7 +13,7 @@ import { askForPermissions } from './mintable/permissions.ts'
 /** Values of cobra's ShellCompDirective (github.com/spf13/cobra/completions.go). */
 const DEFAULT = 0
 const NO_FILES = 4
-/** bash and zsh show a line with this prefix as a hint. kubectl drops it for other shells. */
+/** The prefix of a line that bash and zsh show as a hint. kubectl drops such a line for other shells. */
 const ACTIVE_HELP = '_activeHelp_ '
 
 export interface Completing {
@@ -72,7 +72,7 @@ function offer(start: string, lines: readonly string[], hint?: string): string {
 
 interface Names {
   readonly credentials: readonly Credential[]
-  /** For a caller without permission to list: the names in their Roles. */
+  /** The names that the caller's Roles allow. They are looked up only if the caller may not list Credentials. */
   readonly allowedNames: readonly string[]
   readonly hasTimedOut: boolean
 }

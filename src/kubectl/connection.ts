@@ -24,20 +24,26 @@ export interface Connection {
   readonly namespace: string
   /** Carries the calls for Credentials. */
   readonly mintService: Pick<Kubectl, 'fetch' | 'watch' | 'server' | 'isUnattended'>
-  /** With `--server`, the kubeconfig is read only at the first request. */
+  /** Carries all other requests. With `--server`, the cluster is opened only when it is first needed. */
   readonly cluster: ClusterTransport
-  /** False if `--server` is used on a machine without a kubeconfig. */
+  /** Whether a cluster is configured. False if `--server` is used on a machine without a kubeconfig. */
   readonly hasCluster: boolean
-  /** Undefined behind an APIService. */
+  /** The client for the URL of `--server`. Undefined behind an APIService. */
   readonly server: Server | undefined
-  /** Set if flags name a cluster, although the calls go to a server that may belong to another one. */
+  /**
+   * The check of a cluster that flags name. It is set only if the calls go to a server that may belong to another
+   * cluster.
+   */
   readonly namedCluster: NamedCluster | undefined
-  /** After a failure, explains an installation without an APIService. `words` is the command line. */
+  /**
+   * Returns advice to print after a failure, if the installation appears to have no APIService. `words` is the command
+   * line.
+   */
   readonly advise: (words: readonly string[]) => Promise<readonly string[]>
   readonly close: () => void
 }
 
-/** The options or the environment are invalid. */
+/** A usage error: the options, the environment or the namespace in the kubeconfig are invalid. */
 export class Misuse extends KubectlError {
   readonly problem: string
 
@@ -48,11 +54,14 @@ export class Misuse extends KubectlError {
 }
 
 interface Process extends Pick<Io, 'env' | 'open' | 'say'> {
-  /** A token command may not use the terminal. */
+  /** Forbids a token command to use the terminal. */
   readonly isUnattended?: true
 }
 
-/** Sends nothing to the mint service. Throws a KubectlError. See `Io.open` for `needsProxy`. */
+/**
+ * Prepares the connection without sending anything to the mint service. Throws a KubectlError if that fails. See
+ * `Io.open` for `needsProxy`.
+ */
 export async function openConnection(
   target: KubectlScope,
   io: Process,
@@ -100,7 +109,7 @@ async function connectDirectly(
   const hasCluster = findKubeconfigFiles(flagValues(flags, 'kubeconfig').at(-1), env).length > 0
   const findNamespace = () => (hasCluster ? readContextNamespace(open(flags)) : readPodNamespace(env))
   const namespace = checkNamespace(target.namespace ?? (await findNamespace()) ?? 'default')
-  // Node's HTTP code is slow to load, and kubectl does not need it.
+  // Node's HTTP code is slow to load, so import it only when --server is used.
   const { connectToServer } = await import('./server/connect.ts')
   const server = await connectToServer(options, {
     env,
@@ -131,7 +140,10 @@ async function connectDirectly(
   }
 }
 
-/** All tunnels then share one `kubectl proxy`, and one run of a credential plugin. */
+/**
+ * Wraps `open` so that each set of flags is opened only once. All tunnels then share one `kubectl proxy` and one run of
+ * a credential plugin.
+ */
 function openOnce(open: Io['open']): Io['open'] {
   const opened = new Map<string, Promise<Kubectl>>()
   return (flags, needsProxy) => {

@@ -39,7 +39,10 @@ export async function openDirect(flags: readonly string[], mayPrompt: boolean): 
   }
 }
 
-/** Only kubectl knows how to match kuberc's allowlist, so any restriction forbids every credential plugin here. */
+/**
+ * Throws a KubectlError if kuberc restricts credential plugins or cannot be read. Only kubectl knows how to match
+ * kuberc's allowlist, so any restriction forbids every credential plugin here.
+ */
 async function checkPluginPolicy(): Promise<void> {
   const { KUBERC, KUBECTL_KUBERC } = process.env
   if (KUBERC === 'off' || KUBECTL_KUBERC === 'false') return

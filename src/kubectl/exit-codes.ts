@@ -50,15 +50,21 @@ export const EXIT_MEANINGS: readonly (readonly [ExitCode, string])[] = [
   ],
 ]
 
-/** For calls that are safe to repeat. Ctrl-C also stops a running kubectl, which results in one of the last two codes. */
+/**
+ * The failures that are worth retrying if the call is safe to repeat. Ctrl-C also stops a running kubectl, which
+ * results in one of the last two codes.
+ */
 export const WORTH_RETRYING: readonly ExitCode[] = [EXIT.conflict, EXIT.unknown, EXIT.unavailable]
 
 export const SIGNALS = ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGTERM'] as const
 
-/** As a shell reports a signal. */
+/** Returns the exit code that a shell reports for a signal: 128 plus its number. */
 export const signalExitCode = (signal: NodeJS.Signals): number => 128 + constants.signals[signal]
 
-/** kubectl received no response, or a check failed before minting. The message is ready to print. */
+/**
+ * A failure with its exit code and a message that is ready to print, for example if kubectl received no response or a
+ * check failed before minting.
+ */
 export class KubectlError extends Error {
   readonly exitCode: ExitCode
 
@@ -70,7 +76,7 @@ export class KubectlError extends Error {
 
 export interface Exit {
   readonly code: ExitCode
-  /** For standard error. Of a response, only a Status message is ever quoted. */
+  /** The lines for standard error. The only part of a response body that they quote is a Status message. */
   readonly lines: readonly string[]
 }
 
@@ -80,9 +86,9 @@ export interface Attempt {
   readonly namespace: string
   readonly group: string
   readonly dryRun: boolean
-  /** Undefined behind an APIService. */
+  /** The options of `--server`. Undefined behind an APIService. */
   readonly server?: ServerOptions | undefined
-  /** What the command line names. */
+  /** The namespace as given on the command line. The field is absent if the user did not type the Credential's name. */
   readonly target?: { readonly namespace: string | undefined }
 }
 
@@ -125,7 +131,7 @@ function unsentExitCode({ code = '' }: Silence): ExitCode {
   return isUntrusted(code) || /^(EPROTO$|ERR_SSL_)/.test(code) ? EXIT.failed : EXIT.unavailable
 }
 
-/** Only for responses that prove that nothing was stored. */
+/** The exit code for each HTTP status. It applies only to responses that prove that nothing was stored. */
 export const BY_STATUS: Readonly<Record<number, ExitCode>> = {
   401: EXIT.forbidden,
   403: EXIT.forbidden,
@@ -137,7 +143,7 @@ export const BY_STATUS: Readonly<Record<number, ExitCode>> = {
   504: EXIT.unavailable,
 }
 
-/** Follows kubectl's wording. */
+/** Formats a failure as an error message, in the style of kubectl. */
 function messageOf(failure: ClientFailure, { group }: Attempt): string {
   switch (failure.kind) {
     case 'status':
@@ -188,14 +194,20 @@ function hintFor(failure: ClientFailure, attempt: Attempt): string | undefined {
   return failure.code === 404 ? adviseOnName(attempt).join('\n') || undefined : undefined
 }
 
-/** The server's message names the permission. A role that has it would also allow far more than most callers need. */
+/**
+ * Advises the caller to send the error, which names the missing permission, to an administrator. It suggests no role,
+ * because a role with that permission would allow far more than most callers need.
+ */
 function askForPermission({ server }: Attempt): string {
   const advice = 'If you need this permission or had it before, send an administrator this error'
   // With --server, kubectl would print the user of the kubeconfig, who is not the caller.
   return server ? `${advice}.` : `${advice} and the output of "kubectl auth whoami".`
 }
 
-/** A wrong name or namespace looks like a missing permission to a member of a team, and like a missing account to others. */
+/**
+ * Explains how to find the right name and namespace. A wrong one looks like a missing permission to a member of a team,
+ * and like a missing account to others.
+ */
 function adviseOnName({ namespace, target }: Attempt): readonly string[] {
   // The caller did not type this name.
   if (!target) return []

@@ -7,7 +7,10 @@ import type { Tunnel } from './tunnel/tunnel.ts'
 
 const CLOCK_CHECK_MS = 5000
 const MAX_NOTICE_MS = 5 * 60_000
-/** Less than half, so that a command that follows the notice mints a password instead of borrowing this one. */
+/**
+ * The largest share of the TTL that may remain when the notice appears. It is less than half, so that a command that
+ * starts after the notice mints a password instead of borrowing this one.
+ */
 const NOTICE_SHARE_OF_TTL = 1 / 3
 
 interface ExpiryListeners {
@@ -16,9 +19,10 @@ interface ExpiryListeners {
 }
 
 /**
- * Calls each listener at most once, and returns a function that stops watching. It polls the clock, because
- * timers are suspended while a laptop sleeps. A client may reconnect or give up before the next poll, so those events
- * trigger a check too. The timer also keeps `--hold` alive if there is no tunnel.
+ * Watches for the expiry of a password, calls each listener at most once, and returns a function that stops watching.
+ * It polls the clock, because timers are suspended while a laptop sleeps. A client may reconnect or give up before the
+ * next poll, so a new connection and the stop function trigger a check too. The timer also keeps `--hold` alive if
+ * there is no tunnel.
  */
 export function watchExpiry(
   { status: { issuedAt, expiresAt }, borrowed }: Obtained,

@@ -1,6 +1,7 @@
 /**
- * Flux's kustomize-controller takes over the fields of every manager whose name starts with `kubectl`, and then removes
- * those that are not in Git. In a Secret that Flux also applies, that would remove the only copy of the password.
+ * Gives the keys that `--to-secret` writes their own field manager. Flux's kustomize-controller takes over the fields
+ * of every manager whose name starts with `kubectl`, and then removes those that are not in Git. In a Secret that Flux
+ * also applies, that would remove the only copy of the password.
  */
 import { isObject, type Json, own } from '../core/json.ts'
 
@@ -22,8 +23,9 @@ const OURS = {
 }
 
 /**
- * An update takes over only the fields that it changes. The username stays the same, so it would still belong to the
- * kubectl that wrote it, or to an earlier version of this plugin. This moves both keys to our manager.
+ * Returns `managedFields` with the username and password keys moved from kubectl's managers to ours. An update takes
+ * over only the fields that it changes, so an unchanged username would still belong to the kubectl that wrote it, or to
+ * an earlier version of this plugin.
  */
 export function claimKeys(entries: readonly ManagedFields[] = []): readonly ManagedFields[] {
   const others = entries.filter(({ manager }) => manager !== FIELD_MANAGER)

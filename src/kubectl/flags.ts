@@ -11,7 +11,7 @@ export interface Flag {
   readonly value?: string
   /** The allowed values. */
   readonly values?: readonly string[]
-  /** Makes the value optional. It must then follow a `=`. */
+  /** The value to use if the flag is given without one. An explicit value must then follow a `=`. */
   readonly implied?: string
   readonly isFile?: true
   readonly help: string
@@ -29,7 +29,7 @@ function outputFlags(verb: PluginVerb): readonly Flag[] {
   ]
 }
 
-/** Passed on to kubectl unchanged. */
+/** The flags that are passed on to kubectl unchanged. */
 export const KUBECTL_FLAGS: readonly Flag[] = [
   { name: 'context', value: 'NAME', help: 'name of the kubeconfig context to use' },
   {
@@ -50,7 +50,7 @@ export const KUBECTL_FLAGS: readonly Flag[] = [
   },
 ]
 
-/** For a mint service without an APIService. Unlike the `--server` of kubectl, this is not the Kubernetes API. */
+/** The flags for calling a mint service that has no APIService. Unlike in kubectl, `--server` is not the Kubernetes API. */
 export const SERVER_FLAGS: readonly Flag[] = [
   { name: 'server', value: 'URL', help: SERVER_HELP.url },
   { name: 'token-file', value: 'PATH', isFile: true, help: SERVER_HELP.tokenFile },
@@ -149,7 +149,7 @@ const revokeFlags: readonly Flag[] = [
   { name: 'everyone', help: 'revoke the passwords of all members of the team NAME, not only your own' },
 ]
 
-/** In the order of the help. */
+/** Returns the flags of a plugin, in the order of its help. */
 export const flagsOf = (verb: PluginVerb): readonly Flag[] => [
   ...outputFlags(verb),
   ...(verb === 'mint' ? mintFlags : revokeFlags),

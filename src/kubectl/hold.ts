@@ -19,13 +19,16 @@ interface Holding extends Pick<Io, 'print' | 'say'> {
   readonly read: () => Promise<Called<Credential>>
   /** Whether the password is revoked afterwards. */
   readonly revokes: boolean
-  /** Its reason is the name of the process's signal. */
+  /** Aborts when the process receives a signal. The abort reason is the name of that signal. */
   readonly signal: AbortSignal
 }
 
 export const FOR_A_NEW_ONE = 'For a new one, press Ctrl-C and run this command again.'
 
-/** A graphical client hides the warning of its password command, so the terminal of `--hold` repeats it. */
+/**
+ * The warning for a team member who has replaced their own password during `--hold`. A graphical client hides the
+ * warning of its password command, so the terminal of `--hold` repeats it.
+ */
 const BORROW_INSTEAD =
   'warning: if your client runs "kubectl mint" with "-o password", Ctrl-C will not revoke that password. Use "-- printenv DB_PASSWORD" instead, which borrows the password of --hold'
 
@@ -48,7 +51,7 @@ export async function holdCredentials({ status }: Issued, holding: Holding): Pro
   }
 }
 
-/** In the order of the fields in a typical connection dialog. */
+/** Formats the connection details, one per line, in the order of the fields in a typical connection dialog. */
 function renderCredentials(
   status: Issued['status'],
   tunnel: Holding['tunnel'],
@@ -104,7 +107,10 @@ function checkAtConnections(status: Issued['status'], { tunnel, read, say, signa
   })
 }
 
-/** Undefined while the account has this password, or if the Credential does not record that. */
+/**
+ * Describes who has revoked or replaced the minted password. Returns undefined if it is still current, if an id is
+ * missing, or if the team's name now refers to another account.
+ */
 function describeEnding(minted: Issued['status'], now: Credential): string | undefined {
   const { id, origin, by = 'somebody' } = now.status.password
   const hasOtherPassword = id !== undefined && minted.id !== undefined && id !== minted.id

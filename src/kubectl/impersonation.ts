@@ -1,4 +1,4 @@
-/** `--as` and its related flags, for the requests that kubectl does not send. */
+/** Reads `--as` and its related flags, for the requests that kubectl does not send. */
 import type { Impersonation } from '../k8s/node-impersonation.ts'
 import { EXIT, KubectlError } from './exit-codes.ts'
 import { flagValues } from './flags.ts'

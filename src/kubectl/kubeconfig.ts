@@ -9,19 +9,19 @@ import { KubectlMissing, runKubectl } from './run-kubectl.ts'
 export interface Kubeconfig {
   /** The URL of the API server. Empty in a pod without a kubeconfig. */
   readonly server: string
-  /** Undefined if there is no current context, as in a pod. */
+  /** The current context. Undefined if there is none, as in a pod. */
   readonly context: { readonly namespace: string | undefined } | undefined
-  /** The user has a credential plugin. */
+  /** Whether the user has a credential plugin. */
   readonly hasPlugin: boolean
-  /** kubectl would give the terminal to that plugin. */
+  /** Whether kubectl would give the terminal to that plugin. */
   readonly isInteractive: boolean
-  /** The user has a token, or a credential plugin that may supply one. */
+  /** Whether the user has a token, or a credential plugin that may supply one. */
   readonly hasToken: boolean
-  /** The cluster has a `proxy-url`. */
+  /** Whether the cluster has a `proxy-url`. */
   readonly hasProxyUrl: boolean
 }
 
-/** Undefined if kubectl cannot be run. */
+/** Reads the settings that kubectl will use with these flags. Returns undefined if kubectl cannot be run. */
 export async function readKubeconfig(flags: readonly string[]): Promise<Kubeconfig | undefined> {
   let config: unknown
   try {
@@ -76,7 +76,10 @@ async function viewConfig(flags: readonly string[]): Promise<unknown> {
 
 const POD_NAMESPACE_FILE = '/var/run/secrets/kubernetes.io/serviceaccount/namespace'
 
-/** Undefined outside a pod, and in one that mounts no ServiceAccount. */
+/**
+ * Returns the pod's namespace, from `POD_NAMESPACE` or the mounted ServiceAccount. Returns undefined outside a pod, or
+ * if neither is available.
+ */
 export async function readPodNamespace({ KUBERNETES_SERVICE_HOST, POD_NAMESPACE }: NodeJS.ProcessEnv) {
   if (!KUBERNETES_SERVICE_HOST) return undefined
   return (POD_NAMESPACE || (await readText(POD_NAMESPACE_FILE).catch(() => ''))).trim() || undefined

@@ -15,14 +15,18 @@ export interface Kubectl extends Transport {
   readonly isUnattended?: boolean
 }
 
-/** The client needs a base URL. It is never contacted: kubectl chooses the server. */
+/**
+ * A placeholder for the base URL that the client requires. It is never contacted, because the transport chooses the
+ * server.
+ */
 export const BASE_URL = 'https://kubectl.invalid'
 
 export const HTTP_ON_LOOPBACK = /^http:\/\/(127(\.\d+){3}|localhost|\[::1\])(:\d+)?(\/|$)/
 
 /**
- * Checks the kubeconfig without sending anything. `flags` are passed to every run of kubectl. Undefined if kubectl is
- * missing, or would not send the token. With `needsProxy`, the proxy starts at once, instead of at the second request.
+ * Opens a cluster through kubectl, and checks the kubeconfig without sending anything. `flags` are passed to every run
+ * of kubectl. Returns undefined if kubectl is missing or would not send the token. With `needsProxy`, the proxy starts
+ * at once instead of at the second request.
  */
 export async function openKubectl(
   flags: readonly string[],
@@ -44,11 +48,17 @@ export async function openKubectl(
   return hasHttpProxy(kubeconfig) ? kubectl : { ...kubectl, proxySocket }
 }
 
-/** kubectl sends no token over plain HTTP, but `mintonce dev` needs one. */
+/**
+ * Whether kubectl would omit the user's token for a loopback server. It sends no token over plain HTTP, but
+ * `mintonce dev` needs one.
+ */
 const wouldOmitToken = ({ server, hasToken, hasProxyUrl }: Kubeconfig): boolean =>
   hasToken && HTTP_ON_LOOPBACK.test(server) && !hasProxyUrl
 
-/** For a WebSocket, `kubectl proxy` would ignore these settings and connect directly. */
+/**
+ * Whether the kubeconfig or the environment sets an HTTP proxy. For a WebSocket, `kubectl proxy` would ignore these
+ * settings and connect directly.
+ */
 const hasHttpProxy = ({ hasProxyUrl }: Kubeconfig): boolean =>
   hasProxyUrl || Boolean(process.env.HTTPS_PROXY || process.env.https_proxy)
 

@@ -48,7 +48,10 @@ const print = (text: string): Promise<void> =>
     process.stdout.write(text, (error) => (error ? reject(error) : resolve()))
   })
 
-/** Node replaces a closed standard output with `/dev/null`, so both cases look the same. */
+/**
+ * Returns the reason why standard output would be lost, if there is one. Node replaces a closed standard output with
+ * `/dev/null`, so those two cases look the same.
+ */
 function whyUnseen(): string | undefined {
   try {
     // An empty write checks that the descriptor is writable.

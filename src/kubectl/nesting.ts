@@ -6,12 +6,15 @@ import { own, parseJson } from '../core/json.ts'
 import { type Environment, LIBPQ_VARIABLES } from './address-options.ts'
 
 /**
- * Holds the settings that the plugin has made, as a JSON object. It does not start with `MINTONCE_`, because the
- * settings reader rejects an unknown variable with that prefix.
+ * The variable that records the plugin's own settings, as a JSON object. Its name does not start with `MINTONCE_`,
+ * because the settings reader rejects an unknown variable with that prefix.
  */
 const RECORD = 'KUBECTL_MINT_SETTINGS'
 
-/** The user may have set the same value again inside the outer command, which the plugin cannot tell. */
+/**
+ * The warning for a nested command that loses the outer command's `verify-full`. The user may have set the same value
+ * again inside the outer command, which the plugin cannot detect.
+ */
 export const OUTER_MODE_WARNING =
   'warning: this account does not use PGSSLMODE=verify-full, which the outer "kubectl mint" has set. To require it for both accounts, set it before the outer command'
 

@@ -1,4 +1,4 @@
-/** Matches `engines` in package.json. */
+/** The oldest supported major version of Node. It matches `engines` in package.json. */
 const OLDEST = 24
 
 /** Returns an error message if Node is too old. Call it before importing code that needs a newer one. */

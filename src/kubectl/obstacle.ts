@@ -1,7 +1,7 @@
 import { lacksAccountSet } from '../client/applied.ts'
 import type { Condition } from '../client/client.ts'
 
-/** Explains on standard error why a stored revocation is not applied. `subject` names the accounts. */
+/** Returns the message that explains why a stored revocation is not known to be applied. `subject` names the accounts. */
 export function describeObstacle(subject: string, obstacle: Condition): string {
   const severity = lacksAccountSet(obstacle) ? 'error' : 'warning'
   return `${severity}: the revocation of ${subject} is stored but not known to be applied, so assume that the password still works. ${obstacle.message}`

@@ -2,7 +2,7 @@
 import { adviseOnPooler } from '../core/pooler.ts'
 import { parseServerAddress } from '../core/server-address.ts'
 
-/** Both a Credential spec and a revoke response have these fields. */
+/** The fields that suggest an account's engine. Both a Credential spec and a revoke response have them. */
 interface EngineClues {
   readonly format?: string | undefined
   readonly address?: string | undefined
@@ -18,7 +18,10 @@ const SQL_ENGINES = [
   },
 ]
 
-/** The address takes precedence, because several engines can share a format. */
+/**
+ * Returns the name of the account's engine if it is in `SQL_ENGINES`. The address takes precedence over the format,
+ * because several engines can share a format.
+ */
 function findSqlEngine({ address, format = '' }: EngineClues): string | undefined {
   const scheme = parseServerAddress(address)?.scheme
   const engine = SQL_ENGINES.find(({ schemes, formats }) =>
@@ -27,7 +30,7 @@ function findSqlEngine({ address, format = '' }: EngineClues): string | undefine
   return engine?.name
 }
 
-/** For accounts that no AccountSet manages. */
+/** Returns the advice that open sessions survive a revocation. It is meant for accounts that no AccountSet manages. */
 export function adviseOnOpenSessions(accounts: readonly EngineClues[]): string[] {
   const engines = [...new Set(accounts.flatMap((account) => findSqlEngine(account) ?? []))]
   const risk =
@@ -38,7 +41,7 @@ export function adviseOnOpenSessions(accounts: readonly EngineClues[]): string[]
   ]
 }
 
-/** One line for each distinct `clientHost` of the accounts' AccountSets. */
+/** Returns one line of advice about connection poolers for each distinct `clientHost` of the accounts' AccountSets. */
 export function adviseOnPoolers(statuses: readonly { readonly clientHost?: string }[]): string[] {
   const hosts = new Set(statuses.flatMap(({ clientHost }) => clientHost ?? []))
   return [...hosts].map((host) => `${adviseOnPooler(host)}.`)

@@ -48,8 +48,8 @@ export const FORMATS: Readonly<Record<string, Format>> = {
 }
 
 /**
- * A member who has never minted has no account, and revoking stores nothing. An older server indicates this only by
- * omitting the id, which every dry run omits too.
+ * Whether a revocation stored nothing, because the team member has never minted and has no account. An older server
+ * indicates this only by omitting the id, which every dry run omits too.
  */
 export const hadNoAccount = ({ status }: Issued, dryRun: boolean): boolean =>
   status.unchanged === true || (!dryRun && status.person !== undefined && status.id === undefined)
@@ -66,7 +66,7 @@ export function renderText(issued: Issued, verb: string, name: string, dryRun: b
   return `username: ${visible(username)}\npassword: ${visible(password)}\nissuedAt: ${visible(issuedAt)}${expiryLine}`
 }
 
-/** Advice for standard error. */
+/** The advice on when a change takes effect, which is printed to standard error. */
 export const WHAT_NEXT = {
   mint: 'The password is shown only once. It replaces the previous password as soon as the engine applies the change.',
   revoke: 'The password stops working once the engine applies the change.',

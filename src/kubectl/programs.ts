@@ -20,11 +20,11 @@ import { withoutOuterSettings } from './nesting.ts'
 interface ConnectionDetails {
   readonly username: string
   readonly password: string
-  /** The tunnel, or else the account's address. */
+  /** The host and port to connect to: those of the tunnel, or else of the account's address. */
   readonly at: { readonly host: string; readonly port: number } | undefined
-  /** From the account's address. */
+  /** The database name from the account's address. */
   readonly database?: string | undefined
-  /** As it applies to `at`. */
+  /** The TLS settings that apply to a connection to `at`. */
   readonly tls?: TlsWithFile | undefined
 }
 
@@ -32,28 +32,31 @@ interface Program {
   readonly names: RegExp
   /** The first argument, if one executable holds several programs. */
   readonly subcommand?: string
-  /** An undefined value removes an inherited variable. */
+  /** Returns the environment variables to set. An undefined value removes an inherited variable. */
   readonly env: (details: ConnectionDetails, prefix: string) => Record<string, string | undefined>
-  /** They go before the user's arguments, and must not hold the password. */
+  /** Returns the arguments to insert before those of the user. They must not contain the password. */
   readonly args?: (details: ConnectionDetails) => readonly string[]
   /** The content of a private file, which the program finds at `/dev/fd/3`. */
   readonly file?: (details: ConnectionDetails, name: string) => string
   /** Arguments that would hide the credentials from the program. */
   readonly rejects?: RegExp
-  /** With such an argument the user configures the program, so it is treated like one without an entry. */
+  /** Arguments with which the user configures the program. It is then treated like a program without an entry. */
   readonly unless?: RegExp
-  /** It has no place for the account's TLS settings. */
+  /** Whether the account's TLS settings cannot be passed to the program. */
   readonly ignoresTls?: true
 }
 
-/** psql, libpq's other clients, and any program without an entry. */
+/**
+ * Passes the credentials in environment variables. It is used for psql, other libpq clients and any program without an
+ * entry.
+ */
 const ANY: Omit<Program, 'names'> = {
   env: ({ username, password, at, database, tls }, prefix) => ({
     [`${prefix}USERNAME`]: username,
     [`${prefix}PASSWORD`]: password,
     PGUSER: username,
     PGPASSWORD: password,
-    // The settings of a service override all these variables.
+    // The settings of a libpq connection service would override all these variables.
     PGSERVICE: undefined,
     ...(at && { [`${prefix}HOST`]: at.host, [`${prefix}PORT`]: `${at.port}` }),
     ...(at && { PGHOST: at.host, PGPORT: `${at.port}`, PGHOSTADDR: undefined }),
@@ -65,7 +68,8 @@ const ANY: Omit<Program, 'names'> = {
 const MYSQL: Omit<Program, 'names'> = {
   // MySQL reads ~/.mylogin.cnf last, even with --defaults-file.
   env: () => ({ MYSQL_TEST_LOGIN_FILE: '/dev/null' }),
-  // ~/.my.cnf would override a --defaults-extra-file. So this file includes the usual ones, and has the last word.
+  // ~/.my.cnf would override a --defaults-extra-file. This file therefore includes the usual ones first, and overrides
+  // them.
   args: () => ['--defaults-file=/dev/fd/3'],
   file: ({ username, password, at, database, tls }, name) =>
     [
@@ -82,7 +86,7 @@ const MYSQL: Omit<Program, 'names'> = {
     ].join('\n'),
 }
 
-/** The name does not tell: on Debian, `mysql` is MariaDB's client. */
+/** Detects whether a client belongs to MySQL or MariaDB. The name is not enough: on Debian, `mysql` is MariaDB's client. */
 function findFamily(name: string): 'mysql' | 'mariadb' {
   if (basename(name).startsWith('mariadb')) return 'mariadb'
   const { stdout } = spawnSync(name, ['--no-defaults', '--version'], { encoding: 'utf8' })
@@ -92,7 +96,10 @@ function findFamily(name: string): 'mysql' | 'mariadb' {
 const CHOOSES_OPTION_FILE = /^--(no-defaults|defaults-(extra-)?file)/
 const MYSQL_TOOL: Omit<Program, 'names'> = { ...MYSQL, unless: CHOOSES_OPTION_FILE }
 
-/** The file replaces the user's own, which would override the variables that newer clients read. */
+/**
+ * Passes the credentials to a ClickHouse client in a configuration file. The file replaces the user's own, which would
+ * override the variables that newer clients read.
+ */
 const CLICKHOUSE: Omit<Program, 'names'> = {
   env: ANY.env,
   args: () => ['--config-file=/dev/fd/3'],
@@ -144,7 +151,8 @@ export function prepareProgram([name = '', ...args]: readonly string[], prefix: 
   const files = program.file ? [namelessFile()] : []
   return (details: ConnectionDetails) => {
     for (const file of files) writeSync(file, program.file?.(details, name) ?? '', 0)
-    // Otherwise the variables still lead to the server of an outer command, which needs its settings.
+    // Drop the settings of an outer command only if this account has its own address or TLS settings. Otherwise the
+    // variables still lead to the server of the outer command, which needs them.
     const hasOwnServer = program.env === ANY.env && (details.at ?? details.tls) !== undefined
     const inherited = hasOwnServer ? withoutOuterSettings(process.env, prefix) : process.env
     const env = { ...inherited, ...program.env(details, prefix) }
@@ -183,7 +191,10 @@ function isExecutable(name: string): boolean {
   })
 }
 
-/** The file is deleted while it is still empty, so not even SIGKILL leaves a password behind. */
+/**
+ * Opens a private temporary file, deletes its name and returns the descriptor. The file is deleted while it is still
+ * empty, so not even SIGKILL leaves a password behind.
+ */
 function namelessFile(): number {
   try {
     const folder = mkdtempSync(join(tmpdir(), 'mintonce-'))

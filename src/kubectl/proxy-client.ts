@@ -9,13 +9,16 @@ import { failedBeforeSending } from './response.ts'
 
 export interface KubectlProxy {
   readonly socketPath: string
-  /** Rejects if the server's response did not arrive. `wasNeverSent` tells whether the request has left. */
+  /**
+   * Sends a request, and rejects if the server's response did not arrive. `wasNeverSent` recognizes the errors that
+   * prove that nothing was sent.
+   */
   readonly fetch: (request: Request, signal: AbortSignal) => Promise<Response>
   /** Forwards each line of a watch. Resolves when the watch ends or is rejected. */
   readonly watch: (path: string, onLine: (line: string) => void, signal: AbortSignal) => Promise<void>
 }
 
-/** Another kubectl would only wait as long again. */
+/** Matches a connection timeout. Such a request is not repeated, because another kubectl would only wait as long again. */
 const CONNECT_TIMEOUT = /^(dial .*i\/o timeout|net\/http: TLS handshake timeout)/
 
 export function clientOf(socketPath: string): KubectlProxy {

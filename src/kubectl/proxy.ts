@@ -11,7 +11,10 @@ import type { Show } from './run-kubectl.ts'
 export interface StartedProxy extends KubectlProxy {
   /** Forwards the output of the credential plugin from now on. */
   readonly showLogin: (show: Show) => void
-  /** If authentication requires a terminal, this stops the proxy. */
+  /**
+   * Authenticates with a first request, and returns the proxy. If that fails, as when authentication requires a
+   * terminal, it stops the proxy and returns undefined.
+   */
   readonly logIn: () => Promise<KubectlProxy | undefined>
 }
 
@@ -20,7 +23,7 @@ const START_TIMEOUT_MS = 30_000
 /** The lines that kubectl logs itself. The rest of its standard error comes from a credential plugin. */
 const LOG_LINES = /^([IWE]\d{4} [\d:.]+ +\d+ \S+\.go:\d+\]|[\d/]+ [\d:]+ httputil:) .*\n?/gm
 
-/** Undefined if the proxy cannot start. It exits together with this process. */
+/** Starts a `kubectl proxy` that exits together with this process. Returns undefined if it cannot start. */
 export async function startProxy(flags: readonly string[]): Promise<StartedProxy | undefined> {
   // The proxy needs `sh` and a Unix socket.
   const folder = process.platform === 'win32' ? undefined : privateFolder()
@@ -66,7 +69,10 @@ function privateFolder(): string | undefined {
   }
 }
 
-/** The proxy logs in at its first request. That is not left to a request with a timeout, or to a write. */
+/**
+ * Requests `/version`, and returns whether a response other than 401 arrived. The proxy authenticates at its first
+ * request, which should be neither a write nor subject to the user's timeout.
+ */
 const isLoggedIn = (proxy: KubectlProxy): Promise<boolean> =>
   proxy.fetch(new Request('http://localhost/version'), AbortSignal.timeout(START_TIMEOUT_MS)).then(
     ({ status }) => status !== 401,

@@ -8,7 +8,10 @@ import { EXIT, KubectlError } from './exit-codes.ts'
 import { responseOf, TRACE, VERBOSITY } from './response.ts'
 import { runKubectl, type Show } from './run-kubectl.ts'
 
-/** Before this minor version, `--raw` drops the path of the server's URL. Behind a gateway, that path selects the cluster. */
+/**
+ * The first minor version of kubectl in which `--raw` keeps the path of the server's URL. Behind a gateway, that path
+ * selects the cluster.
+ */
 const KEEPS_PREFIX = 34
 
 /** The part of the path that each request must add itself, because this kubectl would drop it. */
@@ -43,7 +46,8 @@ export async function sendRaw(
   const verb = request.method === 'GET' ? ['get'] : [write, `--filename=${body.filename}`]
   const trace = hasPlugin && timeoutMs ? [TRACE] : []
   const args = [...verb, `--raw=${prefix}${pathname}${search}`, VERBOSITY, ...trace, ...flags]
-  // Not kubectl's --request-timeout: it includes authentication, and makes kubectl ignore a pod's ServiceAccount.
+  // Do not use kubectl's --request-timeout: it includes authentication, and makes kubectl ignore a pod's
+  // ServiceAccount.
   const timeout = new AbortController()
   let timer: NodeJS.Timeout | undefined
   const startTimer = () => {
@@ -95,7 +99,10 @@ function offerBody(text: string, needsTerminal: boolean, mayTimeOut: boolean): B
   return { filename: '-', input, close }
 }
 
-/** The body holds no secret. Undefined if no temporary file can be written. */
+/**
+ * Writes a request body to a temporary file and returns its path, or undefined if that fails. The body must not hold a
+ * secret.
+ */
 function fileWith(body: string): string | undefined {
   try {
     const folder = mkdtempSync(join(tmpdir(), 'mintonce-'))

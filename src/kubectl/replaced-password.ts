@@ -8,7 +8,10 @@ import { EXIT } from './exit-codes.ts'
 import type { Io } from './io.ts'
 import { ASK_DOCTOR, cannotTell } from './wait.ts'
 
-/** Returns the exit code. With `--wait`, it waits for the later change, because the password works until that is applied. */
+/**
+ * Reports that the password has already been revoked or replaced, and returns the exit code. With `--wait`, it waits
+ * for that later change, because the password works until it is applied.
+ */
 export async function reportReplaced(command: Issue, calls: Calls, { print, say }: Io): Promise<number> {
   const { name, render, waitMs, timeoutMs, dryRun, preconditions } = command
   // Version 0.10.0 of the server also calls a password replaced if a full history lacks its id.

@@ -1,6 +1,7 @@
 /**
- * A password counts as applied once the primary has it, and nothing reports when it reaches a replica. Trial logins would
- * tell, but each failure counts toward a lockout. The plugin pauses instead if its tunnel may lead to a replica.
+ * Decides whether a command should pause because its tunnel may lead to a replica. A password counts as applied once
+ * the primary has it, and nothing reports when it reaches a replica. Trial logins would show that, but each failure
+ * counts toward a lockout.
  */
 
 import type { Route } from '../k8s/node-route.ts'
@@ -11,7 +12,7 @@ import { findPod } from './tunnel/find-pod.ts'
 
 /** How the common operators and charts name the Services and pods of replicas. */
 const REPLICA_NAME = /-(r|ro|read|readonly|repl|replicas?|secondary|standby)(-\d+)?$/
-/** A borrowed password of this age has had time to replicate. */
+/** The age at which a borrowed password is assumed to have reached the replicas. */
 const REPLICATED_AFTER_MS = 10_000
 
 /** Whether the server at the end of the route might not have the password yet. */

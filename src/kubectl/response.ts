@@ -3,35 +3,50 @@ import { toWarningHeader } from '../core/warning-header.ts'
 import { EXIT, KubectlError } from './exit-codes.ts'
 
 export interface FinishedProcess {
-  /** Null if a signal terminated the process. */
+  /** The exit code, or null if a signal terminated the process. */
   readonly code: number | null
   readonly stdout: string
   readonly stderr: string
 }
 
 /**
- * kubectl exits with 1 for every failure, and prints the same message for "mintonce is down" and "the response was
- * lost". At this verbosity, its log has the HTTP status and the Status object. Headers start at level 7 and bodies at
- * level 8.
+ * The flag that makes kubectl log the HTTP status and the Status object, but no headers (level 7) or bodies (level 8).
+ * The log is needed because kubectl exits with 1 for every failure, and prints the same message for "mintonce is down"
+ * and "the response was lost".
  */
 export const VERBOSITY = '--v=6'
 
-/** Also logs DNS lookups and connections. The log then has headers, with credentials masked, but still no bodies. */
+/**
+ * The flag that makes kubectl log DNS lookups and connections too. The log then has headers, with credentials masked,
+ * but still no bodies.
+ */
 export const TRACE = '--vmodule=round_trippers=9'
-/** kubectl uses the network only after its credential plugin has finished. */
+/**
+ * Matches a log line about network activity. It shows that authentication is over, because kubectl uses the network
+ * only after its credential plugin has finished.
+ */
 export const LOGGED_IN = /round_trippers\.go:\d+\] "?HTTP Trace: /
 
-/** kubectl prints this to standard output, where the user cannot see it, if the kubeconfig has no credentials. */
+/**
+ * The prompt that kubectl prints if the kubeconfig has no credentials. It goes to standard output, where the user
+ * cannot see it.
+ */
 export const USERNAME_PROMPT = 'Please enter Username'
 
-/** A value with line breaks stands between `=<` and `>`, indented by tabs. */
+/**
+ * Matches kubectl's informational log entries. A value with line breaks is enclosed in `=<` and `>`, and indented by
+ * tabs.
+ */
 const INFO_LINES = /I\d{4} [\d:.]+ +\d+ \S+\.go:\d+\] (?:.*=<\n(?:\t.*\n?)*)?.*\n?/g
-/** Logged when a request ends, with or without a response. The format changed in kubectl 1.33. */
+/**
+ * Matches the line that kubectl logs when a request ends, and captures the HTTP status if there was a response. The
+ * format changed in kubectl 1.33.
+ */
 const REQUEST_ENDED =
   /I\d{4} [\d:.]+ +\d+ round_trippers\.go:\d+\] .*\/v1(?:alpha1)?\/(?:namespaces|credentials|selfsubject)\S* (?:status=")?(\d{3})?/
 const STATUS_OBJECT = /\] server response object: .*\[(\{\n[\s\S]*?\n\})\]$/m
 const ERROR = /^(error: |Error |Unable to connect |The )[\s\S]*/m
-/** kubectl prints one line for each Warning header. */
+/** Matches the line that kubectl prints for each Warning header. */
 const WARNING_LINES = /^Warning: (.*)$/gm
 
 function split(stderr: string) {

@@ -37,7 +37,10 @@ const ATTEMPTS = 5
 const RETRY_PAUSE_MS = 500
 const REVOKE_TIMEOUT_MS = 20_000
 
-/** Repeating is safe here, because each attempt has a precondition and revokes only one of our passwords. */
+/**
+ * Revokes the command's password, and retries transient failures. Returns the revocation to confirm, or undefined if
+ * there is none. Retrying is safe, because each attempt has a precondition and revokes only one of our passwords.
+ */
 export async function revokeAfterCommand(
   owned: OwnedPasswords,
   context: Context,
@@ -79,7 +82,10 @@ function describeDoubt({ but, uncheckedReplicas, keepsSessions }: Waited, isInte
   return keepsSessions && SESSIONS_STAY
 }
 
-/** Only a server that knows `preconditions.id` has slots. For other accounts, the plugin must support older ones. */
+/**
+ * Revokes a parallel password by its id. Every server that has slots knows `preconditions.id`. Other accounts use
+ * `revokeOnce`, which also supports older servers.
+ */
 async function releaseSlot(
   minted: Issued,
   { command, calls, say }: Context,
@@ -152,7 +158,10 @@ function explainFailure({ status }: Issued, command: Context['command']): string
   return [`${describeFailure(command.name, expiresAt)} Run:`, `  ${revokeCommand(args, command)}`]
 }
 
-/** A member's permissions cover only the team's name, which no longer leads to this password. */
+/**
+ * Tells a team member whose Kubernetes username has changed to ask an administrator to revoke the password. A member's
+ * permissions cover only the team's name, which no longer leads to this password.
+ */
 const explainLostName = ({ status }: Issued, command: Context['command']): string[] => [
   `${describeFailure(command.name, status.expiresAt)} To revoke it now, ask an administrator to run:`,
   `  ${revokeCommand([`--person=${status.person}`, '--wait'], command)}`,

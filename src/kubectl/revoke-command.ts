@@ -5,12 +5,15 @@ import { defaultGroupOf, toServerFlags } from './server/options.ts'
 
 type Place = Pick<Issue, 'target'> & Pick<Attempt, 'group' | 'namespace' | 'server'>
 
-/** A command for the user to copy. It has the flags with which they reached the mint service. */
+/** Builds a `kubectl revoke` command for the user to copy, with the flags that they used to reach the mint service. */
 export function revokeCommand(args: readonly string[], { namespace, group, target, server }: Place): string {
   const groupFlag = group === defaultGroupOf(server) ? [] : [`--group=${group}`]
   const words = ['kubectl', 'revoke', ...args, '-n', namespace, ...target.flags, ...groupFlag].map(shellWord)
   return [...words, ...(server ? toServerFlags(server) : [])].join(' ')
 }
 
-/** `--wait` for the account of an AccountSet. Many other engines do not report, and the flag would end in an error. */
+/**
+ * Returns `--wait` only for an account that an AccountSet manages. Many other engines do not report when they apply a
+ * change, and the flag would result in an error.
+ */
 export const waitFlag = (accountSet: string | undefined): readonly string[] => (accountSet ? ['--wait'] : [])

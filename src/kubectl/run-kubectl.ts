@@ -12,16 +12,22 @@ export type Show = ((text: string) => void) | undefined
 
 export class KubectlMissing extends KubectlError {}
 
-/** A browser that a credential plugin opened can keep kubectl's standard error open after kubectl exits. */
+/**
+ * How long to keep reading standard error after kubectl exits. A browser that a credential plugin opened can keep it
+ * open.
+ */
 const LINGER_MS = 1000
 
-/** At Go's default setting, kubectl spends a sixth of its start time collecting garbage in a tiny heap. */
+/**
+ * Returns the environment for kubectl, with a higher default for `GOGC`. At Go's default setting, kubectl spends a
+ * sixth of its start time collecting garbage in a tiny heap.
+ */
 export const kubectlEnv = (): NodeJS.ProcessEnv => ({ GOGC: '400', ...process.env })
 
 interface RunOptions {
   readonly signal?: AbortSignal
   readonly show?: Show
-  /** Text or a file descriptor. */
+  /** The standard input of kubectl, as text or a file descriptor. */
   readonly input?: string | number | undefined
   readonly onLine?: (line: string) => void
   readonly onLoggedIn?: () => void

@@ -46,7 +46,10 @@ function reportMisuse(verb: PluginVerb, message: string, io: Io): number {
   return EXIT.usage
 }
 
-/** `words` is the command line, for advice that repeats it. */
+/**
+ * Opens the connection, runs the command, prints any error and returns the exit code. `words` is the command line, for
+ * advice that repeats it.
+ */
 async function connectAndRun(
   verb: PluginVerb,
   command: Issue | RevokeAll,
@@ -83,7 +86,8 @@ async function runConnected(command: Issue | RevokeAll, connection: Connection, 
     const { revokeAll } = await import('./revoke-all/revoke-all.ts')
     return revokeAll({ ...command, ...place }, connection, io)
   }
-  // After a command, revoking only the caller's password is the purpose.
+  // With a command or --hold, the plugin is meant to revoke only the caller's own password, so these warnings are
+  // hidden.
   const say = (line: string) =>
     void (!(command.run && (isTeamNotice(line) || isSlotNotice(line))) && io.say(line))
   return issue({ ...command, ...place }, connection, { ...io, say })
@@ -150,7 +154,8 @@ async function issue(given: Issue & Attempt, connection: Connection, io: Io): Pr
   const answer = await (session && !dryRun ? session.obtain(send) : send())
   if (answer.ok && session && !dryRun) {
     const ended = session.run(answer.value, before)
-    // Not earlier: without a listener, a signal would terminate the process before the password is revoked.
+    // Cancel the warning only after the session listens for signals. Without a listener, a signal would terminate the
+    // process before the password is revoked.
     cancelWarning?.()
     return ended
   }
@@ -174,7 +179,10 @@ async function issue(given: Issue & Attempt, connection: Connection, io: Io): Pr
   return confirm(command, answer.value, before, { calls, say: io.say })
 }
 
-/** Only the commands of a team member share a password, so nobody else has to load that code. */
+/**
+ * Warns a team member who has replaced a password that a running command uses. Only their commands share a password, so
+ * nobody else has to load that code.
+ */
 async function warnOfReplacement(
   command: Issue & Attempt,
   answer: Called<Issued>,
@@ -208,7 +216,10 @@ async function confirm(
   return waited.code
 }
 
-/** This read is optional, and must not hold up the change for longer than `--wait`. */
+/**
+ * Reads the Credential before the change. The read is optional, so it is limited by `--request-timeout`, or else by
+ * `--wait`.
+ */
 function readBeforeChange({ timeoutMs, waitMs }: Issue, { mintService }: Connection, calls: Calls) {
   // A timeout excludes the time that a person needs to log in, but costs another run of the credential plugin.
   if (timeoutMs !== undefined || !waitMs || !mintService.isUnattended) return calls.get(timeoutMs ?? waitMs)
@@ -233,7 +244,10 @@ interface Store {
   readonly write: (issued: Issued) => Promise<void> | void
 }
 
-/** Throws a KubectlError unless the place can be written. */
+/**
+ * Prepares the destination of `--to-file` or `--to-secret`, if there is one. Throws a KubectlError if it cannot be
+ * written.
+ */
 async function prepareStore(
   command: Issue & Attempt,
   connection: Connection,
@@ -257,7 +271,7 @@ const SCROLL_BACK =
 const describeHeldSlot = (name: string, { status }: Issued): string =>
   `The password is shown only once. It holds one of your slots in the team until it expires, or until you revoke ${name} with --id ${visible(status.id ?? '')}.`
 
-/** For standard error, after a change that was printed. */
+/** Returns the advice for standard error after the result has been printed. */
 function adviceAfter(
   { verb, name, dryRun, waitMs }: Issue,
   issued: Issued,
@@ -280,7 +294,10 @@ interface Delivery {
   readonly hasWarned: boolean
 }
 
-/** The change is stored by now, so a password that cannot be written is lost. */
+/**
+ * Writes the result to the store or to standard output, and returns the exit code and messages. Except in a dry run,
+ * the change is already stored, so a password that cannot be written is lost.
+ */
 async function deliver(
   command: Issue,
   issued: Issued,

@@ -34,7 +34,10 @@ import { idOfSlot } from './wait.ts'
 export interface Session extends Pick<Sharing, 'obtain'> {
   /** The Credential before minting, if the checks have read it. */
   readonly read: Called<Credential> | undefined
-  /** Takes over the signals at once. Returns the exit code. */
+  /**
+   * Waits for the password, runs the command or `--hold`, revokes the password if appropriate, and returns the exit
+   * code. It installs its signal handlers synchronously.
+   */
   readonly run: (minted: Obtained, before: Credential | undefined) => Promise<number>
   readonly close: () => void
 }
@@ -43,17 +46,17 @@ interface Context {
   readonly command: Issue & Attempt
   readonly connection: Connection
   readonly calls: Calls
-  /** Undefined behind an APIService. */
+  /** The checks that `--server` belongs to the cluster of the kubeconfig. Undefined behind an APIService. */
   readonly clusterCheck: ClusterCheck | undefined
   readonly say: (line: string) => void
   readonly print: (text: string) => Promise<void>
 }
 
-/** A read during `--hold` must not keep the process from exiting. */
+/** The default timeout for a read during `--hold`, which must not keep the process from exiting. */
 const CHECK_TIMEOUT_MS = 10_000
 const CANNOT_RUN = 126
 
-/** Runs every check that can fail before minting. Throws a KubectlError. */
+/** Prepares a session before minting: runs the checks and opens any tunnel. Throws a KubectlError if that fails. */
 export async function prepareSession(run: Run, context: Context): Promise<Session> {
   const { argv, prefix, forward, keep, hold } = run
   const { command, calls, say } = context
@@ -219,7 +222,10 @@ const expiredNotice = (hold: boolean): string =>
 const putOffNotice = (name: string): string =>
   `Another command still uses ${name}. Its password remains valid.`
 
-/** `--forward` overrides the account's own route. Undefined if the command connects directly. */
+/**
+ * Returns the route of the tunnel, or undefined if the command connects directly. `--forward` overrides the account's
+ * own route.
+ */
 async function chooseRoute(
   { forward }: Run,
   read: Called<Credential> | undefined,
@@ -261,7 +267,7 @@ const lostTlsWarning = (program: string): string =>
   visible(`warning: ${program} does not get the account's TLS mode and CA. Put them into its arguments`)
 
 function explainUnusedTunnel(program: string, tunnel: Tunnel, env: Environment, prefix: string): string[] {
-  // It only passes the password on to a client that uses the tunnel of --hold.
+  // printenv only passes the password on to a client that uses the tunnel of --hold.
   if (basename(program) === 'printenv') return []
   const needsHostAddress = env.PGHOSTADDR === tunnel.host && env.PGHOST !== tunnel.host
   return [unusedTunnelWarning(program, tunnel), ...(needsHostAddress ? [hostAddressAdvice(prefix)] : [])]
@@ -270,11 +276,17 @@ function explainUnusedTunnel(program: string, tunnel: Tunnel, env: Environment, 
 const unusedTunnelWarning = (program: string, { host, port }: Tunnel): string =>
   `warning: nothing connected to the tunnel at ${host}:${port}. If ${visible(program)} reached a database, it took another address from its arguments or settings`
 
-/** For a tunnel with `verify-full`. Only the user may decide to skip the check of the hostname. */
+/**
+ * Explains how to use a tunnel with `verify-full` from a tool that ignores `PGHOSTADDR`. Only the user may decide to
+ * skip the check of the hostname.
+ */
 const hostAddressAdvice = (prefix: string): string =>
   `To verify the hostname, the tunnel's address is in PGHOSTADDR, which most Go and Node.js tools do not support. To verify only the CA, set PGSSLMODE=verify-ca before "kubectl mint". A tool that uses node-postgres needs a URL instead, with $${prefix}HOST, $${prefix}PORT and "sslmode=verify-ca&sslrootcert=$${prefix}SSLROOTCERT&uselibpqcompat=true". See docs/people/using-your-tools.md`
 
-/** Commands revoke their password on exit. One that is still valid belongs to another terminal, person or program. */
+/**
+ * Whether the account has a password that is neither revoked nor expired. Commands revoke their password on exit, so
+ * such a password belongs to another terminal, person or program.
+ */
 const isInUse = ({ status: { password } }: Credential): boolean =>
   !['NotIssued', 'Revoked'].includes(password.origin) && !password.overdue
 
@@ -292,7 +304,10 @@ function describeReplacement(name: string, { spec, status: { password } }: Crede
   )
 }
 
-/** Without permission to read and to revoke, only a password that expires is minted. */
+/**
+ * Returns whether the caller has the permissions to revoke the password on exit. If not, it prints a warning, or throws
+ * a KubectlError if the password would never expire. It also throws if a check fails for another reason.
+ */
 async function mayRevoke(read: Called<Credential>, { command, calls, say }: Context): Promise<boolean> {
   const { timeoutMs, force, parallel, expirationSeconds } = command
   // An application's account may have no Credential until a password is minted.

@@ -1,7 +1,7 @@
 /**
- * Each kubectl process runs the credential plugin again, so a command with several requests shares one `kubectl proxy`.
- * An ordinary kubectl sends the first request if authentication may be interactive, because it has the terminal. It
- * also takes over whenever the proxy fails: it explains a wrong kubeconfig, and renews an expired token.
+ * Shares one `kubectl proxy` among the requests of a command, because each kubectl process runs the credential plugin
+ * again. An ordinary kubectl sends the first request if authentication may be interactive, because it has the terminal.
+ * It also takes over whenever the proxy fails: it explains a wrong kubeconfig, and renews an expired token.
  */
 import { wasNeverSent } from '../core/error-code.ts'
 import { whenAborted } from '../core/time-limit.ts'
@@ -10,8 +10,9 @@ import type { KubectlProxy } from './proxy-client.ts'
 import type { Transport } from './transport.ts'
 
 /**
- * `start` resolves to undefined if a proxy does not work here. It is then not called again. `first` may return a
- * proxy that can authenticate by itself for a request with this timeout, and therefore gets the first request too.
+ * Returns a transport that prefers a shared proxy and falls back to `ordinary`. `start` resolves to undefined if a
+ * proxy does not work here. It is then not called again. `first` may return a proxy that can authenticate by itself for
+ * a request with this timeout, and therefore gets the first request too.
  */
 export function shareProxy(
   ordinary: Required<Pick<Transport, 'fetch' | 'watch'>>,
@@ -34,7 +35,10 @@ export function shareProxy(
     return Promise.race([shared, whenAborted(signal)])
   }
 
-  /** The process keeps running, because a tunnel may have open connections through it. */
+  /**
+   * Stops using a proxy for new requests. Its process keeps running, because a tunnel may have open connections through
+   * it.
+   */
   function retire(proxy: KubectlProxy): void {
     if (retired.has(proxy)) return
     retired.add(proxy)
@@ -42,7 +46,10 @@ export function shareProxy(
     shared = undefined
   }
 
-  /** Undefined if an ordinary kubectl should send the request. A write gets that only if it has not left. */
+  /**
+   * Sends a request through the proxy. Returns undefined if an ordinary kubectl should send it instead, which applies
+   * to a write only if it was never sent.
+   */
   async function tryProxy(proxy: KubectlProxy, request: Request, timeoutMs: number | undefined) {
     const isRead = request.method === 'GET'
     const signal = timeoutMs ? AbortSignal.timeout(timeoutMs) : request.signal

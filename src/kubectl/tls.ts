@@ -7,8 +7,8 @@ import { CA_KEY, type ClientTls, checksCertificate } from '../core/client-tls.ts
 import type { TlsWithFile } from '../core/tls-options.ts'
 
 /**
- * Removes the file when `use` finishes. A CA is not secret, so its file has a name, and the command's children can read
- * it too.
+ * Calls `use` with the TLS settings. If the mode verifies certificates, the CA is in a temporary file until `use`
+ * finishes. A CA is not secret, so the file has a name, and the command's children can read it too.
  */
 export async function withCaFile<T>(
   tls: ClientTls | undefined,
@@ -25,7 +25,7 @@ export async function withCaFile<T>(
   }
 }
 
-/** psql and mysql trust no CA unless they are given one. */
+/** Returns Node's default CAs and those of the system, in PEM. psql and mysql trust no CA unless they are given one. */
 function usualCas(): string {
   const all = [...getCACertificates('default'), ...getCACertificates('system')]
   return [...new Set(all.map((pem) => `${pem.trim()}\n`))].join('')

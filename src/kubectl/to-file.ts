@@ -8,7 +8,7 @@ const STICKY = 0o1000
 
 /** `--to-file`: proves that the file can be replaced, and returns the function that replaces it. */
 export function prepareFile(path: string): (text: string) => void {
-  // Not `join`: it would resolve ".." without regard to symbolic links.
+  // Do not use `join`, which would resolve ".." without regard to symbolic links.
   const temporary = `${dirname(path)}/.mintonce-${randomUUID()}`
   const write = (text: string, finish?: () => void) => {
     try {

@@ -35,7 +35,7 @@ function describeOwner({ labels = {}, ownerReferences = [] }: ObjectMeta): strin
 const ATTEMPTS = 5
 const PAUSE_MS = 200
 
-/** After minting, only `code` is shown. */
+/** The API server has rejected a request for the Secret. After minting, only `code` is shown, not the message. */
 class WriteRejected extends KubectlError {
   readonly code: string
 
@@ -83,7 +83,10 @@ export async function prepareSecret(
     await (old ? send('PUT', `/${name}${query}`, secret, old) : send('POST', query, secret))
   }
 
-  /** The write can be repeated safely, and giving up would lose the password. */
+  /**
+   * Writes the Secret, and retries transient failures. The write can be repeated safely, and giving up would lose the
+   * password.
+   */
   async function insist(pair: Pair, isDryRun: boolean, attempt = 1): Promise<void> {
     try {
       await write(pair, isDryRun)
@@ -96,7 +99,7 @@ export async function prepareSecret(
     }
   }
 
-  // A new value, so that an immutable Secret rejects it.
+  // The dry run uses a new value, so that an immutable Secret rejects it.
   await insist({ username: 'dry-run', password: randomUUID() }, true).catch((error: Error) => {
     const code =
       error instanceof KubectlError && error.exitCode !== EXIT.unknown ? error.exitCode : EXIT.unavailable

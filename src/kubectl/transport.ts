@@ -1,8 +1,8 @@
 /** How the plugins send requests to the API server. */
 export interface Transport {
   /**
-   * Uses only the request's method, path, query, body and signal. `timeoutMs` is for a request without a signal, and starts after
-   * authentication. Rejects with a KubectlError or a network error.
+   * Sends a request, using only its method, path, query, body and signal. `timeoutMs` is for a request without a
+   * signal, and starts after authentication. Rejects with a KubectlError or a network error.
    */
   readonly fetch: (request: Request, timeoutMs?: number) => Promise<Response>
   /** Passes on each line of a watch. Resolves when the watch ends or the server rejects it. */

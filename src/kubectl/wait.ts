@@ -4,10 +4,13 @@ import { own, parseJson } from '../core/json.ts'
 import { createAlarm, timeLimit } from '../core/time-limit.ts'
 import { EXIT, type ExitCode } from './exit-codes.ts'
 
-/** The operator needs only tens of milliseconds, and the Role of a team does not allow a watch. */
+/**
+ * The first pause between reads. It is short, because the operator needs only tens of milliseconds, and the Role of a
+ * team does not allow a watch.
+ */
 const FIRST_PAUSE_MS = 20
 const LONGEST_PAUSE_MS = 1000
-/** Beside a watch, reads only guard against a connection that has silently died. */
+/** The pause between reads while a watch is open. Those reads only guard against a connection that has silently died. */
 const WATCHED_PAUSE_MS = 10_000
 
 interface CredentialSource extends Pick<Client, 'get'> {
@@ -16,15 +19,15 @@ interface CredentialSource extends Pick<Client, 'get'> {
 
 export interface Waited {
   readonly code: ExitCode
-  /** Continues the sentence "the change is stored, but". */
+  /** The reason why the change is not confirmed. It continues the sentence "the change is stored, but". */
   readonly but?: string
-  /** The change is applied, but the user's sessions stay. */
+  /** Set if the change is applied, but the user's sessions are not terminated. */
   readonly keepsSessions?: true
-  /** The change is applied, but the user lacks some privileges of its access level. */
+  /** Describes the privileges of its access level that the user lacks, although the change is applied. */
   readonly missingRights?: string
   /** The action that an AccountSet took. After a revocation, this includes what happened to the sessions. */
   readonly report?: string
-  /** With `skipsReplicas`: the change is applied, except on these replicas. */
+  /** The replicas on which the change is not confirmed, although the primary has it. Only set with `skipsReplicas`. */
   readonly uncheckedReplicas?: readonly string[]
 }
 
@@ -96,7 +99,7 @@ export async function waitUntilApplied(
 /** The id by which a team's name leads to the slot of a response. Undefined for any other account. */
 export const idOfSlot = ({ slot, id }: Issued['status']): string | undefined => (slot ? id : undefined)
 
-/** The response itself can state that the change has no effect. Its warning has the details. */
+/** Returns a failed result if the response itself states that the change has no effect. Its warning has the details. */
 export const findNoEffect = ({ status }: Issued): Waited | undefined =>
   status.applied === false
     ? { code: EXIT.notApplied, but: 'it has no effect: see the warning above' }
@@ -105,7 +108,10 @@ export const findNoEffect = ({ status }: Issued): Waited | undefined =>
 export const hasLeft = (accountSet: string): string =>
   `the Credential is gone. If its account or team was removed from AccountSet ${accountSet}, the operator locks the user. Otherwise the password may still work`
 
-/** A team's name means the caller's own account. So it means another one once Kubernetes gives the caller another name. */
+/**
+ * Describes a change of the caller's Kubernetes username since the response, if there was one. A team's name refers to
+ * the caller's own account, so it then refers to another account.
+ */
 export function describeNameChange({ person }: Issued['status'], { spec }: Credential): string | undefined {
   const hasChanged = person !== undefined && spec.person !== undefined && spec.person !== person
   if (!hasChanged) return undefined
@@ -119,7 +125,7 @@ export const notYet = (why: string): Waited => ({
   but: `the engine has not applied it yet: ${why}`,
 })
 
-/** Undefined for an error, a deletion and a line that broke off. */
+/** Returns the Credential in a watch event, or undefined for an error, a deletion or a truncated line. */
 function parseEvent(line: string): Credential | undefined {
   const event = parseJson(line)
   return /^(ADDED|MODIFIED)$/.test(`${own(event, 'type')}`) ? (own(event, 'object') as Credential) : undefined
@@ -160,7 +166,10 @@ export const replacedBy = ({ status }: Credential): Waited => ({
 
 export const isApplied = (credential: Credential): boolean => findApplied(credential)?.status === 'True'
 
-/** Not the opposite of `isApplied`: many engines report nothing. */
+/**
+ * Whether the condition `Applied` is false. This is not the opposite of `isApplied`, because many engines report
+ * nothing.
+ */
 export const isUnapplied = (credential: Credential): boolean => findApplied(credential)?.status === 'False'
 
 /** The result of waiting for the stored value, or the reason to keep waiting. */

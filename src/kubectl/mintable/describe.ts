@@ -1,10 +1,13 @@
 /** Describes a Credential for the list that `kubectl mint` prints and for shell completion. */
 import type { Credential } from '../../client/client.ts'
 
-/** A member's read of a team's name also has a `person`. */
+/**
+ * Whether the Credential is a team. This compares the names, because `spec.person` is also set when a member reads the
+ * team.
+ */
 export const isTeam = ({ metadata, spec }: Credential): boolean => spec.team === metadata.name
 
-/** Nobody can mint such an account by its own name. */
+/** Whether this is the account of a team member. Nobody can mint such an account by its own name. */
 export const isPersonal = (credential: Credential): boolean =>
   credential.spec.person !== undefined && !isTeam(credential)
 

@@ -13,28 +13,28 @@ import { tryPermissions } from './trials.ts'
 
 export interface ClusterSearch {
   readonly connection: Connection
-  /** For each request. */
+  /** The timeout of each request. */
   readonly limitMs: number
 }
 
 export interface MintableAccount {
   readonly name: string
-  /** Undefined if the caller may not read it. */
+  /** The account's Credential. Undefined if it cannot be read or does not exist yet. */
   readonly credential: Credential | undefined
 }
 
 export interface Found {
   readonly namespace: string
   readonly permissions: Permissions
-  /** With `--server`, the caller is not the user of the kubeconfig. */
+  /** Whether the permissions are those of the token for `--server`, rather than of the user in the kubeconfig. */
   readonly isOfToken: boolean
   readonly mayList: boolean
   readonly accounts: readonly MintableAccount[]
-  /** A Role names these, but they do not exist. */
+  /** The names that a Role allows, but that have no account. */
   readonly missing: readonly string[]
 }
 
-/** Each namespace costs at least two requests. */
+/** The maximum number of other namespaces to search. Each costs at least two requests. */
 export const MOST_NAMESPACES = 100
 const AT_ONCE = 10
 
@@ -46,7 +46,10 @@ const fetchOf =
   (request) =>
     connection.cluster.fetch(request, limitMs)
 
-/** Throws a KubectlError if the caller is not signed in, or mintonce cannot be reached. */
+/**
+ * Finds the caller's permissions and accounts in one namespace. Throws a KubectlError if the caller is not signed in,
+ * or mintonce cannot be reached.
+ */
 export async function findInNamespace(cluster: ClusterSearch, namespace: string): Promise<Found> {
   const listed = await callsFor(cluster, namespace).list(false, cluster.limitMs)
   const isForbidden = !listed.ok && listed.status === 403
@@ -69,7 +72,10 @@ export async function findInNamespace(cluster: ClusterSearch, namespace: string)
   return { ...found, accounts: read.filter((account) => account !== undefined), missing }
 }
 
-/** `listed` is undefined if the caller may not list the Credentials. */
+/**
+ * Finds which names the caller may mint: from Kubernetes, or by dry runs with `--server`. `listed` is undefined if the
+ * caller may not list the Credentials.
+ */
 function findPermissions(
   cluster: ClusterSearch,
   namespace: string,
@@ -92,7 +98,7 @@ function findPermissions(
   })
 }
 
-/** Undefined if there is no such account. */
+/** Reads one account by name. Returns undefined if there is no such account. */
 async function readAccount(
   cluster: ClusterSearch,
   namespace: string,
@@ -110,11 +116,11 @@ export interface Search {
   readonly found: readonly Found[]
   /** The namespaces that could not be searched. */
   readonly failed: readonly string[]
-  /** There were more than MOST_NAMESPACES. */
+  /** Whether some namespaces were skipped, because there were more than `MOST_NAMESPACES`. */
   readonly isCut: boolean
 }
 
-/** Undefined if the caller cannot learn the names of other namespaces. */
+/** Searches the namespaces other than `except`. Returns undefined if the caller cannot learn their names. */
 export async function findElsewhere(cluster: ClusterSearch, except: string): Promise<Search | undefined> {
   const others = (await listNamespaces(cluster))?.filter((name) => isName(name) && name !== except)
   if (!others) return undefined
@@ -134,7 +140,7 @@ interface NamespaceList {
   readonly items: readonly { readonly metadata: { readonly name: string } }[]
 }
 
-/** Those that have Credentials, if the caller may know that, and otherwise all. */
+/** Lists the namespaces that have Credentials or, if that fails, all namespaces. Returns undefined if both lists fail. */
 async function listNamespaces(cluster: ClusterSearch): Promise<readonly string[] | undefined> {
   const credentials = await callsFor(cluster, '').list(true, cluster.limitMs)
   if (credentials.ok) return [...new Set(credentials.value.map(({ metadata }) => metadata.namespace))]

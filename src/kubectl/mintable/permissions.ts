@@ -18,7 +18,10 @@ export interface Question {
 
 export type Permissions =
   | { readonly to: 'all' }
-  /** `isComplete` is false if an authorizer besides RBAC may allow further names. */
+  /**
+   * Only these names are known to be allowed. `isComplete` is false if further names may be allowed, for example by an
+   * authorizer besides RBAC.
+   */
   | { readonly to: 'names'; readonly names: readonly string[]; readonly isComplete: boolean }
   /** The cluster does not answer the question. */
   | { readonly to: 'unknown' }
@@ -37,7 +40,10 @@ export async function askForPermissions(fetch: Fetch, question: Question): Promi
   return { to: 'names', names: [...new Set(namesOfRules.flat())].filter(isName).sort(), isComplete }
 }
 
-/** Matches as RBAC does: the wildcard can stand for a resource, but not for only its subresource. */
+/**
+ * Whether a rule allows the verb on Credentials. As in RBAC, the wildcard can stand for a resource, but not for only
+ * its subresource.
+ */
 function allows(rule: unknown, { verb, group }: Question): boolean {
   const has = (field: string, ...wanted: readonly string[]) =>
     textsOf(own(rule, field)).some((value) => value === '*' || wanted.includes(value))

@@ -19,9 +19,9 @@ import {
   type Search,
 } from './find.ts'
 
-/** Keeps a script that passes an empty name from hanging. */
+/** The default timeout of each request. It keeps a script that passes an empty name from hanging. */
 const REQUEST_TIMEOUT_MS = 10_000
-/** With `--server`, Knative may have to start a pod first. */
+/** The default timeout with `--server`. It is longer, because Knative may have to start a pod first. */
 const COLD_START_TIMEOUT_MS = 40_000
 
 export async function showMintable(command: Unnamed, words: readonly string[], io: Io): Promise<number> {
@@ -88,7 +88,10 @@ function noteGaps({ isCut, failed }: Search): string[] {
   return lines
 }
 
-/** Minting a password for such an account would lock an application out. */
+/**
+ * Whether a Login receives the account's password. Minting a password for such an account would lock an application
+ * out.
+ */
 const isDelivered = ({ credential }: MintableAccount): boolean => credential?.spec.deliverTo !== undefined
 
 function isMintable(account: MintableAccount): boolean {
@@ -116,7 +119,10 @@ function describeNothing({ namespace, permissions, mayList }: Found): string {
   return `Nothing that you can mint was found in the namespace ${namespace}.`
 }
 
-/** Kubernetes answers for a namespace that does not exist as for an empty one. */
+/**
+ * Suggests checking the name of a namespace that looks empty. Kubernetes gives the same response for a missing
+ * namespace as for an empty one.
+ */
 function adviseOnNamespace({ permissions, mayList, accounts, missing }: Found): string[] {
   const isEmpty = accounts.length === 0 && missing.length === 0
   const mayHideAccounts = permissions.to === 'all' && !mayList

@@ -8,11 +8,14 @@ import type { Permissions } from './permissions.ts'
 /** Sends a dry run of a mint request. */
 type Trial = (name: string) => Promise<Called<unknown>>
 
-/** Each name costs one request. */
+/** The maximum number of names to try. Each costs one request. */
 const MOST_TRIALS = 200
 const AT_ONCE = 10
 
-/** `findCandidates` may return any names, because each is confirmed with a dry run. */
+/**
+ * Finds the names that the token may mint, by sending dry runs. `findCandidates` may return any names, because each is
+ * confirmed with a dry run.
+ */
 export async function tryPermissions(
   trial: Trial,
   findCandidates: () => Promise<{ readonly names: readonly string[]; readonly isComplete: boolean }>,

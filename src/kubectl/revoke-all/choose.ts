@@ -6,6 +6,8 @@ import { cutBytes } from '../../core/text.ts'
 import type { Subject } from '../command-line.ts'
 
 /**
+ * The state of an account's password in relation to the selected person or team.
+ *
  * - `live`: their password may still work.
  * - `revoked`: their password was the last one, and its revocation is stored.
  * - `overwritten`: they minted last, but somebody has since written into the Secret manually.
@@ -14,7 +16,7 @@ import type { Subject } from '../command-line.ts'
  */
 export type PasswordState = 'live' | 'revoked' | 'overwritten' | 'delivered' | 'unrelated'
 
-/** The history cuts longer names. */
+/** The length to which the history truncates a username. */
 const MAX_RECORDED_BYTES = 256
 
 export function passwordStateOf(credential: Credential, subject: Subject): PasswordState {
@@ -72,7 +74,8 @@ export function isMintBy(
 ): boolean {
   if (entry.operation !== 'Mint') return false
   const recorded = cutBytes(person, MAX_RECORDED_BYTES)
-  // A person's account has their whole name, which is not this one.
+  // `entry.by` may be truncated. The account of a team member has the full name in `spec.person`, which `isOwnAccount`
+  // compares.
   const isCaller = spec.person === undefined && entry.by === recorded
   return isCaller || entry.impersonator === recorded
 }
@@ -89,7 +92,7 @@ export function namesIn(credentials: readonly Credential[]): string[] {
 export const isKnown = (person: string, names: readonly string[]): boolean =>
   names.includes(person) || names.includes(cutBytes(person, MAX_RECORDED_BYTES))
 
-/** `oidc:Jane@example.org` and `jane` are probably one person. */
+/** Whether two different names probably refer to the same person, as `oidc:Jane@example.org` and `jane` do. */
 export const isOtherSpelling = (one: string, other: string): boolean =>
   one !== other && identityOf(one) === identityOf(other)
 

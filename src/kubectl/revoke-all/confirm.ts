@@ -15,7 +15,7 @@ import { type Counts, explainNewPasswords, fullName, warnOfUnconfirmed } from '.
 import { type Progress, RETRY_PAUSE_MS, ROUNDS } from './rounds.ts'
 import { waitForAll } from './wait-for-all.ts'
 
-/** A list that hangs must not make `--wait` endless. */
+/** The default timeout of a list request during `--wait`, so that a request that hangs cannot make the wait endless. */
 const LIST_TIMEOUT_MS = 30_000
 
 /** The results that the engines report for revocations in this run and for earlier ones. */
@@ -31,7 +31,10 @@ export function reportObstacles(obstacles: Iterable<[string, Condition]>, { say 
   }
 }
 
-/** Judges by the responses, and by the list from before them. `earlier` has the unfinished revocations of other runs. */
+/**
+ * Reports the obstacles and returns the verdict without waiting, based on the responses and the list that preceded
+ * them. `earlier` has the unfinished revocations of other runs.
+ */
 export function judgeWithoutWait(
   { revoked, obstacles }: Progress,
   earlier: readonly Credential[],

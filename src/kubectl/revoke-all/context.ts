@@ -19,7 +19,7 @@ export interface Context {
   readonly say: (line: string) => void
 }
 
-/** `onUnprinted` is called if standard output cannot be written. */
+/** Creates the context of one run. `onUnprinted` is called if standard output cannot be written. */
 export function createContext(
   search: Search,
   mintService: Transport,

@@ -19,7 +19,10 @@ export const describeSubject = ({ subject }: Search): string =>
 const describePlace = ({ allNamespaces, namespace }: Search): string =>
   allNamespaces ? 'in any namespace' : `in the namespace ${namespace}`
 
-/** A typing error must not look like success. Undefined if the list knows the person or the team. */
+/**
+ * Returns an error message if no listed Credential names the person or the team, and otherwise undefined. A typing
+ * error must not look like success.
+ */
 export function explainUnknownName(search: Search, listed: readonly Credential[]): string[] | undefined {
   const { subject, allNamespaces } = search
   if ('team' in subject) {
@@ -70,7 +73,7 @@ export function warnOfDoubts(search: Search, listed: readonly Credential[]): str
 export const explainDelivered = ({ spec }: Credential): string =>
   `Login ${spec.deliverTo} holds this password, and revoking it would lock the application out. Rotate the Login, or revoke the account by name`
 
-/** For a person or a team that mints again after each revocation. */
+/** Returns the error message for a person or a team that mints again after each revocation. */
 export const explainNewPasswords = (search: Search): string[] => [
   'it was minted while this command ran',
   `New passwords keep appearing. Remove the permission to mint from ${describeSubject(search)}, and then run this command again.`,
@@ -98,7 +101,7 @@ export interface Counts {
   readonly hasWarned: boolean
 }
 
-/** The last line. */
+/** Returns the summary that is printed as the last line. */
 export function summarize(search: Search, counts: Counts): string {
   const { repeated } = counts
   const summary = summarizePasswords(search, counts)

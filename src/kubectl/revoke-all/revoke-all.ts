@@ -23,7 +23,10 @@ import {
 import { createProgress, type Progress, revokeInRounds } from './rounds.ts'
 import { warnOfSessions } from './sessions.ts'
 
-/** Returns the exit code. After several failures, that is the lowest of theirs. Throws a KubectlError before any change. */
+/**
+ * Revokes the passwords of a person or a team, and returns the exit code. After several failures, that is the lowest of
+ * their codes. It throws a KubectlError only before any change.
+ */
 export async function revokeAll(
   search: Search,
   { mintService, namedCluster }: Pick<Connection, 'mintService' | 'namedCluster'>,
@@ -40,7 +43,7 @@ export async function revokeAll(
     for (const line of [...listed.lines, 'Nothing was revoked.']) say(line)
     return listed.code
   }
-  // Also if nothing matches, because that result would be about the wrong cluster too.
+  // Check the cluster even if nothing matches, because that result would be about the wrong cluster too.
   const doubt = await namedCluster?.check(async () => orderForComparison(listed.value, subject))
   if (doubt) say(doubt)
 

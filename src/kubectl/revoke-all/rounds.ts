@@ -13,7 +13,10 @@ const AT_ONCE = 4
 export const ROUNDS = 4
 export const RETRY_PAUSE_MS = 500
 
-/** By full name. A Credential is in at most one of `revoked`, `repeated` and `failed`. */
+/**
+ * The state of each Credential in this run, by its full name. A Credential is in at most one of `revoked`, `repeated`
+ * and `failed`.
+ */
 export interface Progress {
   readonly revoked: Map<string, Credential>
   readonly repeated: Set<string>
@@ -36,8 +39,8 @@ export function createProgress(listed: readonly Credential[], { subject, waitMs,
 }
 
 /**
- * Updates `progress`, and returns the last list. Each round decides from a new list. A new password of the same person
- * is therefore still revoked, but someone else's is not.
+ * Revokes the selected passwords, retries transient failures, updates `progress` and returns the last list. Each round
+ * decides from a new list. A new password of the same person is therefore still revoked, but someone else's is not.
  */
 export async function revokeInRounds(
   first: readonly Credential[],
@@ -59,7 +62,7 @@ export async function revokeInRounds(
   return latest
 }
 
-/** After a 404, the next list shows whether the account is gone. */
+/** Whether a failure is worth another round. A 404 counts, because the next list shows whether the account is gone. */
 const mayBeTransient = ({ code }: Exit): boolean => WORTH_RETRYING.includes(code) || code === EXIT.notFound
 
 async function revokeListed(

@@ -1,6 +1,6 @@
 /**
- * Minting does not terminate sessions. A person can therefore still be connected to an account whose current password
- * belongs to someone else.
+ * Warns of the sessions that `--person` leaves open. Minting does not terminate sessions. A person can therefore still
+ * be connected to an account whose current password belongs to someone else.
  */
 import type { Credential } from '../../client/client.ts'
 import { adviseOnOpenSessions, adviseOnPoolers } from '../open-sessions.ts'
@@ -9,7 +9,7 @@ import { isUnapplied } from '../wait.ts'
 import { isMintBy, passwordStateOf } from './choose.ts'
 import { describeSubject, fullName, type Search } from './messages.ts'
 
-/** The server keeps this many entries. */
+/** The maximum number of entries that the server keeps in a history. */
 const FULL_HISTORY = 10
 
 type History = Credential['status']['history']
@@ -30,7 +30,10 @@ export function warnOfSessions(search: Search, listed: readonly Credential[]): s
   ]
 }
 
-/** A revocation has no effect until the engine has applied it. */
+/**
+ * Returns the history entries since the last revocation. The newest revocations do not count while the engine reports
+ * that it has not applied them.
+ */
 function sinceLastRevoke(credential: Credential): History {
   const { history } = credential.status
   const firstApplied = isUnapplied(credential) ? history.findIndex((entry) => !isRevoke(entry)) : 0

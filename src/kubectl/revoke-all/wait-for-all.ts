@@ -12,7 +12,10 @@ import { fullName } from './messages.ts'
 const FIRST_PAUSE_MS = 100
 const LONGEST_PAUSE_MS = 2000
 
-/** Returns the result for each Credential, by its full name. It reads once more when the time is over. */
+/**
+ * Polls until each revocation has a result or the time is over, and returns the results by full name. It reads once
+ * more when the time is over.
+ */
 export async function waitForAll(
   revoked: readonly Credential[],
   list: () => Promise<Called<readonly Credential[]>>,
@@ -47,7 +50,10 @@ export async function waitForAll(
   }
 }
 
-/** Any revocation counts, including a later one by someone else. */
+/**
+ * Returns the result for one revoked account, or the reason to keep waiting. Any revocation counts, including a later
+ * one by someone else.
+ */
 function judge({ spec }: Credential, now: Credential | undefined): Waited | string {
   if (!now) return cannotTell(spec.accountSet ? hasLeft(spec.accountSet) : 'the Credential is gone')
   return now.status.password.origin === 'Revoked' ? judgeApplied(now, spec.accountSet) : replacedBy(now)

@@ -36,7 +36,10 @@ export function noticeMissingApi<Rest extends unknown[]>(
   }
 }
 
-/** Returns no lines unless the cluster has Knative Serving and does not serve the API group. Never rejects. */
+/**
+ * Returns advice on calling the mint service directly, if the cluster has Knative Serving and does not serve the API
+ * group. Never rejects.
+ */
 export async function adviseOnKnative(fetch: Fetch, invocation: Invocation): Promise<readonly string[]> {
   const groups = listAt((await read(fetch, 'apis')).body, 'groups').map((group) => textAt(group, 'name'))
   if (!groups.includes(KNATIVE) || groups.includes(invocation.group)) return []
@@ -53,7 +56,10 @@ export async function adviseOnKnative(fetch: Fetch, invocation: Invocation): Pro
   ]
 }
 
-/** `service` is the Knative Service. Where it could not be read, the command has the shipped values. */
+/**
+ * Rewrites the failed command to use `--server` and `--token-command`. `service` is the Knative Service. If it could
+ * not be read, the command uses the values of the shipped manifests.
+ */
 function toDirectCommand({ words }: Invocation, service: unknown): string {
   const exposed = textAt(service, 'status', 'url')
   const url = exposed?.startsWith('https:')
@@ -71,7 +77,7 @@ function toDirectCommand({ words }: Invocation, service: unknown): string {
   ].join(' ')
 }
 
-/** The token must come from the cluster that the command has named. */
+/** Returns the `--kubeconfig` and `--context` flags of a command, because the token must come from the same cluster. */
 const findClusterFlags = (words: readonly string[]): readonly string[] =>
   words.flatMap((word, index) => {
     const [, name, joined] = /^--(kubeconfig|context)(?:=(.*))?$/s.exec(word) ?? []

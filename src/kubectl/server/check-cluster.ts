@@ -13,11 +13,12 @@ type EarlierRead = Called<Credential> | undefined
 /** The checks of one command, which compares the clusters at most once. Each throws a KubectlError to stop it. */
 export interface ClusterCheck {
   /**
-   * Many servers trust a connection from loopback, so a command could run against the wrong database. If the clusters
-   * cannot be compared, this returns the error to throw once the tunnel has turned out to be possible.
+   * Checks that a tunnel would lead to the server's own cluster. Many database servers trust a connection from
+   * loopback, so a command could run against the wrong database. If the clusters cannot be compared and no flag names
+   * one, this returns the error to throw once the tunnel has turned out to be possible.
    */
   readonly beforeTunnel: (read: EarlierRead) => Promise<KubectlError | undefined>
-  /** `--to-secret` may write to any cluster, except to one that has its own account of the same name. */
+  /** Checks the cluster of `--to-secret`. Any cluster is allowed, except one that has its own account of the same name. */
   readonly beforeSecret: () => Promise<void>
   /** Checks a cluster that a flag names. */
   readonly beforeWrite: (read: EarlierRead) => Promise<void>
@@ -34,7 +35,10 @@ export function createClusterCheck(command: Issue, { connection, calls, say }: C
   const { timeoutMs } = command
   let compared: Comparison | undefined
 
-  /** The command needs the cluster anyway, so this may prompt for a login and take its time. */
+  /**
+   * Compares the server with the cluster of the kubeconfig. The command needs the cluster anyway, so this may prompt
+   * for a login and take its time.
+   */
   async function compare(read?: EarlierRead): Promise<Comparison> {
     if (server?.isTunneled) return { is: 'same' }
     const credential = read ?? (await calls.get(timeoutMs))

@@ -17,11 +17,17 @@ import type { TunnelCluster } from './tunnel.ts'
 
 export interface Server {
   readonly options: ServerOptions
-  /** Uses only the path of the request's URL. Rejects with a ServerError if it is certain that nothing was changed. */
+  /**
+   * Sends a request to the server, ignoring the origin of its URL. Rejects with a ServerError if it is certain that
+   * nothing was changed.
+   */
   readonly fetch: (request: Request, timeoutMs?: number) => Promise<Response>
   /** A digest of the identity in the token. */
   readonly identify: () => string
-  /** Requests pass through the cluster of the kubeconfig, so the server belongs to that cluster. */
+  /**
+   * Whether requests pass through a tunnel into the cluster of the kubeconfig, which means that the server belongs to
+   * it.
+   */
   readonly isTunneled: boolean
   readonly close: () => void
 }
@@ -31,11 +37,11 @@ interface Context {
   readonly cluster: TunnelCluster
   /** The impersonation headers. */
   readonly headers?: HeaderLists
-  /** A token command may not use the terminal. */
+  /** Forbids a token command to use the terminal. */
   readonly isUnattended?: boolean | undefined
 }
 
-/** Covers a cold start on Knative, followed by the deadline of the mint service. */
+/** The default request timeout. It covers a cold start on Knative, followed by the mint service's own timeout. */
 const DEFAULT_TIMEOUT_MS = 60_000
 
 /** Gets the first token and opens any tunnel, but sends no request. Throws a ServerError. */
@@ -64,7 +70,10 @@ export async function connectToServer(options: ServerOptions, context: Context):
     return response.status >= 300 && response.status < 500 ? checkRejection(response, url) : response
   }
 
-  /** Repeats a request only after the mint service's own 401, which proves that nothing was changed. */
+  /**
+   * Sends a request with the current token. If `--token-command` provides a new one, it retries once, but only after
+   * the mint service's own 401, which proves that nothing was changed.
+   */
   async function fetch(request: Request, timeoutMs = DEFAULT_TIMEOUT_MS): Promise<Response> {
     let token = await tokens.get()
     let response = await send(tokens.replace ? request.clone() : request, token, timeoutMs)
@@ -106,7 +115,7 @@ async function openTokens(options: ServerOptions, context: Context): Promise<Tok
   return { flag: '--token-file', get }
 }
 
-/** Undefined if the response is not a Status, as when a gateway has sent it. */
+/** Returns the message of a Status, or undefined if the response is not a Status, as when a gateway has sent it. */
 async function readStatusMessage(response: Response): Promise<string | undefined> {
   const body = parseJson(await response.text())
   return textAt(body, 'kind') === 'Status' ? (textAt(body, 'message') ?? '') : undefined

@@ -4,7 +4,7 @@ import { EXIT, type ExitCode, KubectlError } from '../exit-codes.ts'
 /** A call to the server of `--server` failed before anything was changed. The message never contains the token. */
 export class ServerError extends Error {
   readonly exitCode: ExitCode
-  /** `mintonce/client` passes on the message of an error with one of these codes. */
+  /** The error code. `mintonce/client` passes on the message of an error with one of these codes. */
   readonly code: 'NO_CREDENTIALS' | 'SERVER_UNUSABLE'
   readonly neverSent = true
 
@@ -15,7 +15,7 @@ export class ServerError extends Error {
   }
 }
 
-/** For `catch` in the plugins, which print a KubectlError. */
+/** Rethrows an error, and converts a ServerError into the KubectlError that the plugins print. */
 export function rethrowForPlugin(error: unknown): never {
   throw error instanceof ServerError ? new KubectlError(error.exitCode, `error: ${error.message}`) : error
 }

@@ -43,9 +43,12 @@ const readOption = (flag: string, path: string): Promise<string> =>
     throw new ServerError(EXIT.usage, `${nameOf(flag, path)}: cannot be read (${codeOf(error)})`)
   })
 
-/** A JSON Web Token starts with `{"` in base64. */
+/** Matches a JSON Web Token, which starts with `{"` in base64. */
 const JWT = /eyJ[\w-]*\.[\w-]+\./
 
-/** People pass a token where its file belongs, and a message must not repeat it. */
+/**
+ * Names a flag and its path for an error message. It omits a path that looks like a token, because people sometimes
+ * pass the token instead of its file.
+ */
 const nameOf = (flag: string, path: string): string =>
   JWT.test(path) ? `--${flag} was given a token instead of a path` : `--${flag} ${path}`

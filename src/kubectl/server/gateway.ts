@@ -20,7 +20,10 @@ interface Service {
   }
 }
 
-/** Throws a KubectlError. */
+/**
+ * Returns the target if it has its own pods, and otherwise the Service that it leads to. Throws a KubectlError if that
+ * cannot be determined.
+ */
 export async function findGateway(fetch: Fetch, target: ServicePort): Promise<ServicePort> {
   const { namespace, name, port } = target
   const { spec } = await read<Service>(fetch, `api/v1/namespaces/${namespace}/services/${name}`)

@@ -35,12 +35,15 @@ interface Options {
 
 const CLUSTER_FLAGS = ['context', 'cluster', 'kubeconfig']
 
-/** The check must not hold up an emergency. */
+/** The time limit of the comparison, which must not delay a command in an emergency. */
 const LIMIT_MS = 3000
-/** A cluster may lack some accounts of another one, and then only a different account can tell them apart. */
+/**
+ * The maximum number of Credentials to compare. One may not be enough: if the cluster lacks that account, only another
+ * account can tell the clusters apart.
+ */
 const MAX_CREDENTIALS = 5
 
-/** Undefined if no flag names a cluster. */
+/** Returns the check for the cluster that the flags name, or undefined if they name none. */
 export function findNamedCluster(options: Options): NamedCluster | undefined {
   const { url, flags } = options
   const named = CLUSTER_FLAGS.filter((name) => flagValues(flags, name).length > 0)

@@ -15,9 +15,9 @@ export interface ServerWithTokenFile {
 }
 
 interface ServerWithTokenCommand extends Pick<ServerWithTokenFile, 'url' | 'caFile'> {
-  /** Never show this: it may hold a secret. */
+  /** The shell command that prints a token. Never display it, because it may hold a secret. */
   readonly tokenCommand: string
-  /** The command comes from `MINTONCE_TOKEN_COMMAND`. */
+  /** Whether the command comes from `MINTONCE_TOKEN_COMMAND`. */
   readonly isFromEnv: boolean
 }
 
@@ -48,7 +48,7 @@ function withServerDefaults(flags: GivenServer, env: Env): GivenServer {
   return { url, tokenFile, tokenCommand, caFile: flags.caFile ?? (env.MINTONCE_CA_FILE || undefined) }
 }
 
-/** Returns a usage error. It never quotes the URL, which may contain a password. */
+/** Returns a usage error if the server options are invalid. It never quotes the URL, which may contain a password. */
 export function findServerMistake(
   { url, tokenFile, tokenCommand, caFile }: GivenServer,
   tokenFlags = '--token-file or --token-command',
@@ -61,17 +61,23 @@ export function findServerMistake(
   return tokenFile || tokenCommand?.trim() ? undefined : `--server needs ${tokenFlags}`
 }
 
-/** Undefined without a server or without a token file. */
+/** Returns the options for a server with a token file, or undefined if the URL or the file is missing. */
 export const withTokenFile = ({ url, tokenFile, caFile }: GivenServer): ServerWithTokenFile | undefined =>
   url && tokenFile ? { url, tokenFile, caFile } : undefined
 
-/** The examples for curl have the path of the API, which a command adds itself. */
+/**
+ * Returns a usage error if the URL includes the path of the API. The examples for curl have that path, but a command
+ * adds it itself.
+ */
 const findPathMistake = ({ url = '' }: GivenServer): string | undefined =>
   /\/apis\/[^/]+\/v1alpha1\b/.test(url)
     ? '--server must not include the path of the API: remove "/apis" and what follows it'
     : undefined
 
-/** Applies the defaults, and returns a usage error as a string. Undefined selects the APIService. */
+/**
+ * Returns the server options from the flags and the environment, undefined to use the APIService, or a usage error as a
+ * string.
+ */
 export function chooseServer(flags: GivenServer, env: Env): ServerOptions | undefined | string {
   const given = withServerDefaults(flags, env)
   const { url, tokenFile, tokenCommand, caFile } = given

@@ -47,7 +47,10 @@ export async function findTunnelTarget(
 
 const isDefaultDomain = (domain = DEFAULT_CLUSTER_DOMAIN): boolean => domain === DEFAULT_CLUSTER_DOMAIN
 
-/** In a pod. `example.com` looks like NAME.NAMESPACE, so a short name must resolve to the address of that Service. */
+/**
+ * Whether a host names a Service of the cluster in which this pod runs. `example.com` looks like NAME.NAMESPACE, so a
+ * short name must resolve to the address of that Service.
+ */
 async function isServiceOfThisCluster(host: string, env: Env, resolve: Resolve): Promise<boolean> {
   const service = parseServiceHost(host)
   if (!service) return false

@@ -8,18 +8,22 @@ import { EXIT } from '../exit-codes.ts'
 import { ServerError } from './error.ts'
 
 /**
- * The `first` run may use the terminal. A `later` one may precede a revocation, for which a canceled job has only seconds.
- * It has its own process group, so the signal that cancels the job does not end it.
+ * Which run of the token command this is. The `first` run may use the terminal. A `later` one may precede a revocation,
+ * for which a canceled job has only seconds. It has its own process group, so the signal that cancels the job does not
+ * end it.
  */
 export type Run = 'first' | 'later'
 
-/** A person may have to sign in with a browser. */
+/** The time limit for each kind of run. It is long in a terminal, because a person may have to sign in with a browser. */
 const LIMIT_SECONDS = { inTerminal: 300, first: 30, later: 5 }
 const MAX_OUTPUT_KIB = 64
 /** How long to keep reading after the shell has exited. A background process may keep the pipe open forever. */
 const LINGER_MS = 500
 
-/** Returns the standard output. Throws a ServerError that quotes neither the command nor its output. */
+/**
+ * Runs the command and returns its standard output. If it fails, throws a ServerError that quotes neither the command
+ * nor its output.
+ */
 export async function runTokenCommand(command: string, env: Env, run: Run): Promise<string> {
   const usesTerminal = run === 'first' && (isatty(0) || isatty(2))
   // On Windows, a detached process gets its own console window.

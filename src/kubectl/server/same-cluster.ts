@@ -10,6 +10,8 @@ import { EXIT, KubectlError } from '../exit-codes.ts'
 import { BASE_URL } from '../kubectl.ts'
 
 /**
+ * The result of comparing a Credential with its account Secret in the cluster of the kubeconfig.
+ *
  * - `different`: the cluster has a Secret of that name with another UID.
  * - `absent`: the cluster has no such Secret.
  * - `unknown`: the Secret cannot be read.
@@ -17,17 +19,20 @@ import { BASE_URL } from '../kubectl.ts'
 export type Comparison =
   { readonly is: 'same' } | { readonly is: 'different' | 'absent' | 'unknown'; readonly why: string }
 
-/** For a command with `--server`. */
+/** Lets a command with `--server` check that the server belongs to the cluster of the kubeconfig. */
 export interface ServerCheck {
   readonly url: string
-  /** A server that is reached through a tunnel belongs to the cluster, and needs no comparison. */
+  /** Whether the server is reached through a tunnel. It then belongs to the cluster and needs no comparison. */
   readonly isTunneled: boolean
   readonly compare: (credential: Credential) => Promise<Comparison>
 }
 
 const METADATA_ONLY = 'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json'
 
-/** `fetch` calls the cluster of the kubeconfig. A failed read is a result, not an error. */
+/**
+ * Compares the UID of a Credential with that of its account Secret in the cluster that `fetch` calls. A failed read is
+ * returned as a result. Only a missing or invalid kubeconfig throws.
+ */
 export async function compareWithCluster(fetch: Fetch, credential: Credential): Promise<Comparison> {
   const { namespace, uid } = credential.metadata
   const results: Comparison[] = []
@@ -43,7 +48,10 @@ export async function compareWithCluster(fetch: Fetch, credential: Credential): 
   return first as Comparison
 }
 
-/** Under a team's name, a member sees their own Secret, or the Secret of the team until they have one. */
+/**
+ * Returns the names of the Secrets whose UID the Credential may have. Under a team's name, a member sees their own
+ * Secret, or the Secret of the team until they have one.
+ */
 function secretNamesOf({ metadata: { name }, spec: { team, person, user } }: Credential): readonly string[] {
   const own = team === name && person !== undefined ? [toMemberCredential(team, person, user)] : []
   return [...own, name].map((credential) => `${credential}.account`)
@@ -70,7 +78,7 @@ async function compareSecret(
   }
 }
 
-/** The first part of an error message. The caller adds what to do. */
+/** Describes a failed comparison, as the first part of an error message. The caller adds what to do. */
 export const describeComparison = (url: string, { is, why }: Exclude<Comparison, { is: 'same' }>): string =>
   is === 'unknown'
     ? `cannot check that ${url} belongs to the cluster of your kubeconfig: ${why}`

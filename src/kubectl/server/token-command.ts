@@ -23,11 +23,14 @@ interface Token {
 
 interface Options {
   readonly env: Env
-  /** Not even the first run may use the terminal. */
+  /** Forbids even the first run to use the terminal. */
   readonly isUnattended?: boolean | undefined
 }
 
-/** Runs the command for the first time. Throws a ServerError if that yields no token. */
+/**
+ * Runs the command for the first time, and returns a source that renews the token. Throws a ServerError if that run
+ * yields no token.
+ */
 export async function openTokenCommand(
   command: string,
   { env, isUnattended }: Options,
@@ -39,7 +42,10 @@ export async function openTokenCommand(
   let failure: string | undefined
   let renewing: Promise<void> | undefined
 
-  /** Keeps the old token if the run fails. That may still be valid, and a revocation should try it. */
+  /**
+   * Runs the command again for a new token. If that fails, it keeps the old token, which may still be valid and which a
+   * revocation should try.
+   */
   async function runAgain(): Promise<void> {
     try {
       const next = await obtain('later')
@@ -54,7 +60,7 @@ export async function openTokenCommand(
     }
   }
 
-  /** Requests that overlap share one run. */
+  /** Tries to renew the token, and returns the current one. Requests that overlap share one run of the command. */
   async function renew(): Promise<string> {
     renewing ??= runAgain().finally(() => {
       renewing = undefined

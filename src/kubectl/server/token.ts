@@ -24,7 +24,7 @@ export function findTokenProblem(text: string): string | undefined {
   return isBearerToken(text) ? undefined : 'it must contain only the token, on one line and without "Bearer"'
 }
 
-/** Undefined unless the token is a JSON Web Token. */
+/** Returns the claims of a JSON Web Token, or undefined for any other token. */
 const claimsOf = (token: string): unknown =>
   parseJson(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString())
 

@@ -18,7 +18,7 @@ export interface TunnelCluster {
   readonly say: (line: string) => void
 }
 
-/** Throws a ServerError. */
+/** Opens a tunnel to the Service, or to the gateway that serves it. Throws a ServerError if that fails. */
 export async function openServerTunnel(
   target: ServicePort,
   { open, flags, say }: TunnelCluster,

@@ -8,7 +8,7 @@ import { type LoanRequest, requestLoan } from './loan.ts'
 
 /** The password of a command. */
 export interface Obtained extends Issued {
-  /** Undefined if the command has minted it. */
+  /** The age of a borrowed password, and whether it was minted with `--keep`. Undefined if this command has minted it. */
   readonly borrowed?: { readonly ageMs: number; readonly keep: boolean }
 }
 
@@ -23,11 +23,14 @@ export function requestFor(passwordId: string, { command, connection }: Context)
   return { passwordId, as, impersonator: as && connection.server?.identify() }
 }
 
-/** These flags ask for something that only minting provides. */
+/** Whether the command has `--keep`, `--ttl` or a precondition, which a borrowed password cannot satisfy. */
 export const needsNewPassword = ({ run, expirationSeconds, preconditions }: Issue): boolean =>
   run?.keep === true || expirationSeconds !== undefined || Object.keys(preconditions).length > 0
 
-/** Undefined if the command should mint. A failed check is an error, because minting would lock the lenders out. */
+/**
+ * Borrows the current password from a running command. Returns undefined if this command should mint instead. A failed
+ * request to the server is returned as a failure, because minting would lock the lenders out.
+ */
 export async function borrow(
   lenders: readonly string[],
   context: Context,

@@ -6,7 +6,7 @@ import { timeLimit } from '../../core/time-limit.ts'
 
 export interface LoanRequest {
   readonly passwordId: string
-  /** `--as`. Someone who impersonates a member does not get the password that the member has minted. */
+  /** The value of `--as`. Someone who impersonates a member does not get the password that the member has minted. */
   readonly as: string | undefined
   /** With `--as` and `--server`, a digest of the identity in the token. Two impersonators never share a password. */
   readonly impersonator?: string | undefined
@@ -14,11 +14,11 @@ export interface LoanRequest {
 
 export interface Loan {
   readonly password: string
-  /** The password was minted with `--keep`, so no borrower revokes it. */
+  /** Whether the password was minted with `--keep`, in which case no borrower revokes it. */
   readonly keep: boolean
 }
 
-/** A command that Ctrl-Z has stopped accepts connections, but never responds. */
+/** How long to wait for a lender. A command that Ctrl-Z has stopped accepts connections, but never responds. */
 const LENDER_TIMEOUT_MS = 3000
 
 const encode = ({ passwordId, as, impersonator }: LoanRequest): string =>

@@ -16,7 +16,10 @@ import { isListening, listen, preparePrefix, type SharedAccount } from './socket
 
 export type Unlock = () => Promise<void>
 
-/** For each holder, so that a long queue does not time out. A holder needs only a few requests. */
+/**
+ * How long to wait for one holder, which needs only a few requests. It restarts for each holder, so that a long queue
+ * does not time out.
+ */
 const HOLDER_TIMEOUT_MS = 10_000
 
 const hasCode = (error: unknown, ...codes: readonly string[]): boolean => codes.includes(codeOf(error) ?? '')
@@ -25,7 +28,8 @@ const hasCode = (error: unknown, ...codes: readonly string[]): boolean => codes.
 const HAS_UID_LOCK = '+'
 
 /**
- * Rejects if the folder cannot be used, or if a holder keeps the lock for too long.
+ * Locks an account and returns the function that unlocks it. Rejects if the folder cannot be used, or if a holder keeps
+ * the lock for too long.
  *
  * The lock of the UID excludes the commands on the same cluster. The lock of the key excludes those that do not know the
  * UID, such as version 0.7.0. If its holder has the lock of another UID, it is on another cluster, and nobody waits for it.
@@ -46,7 +50,7 @@ export async function lockAccount(
   }
 }
 
-/** Holders with the same `mark` do not exclude each other. */
+/** Waits for a lock and takes it. If a running holder has the same non-empty `mark`, it returns without taking the lock. */
 async function acquire(prefix: string, timeoutMs: number, mark = ''): Promise<Unlock> {
   const lock = `${prefix}lock`
   const name = mark + randomBytes(6).toString('base64url').slice(mark.length)

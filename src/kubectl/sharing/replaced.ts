@@ -11,7 +11,7 @@ import type { Attempt } from '../exit-codes.ts'
 import { accountKeyOf, terminalsFolder } from './sockets.ts'
 import { findTerminals } from './terminals.ts'
 
-/** Prints nothing unless a command on this machine uses the account. Never rejects. */
+/** Prints the warning if a running command on this machine uses the account. Never rejects. */
 export async function warnOfRunningCommands(
   { status }: Issued,
   command: Issue & Attempt,

@@ -31,21 +31,24 @@ export interface Sharing {
   readonly obtain: (mint: () => Promise<Called<Issued>>) => Promise<Called<Obtained>>
   /** Tells the account's other commands about this one. */
   readonly join: (obtained: Obtained) => Promise<void>
-  /** New commands wait until `finish` returns. */
+  /** Stops lending the password and calls `finish`. For a team member, new commands wait until `finish` returns. */
   readonly leave: (finish: (leaving: Leaving) => Promise<void>) => Promise<void>
 }
 
-/** For a parallel password, which belongs to one command. */
+/** The implementation that shares nothing. It is used for a parallel password, which belongs to one command. */
 export const NO_SHARING: Sharing = {
   obtain: (mint) => mint(),
   join: async () => undefined,
   leave: (finish) => finish(ALONE),
 }
 
-/** Other commands wait for this read. */
+/** The default timeout for reading the account's UID. It is short, because other commands wait for this read. */
 const READ_TIMEOUT_MS = 5000
 
-/** Before a member's first password, the Credential has the UID of the team's Secret instead of the account's. */
+/**
+ * Returns the UID of the account's Secret. It is undefined before a member's first password, when the Credential has
+ * the UID of the team's Secret instead.
+ */
 const uidOf = ({ metadata, spec, status }: Credential): string | undefined =>
   spec.team && status.password.origin === 'NotIssued' ? undefined : metadata.uid
 

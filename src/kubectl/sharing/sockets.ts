@@ -10,10 +10,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { codeOf } from '../../core/error-code.ts'
 
-/** Determines the paths of an account's files. Every version of the plugin must use the same values. */
+/** Identifies an account and determines the paths of its files. Every version of the plugin must use the same values. */
 export type AccountKey = readonly string[]
 
-/** Under a team's name, each person has their own user. */
+/** Builds the key of an account. It includes the username, because each person has their own user under a team's name. */
 export const accountKeyOf = (
   server: string | undefined,
   { namespace, name }: { readonly namespace: string; readonly name: string },
@@ -21,13 +21,19 @@ export const accountKeyOf = (
 ): AccountKey => [server ?? '', namespace, name, username]
 
 export interface SharedAccount {
-  /** Several clusters can have the same key, because a gateway such as Teleport serves them under one URL. */
+  /**
+   * The account's key. Several clusters can have the same key, because a gateway such as Teleport serves them under one
+   * URL.
+   */
   readonly key: AccountKey
   /** The UID of the account's Secret, which tells those clusters apart. Undefined if it is unknown. */
   readonly uid: string | undefined
 }
 
-/** macOS has the lowest limit. A longer path might be cut without an error. */
+/**
+ * The maximum length of a Unix socket path on macOS, which has the lowest limit. A longer path might be truncated
+ * without an error.
+ */
 const MAX_SOCKET_PATH_BYTES = 103
 
 export const terminalsFolder = (): string => join(tmpdir(), `mintonce-${process.geteuid?.()}`)
@@ -46,7 +52,10 @@ export function preparePrefix(key: AccountKey, folder: string): string {
   return join(folder, `${digest(JSON.stringify(key))}-`)
 }
 
-/** Returns a function that closes the listener and its connections. Neither keeps the process alive. */
+/**
+ * Listens on a Unix socket, and returns a function that closes the listener and its connections. Neither keeps the
+ * process alive.
+ */
 export async function listen(path: string, serve?: (socket: Socket) => void): Promise<() => void> {
   if (Buffer.byteLength(path) > MAX_SOCKET_PATH_BYTES) throw new Error('its path is too long')
   const sockets = new Set<Socket>()
@@ -62,7 +71,10 @@ export async function listen(path: string, serve?: (socket: Socket) => void): Pr
   }
 }
 
-/** The kernel answers, so this also finds a command that Ctrl-Z has stopped. */
+/**
+ * Whether a process listens on the socket. The kernel accepts the connection, so this also finds a command that Ctrl-Z
+ * has stopped.
+ */
 export async function isListening(path: string): Promise<boolean> {
   const socket = connect(path)
   try {

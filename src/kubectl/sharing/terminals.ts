@@ -1,6 +1,6 @@
 /**
- * In an AccountSet, revoking a password terminates all sessions of the user. Local commands that use the same account
- * therefore leave the revocation to whichever exits last.
+ * Tracks the local commands that use the same account. In an AccountSet, revoking a password terminates all sessions of
+ * the user, so they leave the revocation to whichever exits last.
  *
  * Each command keeps two files. It listens on a socket while it runs. The second file, its note, stays until the last
  * command exits. Both are named after digests of the account's key and of the password's id. Released plugins read these
@@ -18,9 +18,12 @@ import { digest, isListening, listen, preparePrefix, type SharedAccount } from '
 
 export interface Terminal {
   readonly account: SharedAccount
-  /** Undefined for a borrowed password, which the command that minted it has already recorded. */
+  /**
+   * The id of the password that this command minted. Undefined for a borrowed password, which the command that minted
+   * it has already recorded.
+   */
   readonly passwordId: string | undefined
-  /** `--keep`: no other command may revoke this password. */
+  /** Whether the password was minted with `--keep`, in which case no other command may revoke it. */
   readonly keep: boolean
   /** Handles a connection from another command. */
   readonly serve?: ((socket: Socket) => void) | undefined

@@ -36,7 +36,7 @@ interface Workload {
 /** Reads below the namespace, in the core API unless another is given. Undefined if the request is rejected. */
 type Read = <T>(path: string, api?: string) => Promise<T | undefined>
 
-/** `port` is the number or the name of a container's port. */
+/** Finds the pod behind one type of resource. In the result, `port` is the number or the name of a container's port. */
 type Finder = (read: Read, name: string, port: string) => Promise<{ pod: Pod | undefined; port: string }>
 
 const FINDERS: readonly (readonly [type: RegExp, finder: Finder])[] = [
@@ -47,8 +47,8 @@ const FINDERS: readonly (readonly [type: RegExp, finder: Finder])[] = [
 ]
 
 /**
- * Undefined for every case that is left to kubectl: another type, a rejected request, an unknown port, or no running
- * pod.
+ * Returns the running pod and the port number behind a target. Returns undefined for every case that is left to
+ * kubectl: another type, a rejected request, an unknown port, or no running pod.
  */
 export async function findPod(
   { fetch }: Pick<Kubectl, 'fetch'>,
@@ -106,7 +106,7 @@ async function choosePod(read: Read, labels: Labels = {}): Promise<Pod | undefin
   return ready?.sort((a, b) => readySince(a).localeCompare(readySince(b)))[0]
 }
 
-/** Empty if the pod is not ready. */
+/** Returns the time at which the pod became ready, or an empty string if it is not ready. */
 const readySince = (pod: Pod): string =>
   pod.status.conditions?.find(({ type, status }) => type === 'Ready' && status === 'True')
     ?.lastTransitionTime ?? ''

@@ -12,7 +12,10 @@ import { EXIT, type ExitCode, KubectlError } from '../exit-codes.ts'
 export const HOST = '127.0.0.1'
 export const SOCKET = { allowHalfOpen: true, noDelay: true }
 
-/** kubectl watches pods only if it has found none. Its error would suggest that a permission is missing. */
+/**
+ * Matches the errors of a kubectl that has found no running pod. It watches pods only in that case, so a denied watch
+ * would wrongly suggest that a permission is the problem.
+ */
 const WAITED_FOR_POD = /cannot watch resource "pods"|timed out waiting for the condition/
 
 function explain(output: string): string {
@@ -29,7 +32,10 @@ export async function connectThroughKubectl(
   return connect({ host: HOST, port: await startPortForward(forward, flags, signal), ...SOCKET })
 }
 
-/** Resolves to kubectl's local port, or rejects with a KubectlError. The signal terminates kubectl. */
+/**
+ * Starts `kubectl port-forward` and resolves to its local port, or rejects with a KubectlError. The signal terminates
+ * kubectl.
+ */
 export function startPortForward(
   { text, resource, port }: Forward,
   flags: readonly string[],
@@ -58,7 +64,7 @@ export function startPortForward(
 }
 
 export class TunnelError extends KubectlError {
-  /** In kubectl's words. */
+  /** Why the tunnel failed, usually in kubectl's words. */
   readonly reason: string
   constructor(exitCode: ExitCode, target: string, reason: string) {
     super(exitCode, `error: cannot open a tunnel to ${target}: ${reason}`)

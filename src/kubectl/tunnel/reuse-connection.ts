@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream'
 /** Opens one connection to the pod. The signal closes it and releases its resources. */
 export type Connect = (signal: AbortSignal) => Promise<Duplex>
 
-/** Servers limit the time allowed for authentication: MySQL to ten seconds. */
+/** How long the spare connection is kept. Servers limit the time allowed for authentication: MySQL to ten seconds. */
 const REUSE_WITHIN_MS = 2000
 
 /** Like `connect`, but the first call gets `spare` if it comes in time. Aborting `trial` closes the spare. */

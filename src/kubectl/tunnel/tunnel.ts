@@ -31,7 +31,7 @@ interface Cluster {
   readonly flags: readonly string[]
 }
 
-/** Throws a KubectlError if the local port is taken, or the pod cannot be reached. */
+/** Checks that the pod can be reached, and then listens on the local port. Throws a KubectlError if either fails. */
 export async function openTunnel(
   forward: Forward,
   cluster: Cluster,
@@ -89,8 +89,9 @@ async function listen(listener: Server, { localPort }: Forward): Promise<number>
 }
 
 /**
- * A WebSocket through the shared proxy needs no further process. Where that fails, `kubectl port-forward` takes over: it
- * knows more protocols and kinds of targets, waits for a pod, and explains what is wrong.
+ * Tests the route to the pod, and returns the function that opens each connection. It prefers a WebSocket through the
+ * shared proxy, which needs no further process. Where that fails, `kubectl port-forward` takes over: it knows more
+ * protocols and kinds of targets, waits for a pod, and explains what is wrong.
  */
 async function chooseRoute(forward: Forward, cluster: Cluster, trial: AbortController): Promise<Connect> {
   const flags = [`--namespace=${cluster.namespace}`, ...cluster.flags]
@@ -107,7 +108,10 @@ async function chooseRoute(forward: Forward, cluster: Cluster, trial: AbortContr
   return throughKubectl
 }
 
-/** `kubectl port-forward` rejects a Service without a selector. In that case, this calls `open` again with the pod. */
+/**
+ * Calls `open` with the target. If `kubectl port-forward` rejects it as a Service without a selector, this calls `open`
+ * again with the pod.
+ */
 async function withTarget<T>(
   forward: Forward,
   { kubectl, namespace }: Cluster,

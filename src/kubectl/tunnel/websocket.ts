@@ -10,12 +10,18 @@ import { WebSocket } from 'ws'
 const PROTOCOL = 'v4.channel.k8s.io'
 const DATA_CHANNEL = 0
 const HANDSHAKE_TIMEOUT_MS = 30_000
-/** As often as `kubectl port-forward` pings. */
+/** The interval between heartbeats, which is the same as between the pings of `kubectl port-forward`. */
 const HEARTBEAT_MS = 5000
-/** The protocol cannot close only one direction. So after the client's last byte, it closes once the pod is silent. */
+/**
+ * How long the pod must be silent after the client's last byte before the connection is closed. The protocol cannot
+ * close only one direction.
+ */
 const LINGER_MS = 1000
 
-/** Rejects if the upgrade fails. The signal closes the connection. */
+/**
+ * Opens a connection to a pod's port through the socket of `kubectl proxy`. Rejects if the upgrade fails. The signal
+ * closes the connection.
+ */
 export async function connectOverWebSocket(
   socketPath: string,
   path: string,
@@ -58,7 +64,10 @@ function streamOf(webSocket: WebSocket): Duplex {
   return stream
 }
 
-/** A load balancer closes a connection without traffic. So does the node, which counts messages but not pings. */
+/**
+ * Sends a ping and an empty message at regular intervals. A load balancer closes a connection without traffic. So does
+ * the node, which counts messages but not pings.
+ */
 function keepAlive(webSocket: WebSocket): void {
   const heartbeat = setInterval(() => {
     webSocket.ping()
