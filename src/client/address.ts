@@ -29,7 +29,10 @@ const NAME = /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/
 /** Whether this can be the name of a namespace, a release, a credential or an API group. */
 export const isName = (name: unknown): name is string => typeof name === 'string' && NAME.test(name)
 
-/** Throws a TypeError for an invalid name, which could otherwise address a different resource. */
+/**
+ * Joins names into a URL path. Throws a TypeError for an invalid name, which could otherwise address a different
+ * resource.
+ */
 export function joinNames(...names: readonly unknown[]): string {
   const wrong = names.findIndex((name) => !isName(name))
   if (wrong === -1) return names.join('/')

@@ -8,7 +8,7 @@ import {
   type Silence,
 } from './failure.ts'
 
-/** `read` stands for every call that is safe to repeat. */
+/** The kind of a call. `read` stands for every call that is safe to repeat. */
 export type CallKind = 'mint' | 'revoke' | 'read'
 
 /** Decides whether a failed call changed anything, and what to do next. When in doubt, the outcome is unknown. */
@@ -22,7 +22,10 @@ export function decideOutcome(
   return { outcome: 'unchanged', retry: retryOf(failure, retryAfter ?? '') }
 }
 
-/** Browsers report a redirect as 0 (Fetch standard, "opaque-redirect filtered response"). */
+/**
+ * Whether an HTTP status is a redirect. Browsers report a redirect as 0 (Fetch standard, "opaque-redirect filtered
+ * response").
+ */
 export const isRedirect = (code: number): boolean => code === 0 || (code >= 300 && code < 400)
 
 /** Whether a failed mint or revoke request may still have been stored. */
@@ -62,10 +65,10 @@ const NOT_WRITTEN = /nothing was (written|stored)|the stored password is as it w
 const DEFAULT_SECONDS = 5
 const MAX_SECONDS = 300
 
-/** Unlike other conflicts, these remain until somebody changes the request or the Secret. */
+/** The conflicts that remain until somebody changes the request or the Secret, so that reading again does not help. */
 const LASTING_CONFLICTS: readonly Refusal['failureCode'][] = ['DeliveryMismatch', 'PasswordReplaced']
 
-/** For failures that changed nothing. */
+/** Returns the retry advice for a failure that changed nothing. */
 function retryOf(failure: ClientFailure, retryAfter: string): Retry {
   if (failure.kind === 'silence' ? !isPermanent(failure) : isTemporary(failure))
     return { advice: 'after', seconds: secondsOf(retryAfter) }
@@ -73,14 +76,17 @@ function retryOf(failure: ClientFailure, retryAfter: string): Retry {
   return { advice: failure.code === 409 || failure.code === 410 ? 'read-again' : 'never' }
 }
 
-/** Failures that a retry cannot fix. */
+/** Whether a failure without a response is one that a retry cannot fix. */
 const isPermanent = ({ code = '' }: Silence): boolean =>
   code === 'NO_CREDENTIALS' || code === 'BAD_PORT' || code.startsWith('ERR_INVALID_') || isUntrusted(code)
 
-/** Failures that are probably temporary. */
+/** Whether an error response is probably temporary. */
 const isTemporary = ({ kind, code }: Exclude<ClientFailure, Silence>): boolean =>
   [408, 429, 503, 504].includes(code) || (kind === 'foreign' && code >= 500)
 
-/** Ignores the date form of Retry-After, which would need a clock. */
+/**
+ * Returns the delay from Retry-After, up to `MAX_SECONDS`, or else a default. It ignores the date form, which would
+ * need a clock.
+ */
 const secondsOf = (retryAfter: string): number =>
   /^\d{1,6}$/.test(retryAfter) ? Math.min(Number(retryAfter), MAX_SECONDS) : DEFAULT_SECONDS

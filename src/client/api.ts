@@ -9,7 +9,7 @@ export interface Credential {
     readonly resourceVersion: string
   }
   readonly spec: {
-    /** Absent if the account belongs to no application, as when a Secret declares it. */
+    /** The application that the account belongs to. Absent if there is none, as when a Secret declares the account. */
     readonly application?: { readonly apiGroup: string; readonly kind: string; readonly name: string }
     /** The account's user. */
     readonly user: string
@@ -17,7 +17,7 @@ export interface Credential {
     readonly deliverTo?: string
     /** The format that the account's Secret declares. On a platform, the format of the last write. */
     readonly format?: string
-    /** Only with `deliverTo`: the value is part of a file, such as an htpasswd file or a template. */
+    /** Whether the stored value is part of a file, such as an htpasswd file or a template. Only set with `deliverTo`. */
     readonly inFile?: true
     /** The maximum TTL of a new password, from the annotation `max-ttl`. It is also the default TTL. */
     readonly maxExpirationSeconds?: number
@@ -40,9 +40,15 @@ export interface Credential {
   }
   readonly status: {
     readonly password: {
-      /** `NotIssued`, `Migrated`, `Minted` or `Revoked`. For any other value, assume that somebody knows the password. */
+      /**
+       * Where the password came from: `NotIssued`, `Migrated`, `Minted` or `Revoked`. For any other value, assume that
+       * somebody knows the password.
+       */
       readonly origin: string
-      /** Matches `status.id` in the response to a mint or revoke request, as long as the Secret holds that value. */
+      /**
+       * Identifies the password. It matches `status.id` in the response to a mint or revoke request, as long as the
+       * Secret holds that value.
+       */
       readonly id?: string
       /** When the password was set. */
       readonly at?: string
@@ -50,13 +56,16 @@ export interface Credential {
       readonly by?: string
       /** When mintonce revokes the password. Absent if it does not expire. */
       readonly expiresAt?: string
-      /** `expiresAt` has passed, and the password is not revoked yet. */
+      /** Set if `expiresAt` has passed and the password is not revoked yet. */
       readonly overdue?: true
-      /** The origin is `NotIssued` or the password is `Stale`, but an AccountSet has found that the user can log in. */
+      /**
+       * Set if an AccountSet has found that the user can log in, although the origin is `NotIssued` or the password is
+       * `Stale`.
+       */
       readonly setElsewhere?: true
-      /** The stored value was replaced, removed or copied after mintonce wrote it. See `message` for details. */
+      /** Set if the stored value was replaced, removed or copied after mintonce wrote it. See `message` for details. */
       readonly changedOutside?: true
-      /** Set if the Secret or its declaration was changed in a way that needs attention. */
+      /** Describes a change to the Secret or its declaration that needs attention. */
       readonly message?: string
     }
     /** The ten most recent operations, newest first. */
@@ -74,7 +83,10 @@ export interface Credential {
       readonly isRetirement?: boolean
     }[]
     readonly conditions?: readonly Condition[]
-    /** The account belongs to an AccountSet, but the operator cannot terminate sessions when a password is revoked. */
+    /**
+     * Set if the account belongs to an AccountSet, but the operator cannot terminate sessions when a password is
+     * revoked.
+     */
     readonly keepsSessions?: true
     /** The replicas on which a revoked password and its sessions may still work, although the primary is up to date. */
     readonly uncheckedReplicas?: readonly string[]
@@ -133,7 +145,7 @@ export interface Tunnel {
 
 /** One page of Credentials. */
 export interface CredentialList {
-  /** `continue` is set if there are more pages. */
+  /** The version of the list, and a `continue` token if there are more pages. */
   readonly metadata: { readonly resourceVersion: string; readonly continue?: string }
   readonly items: readonly Credential[]
 }
@@ -176,7 +188,10 @@ export interface Issued {
     readonly format?: string
     /** `status.clientHost` of the Credential. Set only when a revocation is stored without waiting. */
     readonly clientHost?: string
-    /** There is nothing to revoke, because the caller has no account in this team. Set only when revoking, including dry runs. */
+    /**
+     * Indicates that there is nothing to revoke, because the caller has no account in this team. Set only when
+     * revoking, including dry runs.
+     */
     readonly unchanged?: true
     /** The texts of the response's Warning headers. Absent if there are none, or if the server is too old. */
     readonly warnings?: readonly string[]

@@ -7,10 +7,10 @@ import { silenceOf, unsent } from './silence.ts'
 
 export interface ApiCall {
   readonly url: string
-  /** Defaults to `read`. */
+  /** The kind of call, which determines the outcome and retry advice after a failure. Defaults to `read`. */
   readonly verb?: CallKind
   readonly query?: Readonly<Record<string, string | number | undefined>>
-  /** A request with a body is a POST. */
+  /** The JSON body. A request with a body is a POST. */
   readonly body?: object
   readonly signal?: AbortSignal | undefined
   /** The type of a successful response, and a check of its required fields. */
@@ -46,7 +46,10 @@ export async function send<T>(fetch: Fetch, tokenSource: TokenSource, call: ApiC
   }
 }
 
-/** Replaces the errors of the source and of `Headers`, because both may quote the token. */
+/**
+ * Gets the token from its source and checks that a header can carry it. A failure is returned with a fixed message,
+ * because the errors of the source and of `Headers` may quote the token.
+ */
 async function tokenOf(source: TokenSource): Promise<string | undefined | Silence> {
   if (source === undefined) return undefined
   try {
@@ -58,7 +61,7 @@ async function tokenOf(source: TokenSource): Promise<string | undefined | Silenc
   }
 }
 
-/** Resolves to undefined if the signal aborts before the work finishes. */
+/** Runs `work` and returns its result, or undefined if the signal aborts before the work finishes. */
 function unlessAborted<T>(work: () => Promise<T>, signal: AbortSignal | undefined): Promise<T | undefined> {
   if (signal === undefined) return work()
   return new Promise((resolve, reject) => {
@@ -118,8 +121,9 @@ function requestOf({ url: address, query = {}, body, signal }: ApiCall, token: s
 }
 
 /**
- * Node's fetch repeats a request after a 421 unless the body is a stream. With an explicit length, a stream looks the same
- * on the wire. Browsers stream only over HTTP/2, if at all, and workerd never repeats.
+ * Returns the request options for a JSON body that must be sent only once. In Node, it also sets Content-Length. Node's
+ * fetch repeats a request after a 421 unless the body is a stream. With an explicit length, a stream looks the same on
+ * the wire. Browsers stream only over HTTP/2, if at all, and workerd never repeats.
  */
 function sentOnce(json: string, headers: Headers): RequestInit {
   if (!isNode()) return { body: json }
@@ -129,7 +133,7 @@ function sentOnce(json: string, headers: Headers): RequestInit {
   return { body: new Response(bytes).body, duplex: 'half', credentials: 'omit' } as RequestInit
 }
 
-/** Node has set `navigator.userAgent` since version 21. */
+/** Whether the runtime is Node, which has set `navigator.userAgent` since version 21. */
 function isNode(): boolean {
   const navigator: unknown = Reflect.get(globalThis, 'navigator')
   return isObject(navigator) && /^Node\.js\//.test(String(Reflect.get(navigator, 'userAgent')))

@@ -29,8 +29,8 @@ export type {
 /** The options of {@link createClient}. */
 export interface ClientOptions {
   /**
-   * `https://host:port`, optionally with a path. In a browser it defaults to the page's origin, which is the only one that
-   * works: the API sends no CORS headers.
+   * The URL of the API: `https://host:port`, optionally with a path. In a browser it defaults to the page's origin,
+   * which is the only one that works: the API sends no CORS headers.
    */
   readonly baseUrl?: string | undefined
   /**
@@ -38,7 +38,7 @@ export interface ClientOptions {
    * `fetch` authenticates.
    */
   readonly token?: string | (() => string | Promise<string>) | undefined
-  /** Defaults to the global fetch. It must never repeat a request. */
+  /** The function that sends requests. It defaults to the global fetch, and must never repeat a request. */
   readonly fetch?: ((request: Request) => Promise<Response>) | undefined
   /** The API group that is served: `core.cozystack.io`, or `credentials.cozystack.io` behind an APIService. */
   readonly group?: string | undefined
@@ -112,11 +112,17 @@ export interface Preconditions {
 
 /** The options of {@link Client.mint} and {@link Client.revoke}. */
 export interface IssueOptions extends CallOptions {
-  /** If the Credential no longer matches, nothing is written and the response is a 409. */
+  /**
+   * The state that the Credential must still have. If it no longer matches, nothing is written and the response is a
+   * 409.
+   */
   readonly preconditions?: Preconditions | undefined
-  /** Everything is checked, nothing is stored, and no password is shown. */
+  /** Runs every check without storing anything. The response has no password. */
   readonly dryRun?: boolean | undefined
-  /** 1 to 30: respond when the engine has applied the change, or after this time. See `status.applied`. */
+  /**
+   * How long the server waits for the engine to apply the change before it responds, from 1 to 30. See
+   * `status.applied`.
+   */
   readonly waitSeconds?: number | undefined
   /**
    * `NAMESPACE/NAME` of the Login that gets the password, or `""` for none. The call fails with `DeliveryMismatch` if the

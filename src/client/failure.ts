@@ -25,7 +25,7 @@ export type Retry =
 
 /** Whether a failed call may have changed the password, and what to do next. */
 export interface Outcome {
-  /** `unknown`: the change may have been stored despite the failure. */
+  /** Whether anything was changed. `unknown` means that the change may have been stored despite the failure. */
   readonly outcome: 'unchanged' | 'unknown'
   readonly retry: Retry
 }
@@ -99,10 +99,14 @@ export interface Refusal {
   readonly kind: 'status'
   /** The HTTP status. */
   readonly code: number
-  /** `Conflict`, `Forbidden`, `NotFound`, … as in `k8s.io/apimachinery/pkg/apis/meta/v1`. */
+  /**
+   * The reason of the Status, such as `Conflict`, `Forbidden` or `NotFound`. See
+   * `k8s.io/apimachinery/pkg/apis/meta/v1`.
+   */
   readonly reason: string
   /**
-   * Decide by this code, not by the message. Absent if kube-apiserver or an older mintonce sent the Status.
+   * The stable name of the failure. Check this code instead of the message. Absent if kube-apiserver or an older mintonce
+   * sent the Status.
    *
    * @example
    * ```ts
@@ -122,7 +126,7 @@ export interface ForeignAnswer {
   readonly code: number
   readonly reason: 'NotReached' | 'NotUnderstood'
   readonly message: string
-  /** kube-apiserver's aggregation layer reports that the request never reached the mint service. */
+  /** Set if kube-apiserver's aggregation layer reports that the request never reached the mint service. */
   readonly undelivered?: true
 }
 
