@@ -11,9 +11,15 @@ import { openTls, parseBundle } from './tls.ts'
 
 type Settings = Pick<Config, 'group' | 'listenAddress' | 'drainMs'>
 
-/** Few callers with large bodies: the bytes fit the largest allowed review and its parsed form. */
+/**
+ * The limits of the admission port, which has few callers with large bodies. The bytes fit the largest allowed review
+ * and its parsed form.
+ */
 const LIMITS: Limits = { connections: 100, requests: 80, bytes: 32 * 2 ** 20 }
-/** The kubelet replaces files of a Secret within a minute or so of the change. */
+/**
+ * How often the certificate and the client CA are reloaded. The kubelet replaces files of a Secret within a minute or
+ * so of the change.
+ */
 const FILES_AGAIN_MS = 5000
 
 /**

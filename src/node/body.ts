@@ -4,11 +4,14 @@ import { whenAborted } from '../core/time-limit.ts'
 import { MAX_BODY_BYTES, NoRoom } from '../handlers/body.ts'
 import type { ReadBody, Reserve } from '../handlers/context.ts'
 
-/** Each chunk costs microseconds, so millions would stall probes. A body with more chunks than this is not read any further. */
+/**
+ * How many chunks a body may have, in addition to one per `BYTES_PER_CHUNK` bytes. A body with more is not read any
+ * further: each chunk costs microseconds, so millions would stall probes.
+ */
 const FREE_CHUNKS = 4096
 const BYTES_PER_CHUNK = 64
 const TOO_FRAGMENTED = new Error('the body has too many chunks')
-/** Small, because the budget does not count a buffer's spare room. */
+/** The factor by which a buffer grows. It is small, because the budget does not count a buffer's spare room. */
 const GROWTH = 1.25
 
 interface Body {
@@ -68,13 +71,16 @@ export function receiveBody(incoming: IncomingMessage, reserve: Reserve): Body {
 const withRoomFor = (length: number, bytes: Uint8Array<ArrayBuffer>): Uint8Array<ArrayBuffer> =>
   length <= bytes.length ? bytes : new Uint8Array(bytes.buffer.transfer(Math.ceil(length * GROWTH)))
 
-/** Returns the memory at once. The garbage collector would let tens of MiB of buffers pile up first. */
+/** Releases the memory of a buffer at once. The garbage collector would let tens of MiB of buffers pile up first. */
 function free({ buffer, length }: Uint8Array<ArrayBuffer>): void {
   // A part of a buffer shares it with other data.
   if (length === buffer.byteLength) buffer.transfer(0)
 }
 
-/** Pauses the socket, because a paused message buffers chunks. The message keeps trying to resume the socket. */
+/**
+ * Returns a function that pauses or resumes the socket. Pausing the request instead would buffer chunks. The request
+ * keeps trying to resume the socket, so it is paused again each time.
+ */
 function pauserOf(socket: Socket): (isPaused: boolean) => void {
   const pause = () => socket.pause()
   let wasPaused = false

@@ -10,7 +10,7 @@ import {
 } from 'node:crypto'
 import { toTimestamp } from '../core/text.ts'
 
-/** In milliseconds since the epoch. */
+/** The validity period of a certificate, in milliseconds since the epoch. */
 interface Validity {
   readonly from: number
   readonly to: number
@@ -86,7 +86,7 @@ const TAG = {
   extensions: 0xa3,
 } as const
 
-/** Tag, length and contents (X.690, section 8.1). */
+/** Encodes one DER value as its tag, length and contents (X.690, section 8.1). */
 function der(tag: number, ...parts: readonly Buffer[]): Buffer {
   const contents = Buffer.concat(parts)
   const digits: number[] = []
@@ -95,7 +95,7 @@ function der(tag: number, ...parts: readonly Buffer[]): Buffer {
   return Buffer.concat([Buffer.of(tag, ...length), contents])
 }
 
-/** Dates before 2050 must have a two-digit year (RFC 5280, section 4.1.2.5). */
+/** Encodes a time in DER. Dates before 2050 must have a two-digit year (RFC 5280, section 4.1.2.5). */
 function time(milliseconds: number): Buffer {
   const text = toTimestamp(milliseconds).replace(/[-:T]/g, '')
   return text < '2050'

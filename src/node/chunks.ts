@@ -7,9 +7,12 @@ import { Script } from 'node:vm'
 // An import would also load the streams and promises of `fs`.
 const { mkdirSync, readdirSync, readFileSync, writeFileSync } = process.getBuiltinModule('node:fs')
 
-/** This file is bundled into the top of `dist`. */
+/** The folder of the chunks. The path is relative to `dist`, because this file is bundled into the top of that folder. */
 const CHUNKS = new URL('chunks/', import.meta.url)
-/** A chunk's name has the hash of its content, so a cache is never used for other code or another Node. */
+/**
+ * The folder of the code cache for this Node version and architecture. A chunk's name has the hash of its content, so a
+ * cache is never used for other code.
+ */
 const CACHE = new URL(`code-cache/${process.version}-${process.arch}/`, import.meta.url)
 
 const modules = new Map<string, { exports: unknown }>()
@@ -43,7 +46,7 @@ export function requireChunk(name: string): unknown {
   return module.exports
 }
 
-/** Compiles every function of every chunk, without running any. */
+/** Compiles every function of every chunk, without running any, and writes the code cache. */
 export function writeCodeCache(): void {
   const { setFlagsFromString } = process.getBuiltinModule('node:v8')
   mkdirSync(CACHE, { recursive: true })

@@ -12,7 +12,10 @@ import type { Send } from '../k8s/send.ts'
 import type { PlatformServices } from '../platform/services.ts'
 import { createServices } from '../services.ts'
 
-/** Commands log to standard error, apart from their own output. */
+/**
+ * Creates the basic dependencies for a command. It logs to standard error, to keep the log apart from the command's
+ * output.
+ */
 export function createDeps(config: Pick<Config, 'logLevel'>): Deps {
   const now = () => Date.now()
   return {

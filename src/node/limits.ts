@@ -7,20 +7,29 @@ import type { CountFor, Reserve } from '../handlers/context.ts'
 export interface Limits {
   readonly connections: number
   readonly requests: number
-  /** For headers, bodies and parsed bodies, beyond the first `OWN_BYTES` of each request. */
+  /** The memory for headers, bodies and parsed bodies, beyond the first `OWN_BYTES` of each request. */
   readonly bytes: number
 }
 
 export const MAIN_LIMITS: Limits = { connections: 512, requests: 256, bytes: 16 * 2 ** 20 }
-/** A TLS connection takes more memory, and the admission port usually runs in the same process. */
+/**
+ * The limits of the main port with TLS. They are lower, because a TLS connection takes more memory, and the admission
+ * port usually runs in the same process.
+ */
 export const TLS_LIMITS: Limits = { connections: 512, requests: 200, bytes: 8 * 2 ** 20 }
 
-/** An ordinary request fits in this, so it still works when large ones have used up the shared bytes. */
+/**
+ * The bytes that each request may use outside the shared budget. An ordinary request fits in this, so it still works
+ * when large ones have used up the shared bytes.
+ */
 const OWN_BYTES = 16 * 1024
 /** The memory that a header name or value takes in addition to its text. */
 const STRING_BYTES = 100
 const PROBE = /^\/(livez|healthz|readyz)(\?|$)/
-/** Revoke requests are urgent, and failed discovery affects every client of the cluster. Both may exceed the limit. */
+/**
+ * Matches revoke and discovery requests, which may exceed the request limit by `URGENT_REQUESTS`. Revoking is urgent,
+ * and failed discovery affects every client of the cluster.
+ */
 const URGENT = /^\/(apis(\/[^/?]+){0,2}|openapi\/[^?]*|[^?]*\/credentials\/[^/?]+\/revoke)(\?|$)/
 const URGENT_REQUESTS = 32
 
@@ -72,7 +81,10 @@ function createUserCounts() {
   const counts = new Map<string, number>()
   let total = 0
   return {
-    /** False, and counts nothing, if the user already holds their share of the limit. */
+    /**
+     * Counts a request of this user. Returns false and counts nothing if the user already holds their share of the
+     * limit.
+     */
     add(user: string, limit: number): boolean {
       const own = counts.get(user) ?? 0
       if (own >= shareOf(limit, total - own)) return false
@@ -94,23 +106,35 @@ export interface HeaderLimits {
   readonly lines: number
 }
 
-/** Node's default of 16 KiB is too small for the identity headers of people in hundreds of groups. */
+/**
+ * The usual header limits. Node's default of 16 KiB is too small for the identity headers of people in hundreds of
+ * groups.
+ */
 export const MANY_HEADERS: HeaderLimits = { bytes: 128 * 1024, lines: 4000 }
-/** Node buffers incomplete headers where the budget cannot count them, so only `CROWD` untrusted connections get the large limit. */
+/**
+ * The header limits for an untrusted connection that is admitted while more than `CROWD` are open. They are low,
+ * because Node buffers incomplete headers where the budget cannot count them.
+ */
 const FEW_HEADERS: HeaderLimits = { bytes: 16 * 1024, lines: 100 }
 const CROWD = 128
 
-/** A connection that has been silent for less than this is probably about to send a request. */
+/**
+ * How long a connection may be silent before it is closed to make room. Until then, it is probably about to send a
+ * request.
+ */
 const GRACE_MS = 2000
-/** A connection in the queue is not read, and so takes almost no memory. */
+/** The maximum number of queued connections. A queued connection is not read, so it takes almost no memory. */
 const MAX_QUEUED = 2048
 
 export interface Connections {
-  /** Tells whether a connection has a request in progress. */
+  /** Records whether a connection has a request in progress. */
   readonly setBusy: (socket: Socket, isBusy: boolean) => void
   /** Whether connections are queueing, so that others should close after their response. */
   readonly isCrowded: () => boolean
-  /** Closes those without a request. `closeIdleConnections` skips connections that have never sent one. */
+  /**
+   * Closes the connections without a request, including queued ones. Node's `closeIdleConnections` skips connections
+   * that have never sent one.
+   */
   readonly closeQuiet: () => void
   readonly headerLimitsOf: (socket: Socket) => HeaderLimits
 }
@@ -120,7 +144,7 @@ export interface Connections {
  * The newest is served first, so that a crowd of idle connections cannot lock out a probe.
  */
 export function limitConnections(server: Server, most: number): Connections {
-  /** By peer, oldest first. */
+  /** The admitted connections without a request in progress, by peer, oldest first. */
   const quiet = new Map<string, { readonly socket: Socket; readonly since: number }>()
   const queue: Socket[] = []
   const limits = new WeakMap<Socket, HeaderLimits>()

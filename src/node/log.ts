@@ -5,7 +5,10 @@ import type { App } from './server.ts'
 import { withSources } from './sources.ts'
 
 interface LogOutput {
-  /** Blocks the process until the line is written. `process.stdout` would queue it in memory when its pipe is full. */
+  /**
+   * Writes a line, and blocks the process until it is written. `process.stdout` would queue it in memory when its pipe
+   * is full.
+   */
   readonly write: (line: string) => void
   /** Resolves with the error code of the first write that fails. */
   readonly broken: Promise<string>
@@ -15,7 +18,10 @@ interface LogOutput {
 
 const STDOUT = 1
 const RETRY_MS = 5
-/** A caller cannot put this into a line: JSON escapes the quotes in a value. */
+/**
+ * The text that identifies the log line of a crash. A caller cannot put it into another line, because JSON escapes the
+ * quotes in a value.
+ */
 const CRASHED = '"level":"error","event":"crashed"'
 
 /**

@@ -11,9 +11,9 @@ import type { Serving } from './server.ts'
 import type { Tls } from './tls.ts'
 
 interface MetricsOptions {
-  /** 0 picks a free port. */
+  /** The port to listen on. 0 picks a free port. */
   readonly port: number
-  /** Undefined: all interfaces. */
+  /** The address to listen on. Undefined means all interfaces. */
   readonly address: string | undefined
   readonly version: string
   readonly expiry: ExpiryMode
@@ -25,7 +25,7 @@ export interface MetricsServing extends Serving {
   readonly trackServing: (files: TlsConfig, tls: Tls) => void
 }
 
-/** In seconds, up to the longest request timeout that can be configured. */
+/** The histogram buckets in seconds, up to the longest request timeout that can be configured. */
 const BUCKETS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 20, 50]
 const RECEIVE_MS = 10_000
 /** A valid kind of a CRD: a DNS-1035 label in any case. */
@@ -192,7 +192,10 @@ function stateMetrics(
   }
 }
 
-/** The kind comes from a label that anyone who writes Secrets can set, so only the first hundred get their own series. */
+/**
+ * Returns a function that maps a kind to its metric label. The kind comes from a label that anyone who writes Secrets
+ * can set, so only the first `MAX_KINDS` valid ones get their own series. The rest become `other`.
+ */
 function boundedKinds(): (kind: string) => string {
   const known = new Set([''])
   return (kind) => {

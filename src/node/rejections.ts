@@ -5,7 +5,10 @@ import type { StatusAnswer } from '../handlers/status.ts'
 import { toStatus } from '../handlers/status.ts'
 import { type HeaderLimits, MANY_HEADERS } from './limits.ts'
 
-/** A name or an address. This server ignores the host, but a proxy may not, so an ambiguous one is rejected. */
+/**
+ * Matches a valid Host header: a name or an address, with an optional port. This server ignores the host, but a proxy
+ * may not, so an ambiguous one is rejected.
+ */
 const HOST = /^([A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\])(:\d{1,5})?$/
 
 /** Finds ambiguous requests: Node keeps the first of two Authorization headers, and joins others. */
@@ -22,7 +25,7 @@ function problemOf(incoming: IncomingMessage): string | undefined {
   return undefined
 }
 
-/** The response to a request that must not reach the app. */
+/** Returns the rejection for a request that must not reach the app, and otherwise undefined. */
 export function screenRequest(
   incoming: IncomingMessage,
   limits: HeaderLimits,
@@ -39,7 +42,10 @@ export const malformedAnswer = (message: string, code = 400): StatusAnswer => ({
   message,
 })
 
-/** If load has lowered the limit, the same request can succeed later. */
+/**
+ * Returns the response to headers that exceed the limits. If load has lowered the limits, it reports overload instead
+ * of 431, because the same request can succeed later.
+ */
 const tooManyHeaders = (limits: HeaderLimits, group: string): StatusAnswer =>
   limits === MANY_HEADERS
     ? malformedAnswer(`the headers are larger than ${limits.bytes} bytes or ${limits.lines} lines`, 431)

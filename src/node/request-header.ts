@@ -64,7 +64,8 @@ function readAuthority(data: unknown, pinned: readonly string[], problems: strin
   const isAmong = (cas: readonly X509Certificate[], { publicKey }: X509Certificate) =>
     cas.some((each) => each.publicKey.equals(publicKey))
   const chosen = bundle.filter((ca) => pinned.length === 0 || pinned.includes(fingerprint(ca)))
-  // Whole chains are judged by their listing alone, so that running installations still start. tls.ts rejects users.
+  // Without pins, a root or a CA whose issuer is in this bundle is rejected only if it is itself listed for users, so
+  // that running installations still start. tls.ts rejects the certificates of users.
   const isShared = (ca: X509Certificate) =>
     isAmong(pinned.length === 0 && !isLastIntermediate(ca, bundle) ? forUsers : aboveUsers, ca)
   const remedy = describePins(bundle.filter((ca) => !isAmong(aboveUsers, ca)))
@@ -122,7 +123,7 @@ interface ReaderOptions {
 
 /** Caches the front proxy configuration. */
 export interface RequestHeaderReader {
-  /** Undefined until a valid configuration has been read. */
+  /** Returns the current configuration, or undefined while there is no valid one. */
   readonly current: () => RequestHeaderConfig | undefined
   /**
    * Reloads the ConfigMap and returns its problems. The last configuration survives a failed read, but is

@@ -25,7 +25,7 @@ interface Ca {
 
 const YEAR_MS = 365 * 86_400_000
 const CA_LIFETIME_MS = 10 * YEAR_MS
-/** Certificates are backdated, because kube-apiserver's clock may be behind. */
+/** How far certificates are backdated, because kube-apiserver's clock may be behind. */
 const CLOCK_SKEW_MS = 3_600_000
 
 /**
@@ -69,7 +69,10 @@ const isValidFor = (
   now: number,
 ): boolean => validFromDate.getTime() <= now && now + milliseconds < validToDate.getTime()
 
-/** A renewal only ever widens the validity, so that a pod with a wrong clock cannot invalidate the CA for the others. */
+/**
+ * Returns the validity period of a new CA certificate. A renewal only ever widens it, so that a pod with a wrong clock
+ * cannot invalidate the CA for the others.
+ */
 function chooseCaValidity(previous: X509Certificate | undefined, now: number) {
   return {
     from: Math.min(now - CLOCK_SKEW_MS, previous?.validFromDate.getTime() ?? now),
@@ -99,7 +102,10 @@ async function loadCa(options: Options, attempts = 3): Promise<Ca> {
   return { key, certificate }
 }
 
-/** Returns undefined for an empty Secret. Throws for data that mintonce did not write, so as not to overwrite it. */
+/**
+ * Reads the CA from its Secret. Returns undefined for an empty Secret. Throws for data that mintonce did not write, so
+ * as not to overwrite it.
+ */
 function caIn({ data }: Json, where: string): Ca | undefined {
   if (!isObject(data) || Object.keys(data).length === 0) return undefined
   try {

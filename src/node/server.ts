@@ -32,14 +32,14 @@ export interface App {
 interface ServeOptions {
   readonly app: App
   readonly port: number
-  /** Undefined: all interfaces. */
+  /** The address to listen on. Undefined means all interfaces. */
   readonly address: string | undefined
   readonly group: string
   /** How long to keep accepting connections after `stop`, because proxies notice late. */
   readonly drainMs: number
   readonly limits?: Limits
   readonly log: Log
-  /** Undefined for plain HTTP. */
+  /** The TLS setup of the port. Undefined for plain HTTP. */
   readonly tls?: Tls | undefined
   /** The log event that announces the port. */
   readonly event?: 'admission_listening'
@@ -48,11 +48,14 @@ interface ServeOptions {
 export interface Serving {
   readonly address: string
   readonly port: number
-  /** Finishes what is in flight, events included. */
+  /** Stops the server. A server from `serve` first finishes its requests and their follow-up work, such as Events. */
   readonly stop: () => Promise<void>
 }
 
-/** Longer than a proxy keeps idle connections (Go's default transport: 90 s), so that it never reuses a dead one. */
+/**
+ * How long an idle connection stays open. It is longer than a proxy keeps one (Go's default transport: 90 s), so that
+ * the proxy never reuses a closed connection.
+ */
 const KEEP_ALIVE_MS = 120_000
 const RECEIVE_MS = 30_000
 /** How long an unread response may delay the work that follows it. */
@@ -210,8 +213,8 @@ function createLater(unanswered: ReadonlySet<ServerResponse>) {
       return done.then(() => pending.delete(done))
     },
     /**
-     * Call this when the response is ready. A caller must not be able to suppress the Event for a minted password by
-     * not reading the response.
+     * Starts the waiting work after `UNREAD_MS` at the latest. Call this when the response is ready. A caller must not
+     * be able to suppress the Event for a minted password by not reading the response.
      */
     answered: (outgoing: ServerResponse): void => {
       const gone = waiting.get(outgoing)

@@ -3,7 +3,10 @@ import { SourceMap } from 'node:module'
 
 const PLACE = /(file:\/\/[^\s"]+\.[cm]?js):(\d+):(\d+)/g
 
-/** Read at the first crash. `--enable-source-maps` would make every start slower, and every process larger. */
+/**
+ * The source maps by file. They are read at the first crash, because `--enable-source-maps` would make every start
+ * slower and every process larger.
+ */
 const maps = new Map<string, SourceMap>()
 
 /**

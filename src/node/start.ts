@@ -2,7 +2,7 @@
 import './require-version.ts'
 import { requireChunk, writeCodeCache } from './chunks.ts'
 
-/** The build defines this. */
+/** The name of the server's entry chunk, which the build defines. */
 declare const SERVER_CHUNK: string
 
 if (process.argv[2] === '--write-code-cache') writeCodeCache()

@@ -39,7 +39,10 @@ interface Pair {
 
 const MAX_NAME_BYTES = 128
 
-/** Throws an Error that names the files if they do not hold a matching certificate and key. */
+/**
+ * Reads the serving certificate and its key, and sets up TLS with them. Throws an Error that names the files if they do
+ * not hold a matching certificate and key.
+ */
 export async function openTls(options: TlsOptions): Promise<Tls> {
   const { certFile, keyFile, clientAuthority, excludedAuthority, now, log } = options
   let pair = await readPair(options).catch((error: unknown) => {
@@ -69,8 +72,9 @@ export async function openTls(options: TlsOptions): Promise<Tls> {
   })
 
   /**
-   * The handshake has verified the key and the chain. If the CA has changed since, the new CA must have signed the
-   * certificate directly. A chain with intermediates needs a new handshake.
+   * Returns the client certificate if `authority` verifies it and no excluded CA has signed it. The handshake has
+   * verified the key and the chain. If the CA has changed since, the new CA must have signed the certificate directly.
+   * A chain with intermediates needs a new handshake.
    */
   function check(socket: TLSSocket, authority: string): PeerCertificate | undefined {
     const isChecked =
@@ -128,7 +132,7 @@ async function readPair({ certFile, keyFile }: Pick<TlsOptions, 'certFile' | 'ke
   return { cert, key }
 }
 
-/** Only the error's code: messages from OpenSSL and the file system reveal more than the log needs. */
+/** Returns only the code of an error, because messages from OpenSSL and the file system reveal more than the log needs. */
 const whyOf = (error: unknown): string =>
   error instanceof Error && 'code' in error ? String(error.code) : 'no certificate and key in PEM'
 
@@ -162,8 +166,9 @@ const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2'
 const FOR_CLIENTS = Buffer.from('300c300a06082b06010505070302', 'hex')
 
 /**
- * Lets a chain end at an intermediate, as in Go. Node's servers ignore `allowPartialTrustChain`, but OpenSSL honours
- * a TRUSTED CERTIFICATE. It then checks neither the dates nor the usage of that certificate, so this does.
+ * Returns the CA bundle in a form that lets a chain end at an intermediate, as in Go. Node's servers ignore
+ * `allowPartialTrustChain`, but OpenSSL honors a TRUSTED CERTIFICATE. It then checks neither the dates nor the usage of
+ * that certificate, so this function does.
  */
 function toTrusted(pem: string, now: number): string {
   const bundle = parseBundle(pem)

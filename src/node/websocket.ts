@@ -1,7 +1,7 @@
 import { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 
-/** Browsers, and so dashboards, watch over a WebSocket. No other request is upgraded. */
+/** Whether a request asks to watch Credentials over a WebSocket, as browser dashboards do. No other request is upgraded. */
 const isWebSocketWatch = ({ method, headers, url = '' }: IncomingMessage): boolean =>
   method === 'GET' &&
   headers.upgrade?.toLowerCase() === 'websocket' &&
@@ -23,7 +23,10 @@ export class SelectiveRequest extends IncomingMessage {
   }
 }
 
-/** Node hands over only a socket for an upgrade. With this response, it passes through the app like any request. */
+/**
+ * A response object for an upgrade request, which lets it pass through the app like any other request. Node itself
+ * provides only the socket.
+ */
 export class UpgradeResponse extends ServerResponse {
   constructor(incoming: IncomingMessage, socket: Socket) {
     super(incoming)

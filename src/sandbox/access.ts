@@ -19,7 +19,7 @@ export const ANONYMOUS: User = { username: 'system:anonymous', groups: ['system:
 /** The API server's `--api-audiences`. */
 export const API_AUDIENCES = ['https://kubernetes.default.svc.cluster.local', 'api']
 
-/** The status of a TokenReview. */
+/** Returns the status of a TokenReview. */
 export function reviewToken(tokens: ReadonlyMap<string, TokenUser>, spec: unknown): Json {
   const token = textAt(spec, 'token')
   if (!token) throw badRequest('token is required for TokenReview in authentication')
@@ -36,7 +36,7 @@ export function reviewToken(tokens: ReadonlyMap<string, TokenUser>, spec: unknow
   return { authenticated: true, user: { username, uid, groups }, audiences }
 }
 
-/** The status of a SubjectAccessReview. */
+/** Returns the status of a SubjectAccessReview. */
 export function reviewAccess(store: Store, spec: unknown): Json {
   const user = { username: textAt(spec, 'user') ?? '', groups: textsOf(own(spec, 'groups')) }
   const access = own(spec, 'resourceAttributes')
@@ -56,7 +56,10 @@ export function enforceRbac(store: Store, user: User, access: Access): void {
   throw forbidden({ type: { group, plural: resource }, name }, why)
 }
 
-/** RBAC over the stored roles and bindings. There are no default roles, and ClusterRoles are not aggregated. */
+/**
+ * Whether the stored roles and bindings allow the access. There are no default roles, and ClusterRoles are not
+ * aggregated.
+ */
 function isAllowed(store: Store, user: User, access: Partial<Access>): boolean {
   if (user.groups.includes('system:masters')) return true
   if (access.resource === 'selfsubjectreviews') return user.groups.includes('system:authenticated')

@@ -9,7 +9,7 @@ interface ExampleAccount {
   readonly username: string
   /** Whether an AccountSet with the name of the server manages the account. */
   readonly isManaged: boolean
-  /** The names are without their prefix. */
+  /** The annotations, with names that omit the prefix `credentials.cozystack.io/`. */
   readonly annotations: Readonly<Record<string, string>>
 }
 

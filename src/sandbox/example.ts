@@ -12,7 +12,7 @@ interface ExampleUser {
 
 const AUTHENTICATED = 'system:authenticated'
 
-/** Fixed tokens: the sandbox protects nothing. */
+/** The example users. Their tokens are fixed, because the sandbox protects nothing. */
 export const exampleUsers: readonly ExampleUser[] = [
   { token: 'tenant-admin', username: 'jane@example.org', groups: ['tenant-acme-admin', AUTHENTICATED] },
   { token: 'tenant-viewer', username: 'victor@example.org', groups: ['tenant-acme-view', AUTHENTICATED] },
@@ -30,7 +30,10 @@ export const exampleMintService = {
   groups: ['system:serviceaccounts', `system:serviceaccounts:${MINT_SERVICE.namespace}`, AUTHENTICATED],
 } as const
 
-/** Objects in an order in which they can be created. The roles that the bindings name are shipped in `deploy/base/rbac`. */
+/**
+ * Returns the objects of the example tenant, in an order in which they can be created. The `mintonce:` roles that the
+ * bindings name are shipped in `deploy/base/rbac`.
+ */
 export const exampleTenant = (): readonly object[] => [
   namespace(MINT_SERVICE.namespace),
   serviceAccount(MINT_SERVICE.namespace, MINT_SERVICE.name),

@@ -16,7 +16,7 @@ function parseSelectors(type: ResourceType, query: URLSearchParams): Selector {
   return (object) => selectors.every((selects) => selects(object))
 }
 
-/** `key`, `!key`, `key=a`, `key!=a`, `key<1`, `key in (a,b)` or `key notin (a,b)`. */
+/** Parses one term of a label selector: `key`, `!key`, `key=a`, `key!=a`, `key<1`, `key in (a,b)` or `key notin (a,b)`. */
 function labelSelector(term: string): Selector {
   const [, compared, bound] = /^([\w./-]+)<(\d+)$/.exec(term) ?? []
   if (compared)
@@ -44,10 +44,10 @@ function fieldSelector({ kind }: ResourceType, term: string): Selector {
 export type Snapshots = Map<string, readonly KubeObject[]>
 
 const MAX_SNAPSHOTS = 64
-/** In a `continue` token: whatever version is current. */
+/** The version in a `continue` token that stands for the current version. */
 const LATEST = -1
 
-/** `after` is the key of the last object that was returned. The token is in base64url. */
+/** Encodes a `continue` token in base64url. `after` is the key of the last object that was returned. */
 const continueToken = (version: number, after: string): string =>
   encodeData(JSON.stringify({ version, after })).replaceAll('=', '').replaceAll('+', '-').replaceAll('/', '_')
 
@@ -97,7 +97,7 @@ export function listObjects(
   }
 }
 
-/** The changes after a version. Unlike a real watch, it has no initial events or bookmarks. */
+/** Streams the changes after a version. Unlike a real watch, it has no initial events or bookmarks. */
 export function watchObjects(store: Store, { type, namespace }: RequestPath, request: Request): Response {
   const query = new URL(request.url).searchParams
   const timeoutMs = Number(query.get('timeoutSeconds')) * 1000

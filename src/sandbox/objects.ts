@@ -33,7 +33,10 @@ export interface ResourceType {
   readonly kind: string
   readonly plural: string
   readonly isClusterScoped?: true
-  /** A custom resource has a generation, needs a resourceVersion to update, and keeps its kind in lists. */
+  /**
+   * Whether this is a custom resource, which has a generation, needs a resourceVersion to update, and keeps its kind in
+   * lists.
+   */
   readonly isCustom?: true
   readonly initialStatus?: Json
 }

@@ -30,7 +30,10 @@ function jsonPatch(target: unknown, patch: unknown): unknown {
   }
 }
 
-/** Paths are checked as kube-apiserver checks them: `replace` adds a missing key, and a missing key tests equal to null. */
+/**
+ * Applies one JSON Patch operation. Paths are checked as kube-apiserver checks them: `replace` adds a missing key, and
+ * a missing key tests equal to null.
+ */
 function applyOne(document: unknown, operation: JSONPatchOperation): unknown {
   const path = parsePath(document, 'from' in operation ? operation.from : operation.path)
   const [parent, value] = [getIn(document, path.slice(0, -1)), getIn(document, path)]

@@ -31,13 +31,16 @@ export interface Sandbox {
 }
 
 interface SandboxOptions extends Pick<Deps, 'now' | 'randomBytes'> {
-  /** Created in this order, including their `status`. */
+  /** The initial objects. They are created in this order, including their `status`. */
   readonly manifests: readonly object[]
 }
 
 export const CLUSTER_ADMIN: User = { username: 'kubernetes-admin', groups: ['system:masters'] }
 
-/** Throws when a manifest is rejected. */
+/**
+ * Creates a sandbox with the namespaces `default` and `kube-system` and the given objects. Throws if a manifest is
+ * rejected.
+ */
 export function createSandbox(options: SandboxOptions): Sandbox {
   const store = createStore(options)
   const server: Server = { store, snapshots: new Map(), tokens: new Map(), isDefinitionPatched: true }
@@ -67,7 +70,7 @@ export function createSandbox(options: SandboxOptions): Sandbox {
   }
 }
 
-/** Every authenticator adds this group. */
+/** Adds the group `system:authenticated`, as every Kubernetes authenticator does. */
 const authenticated = ({ username, groups }: User): User => ({
   username,
   groups: [...new Set(groups).add('system:authenticated')],
@@ -82,7 +85,7 @@ function bearerOf({ tokens }: Server, { headers }: Request): User | undefined {
     : undefined
 }
 
-/** The store shares what it is given. */
+/** Returns a deep copy of a manifest, because the store keeps references to what it is given. */
 const copyOf = (manifest: object): KubeObject => JSON.parse(JSON.stringify(manifest))
 
 function pathOf({ kind, metadata }: KubeObject): RequestPath {

@@ -41,7 +41,10 @@ export async function respond(server: Server, user: User | undefined, request: R
   }
 }
 
-/** Synchronous, so nothing happens between a request's reads and its write. Undefined for an unknown path. */
+/**
+ * Authorizes and handles a request, or returns undefined for an unknown path. It is synchronous, so nothing happens
+ * between a request's reads and its write.
+ */
 function route(server: Server, user: User, raw: Request, text: string): Response | undefined {
   const { method, url, headers } = raw
   const { pathname, searchParams: query } = new URL(url)
@@ -122,7 +125,7 @@ function serve(server: Server, target: RequestPath, request: ApiRequest): Respon
   }
 }
 
-/** If a DELETE has a body, kube-apiserver ignores its query. */
+/** Whether the request is a dry run. If a DELETE has a body, its query is ignored, as in kube-apiserver. */
 function isDryRun({ verb, body, query }: ApiRequest): boolean {
   const values = verb === 'delete' && body ? textsOf(own(body, 'dryRun')) : query.getAll('dryRun')
   if (values.some((value) => value !== 'All')) throw invalid('Options', '', 'dryRun', 'must be "All"')

@@ -23,12 +23,12 @@ export const AUTHORS = {
   loginController: 'system:serviceaccount:mintonce:mintonce-logins',
 } as const
 
-/** Her Role names one account. */
+/** An example user whose Role names one account. */
 export const analyst = { token: 'analyst', username: AUTHORS.ana, groups: ['system:authenticated'] }
 
 const TEAM = 'orders.analysts'
 
-/** Her group's Role names the team. She has no account until her first mint. */
+/** An example user whose group may mint for the team. She has no account until she first mints a password. */
 export const member = {
   token: 'member',
   username: 'mia@example.org',
@@ -158,7 +158,7 @@ function account(
   return accountSecret({ namespace: SHOP, server, username, isManaged: server in ACCOUNT_SETS, annotations })
 }
 
-/** The Login controller does not run in the sandbox, so these stay as they are. */
+/** Returns the example Logins. Their status stays as it is, because no Login controller runs for this example. */
 function logins(now: number): readonly object[] {
   const credential = (name: string) => ({ namespace: SHOP, name })
   const login = (name: string, spec: object, ready: object, status: object) => ({

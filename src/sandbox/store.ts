@@ -12,12 +12,12 @@ interface Change {
 const KEPT_CHANGES = 1000
 const SUFFIX_LETTERS = 'bcdfghjklmnpqrstvwxz2456789'
 
-/** Lists are sorted by this key, as in etcd. */
+/** Returns `NAMESPACE/NAME`, the key by which lists are sorted, as in etcd. */
 export const keyOf = ({ metadata }: KubeObject): string => `${metadata.namespace ?? ''}/${metadata.name}`
 
 export type Store = ReturnType<typeof createStore>
 
-/** Immutable objects by type, namespace and name. All share one version counter, as in etcd. */
+/** Creates a store of immutable objects by type, namespace and name. All share one version counter, as in etcd. */
 export function createStore({ now, randomBytes }: Pick<Deps, 'now' | 'randomBytes'>) {
   const types = new Map<ResourceType, Map<string, Map<string, KubeObject>>>()
   const changes: Change[] = []
@@ -49,7 +49,7 @@ export function createStore({ now, randomBytes }: Pick<Deps, 'now' | 'randomByte
       if (namespace !== '') return [...(namespaces?.get(namespace)?.values() ?? [])]
       return [...(namespaces?.values() ?? [])].flatMap((objects) => [...objects.values()])
     },
-    /** Returns the object with its new version. */
+    /** Stores an object, and returns it with its new version. */
     put(type: ResourceType, object: KubeObject): KubeObject {
       const stored = withMetadata(object, { resourceVersion: String(version + 1) })
       write(type, object, stored)

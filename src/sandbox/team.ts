@@ -1,7 +1,4 @@
-/**
- * The objects of a team. Because no operator runs in the sandbox, they include the Secret that the operator would
- * create.
- */
+/** The Secret of an example team. The operator would create it, but no real operator runs for these examples. */
 import { ACCOUNT_SET_LABEL, TEAM_LABEL } from '../core/labels.ts'
 
 const KEY = 'credentials.cozystack.io/'
@@ -11,11 +8,11 @@ interface ExampleTeam {
   readonly set: string
   readonly name: string
   readonly address: string
-  /** True by default. */
+  /** Whether minting requires a reason. True by default. */
   readonly requiresReason?: boolean
 }
 
-/** A team on PostgreSQL, with `maxTTL: 8h`. */
+/** Returns the Secret of a team on PostgreSQL, with `maxTTL: 8h`. */
 export const teamSecret = ({
   namespace,
   set,

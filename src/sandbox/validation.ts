@@ -65,7 +65,7 @@ function decodeSecret(sent: Json): Json {
   }
 }
 
-/** Unlike `atob`, Go insists on padding. */
+/** Whether the text is base64 with padding. Unlike `atob`, Go requires the padding. */
 const isBase64 = (text: string): boolean => text.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(text)
 
 const unlessEmpty = <T extends object>(value: T | undefined): T | undefined =>
@@ -95,7 +95,7 @@ export function validateObject(type: ResourceType, object: KubeObject, old?: Kub
 const byteLength = (...texts: readonly string[]): number => utf8(texts.join('')).length
 const tooLong = (maxBytes: number): string => `Too long: may not be more than ${maxBytes} bytes`
 
-/** `k8s.io/apimachinery/pkg/api/validation/objectmeta.go`. */
+/** Validates the metadata, following `k8s.io/apimachinery/pkg/api/validation/objectmeta.go`. */
 function checkMetadata(check: Check, type: ResourceType, metadata: Metadata): void {
   const { name, generateName, labels = {}, annotations = {}, ownerReferences = [] } = metadata
   const isName = type === NAMESPACES ? isDnsLabel : isDnsSubdomain
@@ -113,7 +113,7 @@ function checkMetadata(check: Check, type: ResourceType, metadata: Metadata): vo
   check('metadata.ownerReferences', ownerReferences.filter(({ controller }) => controller).length <= 1)
 }
 
-/** Secrets and ConfigMaps (`k8s.io/kubernetes/pkg/apis/core/validation`). */
+/** Validates a Secret or a ConfigMap, following `k8s.io/kubernetes/pkg/apis/core/validation`. */
 function checkData(check: Check, object: KubeObject, old: KubeObject | undefined): void {
   if (old) check('type', object.type === old.type, 'field is immutable')
   if (old?.immutable) {
@@ -131,7 +131,10 @@ function checkData(check: Check, object: KubeObject, old: KubeObject | undefined
     check('data[username]', 'username' in data || 'password' in data, 'Required value')
 }
 
-/** `k8s.io/kubernetes/pkg/apis/core/validation/events.go`, which uses the field names of the old Events API. */
+/**
+ * Validates an Event, following `k8s.io/kubernetes/pkg/apis/core/validation/events.go`, which uses the field names of
+ * the old Events API.
+ */
 function checkEvent(check: Check, event: KubeObject): void {
   const text = (field: string) => textAt(event, field) ?? ''
   check('eventTime', event.eventTime)

@@ -28,7 +28,7 @@ export function getObject(store: Store, target: RequestPath): KubeObject {
   return found
 }
 
-/** Checks in the order of kube-apiserver: namespace, validation, quota, storage. */
+/** Creates an object. The checks run in the order of kube-apiserver: namespace, validation, quota, storage. */
 export function create(store: Store, write: Write, body: unknown): KubeObject {
   const { type, namespace, dryRun } = write
   const sent = decode(write, body)
@@ -55,7 +55,7 @@ function checkNamespace(store: Store, target: RequestPath): void {
   throw forbidden(target, why, [{ reason: 'NamespaceTerminating' }])
 }
 
-/** Only object counts are supported, as plain numbers. */
+/** Throws a 403 if one more object would exceed a ResourceQuota. Only object counts are supported, as plain numbers. */
 function checkQuota(store: Store, target: RequestPath): void {
   const { type, namespace } = target
   for (const { spec, metadata } of store.list(QUOTAS, namespace)) {
@@ -65,7 +65,7 @@ function checkQuota(store: Store, target: RequestPath): void {
   }
 }
 
-/** Returns the updated object, even if removing its last finalizer deleted it. */
+/** Updates an object or its status. Returns the updated object, even if removing its last finalizer deleted it. */
 export function update(store: Store, write: Write, body: unknown): KubeObject {
   const { type, name, isStatus, dryRun } = write
   const sent = decode(write, body)
@@ -83,7 +83,7 @@ export function update(store: Store, write: Write, body: unknown): KubeObject {
   return object
 }
 
-/** An update keeps the status and the metadata that the server controls. */
+/** Returns the object that an update results in. It keeps the old status and the metadata that the server controls. */
 function replaced(old: KubeObject, sent: KubeObject): KubeObject {
   const { labels, annotations, ownerReferences, finalizers } = sent.metadata
   const generation = isSameJson(sent.spec, old.spec) ? old.metadata.generation : nextGeneration(old)
@@ -102,7 +102,7 @@ function getUnchanged(store: Store, target: RequestPath, preconditions: unknown)
   return old
 }
 
-/** Returns the object if it still has to wait, and otherwise a Status. */
+/** Deletes an object. Returns the object if its deletion is still pending, and otherwise a Status. */
 export function remove(store: Store, write: Write, preconditions: unknown): object {
   const old = getUnchanged(store, write, preconditions)
   const left = write.dryRun ? undefined : startDeleting(store, write.type, old)
@@ -147,7 +147,10 @@ function emptyNamespace(store: Store, namespace: KubeObject): void {
   if (left.length === 0 && finalizers === undefined) store.remove(NAMESPACES, namespace)
 }
 
-/** An owner counts as present if the sandbox does not serve its kind, or if it is a workload, which the sandbox does not run. */
+/**
+ * Whether the owner exists. An owner counts as present if the sandbox does not serve its kind, or if it is a workload,
+ * which the sandbox does not run.
+ */
 function exists(store: Store, { apiVersion, kind, name, uid }: OwnerReference, namespace: string): boolean {
   const type = RESOURCE_TYPES.find((each) => each.kind === kind && each.group === groupOf(apiVersion))
   if (type === undefined || WORKLOADS.includes(type)) return true
