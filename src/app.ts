@@ -12,7 +12,7 @@ import { hints } from './platform/hints/routes.ts'
 import type { PlatformServices } from './platform/services.ts'
 import { syncProjection, syncRelease } from './platform/sync/routes/sync.ts'
 
-/** Every route of mintonce. The app runs unchanged on Node and in a worker. */
+/** Creates the app with the routes of the mint service. The app runs unchanged on Node and in a worker. */
 export function createApp(services: PlatformServices): Hono<Env> {
   const app = createBaseApp(services) // metrics, path checks, 405 and 500
 

@@ -90,14 +90,14 @@ async function requireFiles({ kubeUrl, kubeCaFile, kubeTokenFile }: Config): Pro
   if (problems.flat().length > 0) throw new Error(`bad configuration:\n  ${problems.flat().join('\n  ')}`)
 }
 
-/** Loaded only if an admission port is configured. */
+/** Starts the listener for admission webhooks if an admission port is configured. Its code is loaded only then. */
 async function openAdmission(config: Config, services: PlatformServices): Promise<Serving | undefined> {
   if (config.admission === undefined || config.tls === undefined) return undefined
   const { openAdmission: open } = await import('./node/admission.ts')
   return open(config.admission, config.tls, config, services)
 }
 
-/** Loaded only if a metrics port is configured. */
+/** Starts the metrics listener if a metrics port is configured. Its code is loaded only then. */
 async function openMetrics(
   { metricsPort: port, listenAddress: address, expiry }: Config,
   log: Log,
@@ -117,7 +117,7 @@ function arrangeStop(
   const end = () => {
     if (isStopping) return
     isStopping = true
-    // Longer than any request may take, so that only a hung connection is cut off.
+    // This timeout is longer than any request may take, so that only a hung connection is cut off.
     setTimeout(() => process.exit(), drainMs + deadlineMs + 5000).unref()
     void stop().then(() => process.exit())
   }

@@ -31,7 +31,7 @@ export interface Runtime {
   /** Calls the webhooks that definitions name. Undefined if the runtime cannot verify their certificates. */
   readonly webhookFetch?: WebhookFetch
   readonly instance: string
-  /** False if a connection ends with the request that opened it. Waits then poll. */
+  /** Whether requests can share a watch. False if a connection ends with the request that opened it. Waits then poll. */
   readonly canShareWatches?: boolean
   /** Authenticators specific to this runtime. They run first. */
   readonly authenticators?: readonly Authenticator[]
@@ -126,7 +126,7 @@ export function createServices(
   }
 }
 
-/** Caches the username, which never changes. Failures are not cached. */
+/** Returns a function that looks up the mint service's own Kubernetes username. It caches the name, but not a failure. */
 function createSelf({ whoAmI }: Pick<Kube, 'whoAmI'>): PlatformServices['self'] {
   let known: string | undefined
   return async () => {

@@ -4,7 +4,7 @@ import { toWarningHeader } from '../core/warning-header.ts'
 import type { Env } from './context.ts'
 import { internal, type StatusAnswer, toStatus } from './status.ts'
 
-/** Forbids caching and content sniffing. */
+/** The headers that forbid caching and content sniffing. */
 export const HEADERS = { 'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff' } as const
 export const JSON_HEADERS = { ...HEADERS, 'Content-Type': 'application/json' } as const
 
@@ -24,8 +24,9 @@ export const statusResponse = (status: StatusAnswer): Response =>
   json(statusBody(status), status.code, status.headers)
 
 /**
- * `metav1.Status`. The failure code is the reason of its first cause, because client-go drops headers and unknown fields.
- * Causes about fields already have a code, and get no further cause: callers and kubectl show each one as a problem.
+ * Builds a `metav1.Status`. The failure code is the reason of its first cause, because client-go drops headers and
+ * unknown fields. Causes about fields already have a code, and get no further cause: callers and kubectl show each one
+ * as a problem.
  */
 export const statusBody = ({ message, reason, failureCode = reason, details, code }: StatusAnswer) => ({
   kind: 'Status',

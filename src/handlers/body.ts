@@ -3,10 +3,10 @@ import { readBytes } from '../core/bytes.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import type { Env } from './context.ts'
 
-/** The body does not fit in the memory that other requests have left. */
+/** Thrown if the body does not fit in the memory that other requests have left. */
 export class NoRoom extends Error {}
 
-/** Enough for preconditions, many times over. */
+/** The default size limit of a JSON body. It is many times what the options of a request need. */
 export const MAX_BODY_BYTES = 64 * 1024
 
 /**
@@ -45,7 +45,7 @@ export async function readRawBody(
   return bytes
 }
 
-/** Without parameters and in lower case (RFC 9110, section 8.3.1). */
+/** Returns the media type of a Content-Type header, without parameters and in lower case (RFC 9110, section 8.3.1). */
 export const parseMediaType = (contentType: string): string =>
   contentType.split(';', 1)[0]?.trim().toLowerCase() ?? ''
 

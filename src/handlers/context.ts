@@ -15,9 +15,9 @@ export interface Bindings {
   readonly rawTarget?: string | undefined
   /** The headers before repeated ones were joined. */
   readonly headerLines?: HeaderLines
-  /** Set only if the certificate was verified. */
+  /** The client's TLS certificate. Only set if it was verified. */
   readonly clientCertificate?: Presented['clientCertificate']
-  /** The server has already started to collect the body, so `c.req.raw.body` is unusable. See `body.ts`. */
+  /** Reads the body. If it is set, the server is already collecting the body, and `c.req.raw.body` is unusable. */
   readonly readBody?: ReadBody
   readonly reserve?: Reserve
   readonly countFor?: CountFor
@@ -48,7 +48,7 @@ interface Variables {
   signal: AbortSignal
   /** Fires when the write of a mint or revoke request times out. Set by `writeTimeouts`. */
   writeSignal: AbortSignal
-  /** Set by `authenticated`. */
+  /** The user that the request acts as. Set by `authenticated`. */
   caller: Caller
   verb?: Verb | 'probe'
   /** The kind of application, for metrics. It must come from the cluster, never from the request. */
@@ -62,11 +62,14 @@ interface Variables {
 }
 
 /**
- * Parsed by the URL standard's rules. `c.req.query()` is more lenient, and a misread `dryRun` would mint a real
- * password.
+ * Returns the query parameters, parsed by the rules of the URL standard. `c.req.query()` is more lenient, and a misread
+ * `dryRun` would mint a real password.
  */
 export const readSearchParams = (c: Context<Env>): URLSearchParams =>
   new URLSearchParams(/\?[^#]*/.exec(c.req.url)?.[0])
 
-/** Schedules work that the caller does not wait for. Without the runtime's help, the work starts at once. */
+/**
+ * Returns the function that schedules work that the caller does not wait for. Without the runtime's help, the work
+ * starts at once.
+ */
 export const afterResponse = (c: Context<Env>): Later => c.env.afterResponse ?? startNow

@@ -15,13 +15,13 @@ export interface CredentialRequest {
   readonly preconditions: CallerPreconditions
   readonly consent?: Consent
   readonly dryRun: boolean
-  /** Mints into a free slot of the caller in a team. */
+  /** Whether to mint into a free slot of the caller in a team. */
   readonly isParallel?: true | undefined
   readonly expirationSeconds?: number | undefined
   readonly reason?: string | undefined
   /** How long to hold the response until the engine has applied the password. */
   readonly waitMs?: number | undefined
-  /** Fields that `fieldValidation=Warn` allows. */
+  /** The warnings about unknown and duplicate fields, which `fieldValidation=Warn` allows. */
   readonly warnings: readonly string[]
 }
 
@@ -34,7 +34,7 @@ interface PathObject {
 }
 
 const KIND = 'CredentialRequest'
-/** Keeps the error smaller than a body full of unknown fields. */
+/** The maximum number of field problems to report. It keeps the error smaller than a body full of unknown fields. */
 const MAX_PROBLEMS = 10
 const MAX_FIELD_BYTES = 256
 
@@ -58,7 +58,7 @@ const SHAPE: Shape = {
   kind: 'any',
   metadata: { name: 'any', namespace: 'any', creationTimestamp: 'any' },
   spec: SPEC,
-  // Typed clients send an empty one; nothing in it is read.
+  // Typed clients send an empty status. Nothing in it is read.
   status: 'any',
 }
 
@@ -140,7 +140,7 @@ function readParallel(
     : ok(true)
 }
 
-/** A blank reason counts as none. */
+/** Reads and validates `spec.reason`. A blank reason counts as none. */
 function readReason(spec: unknown, name: string): Result<string | undefined> {
   const given = own(spec, 'reason') ?? ''
   if (typeof given !== 'string') return invalid(name, 'spec.reason', 'must be a string')
@@ -225,7 +225,10 @@ function unknownFields(value: unknown, shape: Shape, prefix: string): readonly s
   })
 }
 
-/** `null` means no precondition, because typed clients may send it for an unset field. */
+/**
+ * Reads and validates `spec.preconditions`. `null` means no precondition, because typed clients may send it for an
+ * unset field. The exception is an `id` of `null` without any other field, which is rejected.
+ */
 function readPreconditions(body: unknown, name: string): Result<CallerPreconditions> {
   const spec = own(body, 'spec') ?? {}
   if (!isObject(spec)) return malformed('spec must be an object')
@@ -248,7 +251,10 @@ function readPreconditions(body: unknown, name: string): Result<CallerPreconditi
   return ok(Object.fromEntries(preconditions))
 }
 
-/** The Kubernetes API reads these values as "any version", so they would guard nothing. */
+/**
+ * Returns an error cause if a precondition is empty or is the resourceVersion "0". The Kubernetes API reads these
+ * values as "any version", so they would guard nothing.
+ */
 function wildcardCauses(field: string, value: string): readonly Cause[] {
   if (value !== '' && !(field === 'resourceVersion' && value === '0')) return []
   const message = `Invalid value: ${JSON.stringify(value)}: matches any version; leave the field out, or send what a get showed`

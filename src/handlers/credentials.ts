@@ -30,7 +30,7 @@ import { chooseFormat, type Presentation, toList } from './presentation.ts'
 import type { Services } from './services.ts'
 import { createWatcher } from './watch.ts'
 
-/** `GET …/credentials/{name}`. Reads no definition, so a broken one hides nothing. */
+/** Handles `GET …/credentials/{name}`. It does not read definitions, so a broken one cannot hide a Credential. */
 export const get =
   (services: Services): Handler<Env> =>
   async (c) => {
@@ -70,7 +70,7 @@ export const get =
     return json(format.value.one(view), 200, format.value.headers([view]))
   }
 
-/** `GET …/credentials`, in one namespace or in all, with or without `?watch`. */
+/** Handles `GET …/credentials`, in one namespace or in all, with or without `?watch`. */
 export function list(services: Services): Handler<Env> {
   const takeTurn = createListTurns(services.deps.now)
   const sendList = createLister(services, takeTurn)
@@ -110,7 +110,7 @@ export function list(services: Services): Handler<Env> {
 interface Listing {
   readonly namespace: string | undefined
   readonly selectors: Omit<ListQuery, 'exactName' | 'watch'> & { readonly labelSelector: string }
-  /** It selects at most one Credential, and therefore does not wait for a turn. */
+  /** Whether the request selects at most one Credential. Such a request does not wait for a turn. */
   readonly isSingle: boolean
   readonly mayNameTeam: boolean
   readonly format: Presentation
@@ -154,11 +154,13 @@ async function findWatchedMember(
   return named.ok ? findCaller(services, c, named.value.items[0]) : named
 }
 
-/** Undefined unless the Secret is a team's. */
+/** Reads the caller's ordinary account in a team. The result is undefined unless the Secret is a team's. */
 const findCaller = ({ kube }: Services, c: Context<Env>, secret: StoredSecret | undefined) =>
   findMember(kube, secret, c.get('caller').username, { signal: c.get('signal') })
 
-/** At most one view. The name of a team means the caller's own account. */
+/**
+ * Returns the view of the Secret's Credential, as a list of at most one. For a team, that is the caller's own account.
+ */
 async function viewsByName(
   services: Services,
   c: Context<Env>,
@@ -170,7 +172,10 @@ async function viewsByName(
   return ok(await viewsOf(services, [credential]))
 }
 
-/** `?id=`: the account whose history has this password. Under the name of a team, it can be one of the caller's slots. */
+/**
+ * Handles `?id=`: returns the view of the account whose history has this password. Under the name of a team, it can be
+ * one of the caller's slots.
+ */
 async function viewsById(
   services: Services,
   c: Context<Env>,
@@ -201,7 +206,7 @@ async function viewsOf({ engines, kube }: Services, credentials: readonly (Store
   return checked.map((each) => completeView(each, kube.serverNow()))
 }
 
-/** Reads are logged only when they fail. */
+/** Logs a read request if it fails. Successful reads are not logged. */
 export const logRejection =
   ({ deps }: Services): MiddlewareHandler<Env> =>
   async (c, next) => {

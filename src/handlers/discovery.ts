@@ -6,7 +6,10 @@ import { countAs } from './middleware.ts'
 import { answerDocument, jsonOnly, lazily, serveDocument } from './public-document.ts'
 import { API_VERSION, type Services } from './services.ts'
 
-/** Aggregated discovery (KEP-3352), spelled as kube-apiserver spells it: clients compare the parameters. */
+/**
+ * The media type of aggregated discovery (KEP-3352), spelled as kube-apiserver spells it: clients compare the
+ * parameters.
+ */
 const AGGREGATED = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList'
 
 const STATUS = { group: '', version: 'v1', kind: 'Status' }
@@ -42,8 +45,9 @@ export function discovery(services: Services): Hono<Env> {
 }
 
 /**
- * Lists only verbs that are implemented: controllers try to delete anything that lists `delete`. There are no short
- * names, which clash across groups, and no category, to stay out of `kubectl get all`.
+ * Describes the resources for aggregated discovery. It lists only verbs that are implemented, because controllers try
+ * to delete anything that lists `delete`. There are no short names, which clash across groups, and no category, to stay
+ * out of `kubectl get all`.
  */
 function resourcesOf({ group, hasTrustAnchors }: Services) {
   const request = { group, version: API_VERSION, kind: 'CredentialRequest' }
@@ -73,8 +77,8 @@ function resourcesOf({ group, hasTrustAnchors }: Services) {
 }
 
 /**
- * The older, flat form. As in kube-apiserver, only subresources name a version. Some clients, such as
- * kr8s, would mistake the `version` of a resource for its whole API version.
+ * Describes the resources in the older, flat form: an APIResourceList. As in kube-apiserver, only subresources name a
+ * version. Some clients, such as kr8s, would mistake the `version` of a resource for its whole API version.
  */
 function resourceListOf(services: Services) {
   const resources = resourcesOf(services)

@@ -5,12 +5,14 @@ import { json, text } from './answer.ts'
 import type { Env } from './context.ts'
 import type { Services } from './services.ts'
 
-/** Longer than the timeout of the call itself. */
+/**
+ * How long a probe waits for the shared call to the Kubernetes API. It exceeds the default timeout of the call itself.
+ */
 const PING_MS = 10_000
 
 export const livez = (): Response => text('ok')
 
-/** Ready when the runtime has loaded what it needs and the Kubernetes API responds. */
+/** Handles `/readyz`. The service is ready when the runtime has loaded what it needs and the Kubernetes API responds. */
 export function readyz({ kube, waitsFor, deps: { now, keepAlive } }: Services) {
   // Probes are exempt from the request limit, so concurrent ones share one call.
   const share = createShare<Awaited<ReturnType<Kube['ping']>>>({ now, keepAlive, timeoutMs: PING_MS })

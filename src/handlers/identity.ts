@@ -57,7 +57,7 @@ export async function authorize(
   return allowed.ok ? allowed : unlessGone(c, allowed)
 }
 
-/** If the caller has hung up, that is why the call failed. The Kubernetes API is not to blame. */
+/** Replaces the failure with `caller_gone` if the caller has hung up. The Kubernetes API is then not to blame. */
 const unlessGone = (c: Context<Env>, failed: Failed): Failed =>
   c.req.raw.signal.aborted ? fail({ reason: 'caller_gone' }) : failed
 

@@ -19,7 +19,10 @@ export function warnOfTeamMint({ person }: Member): readonly string[] {
   return warning ? [warning] : []
 }
 
-/** After a leak, an administrator may believe that revoking the team name revokes every member's password. */
+/**
+ * Returns the warnings for a member who revokes by the team's name. After a leak, an administrator may believe that
+ * this revokes the password of every member.
+ */
 export function warnOfTeamRevoke(member: Member, { name, namespace }: Target): readonly string[] {
   const endAll = `an administrator can revoke the passwords of the whole team with "${REVOKE_EVERYONE} ${name} -n ${namespace} --wait"`
   if (member.secret) return [`${ONLY_OWN_PASSWORD}: ${endAll}`]
@@ -27,7 +30,10 @@ export function warnOfTeamRevoke(member: Member, { name, namespace }: Target): r
   return [`you have no password in this team, so nothing was revoked: ${endAll}`, ...warnOfTeamMint(member)]
 }
 
-/** The password may be stored by now, so a slow read must not hold back the response for long. */
+/**
+ * The timeout of each check in this file. The password may be stored by now, so a slow read must not hold back the
+ * response for long.
+ */
 const CHECK_MS = 2000
 
 /** Checks whether anything uses the account Secret. This requires an API call only for platform accounts. */
@@ -37,7 +43,10 @@ export async function checkIfUsed({ checkUse }: Account, deadline: AbortSignal):
   return checkUse(signal).finally(clear)
 }
 
-/** Without an id, revoking by a team's name affects only the ordinary account. A failed read results in no warning. */
+/**
+ * Warns if the caller still has slots in use, because revoking by a team's name without an id affects only the ordinary
+ * account. A failed read results in no warning.
+ */
 export async function warnOfSlotsInUse(
   kube: Pick<Kube, 'listCachedSecrets'>,
   { member }: Account,
@@ -50,7 +59,10 @@ export async function warnOfSlotsInUse(
   return inUse.length > 0 ? [describeSlotsInUse(inUse.length)] : []
 }
 
-/** The condition and the warnings after a wait. Those of a revocation name what keeps the password or a session alive. */
+/**
+ * Returns the condition and the warnings after a wait. For a revocation, they name what keeps the password or a session
+ * alive.
+ */
 export function explainWait(operation: IssueOptions['operation'], { applied, obstacle, report }: WaitResult) {
   if (operation !== 'Revoke') return { applied }
   return {

@@ -37,10 +37,10 @@ import { API_VERSION, type Services } from './services.ts'
 
 type Operation = IssueOptions['operation']
 
-/** `POST …/credentials/{name}/mint`. */
+/** Handles `POST …/credentials/{name}/mint`. */
 export const mint = (services: Services) => issueHandler(services, 'Mint')
 
-/** `POST …/credentials/{name}/revoke`. */
+/** Handles `POST …/credentials/{name}/revoke`. */
 export const revoke = (services: Services) => issueHandler(services, 'Revoke')
 
 /** A request that the access review has allowed, and the account that it names. */
@@ -56,7 +56,7 @@ interface Written extends IssueResult, Pick<UseCheck, 'noEffect'> {}
 
 /** What the handler has learned from the engine after the write. */
 interface Findings extends Partial<RevokeCheck> {
-  /** Undefined unless the caller has waited for the engine, or the write certainly has no effect. */
+  /** The Applied condition. Only set if the caller has asked to wait, or if the write certainly has no effect. */
   readonly applied?: Applied
 }
 
@@ -233,7 +233,7 @@ function respond(
         unchanged: issued.hadNothingToRevoke,
       }),
       ...(applied && { applied: isApplied, conditions: [applied] }),
-      // Without `applied: false`, at which `mintonce rotate --leaked` would stop before it requests a new password.
+      // This omits `applied: false`, which would stop `mintonce rotate --leaked` before it requests a new password.
       ...(obstacle && { conditions: [obstacle] }),
       ...(warnings.length > 0 && { warnings }),
     },
@@ -241,7 +241,10 @@ function respond(
   return json(body, 201, warningHeaders(warnings))
 }
 
-/** A process that is stopping responds immediately, so that the password is not lost. */
+/**
+ * Waits for the engine to apply the write, at most until the time `until`. The wait ends early if the caller hangs up,
+ * or if the process is stopping, so that the password is not lost.
+ */
 function awaitEngine(
   services: Services,
   c: Context<Env>,
@@ -274,7 +277,10 @@ export const writeTimeouts =
     return timeout(writeByMs)(c, next).finally(clear)
   }
 
-/** These headers let a proxy repeat the request, which mints again, or ask for a condition that would be silently ignored. */
+/**
+ * The headers that a mint or revoke request must not have. They let a proxy repeat the request, which mints again, or
+ * they ask for a condition that would be silently ignored.
+ */
 const REJECTED_HEADERS = [
   'Idempotency-Key',
   'X-Idempotency-Key',

@@ -8,14 +8,14 @@ import { STALL_MS } from './list-turns.ts'
 /** A response body that accepts text only as fast as the caller reads it. */
 export interface StreamedBody {
   readonly readable: ReadableStream<Uint8Array>
-  /** False if the caller has gone, or has stopped reading. */
+  /** Sends the text. Returns false if the caller has gone or has stopped reading. */
   readonly write: (text: string) => Promise<boolean>
   readonly close: () => void
   /** Breaks the connection, so that the caller cannot mistake a part of the body for all of it. */
   readonly abort: () => void
 }
 
-/** Renews the turn for as long as the caller keeps reading. */
+/** Opens a streamed response body. It renews the turn for as long as the caller keeps reading. */
 export function openBody(c: Context<Env>, turn: Turn): StreamedBody {
   let controller: TransformStreamDefaultController<Uint8Array>
   const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>({

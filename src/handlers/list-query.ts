@@ -15,20 +15,28 @@ export interface ListQuery {
 export interface WatchQuery {
   readonly after: string | undefined
   readonly sendsInitialEvents: boolean
-  /** Whether a bookmark marks their end, as informers ask (KEP-3157). */
+  /** Whether a bookmark marks the end of the initial events, as informers ask (KEP-3157). */
   readonly marksInitialEvents: boolean
   readonly allowsBookmarks: boolean
-  /** The caller wants regular bookmarks as proof that the watch works, instead of closing it after `timeoutSeconds`. */
+  /**
+   * Whether the caller wants regular bookmarks as proof that the watch works, instead of closing it after
+   * `timeoutSeconds`.
+   */
   readonly wantsHeartbeat: boolean
-  /** 0 if not given. */
+  /** The requested duration of the watch, or 0 if none was given. */
   readonly timeoutSeconds: number
 }
 
 const ONCE = ['labelSelector', 'fieldSelector', 'limit', 'continue', 'watch', 'resourceVersionMatch']
-/** A list always shows the newest state, which satisfies `NotOlderThan`. */
+/**
+ * The accepted values of `resourceVersionMatch`. A list always shows the newest state, which satisfies `NotOlderThan`.
+ */
 const SERVED_MATCH = new Set(['', 'NotOlderThan'])
 
-/** Fails with `request_malformed`. Ignores unknown parameters, as kube-apiserver does. */
+/**
+ * Parses the query of a list or watch request. Fails with `request_malformed`. Ignores unknown parameters, as
+ * kube-apiserver does.
+ */
 export function parseListQuery(parameters: URLSearchParams): Result<ListQuery> {
   const repeated = ONCE.find((name) => parameters.getAll(name).length > 1)
   if (repeated !== undefined) return malformed(`${repeated} may be given once only`)
@@ -74,15 +82,23 @@ function parseWatch(parameters: URLSearchParams): Result<WatchQuery> {
   })
 }
 
-/** As kube-apiserver reads query parameters (`k8s.io/apimachinery/pkg/runtime/conversion.go`): `?watch=` is a yes. */
+/**
+ * Reads a Boolean query parameter as kube-apiserver does (`k8s.io/apimachinery/pkg/runtime/conversion.go`). An empty
+ * value, as in `?watch=`, is true.
+ */
 const isTrue = (value: string | null): boolean =>
   value !== null && value !== '0' && value.toLowerCase() !== 'false'
 
 const KEY = '([A-Za-z0-9./_-]+)'
 const VALUE = '[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?'
-/** A value may be empty. Each space has only one place in the pattern, or matching would take exponential time. */
+/**
+ * The pattern of a set of values in parentheses, any of which may be empty. Each space has only one place in the
+ * pattern, or matching would take exponential time.
+ */
 const SET = `\\(\\s*(${VALUE}\\s*)?(,\\s*(${VALUE}\\s*)?)*\\)`
-/** Long enough for large sets. It bounds the patterns below, which can take quadratic time. */
+/**
+ * The maximum length of a selector. It allows large sets, and bounds the patterns below, which can take quadratic time.
+ */
 const MAX_SELECTOR = 4096
 /** The forms of a requirement. Each specifies whether it holds for an object that lacks the label. */
 const REQUIREMENTS = [
@@ -95,7 +111,7 @@ const REQUIREMENTS = [
   { form: `${KEY}\\s*[<>]\\s*\\d{1,18}`, holds: false },
 ].map(({ form, holds }) => ({ pattern: new RegExp(`^${form}$`), holds }))
 
-/** Every account Secret has this label. */
+/** A requirement that matches no Credential, because every account Secret has this label. */
 const NOTHING = `!${ACCOUNT_LABEL}`
 
 /**

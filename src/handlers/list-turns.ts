@@ -5,14 +5,14 @@ import { timeLimit } from '../core/time-limit.ts'
 import { createTurns, type Turn } from '../core/turns.ts'
 import type { Kube } from '../k8s/kube.ts'
 
-/** Each holds one page, which takes several MiB while it is parsed. */
+/** The maximum number of concurrent lists. Each holds one page, which takes several MiB while it is parsed. */
 const MAX_LISTS = 8
-/** kube-apiserver and Knative give up on a request after a minute. */
+/** How long a list waits for its turn. kube-apiserver and Knative give up on a request after a minute. */
 const MAX_WAIT_MS = 45_000
 /** How long a list may hold its turn without progress. */
 export const STALL_MS = 30_000
 
-/** Fails with `overloaded` after a long wait, or with `caller_gone` when `signal` fires. */
+/** Waits for a turn to list. Fails with `overloaded` after a long wait, or with `caller_gone` when `signal` fires. */
 export type TakeTurn = (user: string, signal: AbortSignal) => Promise<Result<Turn>>
 
 export function createListTurns(now: Deps['now']): TakeTurn {
@@ -25,7 +25,10 @@ export function createListTurns(now: Deps['now']): TakeTurn {
   }
 }
 
-/** Takes a turn for each page. For a watch, which has its own quota for what it keeps of a page. */
+/**
+ * Wraps `listSecrets` so that it takes a turn for each page. Watches use this, because they have their own quota for
+ * what they keep of a page.
+ */
 export function listingInTurns<T extends Pick<Kube, 'listSecrets'>>(
   kube: T,
   takeTurn: () => ReturnType<TakeTurn>,

@@ -12,7 +12,10 @@ import type { TakeTurn } from './list-turns.ts'
 import type { Presentation } from './presentation.ts'
 import type { Services } from './services.ts'
 
-/** A response up to this length may wait for its reader without a turn. */
+/**
+ * The maximum length of a one-page list that is sent without streaming. Such a response waits for its reader without
+ * holding a turn.
+ */
 const SMALL_LENGTH = 16 * 1024
 
 const GONE: Failure = { reason: 'caller_gone' }
@@ -23,7 +26,7 @@ interface ListRequest {
   readonly format: Presentation
 }
 
-/** The caller is already authorized. */
+/** Returns the function that responds to a list request. The caller must already be authorized. */
 export const createLister =
   (services: Services, takeTurn: TakeTurn) =>
   async (c: Context<Env>, request: ListRequest): Promise<Response> => {
@@ -37,7 +40,10 @@ export const createLister =
     return (await started).response
   }
 
-/** The first page determines the status and the warnings. `sent` resolves when a streamed body has ended. */
+/**
+ * Reads the first page and starts the response. That page determines the status and the warnings. `sent` resolves when
+ * a streamed body has ended.
+ */
 async function startList(
   services: Services,
   c: Context<Env>,
@@ -86,7 +92,7 @@ function createEncoder({ listHead, itemsField, item }: Presentation, resourceVer
   }
 }
 
-/** Returns why the list could not be completed, if it could not. */
+/** Writes the pages to the body. Returns the failure if the list could not be completed. */
 async function sendPages(
   body: StreamedBody,
   first: Encoded,
@@ -104,7 +110,7 @@ async function sendPages(
   return GONE
 }
 
-/** The status has been sent, so only the log can name the cause. */
+/** Aborts the response and logs the cause. The HTTP status has already been sent, so only the log can report it. */
 function abortList({ deps }: Services, c: Context<Env>, body: StreamedBody, cause: Failure): void {
   const failure = c.get('signal').aborted ? GONE : cause
   deps.log(failure === GONE ? 'info' : 'error', 'list_aborted', { path: c.req.path, failure })

@@ -22,7 +22,7 @@ export function negotiate(accept: string | undefined, ...alternatives: readonly 
   return chosen === undefined ? fail({ reason: 'not_acceptable', served }) : ok(chosen)
 }
 
-/** RFC 9110, sections 12.5.1 and 12.4.2. An invalid quality counts as 1. */
+/** Parses one entry of an `Accept` header (RFC 9110, sections 12.5.1 and 12.4.2). An invalid quality counts as 1. */
 function parseRange(text: string) {
   const [type = '', ...rest] = text.split(';')
   const parameters = new Map<string, string>()

@@ -52,7 +52,10 @@ const measured =
     metrics.request({ verb, code: c.res.status, kind: c.get('kind') ?? '' }, secondsBetween(startedAt, now()))
   }
 
-/** Hono passes only Errors to `onError`. Any other thrown value would reach the runtime, which may print it. */
+/**
+ * Replaces a thrown value that is not an Error with one that is. Hono passes only Errors to `onError`, and any other
+ * value would reach the runtime, which may print it.
+ */
 const onlyErrors: MiddlewareHandler<Env> = (_, next) =>
   next().catch(() => {
     throw Object.assign(new Error(), { name: 'thrown value' })
@@ -66,7 +69,7 @@ const plainPath: MiddlewareHandler<Env> = async (c, next) => {
 
 function wrongMethod(c: Context<Env>, allow: readonly string[]): Response {
   const { method, path } = c.req
-  // For `kubectl edit`, `apply`, `label` and `delete`.
+  // The first message is for users of `kubectl edit`, `apply`, `label` and `delete`.
   const advice = /\/namespaces\/[^/]+\/credentials(\/[^/]+)?$/.test(path)
     ? ': credentials are read only. POST to .../credentials/NAME/mint or .../revoke, or use kubectl mint'
     : `: use ${allow.join(' or ')}`
@@ -79,11 +82,11 @@ function wrongMethod(c: Context<Env>, allow: readonly string[]): Response {
   })
 }
 
-/** Discovery reveals as much to anyone. */
+/** Describes the API for a caller who has the wrong URL. It reveals no more than discovery, which is public. */
 export const describeApi = (group: string): string =>
   `serves the API group ${group}. To mint a password, POST to /apis/${group}/${API_VERSION}/namespaces/NAMESPACE/credentials/NAME/mint`
 
-/** The usual causes are the other API group and the bare URL of the service. */
+/** Responds with a 404 and a hint. The usual causes are the wrong API group and the bare URL of the service. */
 export const routeUnknown = (c: Context<Env>): Response =>
   reject(c, {
     reason: 'route_unknown',
@@ -156,6 +159,6 @@ export const audited = (services: Shared, event: 'credential' | 'sync') =>
     }
   })
 
-/** A caller who hangs up is not a server error. */
+/** Returns `error` for a 5xx status, and otherwise `info`. A caller who hangs up does not count as a server error. */
 export const chooseLogLevel = (c: Context<Env>, code = c.res.status): LogLevel =>
   code < 500 || c.get('failure')?.reason === 'caller_gone' ? 'info' : 'error'

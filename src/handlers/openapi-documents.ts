@@ -86,7 +86,10 @@ const contentToV2 = ({ content, ...rest }: Json) => ({
   schema: at(content, 'application/json', 'schema'),
 })
 
-/** Version 3.0 wraps a described `$ref` in `allOf`. Kubernetes' tools for 2.0 do not look there. */
+/**
+ * Unwraps a `$ref` from its `allOf`. OpenAPI 3.0 needs that wrapper for a `$ref` with a description, but the Kubernetes
+ * tools for 2.0 do not look inside it.
+ */
 const unwrapRef = (_key: string, value: unknown): unknown =>
   isObject(value) && Array.isArray(value.allOf) ? { ...value, allOf: undefined, ...value.allOf[0] } : value
 

@@ -4,7 +4,7 @@ import { countAs } from './middleware.ts'
 import { answerDocument, jsonOnly, lazily, serveDocument } from './public-document.ts'
 import { API_VERSION, type Services } from './services.ts'
 
-/** A document that is requested by its hash never changes (RFC 8246). */
+/** The cache header for a document that is requested by its hash, and therefore never changes (RFC 8246). */
 const FOR_EVER = { 'Cache-Control': 'public, max-age=31536000, immutable' }
 
 /** The routes under `/openapi`. */

@@ -3,10 +3,10 @@ import type { Target } from '../credentials/account.ts'
 import { SECRET_SUFFIX } from '../credentials/naming.ts'
 import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
 
-/** No path of this API needs percent-encoding. */
+/** Matches an absolute path of safe characters, without empty segments. No path of this API needs percent-encoding. */
 const SAFE_PATH = /^(\/|(\/[A-Za-z0-9._~:@!$&'()*+,=-]+)+)$/
 
-/** If the web UI is enabled, it answers a browser before the API does. */
+/** The hint for a request to `/ui` that reaches the API. If the web UI is enabled, it answers a browser first. */
 export const NO_WEB_UI =
   'this path is not part of the API. To enable the web UI, see docs/people/web-ui.md. To try it on the sandbox, run "npm run dev" instead of "npm start"'
 
@@ -24,7 +24,7 @@ export function checkTarget(target: string): Result<undefined> {
   )
 }
 
-/** The namespace of a path. Fails with `request_malformed`. */
+/** Validates the namespace in a path. Fails with `request_malformed`. */
 export function parseNamespace(namespace = ''): Result<string> {
   if (isDnsLabel(namespace)) return ok(namespace)
   return malformed('the namespace in the path is not a DNS-1123 label')

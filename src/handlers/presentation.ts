@@ -8,7 +8,10 @@ import { negotiate } from './media-type.ts'
 import { API_VERSION, type Services } from './services.ts'
 import { INCLUDE_OBJECT, META_VERSION, TABLE_HEAD, TABLE_TYPE, tableWarnings, toRow } from './table.ts'
 
-/** The metadata informers of client-go ask for these. As in kube-apiserver, a watch takes the type of one object. */
+/**
+ * The media types that the metadata informers of client-go ask for. As in kube-apiserver, a watch uses the type of one
+ * object.
+ */
 const METADATA_TYPE = 'application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io'
 const METADATA_LIST_TYPE = 'application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io'
 

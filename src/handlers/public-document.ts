@@ -38,7 +38,7 @@ export function answerDocument(
   return new Response(null, { status: 304, headers: all })
 }
 
-/** The weak comparison of RFC 9110, section 8.8.3.2. */
+/** Whether `If-None-Match` matches the ETag, by the weak comparison of RFC 9110, section 8.8.3.2. */
 const matches = (ifNoneMatch: string | null, etag: string): boolean =>
   (ifNoneMatch ?? '')
     .split(',')

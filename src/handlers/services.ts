@@ -16,8 +16,8 @@ export interface Services {
   /** The total timeout for a mint or revoke request, in milliseconds. */
   readonly deadlineMs: number
   /**
-   * The latest time at which the write can start, so that it and the following read finish before the request times
-   * out.
+   * How long after the start of a request its write may still begin. This leaves time for the write and the following
+   * read before the request times out.
    */
   readonly writeByMs: number
   readonly version: string
@@ -29,9 +29,9 @@ export interface Services {
   readonly platformAccounts: AccountSource
   /** Whether discovery and OpenAPI list the route that syncs a TenantProjection. */
   readonly hasTrustAnchors: boolean
-  /** Fails with `unauthenticated` if no authenticator recognizes the caller. */
+  /** Identifies the caller. Fails with `unauthenticated` if no authenticator recognizes them. */
   readonly authenticate: (presented: Parameters<Authenticator['authenticate']>[0]) => Promise<Result<Caller>>
-  /** Fails with `forbidden` unless an access review allows the request. */
+  /** Runs an access review. Fails with `forbidden` unless it allows the request. */
   readonly authorize: (
     caller: Caller,
     access: Access,

@@ -30,7 +30,10 @@ export const toStatus = (failure: Failure, group: string): StatusAnswer => ({
   failureCode: failureCode(failure),
 })
 
-/** A code alone must tell whether anything was stored, so the dry run of `value_altered` has its own. */
+/**
+ * Returns the public code of a failure: its reason in CamelCase. The dry run of `value_altered` has a separate code,
+ * because a code alone must tell whether anything was stored.
+ */
 const failureCode = (failure: Failure): string =>
   failure.reason === 'value_altered' && failure.dryRun
     ? 'ValueWouldBeAltered'
@@ -110,7 +113,7 @@ const ERRORS: { readonly [R in Failure['reason']]: Row<R> } = {
       `the password ${id} of credential ${name} has already been revoked or replaced: nothing was stored`,
       about(name, group),
     ),
-  // Without `Retry-After`, so that the caller decides how long a job may wait.
+  // This has no `Retry-After`, so that the caller decides how long a job may wait.
   no_free_slot: ({ name, why }, group) =>
     tooManyRequests(
       `no slot is free in the team ${name}, because ${why}: nothing was stored, try again later`,
@@ -145,7 +148,7 @@ const ERRORS: { readonly [R in Failure['reason']]: Row<R> } = {
     internal(
       `format ${format} derived a value that its engine would not take as a verifier; nothing was written`,
     ),
-  // As kube-apiserver words it (`k8s.io/apiserver/pkg/util/webhook/error.go`).
+  // This uses the words of kube-apiserver (`k8s.io/apiserver/pkg/util/webhook/error.go`).
   webhook_failed: ({ definition, field, why }) =>
     internal(
       `Internal error occurred: failed calling webhook ${JSON.stringify(field)}: ApplicationDefinition ${JSON.stringify(definition)}: ${why}; the stored password is as it was`,
@@ -259,7 +262,10 @@ function adviseOnPermissions({
     : 'check its ClusterRole and admission policies'
 }
 
-/** A rejected write stored nothing. It has no `Retry-After`, which would make clients mint again automatically. */
+/**
+ * Returns the status for a write that Kubernetes rejected, and that therefore stored nothing. It has no `Retry-After`,
+ * which would make clients mint again automatically.
+ */
 function rejectedWrite(cause: KubeFailure, name: string, group: string): StatusAnswer {
   const problem = namespaceProblem(cause)
   if (problem !== undefined) return conflict(problem, about(name, group))
@@ -308,7 +314,10 @@ function namespaceProblem(cause: KubeFailure): string | undefined {
   return undefined
 }
 
-/** As kube-apiserver words it (`k8s.io/apiserver/pkg/endpoints/handlers/responsewriters/errors.go`). */
+/**
+ * Returns the message of a 403 in the words of kube-apiserver
+ * (`k8s.io/apiserver/pkg/endpoints/handlers/responsewriters/errors.go`).
+ */
 function forbiddenMessage(
   user: string,
   { verb, group, resource, subresource, namespace, name }: Access,
@@ -344,10 +353,10 @@ const retryAfter = (retryAfterSeconds: number, message: string): StatusAnswer =>
   headers: { 'Retry-After': String(retryAfterSeconds) },
 })
 
-/** By Kubernetes convention, `kind` holds the plural resource. */
+/** Returns the details that identify an object. By Kubernetes convention, `kind` holds the plural resource. */
 const about = (name: string, group: string, kind = 'credentials'): Details => ({ name, group, kind })
 
-/** Clients recognize the words of kube-apiserver, which therefore come first. */
+/** Appends an explanation to a message. The words of kube-apiserver come first, because clients recognize them. */
 const explained = (message: string, more: string | undefined): string =>
   more === undefined ? message : `${message}: ${more}`
 

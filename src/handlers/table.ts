@@ -6,7 +6,7 @@ export const META_VERSION = 'meta.k8s.io/v1'
 export const TABLE_TYPE = 'application/json;as=Table;v=v1;g=meta.k8s.io'
 export const INCLUDE_OBJECT = ['None', 'Metadata', 'Object'] as const
 
-/** kubectl shows these columns only with `-o wide`. */
+/** Marks a column that kubectl shows only with `-o wide`. */
 const WIDE = { priority: 1 }
 
 const COLUMNS = [
@@ -39,7 +39,10 @@ export const toRow = (view: CredentialView, options: TableOptions) => ({
 
 const MAX_WARNINGS = 5
 
-/** The messages of Credentials are too long for a column. kubectl prints warnings above the table. */
+/**
+ * Returns the messages of the Credentials as warnings, which kubectl prints above the table. They are too long for a
+ * column.
+ */
 export function tableWarnings(views: readonly CredentialView[]): readonly string[] {
   const all = views.flatMap(({ metadata: { namespace, name }, status: { password } }) =>
     password.message ? cutBytes(`${namespace}/${name}: ${password.message}`, 1024) : [],

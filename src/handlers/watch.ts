@@ -19,15 +19,18 @@ import type { Presentation } from './presentation.ts'
 import type { Services } from './services.ts'
 import { toStatus } from './status.ts'
 
-/** For all watches of one process. This leaves connections and memory for mint requests. */
+/** The limits for all watches of one process together. They leave connections and memory for mint requests. */
 const LIMITS = { count: 250, bytes: 20 * 2 ** 20 }
-/** Permissions are checked only at the start, so a watch must end eventually. Clients then start another. */
+/**
+ * The maximum duration of a watch, after which clients start another. It must end eventually, because permissions are
+ * checked only at the start.
+ */
 const MAX_SECONDS = 1800
 
 interface WatchRequest extends WatchQuery {
   readonly namespace: string | undefined
   readonly selectors: { readonly labelSelector: string; readonly fieldSelector?: string }
-  /** Set if the selector names a team. */
+  /** The caller's own account. Only set if the selector names a team. */
   readonly member: Member | undefined
   /** Whether it selects at most one Credential. */
   readonly isSingle: boolean
@@ -77,7 +80,7 @@ export function createWatcher(services: Services, takeTurn: TakeTurn) {
       : watched.value
     // Frees the watch's memory even if the caller has stopped reading.
     signal.addEventListener('abort', () => void events.return(undefined))
-    // Pulled, so a slow caller slows down the API server's watch instead of filling a buffer.
+    // Events are pulled, so a slow caller slows down the API server's watch instead of filling a buffer.
     const body = new ReadableStream<Uint8Array>({
       cancel: end,
       async pull(controller) {
@@ -108,7 +111,10 @@ function chooseLifetimeMs({ timeoutSeconds }: WatchQuery, hasHeartbeat: boolean)
   return (isLimited ? Math.min(timeoutSeconds, MAX_SECONDS) : MAX_SECONDS) * 1000
 }
 
-/** The bookmark of each renewal is passed on as the heartbeat. It therefore covers both connections. */
+/**
+ * Wraps `watchSecrets` so that the watch is renewed regularly. The bookmark of each renewal is passed on as the
+ * heartbeat, which therefore covers the connections to both the API server and the caller.
+ */
 function withRenewingWatches<T extends Pick<Kube, 'watchSecrets'>>(kube: T, now: Deps['now']): T {
   const watchSecrets: Kube['watchSecrets'] = (namespace, options) =>
     watchRenewing((round) => kube.watchSecrets(namespace, round), options, now)

@@ -41,7 +41,7 @@ export function withWebUi(api: Api, settings: WebUiSettings, log: Log): Api {
         return rejectOtherOrigin()
       }
       if (!isRead) return api.fetch(request, bindings)
-      // Relative, so that it also works below a proxy's path prefix.
+      // The redirect is relative, so that it also works below a proxy's path prefix.
       if (path === '/' || path === '/ui')
         return redirect(`ui/${search}`, `The web UI is at /ui/. This server ${describeApi(settings.group)}\n`)
       return (await serveFile(path, settings)) ?? api.fetch(request, bindings)
@@ -50,8 +50,9 @@ export function withWebUi(api: Api, settings: WebUiSettings, log: Log): Api {
 }
 
 /**
- * An authenticating proxy turns a cookie into a token, and a browser sends that cookie from other sites too.
- * `hono/csrf` does not fit: it rejects programs, which send neither of these headers.
+ * Whether a browser sent the request from another origin. An authenticating proxy turns a cookie into a token, and a
+ * browser sends that cookie from other sites too. `hono/csrf` does not fit: it rejects programs, which send neither of
+ * these headers.
  */
 function isFromAnotherOrigin({ headers, url }: Request): boolean {
   const site = headers.get('Sec-Fetch-Site')
@@ -68,7 +69,7 @@ const rejectOtherOrigin = (): Response =>
     message: 'forbidden: a browser sent this request from another origin. Use the mintonce web UI',
   })
 
-/** A browser ignores the text, but curl prints it. */
+/** Responds with a 302 redirect. A browser ignores the text, but curl prints it. */
 export const redirect = (location: string, text?: string): Response =>
   new Response(text, { status: 302, headers: { ...WEB_UI_HEADERS, Location: location } })
 
@@ -90,7 +91,9 @@ async function serveFile(path: string, settings: WebUiSettings): Promise<Respons
 const file = (type: string, body: string): Response =>
   new Response(body, { headers: { ...WEB_UI_HEADERS, 'Content-Type': `${type}; charset=utf-8` } })
 
-/** The settings are percent-encoded, so that a context's name cannot end the attribute. */
+/**
+ * Renders the HTML of the web UI. The settings are percent-encoded, so that a context's name cannot end the attribute.
+ */
 const renderHtml = (settings: WebUiSettings): string => `<!doctype html>
 <html lang="en">
   <head>
