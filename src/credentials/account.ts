@@ -15,14 +15,14 @@ export interface Target {
 /** The information needed to mint a password for an account, however it is declared. See `declared-by-*.ts`. */
 export interface Account extends ValueLocation {
   readonly format: NamedFormat
-  /** Set when the stored value reaches the chart as a Helm value. */
+  /** The path of the stored value in the Helm values. Only set if the value reaches the chart that way. */
   readonly valuesPath?: string | undefined
   readonly application?: Application | undefined
   /** The object that declares the account. Warning events go there. */
   readonly declaration: KubeEvent['regarding']
   /** The object that receives the Event for minting or revoking, if it is not the declaration. */
   readonly regarding?: KubeEvent['regarding'] | undefined
-  /** Set if the request names a team. The account is then the caller's own, and its Secret has another name. */
+  /** The caller's own account, if the request names a team. Its Secret is not named after the requested Credential. */
   readonly member?: Member | undefined
   readonly existing: ExistingSecret
   /** The Login that the CredentialTemplate names, if the Secret itself names none. */

@@ -1,6 +1,7 @@
 /**
- * When mintonce is installed for selected namespaces, it can read only some Secrets. List and watch requests must still
- * succeed: Argo CD lists every kind in the cluster, and a single failure blocks all of its Applications.
+ * Lists and watches Secrets when mintonce is installed for selected namespaces, and can read only some of them. List
+ * and watch requests must still succeed: Argo CD lists every kind in the cluster, and a single failure blocks all of
+ * its Applications.
  */
 
 import { forEachLimited } from '../core/concurrency.ts'
@@ -11,7 +12,7 @@ import { isForbidden, lacksPermission } from '../k8s/forbidden-reads.ts'
 import type { Kube, KubeListOptions, Page, WatchEvent } from '../k8s/kube.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
 
-/** Each chosen namespace has a RoleBinding of this name. */
+/** The name of the RoleBinding that marks a namespace as chosen. */
 export const BINDING = 'mintonce:accounts'
 /**
  * The `continue` token of a list across the chosen namespaces. It works only within the request, which must therefore
@@ -19,16 +20,16 @@ export const BINDING = 'mintonce:accounts'
  */
 export const REST_OF_CHOSEN = 'the rest of the chosen namespaces'
 const CONCURRENCY = 4
-/** Small, because several namespaces are read at once. */
+/** The page size for one namespace. It is small, because several namespaces are read at once. */
 const PAGE_SIZE = 250
-/** Informers close their watches after five to ten minutes. */
+/** How long a forbidden watch stays idle before it expires. Informers close their watches after five to ten minutes. */
 const IDLE_MS = 4 * 60_000
-/** Clients will not start a watch from "" or "0". */
+/** The resourceVersion of a list that could not read any namespace. Clients will not start a watch from "" or "0". */
 const OLDEST_VERSION = '1'
 
 /**
- * Calls `read` for each namespace. It returns undefined where permission is missing: any tenant can give a binding that
- * name.
+ * Calls `read` for each namespace, and returns the results by namespace. `read` returns undefined to skip a namespace
+ * where permission is missing: any tenant can create a RoleBinding with the name in `BINDING`.
  */
 export async function inNamespaces<T>(
   namespaces: readonly string[],
@@ -43,12 +44,13 @@ export async function inNamespaces<T>(
 }
 
 /**
- * The Secrets of one request. Where mintonce lacks permission, a list has what can be seen and a watch is idle. A 403 that
- * may come from a restart fails the request: an empty list would tell an informer that every Credential was deleted.
+ * Returns the Secret reads for one request. Where mintonce lacks permission, a list has only what it can read, and a
+ * watch is idle. A 403 that may come from a restart fails the request: an empty list would tell an informer that every
+ * Credential was deleted.
  */
 export function visibleSecrets(kube: Kube) {
   const warnings = new Set<string>()
-  /** Set once a list has fallen back to the chosen namespaces. */
+  /** Reads the next page across the chosen namespaces. Set once a list has fallen back to them. */
   let readChosen: ReturnType<typeof listChosen> | undefined
   /** How much longer the watches of this request may be idle before they expire. */
   let idleMsLeft = IDLE_MS
@@ -84,7 +86,7 @@ export function visibleSecrets(kube: Kube) {
   return { getSecret, listSecrets, watchSecrets, serverNow, warnings: () => [...warnings] }
 }
 
-/** Older manifests do not let mintonce list RoleBindings. */
+/** Lists the chosen namespaces. The list is empty if mintonce may not list RoleBindings, as with older manifests. */
 async function findChosen(kube: Kube): Promise<Result<readonly string[]>> {
   const chosen = await kube.namespacesBinding(BINDING)
   return lacksPermission(chosen) ? ok([]) : chosen
@@ -130,7 +132,10 @@ async function* readNamespaces(
   }
 }
 
-/** An informer resumes a watch that simply closes, and would never catch up. An expired watch makes it list again. */
+/**
+ * Stands in for a forbidden watch: it waits without events, and then reports that it has expired if `expires` is set.
+ * That makes an informer list again. If the watch simply closed, the informer would resume it and never catch up.
+ */
 async function* idle(
   milliseconds: number,
   expires: boolean,

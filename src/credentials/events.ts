@@ -18,7 +18,7 @@ export function issuedEvent(
   }
 }
 
-/** A Secret that is not ours holds the name of an account Secret. */
+/** The warning Event for a foreign Secret that has the name of an account Secret. */
 export const foreignEvent = (regarding: Regarding, secret: string, why: string): KubeEvent => ({
   type: 'Warning',
   reason: 'AccountSecretForeign',
@@ -27,7 +27,7 @@ export const foreignEvent = (regarding: Regarding, secret: string, why: string):
   regarding,
 })
 
-/** A password that may be known to someone was replaced together with the Secret of an earlier release. */
+/** The warning Event for replacing the Secret of an earlier release or user, whose password someone may know. */
 export const leftoverEvent = (regarding: Regarding, secret: string): KubeEvent => ({
   type: 'Warning',
   reason: 'AccountSecretReplaced',

@@ -22,7 +22,7 @@ export const toCredentialName = ({ release, account }: CredentialName): string =
 
 export const toSecretName = (name: CredentialName): string => `${toCredentialName(name)}${SECRET_SUFFIX}`
 
-/** Splits at the first dot, so a release name must not contain one. Undefined for an invalid name. */
+/** Splits a Credential's name at the first dot, so a release name must not contain one. Undefined for an invalid name. */
 export function parseCredentialName(name: string): CredentialName | undefined {
   const dot = name.indexOf('.')
   if (dot < 1 || !isDnsSubdomain(`${name}${SECRET_SUFFIX}`)) return undefined

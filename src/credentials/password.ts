@@ -2,13 +2,16 @@ import type { Deps } from '../core/deps.ts'
 
 const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789'
 export const PASSWORD_LENGTH = 32
-/** Bytes from this value up are discarded, to avoid modulo bias. */
+/** The smallest random byte that is discarded, to avoid modulo bias. */
 const LIMIT = 256 - (256 % ALPHABET.length)
 
 export const looksGenerated = (text: string): boolean =>
   text.length === PASSWORD_LENGTH && [...text].every((character) => ALPHABET.includes(character))
 
-/** 32 characters drawn uniformly from `[A-Za-z0-9]`: 190 bits, and nothing that a shell, SQL or a URL would quote. */
+/**
+ * Generates a password of 32 characters, drawn uniformly from `[A-Za-z0-9]`: 190 bits, and nothing that a shell, SQL or
+ * a URL would quote.
+ */
 export function generatePassword({ randomBytes }: Pick<Deps, 'randomBytes'>): string {
   let password = ''
   while (password.length < PASSWORD_LENGTH) {

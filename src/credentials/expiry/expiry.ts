@@ -17,7 +17,7 @@ export type ExpiryMode = 'timer' | 'tick' | 'off'
 
 export interface Expiry {
   readonly mode: ExpiryMode
-  /** Fails with `expiry_unavailable` unless a scan would find this account. */
+  /** Checks that a scan would find this account. Fails with `expiry_unavailable` if it would not. */
   readonly check: (target: Target, signal: AbortSignal) => Promise<Result<undefined>>
   /** Revokes every overdue password. `signal` prevents further revocations from starting. */
   readonly scan: (signal?: AbortSignal) => Promise<ScanResult>
@@ -25,7 +25,7 @@ export interface Expiry {
 
 interface ScanResult {
   readonly expired: number
-  /** The passwords and lists that failed. The log names them. */
+  /** The failures of revocations and lists. The log names the affected Credentials and namespaces. */
   readonly failures: readonly Failure[]
 }
 
@@ -40,10 +40,10 @@ interface ExpiryServices {
 /** The author in the history. Kubernetes reserves the prefix `system:`. */
 const BY = 'system:mintonce:expiry'
 const CONCURRENCY = 4
-/** How long not to repeat a warning. */
+/** The minimum time between two warnings about the same failure. */
 const QUIET_MS = 60_000
 
-/** A list call, or the revocation of one password. */
+/** A failed list call, or the failed revocation of one password. */
 type Failed = Partial<Target> & { readonly failure: Failure }
 
 export function createExpiry(services: ExpiryServices): Expiry {
@@ -58,7 +58,10 @@ export function createExpiry(services: ExpiryServices): Expiry {
     return fail({ reason: 'expiry_unavailable', name: target.name, why })
   }
 
-  /** Each failure has a separate pause, so that a persistent one does not hide a new one. */
+  /**
+   * Logs each failure at most once in `QUIET_MS`. They are tracked separately, so that a persistent one does not hide a
+   * new one.
+   */
   function warn(failures: readonly Failed[]): void {
     for (const [key, at] of warnedAt) if (!isFresh(at, QUIET_MS, now())) warnedAt.delete(key)
     for (const failed of failures) {
@@ -95,8 +98,8 @@ export function createExpiry(services: ExpiryServices): Expiry {
 }
 
 /**
- * A hosted worker may have enough calls for only a few revocations, so the ones that keep failing must not always run
- * first.
+ * Rotates the list to start at a random item. A hosted worker may have enough calls for only a few revocations, so the
+ * ones that keep failing must not always run first.
  */
 function fromRandomStart(targets: readonly Target[], { randomBytes }: Deps): readonly Target[] {
   const random = new DataView(randomBytes(4).buffer).getUint32(0)
@@ -107,7 +110,7 @@ function fromRandomStart(targets: readonly Target[], { randomBytes }: Deps): rea
 /** Time for a restarting API server to load its RBAC rules. */
 const RESTART_MS = 3000
 
-/** For a tick, whose next scan is a minute away: after a 403, it pauses and scans once more. */
+/** Runs the scan for a tick. After a 403, it pauses and scans once more, because the next tick is a minute away. */
 export async function scanForTick({ scan }: Pick<Expiry, 'scan'>): Promise<ScanResult> {
   const first = await scan()
   if (!first.failures.some(wasForbidden)) return first
@@ -122,8 +125,8 @@ const wasForbidden = (failure: Failure): boolean =>
 const MAX_ATTEMPTS = 3
 
 /**
- * An ordinary revocation. It rereads the Secret and overwrites only the version whose expiry time it saw. Returns false
- * if another write has already invalidated the password.
+ * Revokes one overdue password with an ordinary revocation. It rereads the Secret and overwrites only the version whose
+ * expiry time it saw. Returns false if another write has already invalidated the password.
  */
 async function expire(services: ExpiryServices, target: Target, attempt = 1): Promise<Result<boolean>> {
   const { kube, deps, deadlineMs } = services

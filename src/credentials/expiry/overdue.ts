@@ -13,11 +13,14 @@ import { EXPIRES_LABEL, hasPassed, readExpiryTime } from '../secret/expiry-time.
 
 type Listed = Result<readonly Target[]>
 
-/** In place of a namespace. */
+/** The scope of a cluster-wide list, used in place of a namespace. */
 const ALL = ''
 /** The longest time between two attempts at a forbidden list. Each attempt adds a line to the cluster's audit log. */
 const MAX_QUIET_MS = 60_000
-/** A scan proves for this long that the next one can find every account. The timer starts one every three seconds. */
+/**
+ * How long a successful cluster-wide list proves that the next scan can find every account. The timer starts a scan
+ * every three seconds.
+ */
 const PROOF_MS = 5000
 
 export function createOverdueSearch(kube: Kube, now: Deps['now']) {
@@ -26,13 +29,16 @@ export function createOverdueSearch(kube: Kube, now: Deps['now']) {
   /** When the last scan listed the whole cluster. Undefined if it could not. */
   let listedAllAt: number | undefined
 
-  /** A denial is cached for as long as it has already lasted, so a short one causes only a short delay. */
+  /**
+   * Whether to skip a scope because its list was recently denied. A denial is cached for as long as it has already
+   * lasted, so a short one causes only a short delay.
+   */
   function isQuiet(scope: string): boolean {
     const { since = 0, triedAt = 0 } = closed.get(scope) ?? {}
     return isFresh(triedAt, Math.min(triedAt - since, MAX_QUIET_MS), now())
   }
 
-  /** Undefined if the mint service is not permitted to list there. */
+  /** Lists the overdue passwords in a scope. Returns undefined if the mint service is not permitted to list there. */
   async function listIfOpen(scope: string): Promise<Listed | undefined> {
     if (isQuiet(scope)) return undefined
     const listed = await listOverdue(kube, scope || undefined, now)
@@ -45,7 +51,10 @@ export function createOverdueSearch(kube: Kube, now: Deps['now']) {
     return undefined
   }
 
-  /** The result of each list, by namespace. Lists that cover the cluster are under "". */
+  /**
+   * Finds the overdue passwords, and returns the result of each list by namespace. Lists that cover the cluster are
+   * under "".
+   */
   async function find(): Promise<ReadonlyMap<string, Listed>> {
     const wasClosed = closed.has(ALL)
     let all = await listIfOpen(ALL)
@@ -67,7 +76,7 @@ export function createOverdueSearch(kube: Kube, now: Deps['now']) {
     return all ? lists.set(ALL, all) : lists
   }
 
-  /** Fails with `expiry_unavailable` unless `find` covers the account's namespace. */
+  /** Checks that `find` covers the account's namespace. Fails with `expiry_unavailable` if it does not. */
   async function covers({ namespace, name }: Target, signal: AbortSignal): Promise<Result<undefined>> {
     if (isFresh(listedAllAt, PROOF_MS, now())) return ok(undefined)
 
@@ -98,10 +107,13 @@ const NO_BINDINGS =
 
 const overdueAt = (now: number) => ({ labelSelector: `${EXPIRES_LABEL}<${Math.floor(now / 1000) + 1}` })
 
-/** A smaller correction of the clock is only the rounding of the `Date` header. */
+/** The threshold above which a clock correction counts. A smaller one is only the rounding of the `Date` header. */
 const CORRECTION_MS = 1000
 
-/** A new process learns the API server's time from its first list. If its own clock was behind, that list missed some. */
+/**
+ * Lists the overdue passwords, and repeats the list if it shows that the local clock was behind. A new process learns
+ * the API server's time from its first list, which may therefore miss some.
+ */
 async function listOverdue(kube: Kube, namespace: string | undefined, now: Deps['now']): Promise<Listed> {
   const offset = () => kube.serverNow() - now()
   const offsetBefore = offset()
@@ -110,7 +122,10 @@ async function listOverdue(kube: Kube, namespace: string | undefined, now: Deps[
   return wasBehind ? listOverdueOnce(kube, namespace) : listed
 }
 
-/** Reads the API server's cache, which spares etcd a scan of all Secrets. The cache has no pages, so many may need etcd. */
+/**
+ * Lists the overdue passwords from the API server's cache, which spares etcd a scan of all Secrets. The cache does not
+ * paginate, so after an error or a timeout this falls back to a paginated list from etcd.
+ */
 async function listOverdueOnce(kube: Kube, namespace: string | undefined): Promise<Listed> {
   function keep(secret: StoredSecret): Target | undefined {
     const name = credentialNamedBy(secret.metadata.name)

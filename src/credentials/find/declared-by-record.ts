@@ -1,6 +1,6 @@
 /**
- * A password can outlive its declaration. If the declaration is invalid or missing, revocation uses the record in the
- * Secret instead.
+ * Reconstructs an account from the record in its Secret. A password can outlive its declaration, so revocation uses the
+ * record if the declaration is invalid or missing.
  */
 import { encodeData } from '../../core/text.ts'
 import { usernameProblem } from '../../definitions/rules.ts'
@@ -15,8 +15,9 @@ import { valueId, valuesAt } from '../secret/value-location.ts'
 import { accountInPlace } from './declared-by-secret.ts'
 
 /**
- * Undefined if the record does not specify what to replace. If a platform claims the name, or the Secret lacks the
- * account label, mintonce revokes only a password that it has demonstrably minted.
+ * Returns the account as it was last written, or undefined if the record does not specify what to replace. If a
+ * platform claims the name, or the Secret lacks the account label, mintonce revokes only a password that it has
+ * demonstrably minted.
  */
 export function declaredByRecord(secret: StoredSecret, isClaimed: boolean): Account | undefined {
   const last = lastWrite(secret)
@@ -40,7 +41,10 @@ export function declaredByRecord(secret: StoredSecret, isClaimed: boolean): Acco
   return { ...account, warnings: [warning, ...account.warnings] }
 }
 
-/** True also if the value was removed: a database then keeps it. */
+/**
+ * Whether the Secret still holds the password that the newest history entry minted. Also true if the value was removed,
+ * because a database then keeps it.
+ */
 function hasMintedPassword({ metadata, data }: StoredSecret): boolean {
   const { operation, wrote } = readRecord(metadata.annotations)?.history[0] ?? {}
   return (

@@ -27,7 +27,10 @@ export interface Declaration extends ValueLocation {
   readonly isHtpasswd: boolean
 }
 
-/** `whyNoDefinition` explains why the platform, if there is one, has no such account. */
+/**
+ * Returns the account that a Secret declares. `whyNoDefinition` explains why the platform, if there is one, has no such
+ * account.
+ */
 export function declaredBySecret(
   name: string,
   secret: StoredSecret | undefined,
@@ -67,8 +70,8 @@ export function accountInPlace(secret: StoredSecret, declared: Declaration, anno
 }
 
 /**
- * A Secret without the label gets the same message as a missing one: the caller may not be permitted to know that it
- * exists.
+ * Explains why a name has no account, for the message of a 404. A Secret without the label gets the same message as a
+ * missing one: the caller may not be permitted to know that it exists.
  */
 export function howToDeclare(name: string, secret: Secret | undefined): string {
   const meant = credentialNamedBy(name)
@@ -79,7 +82,10 @@ export function howToDeclare(name: string, secret: Secret | undefined): string {
     : describeMissing(name)
 }
 
-/** Most callers have a typo or the wrong namespace, or their team was removed. Few of them can declare an account. */
+/**
+ * Returns the advice for a missing Secret. Most callers have a typo or the wrong namespace, or their team was removed.
+ * Few of them can declare an account.
+ */
 const describeMissing = (name: string): string =>
   [
     'check the name and the namespace, or ask an administrator whether the account or team was removed.',

@@ -19,7 +19,7 @@ import type { Member } from '../team/member.ts'
 import { nameSlotHolder, teamCredential } from '../team/names.ts'
 import { PERSON, TEAM_FORMAT } from '../team/secrets.ts'
 
-/** Each write copies these annotations from the team's Secret to the person's. */
+/** The annotations that each write copies from the team's Secret to the person's. */
 const FOLLOWS_TEAM: readonly string[] = [MAX_TTL, REQUIRE_REASON, ADDRESS, TLS_MODE, TLS_CA]
 
 export function declaredByTeam(member: Member, isRevoke: boolean): Result<Account> {
@@ -54,7 +54,10 @@ export function declaredByTeam(member: Member, isRevoke: boolean): Result<Accoun
   })
 }
 
-/** The database would attribute the activity to the wrong person. */
+/**
+ * Rejects a request to mint a member's account by its own name. The database would attribute the activity to the wrong
+ * person.
+ */
 export function rejectMintByOwnName(name: string, team: string): Result<never> {
   const message = `this is a person's account in the team ${team}, and nobody can mint it by this name: to get your own password, mint ${team}`
   return fail({ reason: 'account_invalid', name, causes: [{ reason: 'FieldValueInvalid', message }] })
@@ -71,7 +74,9 @@ function toExisting({ secret }: Member): ExistingSecret {
   return { is: 'ours', secret, record }
 }
 
-/** Keeps everything else that the person's Secret has. */
+/**
+ * Returns the person's Secret with the labels and annotations that declare the account. Everything else in it is kept.
+ */
 function declarePerson(
   { team, teamSecret, person, slot, secretName, secret }: Member,
   format: string,

@@ -24,9 +24,12 @@ export type AccountSource = (
 interface Decided {
   /** The account, or why the request fails. */
   readonly account: Result<Account>
-  /** The source is sure that the name is one of its own, so the Secret's label alone proves nothing. */
+  /** Whether the source is sure that the name is one of its own. The Secret's label alone then proves nothing. */
   readonly isClaimed: boolean
-  /** It also applies when the template is invalid, and revocation uses the record. */
+  /**
+   * The Login that the CredentialTemplate names. It also applies when the template is invalid and revocation uses the
+   * record.
+   */
   readonly templateConsent?: string | undefined
 }
 
@@ -94,8 +97,8 @@ function chooseAccount(
 }
 
 /**
- * Revocation must invalidate the stored password. It uses the declaration if that achieves this, and the record
- * otherwise.
+ * Chooses the account to revoke: the declared one if writing it invalidates the stored password, and otherwise the one
+ * in the record.
  */
 function chooseForRevoke(
   declared: Result<Account>,
@@ -112,7 +115,10 @@ function chooseForRevoke(
   return isUsable ? declared : ok(recorded)
 }
 
-/** False if the declaration names a new key that no engine reads yet, or would replace a file with a bare value. */
+/**
+ * Whether a write to the declared location would reach the engine. False if the declaration names a new key that no
+ * engine reads yet, or would replace a file with a bare value.
+ */
 function reachesEngine(declared: Account, recorded: Account, secret: StoredSecret): boolean {
   if (declared.key !== recorded.key) return own(secret.data, declared.key) !== undefined
   const losesHtpasswd = recorded.isHtpasswd && !declared.isHtpasswd
@@ -125,7 +131,10 @@ function hasLostTemplate({ key, isTemplated, isHtpasswd }: Account, secret: Stor
   return last?.isTemplated === true && last.key === key && !isTemplated && !isHtpasswd
 }
 
-/** A server would reject a file with only the value, and keep its old password. */
+/**
+ * Rejects a revocation that would replace a templated file with only the value. A server would reject that file and
+ * keep its old password.
+ */
 function rejectBareValue({ metadata }: StoredSecret): Result<never> {
   const message = `the key was last written with the annotation ${TEMPLATE}: add it again, or mint to write only the value`
   const name = credentialNamedBy(metadata.name) ?? metadata.name

@@ -18,7 +18,7 @@ export type ExistingSecret =
 export const hasAccountLabel = ({ metadata }: Secret): boolean =>
   textAt(metadata.labels, ACCOUNT_LABEL) === 'true'
 
-/** Undefined if the username is missing or is not UTF-8. */
+/** Returns the value of the key `username`, or undefined if it is missing or is not UTF-8. */
 export const readUsername = (secret: Secret): string | undefined =>
   decodeData(textAt(secret, 'data', 'username'))
 

@@ -1,11 +1,14 @@
-/** An account Secret can specify the address of its server. */
+/** Reads the annotation in which an account Secret specifies the address of its server. */
 import { textAt } from '../../core/json.ts'
 import { ADDRESS_FORM, parseServerAddress } from '../../core/server-address.ts'
 import type { Secret } from '../../k8s/objects.ts'
 
 export const ADDRESS = 'credentials.cozystack.io/address'
 
-/** Undefined if the annotation is missing or invalid. An invalid one is never shown, because it may hold a password. */
+/**
+ * Returns the address without any password option, or undefined if the annotation is missing or invalid. An invalid one
+ * is never shown, because it may hold a password.
+ */
 export function readAddress({ metadata }: Secret, annotation = ADDRESS): string | undefined {
   const address = parseServerAddress(textAt(metadata.annotations, annotation))
   return address && `${address.scheme}://${address.rest}`

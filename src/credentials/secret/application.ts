@@ -14,7 +14,7 @@ export const GROUP_LABEL = 'apps.cozystack.io/application.group'
 export const KIND_LABEL = 'apps.cozystack.io/application.kind'
 export const NAME_LABEL = 'apps.cozystack.io/application.name'
 
-/** Undefined for a release without the labels, such as a nested one. */
+/** Reads the application from the labels of a release. Undefined for a release without them, such as a nested one. */
 export function readApplication({ metadata }: Pick<HelmRelease, 'metadata'>): Application | undefined {
   const group = filledAt(metadata, 'labels', GROUP_LABEL)
   const kind = filledAt(metadata, 'labels', KIND_LABEL)
@@ -23,8 +23,8 @@ export function readApplication({ metadata }: Pick<HelmRelease, 'metadata'>): Ap
   return { group, kind, name }
 }
 
-/** Flux does nothing for a suspended release: the engine gets a new password when it is resumed. */
+/** Whether the release is suspended. Flux then skips it, and the engine gets a new password only when it is resumed. */
 export const isSuspended = (release: HelmRelease): boolean => release.spec.suspend === true
 
-/** A kind must be a valid label value, or no release can have it. */
+/** Whether any release can have this kind, which requires it to be a valid label value. */
 export const canHaveReleases = (kind: string): boolean => kind !== '' && isLabelValue(kind)

@@ -1,5 +1,6 @@
 /**
- * An account Secret can specify the Login that receives its password. Requests must then specify the same Login.
+ * Handles the annotation in which an account Secret specifies the Login that receives its password. Requests must then
+ * specify the same Login.
  *
  * Cozystack drops the annotation whenever it writes the Secret of a CredentialTemplate. If such a Secret does not have
  * the annotation, that of its template counts.
@@ -18,12 +19,15 @@ import { isTemplate, listOwners } from './ownership.ts'
 
 export const DELIVER_TO = 'credentials.cozystack.io/deliver-to'
 
-/** Longer than any valid value, so that truncation never makes a malformed one valid. */
+/**
+ * The length at which the annotation is truncated. It exceeds any valid value, so that truncation never makes a
+ * malformed one valid.
+ */
 const MAX_BYTES = 512
 
 /** The delivery options of a request. */
 export interface Consent {
-  /** A valid `NAMESPACE/NAME`, or undefined. */
+  /** The Login for which the request is made, as a valid `NAMESPACE/NAME`. */
   readonly deliverTo?: string | undefined
   readonly force?: boolean | undefined
 }
@@ -33,7 +37,9 @@ export function isLoginName(text: string): boolean {
   return isDnsLabel(namespace) && isDnsSubdomain(name) && more.length === 0
 }
 
-/** Undefined if the annotation is missing or empty. It may be malformed. */
+/**
+ * Returns the Login that the annotation names, without validating it. Undefined if the annotation is missing or empty.
+ */
 export const readDeliverTo = ({ metadata }: Pick<Secret, 'metadata'>): string | undefined =>
   cutBytes(textAt(metadata.annotations, DELIVER_TO) ?? '', MAX_BYTES) || undefined
 
@@ -88,7 +94,7 @@ function describeMismatch(
   if (named === undefined) return `${holder} does not name Login "${deliverTo}": add ${annotation}`
   if (!isLoginName(named))
     return `the annotation ${DELIVER_TO} of ${holder} must be the NAMESPACE/NAME of a Login, not ${JSON.stringify(named)}: correct or remove it`
-  // The operator would put the annotation back.
+  // If an AccountSet manages the Secret, advise editing that instead, because the operator would restore the annotation.
   const set = textAt(existing.secret.metadata.labels, ACCOUNT_SET_LABEL)
   const withdraw = set
     ? `remove this account's entry from AccountSet "${set}"`

@@ -1,6 +1,6 @@
 /**
- * The expiry time of a password is part of its history entry. A label repeats it, so that the API server can find
- * overdue ones.
+ * Reads the expiry time of a password and the maximum TTL of an account. The expiry time is part of the history entry.
+ * A label repeats it, so that the API server can find overdue ones.
  */
 import { textAt } from '../../core/json.ts'
 import { cutBytes, parseDuration, parseTimestamp } from '../../core/text.ts'
@@ -11,12 +11,12 @@ import { declaredLocation } from './origin.ts'
 import { readRecord } from './record.ts'
 import { valueId, valuesAt } from './value-location.ts'
 
-/** In seconds since the epoch, which a label selector can compare. */
+/** The label that holds the expiry time in seconds since the epoch, which a label selector can compare. */
 export const EXPIRES_LABEL = 'credentials.cozystack.io/expires'
 export const MAX_TTL = 'credentials.cozystack.io/max-ttl'
 
 export const MIN_SECONDS = 10
-/** The limit of a TokenRequest. */
+/** The longest TTL, which is the same as for a TokenRequest. */
 export const MAX_SECONDS = 2 ** 32
 
 /** The expiry time of the password that the Secret accepts. A later write, by any version or from outside, cancels it. */
@@ -40,7 +40,9 @@ export function withExpiryLabel(secret: Secret, expiresAt: string | undefined): 
   return { ...secret, metadata: { ...secret.metadata, labels } }
 }
 
-/** The annotation in seconds, or what is wrong with it. */
+/**
+ * Returns the maximum TTL in seconds, or what is wrong with its annotation. Returns neither if there is no annotation.
+ */
 export function readMaxTtl(secret: Secret): { readonly seconds?: number; readonly problem?: string } {
   const text = textAt(secret.metadata.annotations, MAX_TTL)
   if (text === undefined) return {}

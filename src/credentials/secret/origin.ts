@@ -29,7 +29,7 @@ interface Findings {
   readonly message?: string | undefined
   /** The value in the declared location. Empty if there is none. */
   readonly value: string
-  /** See `lastWrite`. */
+  /** What the newest history entry wrote. See `lastWrite`. */
   readonly last: Written | undefined
 }
 
@@ -96,7 +96,10 @@ function describeStrays(
   return stray && `${describeLocation(stray)} holds a minted password: revoke the account to invalidate it`
 }
 
-/** Unless the record identifies what was written, a value under another name may be this account's. */
+/**
+ * Returns the origin and the message for a Secret that lacks the account's value. Unless the record identifies what was
+ * written, a value under another name may be this account's.
+ */
 function explainMissing(
   secret: Secret,
   location: ValueLocation,
@@ -118,8 +121,9 @@ export function mayBeKnown(secret: Secret): boolean {
 }
 
 /**
- * A template's record and those of version 0.1.0 do not identify what was written, so their value may have been chosen
- * by a user. Their id comes from the history, which changes with each write.
+ * Returns the id of the newest password. A template's record and those of version 0.1.0 do not identify what was
+ * written, and their value may have been chosen by a user. Their id therefore comes from the history, which changes
+ * with each write.
  */
 export const passwordId = ({ metadata }: Secret, record = readRecord(metadata.annotations)): string =>
   record?.history[0]?.wrote?.id ??
@@ -158,7 +162,10 @@ export function lastWrite(
   return { id: valueId(text), format: format.name, key, username: username || location.username, isHtpasswd }
 }
 
-/** Version 0.1.0 wrote files of one line. If nobody has edited such a file, its line is the account's, under any name. */
+/**
+ * Returns the only value that could be the account's, unless another manager wrote its key. Version 0.1.0 wrote files
+ * of one line. If nobody has edited such a file, its line is the account's, under any name.
+ */
 function soleValue(secret: Secret): Value | undefined {
   const [only, second] = allValues(secret.data).filter(mayBeOurs)
   return only && !second && mayBeOurWrite(secret, only.key) ? only : undefined
@@ -166,7 +173,7 @@ function soleValue(secret: Secret): Value | undefined {
 
 export interface Stray extends Value {
   readonly wrote: Written
-  /** Its password was issued to someone. */
+  /** Whether its password was issued to someone. */
   readonly wasMinted: boolean
 }
 
@@ -192,7 +199,10 @@ export function strayValues(
   })
 }
 
-/** Names only a user that the declaration or the record names: viewers may not read the Secret's data. */
+/**
+ * Describes a location for a message. It names only a user that the declaration or the record names, because viewers
+ * may not be permitted to read the Secret's data.
+ */
 export function describeLocation(location: ValueLocation & { readonly wrote?: Written }): string {
   const { key, username, isHtpasswd, wrote = location } = location
   if (!isHtpasswd) return `the key ${key}`
@@ -218,7 +228,10 @@ function describeEdit(
     : `the key ${key} was written with a template that has been removed: the next mint request will write only the value`
 }
 
-/** A database keeps a user that no Secret names any more. This holds until a write under that name revokes the password. */
+/**
+ * Warns if a password that was minted under an earlier username may still work. A database keeps a user that no Secret
+ * names any more, so the warning stays until a write under that name revokes the password.
+ */
 export function describeRename(record: AccountRecord | undefined, username: string): string | undefined {
   const seen = new Set([username])
   for (const { operation, wrote } of record?.history ?? []) {

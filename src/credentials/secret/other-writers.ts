@@ -16,7 +16,8 @@ import { listOwners } from './ownership.ts'
 import { HISTORY, ORIGIN } from './record.ts'
 
 /**
- * The manager that has changed a key without writing the record. Also undefined if the API server does not report it.
+ * Returns the field manager that has changed a key without writing the record. Undefined if there is none, or if the
+ * API server does not report it.
  */
 export function outsideWriter(secret: Secret, key: string): string | undefined {
   const record = own(secret.metadata.annotations, HISTORY) === undefined ? ORIGIN : HISTORY
@@ -28,7 +29,7 @@ export function outsideWriter(secret: Secret, key: string): string | undefined {
   return writers.some((writer) => recorders.includes(writer)) ? undefined : writers[0]
 }
 
-/** False if another manager wrote the key last, as after a restore. */
+/** Whether mintonce may have written the key last. False if another field manager owns it, as after a restore. */
 export const mayBeOurWrite = (secret: Secret, key: string): boolean =>
   findManagers(secret, 'data', key).every(({ manager }) => manager === 'mintonce')
 
@@ -49,7 +50,10 @@ function manifestWarning(secret: Secret, key: string): string | undefined {
   return `the Secret's manifest sets the key ${key}, so the next ${run} undoes this: remove the key from the manifest (and the "data:" line, if nothing is left under it), apply it, and mint or revoke again`
 }
 
-/** `kubernetes_secret_v1` removes what its configuration lacks. Resources that use server-side apply do not. */
+/**
+ * Warns if Terraform manages the Secret. `kubernetes_secret_v1` removes what its configuration lacks. Resources that
+ * use server-side apply do not.
+ */
 function terraformWarning(secret: Secret, key: string): string | undefined {
   const isManaged = findManagers(secret).some(
     ({ manager = '', operation }) => operation === 'Update' && TERRAFORM.fieldManager.test(manager),

@@ -1,9 +1,12 @@
-/** An account Secret belongs to a HelmRelease or a CredentialTemplate, or is self-declared. */
+/** Determines whether an account Secret belongs to a HelmRelease or a CredentialTemplate, or is self-declared. */
 import { own, textAt } from '../../core/json.ts'
 import type { ObjectMeta, OwnerReference, Secret } from '../../k8s/objects.ts'
 
 export const RELEASE_UID = 'credentials.cozystack.io/release-uid'
-/** Set on Secrets that declare themselves and on those of templates, never on those of a definition. */
+/**
+ * The annotation that names the password format. Self-declared Secrets and those of templates have it, but those of a
+ * definition never do.
+ */
 export const FORMAT = 'credentials.cozystack.io/format'
 export const USERNAME = 'credentials.cozystack.io/username'
 export const KEY = 'credentials.cozystack.io/key'
@@ -26,7 +29,7 @@ export function listReleaseUids(metadata: ObjectMeta): readonly unknown[] {
   return [...owners.map(({ uid }) => uid), ...(annotated === undefined ? [] : [annotated])]
 }
 
-/** Undefined if the Secret does not specify it. */
+/** Returns what declares the account of this Secret, or undefined if the Secret does not specify it. */
 export function identifyDeclarer({ metadata }: Secret): 'template' | 'definition' | 'secret' | undefined {
   if (listOwners(metadata).some(isTemplate)) return 'template'
   if (listReleaseUids(metadata).length > 0) return 'definition'

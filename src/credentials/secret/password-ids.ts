@@ -9,13 +9,18 @@ export const isPasswordId = (text: string): boolean => /^[0-9a-f]{16}$/.test(tex
 export const PASSWORD_ID_RULE = 'must be the status.id of a response, which has 16 hexadecimal digits'
 
 /**
+ * What the record shows about a password id.
+ *
  * - `newest`: no later operation is recorded.
  * - `replaced`: a later mint or revocation is recorded.
  * - `unknown`: nothing shows that the password was replaced. The id may be too old, or belong to another account.
  */
 type IdState = 'newest' | 'replaced' | 'unknown'
 
-/** Uses only the record. A value that was changed from outside does not prove that the engine has lost the password. */
+/**
+ * Returns the state of a password id, based only on the record. A value that was changed from outside does not prove
+ * that the engine has lost the password.
+ */
 export function findPasswordId(secret: Secret | undefined, id: string): IdState {
   const record = readRecord(secret?.metadata.annotations)
   if (!secret || !record) return 'unknown'

@@ -11,7 +11,7 @@ type Operation = 'Create' | 'Migrate' | 'Mint' | 'Revoke' | (string & {})
 
 export interface HistoryEntry {
   readonly operation: Operation
-  /** RFC 3339 in UTC, to the second. */
+  /** The time of the operation, as RFC 3339 in UTC, to the second. */
   readonly at: string
   readonly by: string
   readonly impersonator?: string
@@ -25,7 +25,10 @@ export interface HistoryEntry {
    * 0.8.0 keep it only if it is true.
    */
   readonly isRetirement?: boolean
-  /** Missing for a migrated password, in a template's record, and in entries of version 0.1.0. */
+  /**
+   * What the operation stored. Missing for a migrated password, in a template's record, and in entries of version
+   * 0.1.0.
+   */
   readonly wrote?: Written
 }
 
@@ -34,11 +37,14 @@ export interface Written extends ValueLocation {
   readonly id: string
   /** A built-in format, or `Webhook`. */
   readonly format: string
-  /** Only in the record of a slot: see `replaced-ids.ts`. It is not validated on reading. */
+  /**
+   * The ids of minted passwords that have left the history: see `replaced-ids.ts`. Only the record of a slot has them.
+   * They are not validated on reading.
+   */
   readonly replaced?: unknown
 }
 
-/** Only for the value of a generated password. */
+/** Describes a stored value for the history. Use it only for a generated password (see `valueId`). */
 export const describeWrite = (
   { key, username, isHtpasswd, isTemplated }: ValueLocation,
   format: NamedFormat,
@@ -68,7 +74,7 @@ const MAX_ENTRIES = 10
 const MAX_BY_BYTES = 256
 const TIMESTAMP = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/
 
-/** Undefined if the annotations have no origin. */
+/** Reads the record from a Secret's annotations. Undefined if they have no valid origin. */
 export function readRecord(annotations: Annotations | undefined): AccountRecord | undefined {
   const origin = textAt(annotations, ORIGIN)
   if (!isTerm(origin)) return undefined
@@ -79,7 +85,10 @@ export function writeRecord(record: AccountRecord): Annotations {
   return { [ORIGIN]: record.origin, [HISTORY]: JSON.stringify(record.history) }
 }
 
-/** A CredentialTemplate's record repeats the newest entry, and has only the fields that a platform knows. */
+/**
+ * Returns the annotations for the record of a CredentialTemplate's Secret. They repeat the time and author of the
+ * newest entry, and have only the fields that a platform knows.
+ */
 export function writeTemplateRecord({ origin, history }: AccountRecord): Annotations {
   return {
     ...writeRecord({
@@ -94,17 +103,23 @@ export function writeTemplateRecord({ origin, history }: AccountRecord): Annotat
 }
 
 /**
- * The newest ten entries. `by` and `impersonator` are truncated, because usernames have no size limit but annotations
- * do (256 KiB).
+ * Adds an entry to the history, and keeps the newest ten. `by` and `impersonator` are truncated, because usernames have
+ * no size limit but annotations do (256 KiB).
  */
 export function addEntry(history: readonly HistoryEntry[], entry: HistoryEntry): readonly HistoryEntry[] {
   return [trim(entry), ...history].slice(0, MAX_ENTRIES)
 }
 
-/** Origins and operations appear in tables and messages, so they must be short and printable. */
+/**
+ * Whether the text is a valid origin or operation. These appear in tables and messages, so they must be short and
+ * printable.
+ */
 const isTerm = (value: string | undefined): value is string => /^[ -~]{1,64}$/.test(value ?? '')
 
-/** People edit annotations. An invalid history reads as empty, and the next write repairs it. */
+/**
+ * Parses the history annotation, which people may have edited. Invalid entries are dropped, an invalid list reads as
+ * empty, and the next write repairs it.
+ */
 function readHistory(text: string | undefined): readonly HistoryEntry[] {
   const parsed = text === undefined ? undefined : parseJson(text)
   if (!Array.isArray(parsed)) return []
@@ -144,7 +159,10 @@ const isWritten = (value: unknown): value is Written =>
   own(value, 'template') === undefined &&
   ['isHtpasswd', 'isTemplated'].every((flag) => (own(value, flag) ?? true) === true)
 
-/** Includes fields from a later version, unless they are large enough to crowd out other annotations. */
+/**
+ * Returns the remaining fields of an entry, including those from a later version. Returns none if they are large enough
+ * to crowd out other annotations.
+ */
 function furtherFields({
   operation: _operation,
   at: _at,
@@ -162,7 +180,7 @@ function furtherFields({
   }
 }
 
-/** Copies field by field, so that nothing else can slip into an annotation. */
+/** Copies the known fields of an entry, so that nothing else can slip into an annotation, and truncates the usernames. */
 const trim = ({
   operation,
   at,

@@ -1,8 +1,10 @@
 /**
- * Five jobs fill the history of a slot, but the cleanup of a job that has outlasted its TTL must still find that slot. The
- * newest entry therefore lists the ids of the minted passwords that have left the history, separated by spaces.
+ * Remembers the ids of a slot's older passwords. Five jobs fill the history of a slot, but the cleanup of a job that
+ * has outlasted its TTL must still find that slot. The newest entry therefore lists the ids of the minted passwords
+ * that have left the history, separated by spaces.
  *
- * The list is in `wrote`, which version 0.10.0 keeps and does not show. Its admission policy rejects any new annotation.
+ * The list is in `wrote`, which version 0.10.0 keeps and does not show. Its admission policy rejects any new
+ * annotation.
  */
 import { textAt } from '../../core/json.ts'
 import { utf8 } from '../../core/text.ts'
@@ -10,10 +12,10 @@ import { type HistoryEntry, MAX_UNKNOWN_BYTES } from './record.ts'
 
 type History = readonly HistoryEntry[]
 
-/** As many as fit into `MAX_UNKNOWN_BYTES`. */
+/** The maximum number of ids to keep, chosen so that the list fits into `MAX_UNKNOWN_BYTES`. */
 const MAX_REPLACED_IDS = 40
 
-/** Newest first. After writes by version 0.10.0, the list is in an older entry. */
+/** Returns the replaced ids, newest first. After writes by version 0.10.0, the list is in an older entry. */
 export const readReplacedIds = (history: History): readonly string[] =>
   history.flatMap(({ wrote }) => textAt(wrote, 'replaced')?.split(' ') ?? [])
 
@@ -27,7 +29,10 @@ export const withoutReplacedIds = (history: History): History =>
     return { ...entry, wrote }
   })
 
-/** Lists the ids that `before` has a record of, and that `next` has no room for. */
+/**
+ * Returns `next`, with its newest entry listing the minted ids that `before` has a record of and that `next` has no
+ * room for.
+ */
 export function withReplacedIds(next: History, before: History): History {
   const history = withoutReplacedIds(next)
   const [newest, ...older] = history

@@ -4,14 +4,17 @@ import { formats } from '../../formats/index.ts'
 import { TEMPLATE } from './ownership.ts'
 
 const MAX_BYTES = 16 * 1024
-/** None of these characters can end a word, a string or an element in YAML, JSON, XML or an ACL file. */
+/**
+ * Matches a username that is safe in a template. None of these characters can end a word, a string or an element in
+ * YAML, JSON, XML or an ACL file.
+ */
 const SAFE_USERNAME = /^\w[\w.@-]*$/
 const XML_NAME = /^[A-Za-z_][\w.-]*$/
-/** A value is found again as a whole word of base64's alphabet. */
+/** The characters that must not touch a value, because it is found again as a whole word of the base64 alphabet. */
 const WORD = '[A-Za-z0-9+/]'
 const TOUCHES = new RegExp(`${WORD}\\{value\\}|\\{value\\}${WORD}`)
 
-/** Other braces are text, so that JSON works. */
+/** Replaces `{username}` and `{value}` in a template. Other braces are text, so that JSON works. */
 export const renderTemplate = (template: string, username: string, value: string): string =>
   template.replace(/\{(username|value)\}/g, (_, name) => (name === 'value' ? value : username))
 
@@ -33,7 +36,10 @@ export function findTemplateProblem(template: string, username: string): string 
 const PATTERNS = [...formats.values()].map(({ storesPlaintext, canonical }) =>
   storesPlaintext ? '[A-Za-z0-9]{32}' : canonical.source.replace(/^\^|\$$/g, ''),
 )
-/** The lookahead finds both `#…` and the hex digits after it. */
+/**
+ * Matches each whole word that a built-in format could have generated. The lookahead lets matches overlap, so that it
+ * finds both `#…` and the hex digits after the `#`.
+ */
 const CANDIDATE = new RegExp(`(?<!${WORD})(?=(${PATTERNS.join('|')})(?!${WORD}))`, 'g')
 
 /** The parts of a text that a built-in format could have generated. */

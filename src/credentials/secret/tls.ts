@@ -1,4 +1,4 @@
-/** An account Secret can specify the TLS mode and the CA for its clients. */
+/** Reads the annotations in which an account Secret specifies the TLS mode and the CA for its clients. */
 import { type ClientTls, isTlsMode, TLS_MODES, toClientTls, toPublicCa } from '../../core/client-tls.ts'
 import { textAt } from '../../core/json.ts'
 import type { Secret } from '../../k8s/objects.ts'
@@ -6,7 +6,10 @@ import type { Secret } from '../../k8s/objects.ts'
 export const TLS_MODE = 'credentials.cozystack.io/tls-mode'
 export const TLS_CA = 'credentials.cozystack.io/tls-ca'
 
-/** `tls` is undefined if the Secret has neither annotation. No problem quotes a value, which may hold a key. */
+/**
+ * Returns the TLS settings and their problems. `tls` is undefined if the Secret has neither annotation. The problems
+ * never quote a value that may hold a private key.
+ */
 export function readTls(
   { metadata }: Secret,
   keys = { mode: TLS_MODE, ca: TLS_CA },

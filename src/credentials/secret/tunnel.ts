@@ -1,13 +1,16 @@
-/** An account Secret can specify the Service through which users open a tunnel to the server. */
+/**
+ * Reads the annotations in which an account Secret specifies the Service through which users open a tunnel to the
+ * server.
+ */
 import type { ClientTls } from '../../core/client-tls.ts'
 import { textAt } from '../../core/json.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import { readAddress } from './address.ts'
 import { readTls } from './tls.ts'
 
-/** SERVICE:PORT, in the Secret's namespace. */
+/** The annotation that names the tunnel's target as SERVICE:PORT, in the Secret's namespace. */
 export const TUNNEL = 'credentials.cozystack.io/tunnel'
-/** The next three replace the account's address and TLS settings for a client that uses the tunnel. */
+/** These three annotations replace the account's address and TLS settings for a client that uses the tunnel. */
 export const TUNNEL_ADDRESS = 'credentials.cozystack.io/tunnel-address'
 export const TUNNEL_TLS_MODE = 'credentials.cozystack.io/tunnel-tls-mode'
 export const TUNNEL_TLS_CA = 'credentials.cozystack.io/tunnel-tls-ca'
@@ -22,7 +25,10 @@ export interface AccountTunnel {
 const SERVICE_AND_PORT = /^([a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?):([1-9]\d{0,4})$/
 const HIGHEST_PORT = 65_535
 
-/** `tunnel` is undefined if the annotation is missing or invalid. No problem quotes a value. */
+/**
+ * Returns the tunnel and its problems. `tunnel` is undefined if the annotation is missing or invalid. The problems
+ * never quote a value that may hold a secret.
+ */
 export function readTunnel(secret: Secret): {
   readonly tunnel: AccountTunnel | undefined
   readonly problems: readonly string[]

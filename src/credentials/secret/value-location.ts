@@ -15,14 +15,16 @@ export interface ValueLocation {
   readonly key: string
   readonly username: string
   readonly isHtpasswd?: boolean | undefined
-  /** Other text surrounds the value. That text may hold other users' hashes, so the value is found by its `id`. */
+  /**
+   * Whether other text surrounds the value. That text may hold other users' hashes, so the value is found by its `id`.
+   */
   readonly isTemplated?: boolean | undefined
   readonly id?: string | undefined
-  /** The text to write. The record does not keep it. */
+  /** The template of the text to write. The record does not keep it. */
   readonly template?: string | undefined
 }
 
-/** `username` is empty for a value that fills its key or line. */
+/** A value that was found in a Secret. `username` is empty unless the value is part of an htpasswd entry. */
 export interface Value extends ValueLocation {
   readonly text: string
   readonly line: number
@@ -30,10 +32,13 @@ export interface Value extends ValueLocation {
 
 type Data = NonNullable<Secret['data']>
 
-/** A valid key of a Secret, other than the one that holds the username. */
+/** Whether this is a valid key of a Secret, other than the one that holds the username. */
 export const isPasswordKey = (key: string): boolean => /^(?!\.$|\.\.|username$)[-.\w]{1,253}$/.test(key)
 
-/** Store or show this only for a generated password: the digest of a chosen one would let a viewer test guesses. */
+/**
+ * Returns a short digest that identifies a stored value. Store or show it only for a generated password: the digest of
+ * a chosen one would let a viewer test guesses.
+ */
 export const valueId = (stored: string): string => shortDigest('stored value', stored)
 
 export const shortDigest = (domain: string, text: string): string =>
@@ -47,11 +52,14 @@ export const guessFormat = (text: string): Format | undefined =>
     storesPlaintext ? looksGenerated(text) : canonical.test(text),
   )
 
-/** `user:hash`, and perhaps `:comment`. Traefik ignores white space around a line. */
+/** Matches an htpasswd entry: `user:hash`, which `:comment` may follow. Traefik ignores white space around a line. */
 const ENTRY = /^[ \t]*(?![ \t])([^:]*):([^:\s]*)/
-/** No built-in format stores a shorter value. */
+/** The length of the shortest value that a built-in format generates. */
 const MIN_LENGTH = 32
-/** Every read of a Credential inspects its values, and a Secret has room for 30,000. */
+/**
+ * The maximum number of values to inspect. Every read of a Credential inspects its values, and a Secret has room for
+ * 30,000.
+ */
 export const MAX_VALUES = 1000
 
 const toBytes = (text: string): string => atob(encodeData(text))
@@ -66,7 +74,10 @@ function* lines(data: Secret['data'], key: string, minLength: number) {
   }
 }
 
-/** A file can list a user twice, and servers disagree on which line counts. Stops above the limit. */
+/**
+ * Returns the values at a location. There can be several, because a file can list a user twice, and servers disagree on
+ * which line counts. The search stops above `limit`.
+ */
 export function valuesAt(
   data: Secret['data'],
   { key, username, isHtpasswd, isTemplated, id }: ValueLocation,
@@ -89,7 +100,10 @@ export function valuesAt(
   return found
 }
 
-/** Every read of a Credential searches this much of its Secret. A template with 1,600 long usernames stays below it. */
+/**
+ * How much of a Secret is searched for values inside other text, on every read of a Credential. A template with 1,600
+ * long usernames stays below it.
+ */
 const SEARCHED_BYTES = 128 * 1024
 
 /** The values with these ids inside the text of the keys, which are searched in order. */

@@ -9,15 +9,16 @@ import { findMemberById } from './slots.ts'
 interface Choice extends KubeCallOptions {
   /** The caller's Kubernetes username. */
   readonly person: string
-  /** Selects the account that has this password. */
+  /** The id of a password, which selects the account that has it. */
   readonly id?: string | undefined
-  /** Selects a free slot. */
+  /** Whether to select a free slot. */
   readonly isParallel?: boolean | undefined
 }
 
 /**
- * Returns undefined, and reads nothing, unless `secret` is a team's. Call it only after the access review has allowed the
- * team's name.
+ * Returns the caller's account for the request: a free slot, the account with the given id, or the ordinary account.
+ * Returns undefined, and reads nothing, unless `secret` is a team's. Call it only after the access review has allowed
+ * the team's name.
  */
 export async function chooseMember(
   services: SlotServices & { readonly kube: Pick<Kube, 'getSecret'> },

@@ -20,14 +20,17 @@ interface Search extends KubeCallOptions {
   readonly lost?: readonly Member[]
 }
 
-/** The operator normally applies a revocation within a second. */
+/** The time after which an unapplied revocation counts as delayed. The operator normally applies one within a second. */
 const DELAYED_AFTER_MS = 30_000
-/** Requests share a read of the AccountSet for this long. A revocation that it does not show yet is not delayed. */
+/**
+ * How long requests share a read of the AccountSet. A revocation that this read does not show yet is too recent to
+ * count as delayed.
+ */
 const STATUS_AGE_MS = 1000
 
 const SLOT_NUMBERS = Array.from({ length: MAX_SLOTS }, (_, index) => index + 1)
 
-/** Fails with `no_free_slot`. */
+/** Chooses a released or unused slot of the caller. Fails with `no_free_slot` if there is none. */
 export async function findFreeSlot(
   services: SlotServices,
   holder: Holder,

@@ -8,7 +8,7 @@ import { SECRET_SUFFIX } from '../naming.ts'
 import { MAX_PERSON_BYTES, namePerson, type Team, teamCredential } from './names.ts'
 import { readPerson, readTeam } from './secrets.ts'
 
-/** The caller of a team's name. */
+/** A person who makes a request by the name of a team. */
 export interface Holder {
   readonly team: Team
   readonly teamSecret: StoredSecret
@@ -18,16 +18,16 @@ export interface Holder {
 
 /** One of the caller's accounts in a team. */
 export interface Member extends Holder {
-  /** Undefined for the ordinary account. */
+  /** The number of the slot, or undefined for the ordinary account. */
   readonly slot: number | undefined
   readonly username: string
   /** The name of the account's Secret. */
   readonly secretName: string
-  /** Undefined until a password is first minted for the account. */
+  /** The account's Secret. Undefined until a password is first minted for the account. */
   readonly secret: StoredSecret | undefined
 }
 
-/** Undefined unless `teamSecret` is a team's. */
+/** Pairs the person with the team of the Secret. Undefined unless `teamSecret` is a team's. */
 export function findHolder(teamSecret: StoredSecret | undefined, person: string): Holder | undefined {
   const team = teamSecret && readTeam(teamSecret)
   return team && { team, teamSecret, person }
@@ -83,7 +83,10 @@ export function isSecretOf({ team, person, slot, secretName }: Member, secret: S
   return isSamePerson && stored.team === teamCredential(team) && secret.metadata.name === secretName
 }
 
-/** The operator ignores a Secret whose stored name is too long. The number of a slot is part of that name. */
+/**
+ * Checks that the person's username is short enough to be stored, together with the number of the slot. The operator
+ * ignores a Secret whose stored name is too long.
+ */
 export function checkNameLength({ team, person }: Holder, slot: number | undefined): Result<undefined> {
   const maxBytes = MAX_PERSON_BYTES - toStoredPerson('', slot).length
   if (utf8(person).length <= maxBytes) return ok(undefined)

@@ -7,21 +7,24 @@ export interface Team {
   readonly set: string
   /** Its name in `spec.teams`. */
   readonly name: string
-  /** `[CLUSTER/]NAMESPACE/SET`, as in the ownership markers. With it, two AccountSets on one server get different users. */
+  /**
+   * The identity of its AccountSet: `[CLUSTER/]NAMESPACE/SET`, as in the ownership markers. With it, two AccountSets on
+   * one server get different users.
+   */
   readonly owner: string
 }
 
 export interface PersonNames {
-  /** Such as `orders.analysts.jane-5d1c09e7`. */
+  /** The name of the Credential, such as `orders.analysts.jane-5d1c09e7`. */
   readonly credential: string
-  /** Such as `jane_analysts_5d1c09e7`. It needs no quotes in SQL or in a URI. */
+  /** The database username, such as `jane_analysts_5d1c09e7`. It needs no quotes in SQL or in a URI. */
   readonly username: string
 }
 
-/** The full username of a person is stored, so it needs a limit. */
+/** The maximum size of a person's stored name, which contains their full Kubernetes username. */
 export const MAX_PERSON_BYTES = 1024
 
-/** MySQL's limit is the lowest. */
+/** The maximum length of a database username. MySQL's limit is the lowest. */
 const MAX_USERNAME = 32
 const DIGEST_LENGTH = 8
 
@@ -29,8 +32,8 @@ const DIGEST_LENGTH = 8
 export const teamCredential = ({ set, name }: Pick<Team, 'set' | 'name'>): string => `${set}.${name}`
 
 /**
- * `person` is a result of `toStoredPerson`. The result is stored in databases, so it must never change. Two people can get the
- * same names, so always compare the full username too.
+ * Derives the names of a person's account. `person` is a result of `toStoredPerson`. The names are stored in databases,
+ * so the derivation must never change. Two people can get the same names, so always compare the full username too.
  */
 export function namePerson(team: Team, person: string): PersonNames {
   const digest = shortDigest('person', JSON.stringify([team.owner, team.name, person])).slice(

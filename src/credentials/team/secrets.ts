@@ -1,7 +1,7 @@
 /**
- * A team has two kinds of Secret. The operator creates the team Secret, which never contains a password. A member's
- * Secret is created when they first mint. It is an ordinary account Secret that also identifies the team and the
- * person.
+ * Recognizes the two kinds of Secret that a team has. The operator creates the team Secret, which never contains a
+ * password. A member's Secret is created when they first mint. It is an ordinary account Secret that also identifies
+ * the team and the person.
  */
 import { textAt } from '../../core/json.ts'
 import { ACCOUNT_SET_LABEL, TEAM_LABEL } from '../../core/labels.ts'
@@ -11,16 +11,20 @@ import { SECRET_SUFFIX } from '../naming.ts'
 import { hasAccountLabel } from '../secret/account-secret.ts'
 import { type Team, teamCredential } from './names.ts'
 
-/** On a team's Secret: see `Team.owner`. */
+/** The annotation of a team's Secret that holds `Team.owner`. */
 export const TEAM_OWNER = 'credentials.cozystack.io/team-owner'
 /**
- * On a team's Secret: the password format for its members. Without the usual annotation, version 0.3.0 cannot mint it.
+ * The annotation of a team's Secret that holds the password format for its members. It differs from the usual format
+ * annotation, so that version 0.3.0 cannot mint the team's Secret itself.
  */
 export const TEAM_FORMAT = 'credentials.cozystack.io/team-format'
-/** On a person's Secret: the full Kubernetes username, and for a slot its number. See `toStoredPerson`. */
+/**
+ * The annotation of a person's Secret that holds the full Kubernetes username, and for a slot its number. See
+ * `toStoredPerson`.
+ */
 export const PERSON = 'credentials.cozystack.io/person'
 
-/** Undefined unless this is a team's Secret. */
+/** Returns the team that the Secret declares, or undefined if it is not a team's Secret. */
 export function readTeam(secret: Secret): Team | undefined {
   const names = readTeamLabels(secret)
   const owner = textAt(secret.metadata.annotations, TEAM_OWNER)
@@ -28,7 +32,10 @@ export function readTeam(secret: Secret): Team | undefined {
   return secret.metadata.name === `${teamCredential(names)}${SECRET_SUFFIX}` ? { ...names, owner } : undefined
 }
 
-/** Undefined unless this is a person's Secret. `team` is the name of the team's Credential. */
+/**
+ * Returns the person and slot that the Secret belongs to, or undefined if it is not a person's Secret. `team` is the
+ * name of the team's Credential.
+ */
 export function readPerson(secret: Secret): (PersonInTeam & { readonly team: string }) | undefined {
   const names = readTeamLabels(secret)
   const person = textAt(secret.metadata.annotations, PERSON)

@@ -12,7 +12,7 @@ import { type Holder, isSecretOf, type Member, nameMember, readMember } from './
 import { nameSlotHolder } from './names.ts'
 import { readPerson } from './secrets.ts'
 
-/** For each person in each team. Slots are numbered from 1. */
+/** The maximum number of slots for each person in each team. Slots are numbered from 1. */
 export const MAX_SLOTS = 32
 
 /** A slot that has been used. */
@@ -21,8 +21,8 @@ export interface StoredSlot extends Member {
 }
 
 /**
- * `list` is `listCachedSecrets` wherever an outdated result is harmless or gets confirmed. A consistent list may make the
- * API server read every Secret of the namespace from etcd.
+ * Lists the holder's slots that have a Secret. `list` should be `listCachedSecrets` wherever an outdated result is
+ * harmless or gets confirmed. A consistent list may make the API server read every Secret of the namespace from etcd.
  */
 export async function listSlots(
   list: Kube['listSecrets'],
@@ -65,7 +65,7 @@ export async function findMemberById(
   const known = cached.ok ? cached.value.find(hasId) : undefined
   if (known) return readMember(kube, holder, known.slot, options)
 
-  // The cache may not have the mint yet.
+  // The cache may not show the minted password yet.
   const slots = await listSlots(kube.listSecrets, holder, options)
   if (!slots.ok) return slots
   const found = slots.value.find(hasId)

@@ -1,6 +1,6 @@
 /**
- * A member's database user is derived from their Kubernetes username. Some authentication methods give one username to
- * many people, or many usernames to one person.
+ * Warns of Kubernetes usernames that do not identify one person. A member's database user is derived from that name,
+ * but some authentication methods give one username to many people, or many usernames to one person.
  */
 
 const UNSAFE_NAMES: readonly { readonly pattern: RegExp; readonly problem: string }[] = [
@@ -23,7 +23,7 @@ const UNSAFE_NAMES: readonly { readonly pattern: RegExp; readonly problem: strin
   },
 ]
 
-/** Undefined unless the name is known to be shared, or to change. */
+/** Returns a warning if the username is known to be shared or to change. */
 export function warnOfUnsafeName(person: string): string | undefined {
   const unsafe = UNSAFE_NAMES.find(({ pattern }) => pattern.test(person))
   if (!unsafe) return undefined

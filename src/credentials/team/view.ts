@@ -15,7 +15,10 @@ export function readOwnCredential(member: Member): StoredCredential | undefined 
   return own && { ...own, view: underTeamsName(member, own.view) }
 }
 
-/** The spec comes from the team, because it applies to the next mint request. */
+/**
+ * Presents the member's own view under the team's name. The spec comes from the team, because it applies to the next
+ * mint request.
+ */
 function underTeamsName({ teamSecret, username, person, slot }: Member, own: CredentialView): CredentialView {
   const { metadata, spec } = readCredential(teamSecret)?.view ?? own
   return {

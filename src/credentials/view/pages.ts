@@ -15,7 +15,7 @@ export interface CredentialPage extends Page<CredentialView> {
 }
 
 export interface PageReader {
-  /** Call it until a page is the last one. */
+  /** Reads the next page. Call it until a page has `isLast`. */
   readonly read: () => Promise<Result<CredentialPage>>
   readonly warnings: () => readonly string[]
 }

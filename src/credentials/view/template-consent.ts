@@ -13,7 +13,10 @@ import { DELIVER_TO, findConsentingTemplate, readDeliverTo, readTemplateConsent 
 type TemplateReader = Pick<Kube, 'getCredentialTemplate' | 'listCredentialTemplates'>
 type SecretEvent = WatchEvent<StoredSecret>
 
-/** Reads nothing unless a template owns the Secret. */
+/**
+ * Returns the Secret with the `deliver-to` annotation of its CredentialTemplate. It reads the template only if one owns
+ * the Secret and the Secret lacks that annotation.
+ */
 export async function withTemplateConsent(
   kube: TemplateReader,
   secret: StoredSecret,
@@ -26,7 +29,10 @@ export async function withTemplateConsent(
   return template.ok ? ok(annotated(secret, template.value)) : template
 }
 
-/** Wraps the reads of lists and watches. A change of a template alone causes no event. */
+/**
+ * Wraps gets, lists and watches so that their Secrets show the consent of their templates. A change of a template alone
+ * causes no event.
+ */
 export function showingTemplateConsent<T extends Pick<Kube, 'getSecret' | 'listSecrets' | 'watchSecrets'>>(
   secrets: T,
   kube: TemplateReader,
@@ -36,7 +42,7 @@ export function showingTemplateConsent<T extends Pick<Kube, 'getSecret' | 'listS
     return read.ok && read.value ? withTemplateConsent(kube, read.value, options) : read
   }
 
-  /** Kept until the last page of a list, so that its pages share one read. */
+  /** The templates that name a Login. They are kept until the last page of a list, so that its pages share one read. */
   let known: Awaited<ReturnType<typeof listAnnotatedTemplates>> | undefined
 
   const listSecrets: Kube['listSecrets'] = async (namespace, options) => {
@@ -61,7 +67,7 @@ export function showingTemplateConsent<T extends Pick<Kube, 'getSecret' | 'listS
   return { ...secrets, getSecret, listSecrets, watchSecrets }
 }
 
-/** By the namespace and name of their Secrets. */
+/** Lists the templates that name a Login, keyed by the namespace and name of their Secrets. */
 async function listAnnotatedTemplates(
   kube: TemplateReader,
   namespace: string | undefined,
@@ -76,7 +82,10 @@ async function listAnnotatedTemplates(
   return listed.ok ? ok(new Map<string, CredentialTemplate>(listed.value)) : listed
 }
 
-/** A failed read closes the watch, because an event without the Login would tell the caller that consent was withdrawn. */
+/**
+ * Adds the consent of its template to the Secret of each event. A failed read closes the watch, because an event
+ * without the Login would tell the caller that consent was withdrawn.
+ */
 async function* annotateEvents(
   kube: TemplateReader,
   events: AsyncIterable<SecretEvent>,

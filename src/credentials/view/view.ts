@@ -33,7 +33,7 @@ export interface CredentialView {
     readonly labels: Readonly<Record<string, string>>
   }
   readonly spec: {
-    /** Only on a platform. */
+    /** The application that the account belongs to. Only set on a platform. */
     readonly application?: { readonly apiGroup: string; readonly kind: string; readonly name: string }
     readonly user: string
     readonly deliverTo?: string
@@ -74,13 +74,16 @@ export interface CredentialView {
   }
 }
 
-/** `view` is for the caller, `stored` for asking the engine. */
+/** A Credential as read from its Secret. `view` is shown to the caller, and `stored` is used to check the engine. */
 export interface StoredCredential {
   readonly view: CredentialView
   readonly stored: Stored
 }
 
-/** Undefined if this is not an account Secret. Only the Secret is read, so a broken definition hides nothing. */
+/**
+ * Reads the Credential from a Secret, or returns undefined if it is not an account Secret. Only the Secret is read, so
+ * a broken definition hides nothing.
+ */
 export function readCredential(secret: StoredSecret): StoredCredential | undefined {
   const {
     namespace = '',
@@ -163,11 +166,16 @@ export function readCredential(secret: StoredSecret): StoredCredential | undefin
   return { view, stored }
 }
 
-/** A watch keeps these annotations in memory. What operators report in them is short. */
+/**
+ * Whether an annotation could be an operator's report, which is always short. The others are dropped, because a watch
+ * keeps these annotations in memory.
+ */
 const mayBeReport = ([key, text]: [string, string]): boolean =>
   text.length <= 64 && !key.includes('credentials.cozystack.io/')
 
-/** On a platform, the Secret declares no format, so the one of the last write is shown. */
+/**
+ * Builds the spec of a Credential. On a platform, the Secret declares no format, so the one of the last write is shown.
+ */
 function describeSpec(
   secret: StoredSecret,
   account: Identity,
@@ -244,16 +252,19 @@ interface Identity {
   readonly user: string
   readonly application?: Application | undefined
   readonly isSelfDeclared?: boolean
-  /** Only a Secret that declares itself has these two. */
+  /** The declared format. Only set for a self-declared Secret or a team's Secret. */
   readonly format?: string | undefined
   readonly isInFile?: boolean | undefined
-  /** Only for a team's own Secret: the name of its Credential. */
+  /** The name of the team's Credential. Only set for the team's own Secret. */
   readonly team?: string
   /** Why a mint request would be rejected. */
   readonly problem?: string | undefined
 }
 
-/** A Secret with a record stays listed when its declaration breaks, because its password may still work. */
+/**
+ * Identifies the account of a self-declared Secret. A Secret with a record stays listed when its declaration breaks,
+ * because its password may still work.
+ */
 function identifySelfDeclared(secret: StoredSecret, record: AccountRecord | undefined): Identity | undefined {
   const declared = readDeclaration(secret)
   if (!declared.ok && !record) return undefined

@@ -1,7 +1,7 @@
 /** How often a wait checks whether the engine has applied a change. */
 
 interface Round {
-  /** Counts from 0. */
+  /** The number of the round, starting at 0. */
   readonly index: number
   /** How many requests are waiting in this process. */
   readonly waits: number
@@ -19,17 +19,19 @@ export interface Pace {
 const sharedPauseMs = ({ index, waits }: Round): number =>
   Math.min(50 * 1.3 ** index * Math.max(waits, 1), 500)
 
-/** For a process, where a watch event interrupts the pause. Without a watch, the pause determines the latency. */
+/**
+ * The pace for a process, where a watch event interrupts the pause. Without a watch, the pause determines the latency.
+ */
 export const FREQUENT: Pace = { pauseMs: sharedPauseMs, maxAgeMs: (round) => sharedPauseMs(round) * 0.9 }
 
 const FIRST_PAUSE_MS = 250
 const LONGEST_PAUSE_MS = 8000
-/** The last round starts this long before the wait ends, which leaves time for its reads. */
+/** How long before the end of a wait its last round starts. This leaves time for the reads of that round. */
 const LAST_ROUND_MS = 500
 
 /**
- * For a worker, where every round calls Kubernetes. Cloudflare allows one request as few as 32 calls, so the longest
- * wait has only nine rounds.
+ * The pace for a worker, where every round calls Kubernetes. Cloudflare allows one request as few as 32 calls, so the
+ * longest wait has only nine rounds.
  */
 export const SPARING: Pace = {
   pauseMs({ index, leftMs }) {

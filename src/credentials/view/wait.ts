@@ -20,7 +20,10 @@ interface Options extends Pick<Deps, 'now'>, Partial<Pick<Deps, 'metrics'>> {
 /** The last report of the engine. */
 export type WaitResult = Pick<Checked<object>, 'applied' | 'obstacle' | 'report'>
 
-/** Never rejects: the password must reach the caller. The caller fires `signal` at `until`, and also when the wait has ended. */
+/**
+ * Waits until the engine has applied a write, and returns its last report. Never rejects, because the password must
+ * reach the user. The calling code must fire `signal` at `until`, and also when the wait has ended.
+ */
 export type Wait = (
   written: StoredSecret,
   caller: { readonly user: string; readonly until: number; readonly signal: AbortSignal },
@@ -28,13 +31,16 @@ export type Wait = (
 
 interface Written extends Stored {
   /**
-   * The revocation of a slot, which the next job may take at once. The operator finishes a revocation before it sets a later
-   * password, so the wait follows whatever the Secret holds.
+   * Whether the write is the revocation of a slot, which the next job may take at once. The operator finishes a
+   * revocation before it sets a later password, so the wait follows whatever the Secret holds.
    */
   readonly isRelease: boolean
 }
 
-/** Each wait also reads its Secret periodically. Together, all waits make about one such read per interval. */
+/**
+ * The intervals at which waits reread their Secrets, with and without a watch, and the minimum. Together, all waits
+ * make about one such read per interval.
+ */
 const REREAD_MS = { watched: 1000, unwatched: 200, least: 25 }
 
 const condition = (status: Applied['status'], reason: Applied['reason'], message: string): Applied => ({
@@ -58,7 +64,10 @@ export function createWait({ kube, engines, now, metrics, maxWaits, canShareWatc
   const watchSecret = shareSecretWatches(kube)
   const pace = canShareWatches ? FREQUENT : SPARING
 
-  /** Keeps up with the written Secret: operators report its version, which also changes with its metadata. */
+  /**
+   * Tracks the current version of the written Secret, because operators report its version, which also changes with its
+   * metadata.
+   */
   function track(written: Written, onChange: () => void, signal: AbortSignal) {
     let stored: Stored | undefined = written
     function update(secret: StoredSecret | undefined): void {
@@ -73,7 +82,10 @@ export function createWait({ kube, engines, now, metrics, maxWaits, canShareWatc
       watch.isLive ? quota.count() * REREAD_MS.watched : (quota.count() - 1) * REREAD_MS.unwatched
     return {
       watch,
-      /** Undefined once the value has been replaced, except after a release, or if one revocation follows another. */
+      /**
+       * Returns the current state of the Secret. Undefined once the value has been replaced, unless the write released
+       * a slot or one revocation follows another.
+       */
       async current(maxAgeMs = Math.max(interval(), REREAD_MS.least)): Promise<Stored | undefined> {
         if (now() - readAt >= maxAgeMs) {
           const secret = await kube.getSecret(written.namespace, written.secretName, { signal })
@@ -86,7 +98,10 @@ export function createWait({ kube, engines, now, metrics, maxWaits, canShareWatc
     }
   }
 
-  /** Only a final failure ends a wait. Any other may be about the previous value. */
+  /**
+   * Checks the engine once, and decides whether the wait is over. A failure ends it only if it is final, because any
+   * other may be about the previous value.
+   */
   async function check(stored: Stored | undefined, maxAgeMs: number) {
     const [checked] = await engines.check(stored ? [{ stored }] : [], maxAgeMs)
     if (!checked) return { applied: SUPERSEDED, isOver: true }
@@ -141,13 +156,13 @@ interface SecretWatch {
   /** The version of its last event. A wait whose write is older may have missed a change. */
   version: bigint
   readonly stop: AbortController
-  /** By what each wait has written. */
+  /** The callback of each wait, keyed by what it has written. */
   readonly listeners: Map<Stored, (secret: StoredSecret | undefined) => void>
 }
 
 /**
- * One watch of the account Secrets for each namespace with a waiting request. It starts from the version of a write, so
- * no list is required.
+ * Shares one watch of the account Secrets for each namespace with a waiting request. It starts from the version of a
+ * write, so no list is required.
  */
 function shareSecretWatches(kube: Options['kube']) {
   const watches = new Map<string, SecretWatch>()
@@ -198,6 +213,6 @@ function shareSecretWatches(kube: Options['kube']) {
   }
 }
 
-/** Whether it is worth asking again soon. */
+/** Whether the condition may change soon, so that it is worth checking again. */
 export const isUnsettled = ({ reason }: Applied): boolean =>
   reason === 'Pending' || reason === 'Failed' || reason === 'AccountSetMissing' || reason === 'Unreadable'

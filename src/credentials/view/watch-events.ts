@@ -27,10 +27,16 @@ export interface WatchContext {
 
 /** The age up to which watches share a read of an operator's objects. */
 export const SHARED_MS = 500
-/** The Secrets that one round reads again. Changes to other Secrets, such as revocations, wait for those reads. */
+/**
+ * How many Secrets one round rereads, in total and concurrently. Changes to other Secrets, such as revocations, wait
+ * for those reads.
+ */
 const REREADS = { most: 50, atOnce: 8 }
 
-/** `isReplayed`: the change is older than the list with which the watch began. */
+/**
+ * Turns the change of a Secret into the event to send, if any. `isReplayed` means that the change is not newer than the
+ * list with which the watch began.
+ */
 export async function translateChange(
   { kube, engines, tracker }: WatchContext,
   { type, object: secret }: { readonly type: ChangeType; readonly object: StoredSecret },
@@ -56,7 +62,10 @@ export async function translateChange(
     : undefined
 }
 
-/** Enough to report the deletion of a Credential whose Secret no longer declares an account. */
+/**
+ * Returns a minimal view, which is enough to report the deletion of a Credential whose Secret no longer declares an
+ * account.
+ */
 function identityOf({ metadata }: StoredSecret, { namespace, username }: Stored): CredentialView {
   const { uid, resourceVersion, creationTimestamp } = metadata
   const name = credentialNamedBy(metadata.name) ?? ''
@@ -67,7 +76,10 @@ function identityOf({ metadata }: StoredSecret, { namespace, username }: Stored)
   }
 }
 
-/** Watches get the same object for the same event, so they can hold one Credential between them. */
+/**
+ * Caches the Credential of each Secret object. Watches get the same object for the same event, so they can share one
+ * copy.
+ */
 const shared = new WeakMap<StoredSecret, StoredCredential | undefined>()
 
 function sharedCredentialIn(secret: StoredSecret): StoredCredential | undefined {
@@ -97,7 +109,10 @@ export async function recheckConditions(
   })
 }
 
-/** Leaves out a Secret that has changed, because its own event will follow. */
+/**
+ * Rereads the Secrets of these Credentials, and returns their views. It leaves out a Secret that cannot be read, or
+ * that has changed and will therefore get its own event.
+ */
 async function rereadViews({ kube, signal }: WatchContext, credentials: readonly TrackedCredential[]) {
   const views = new Map<TrackedCredential, CredentialView | undefined>()
   await forEachLimited(credentials, REREADS.atOnce, async (credential) => {

@@ -2,7 +2,10 @@ import { createAlarm } from '../../core/time-limit.ts'
 
 const TICK_MS = 1000
 
-/** Merges items with a tick every second and with news. `Promise.race` would leak one reaction per tick while no item comes. */
+/**
+ * Merges a stream of items with a `tick` every second, and with `news` when an engine changes. `Promise.race` would
+ * leak one reaction per tick while no item comes.
+ */
 export function createInbox<T>(signal: AbortSignal) {
   const ready = new Set<IteratorResult<T> | 'tick' | 'news'>()
   const alarm = createAlarm()

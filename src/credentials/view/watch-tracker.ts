@@ -6,11 +6,14 @@ import type { CredentialView, StoredCredential } from './view.ts'
 
 export interface TrackedCredential {
   readonly stored: Stored
-  /** With its history, it takes most of the memory. Only the most recently written Credentials keep it. */
+  /**
+   * The view of the Credential. With its history, it takes most of the memory, so only the most recently tracked
+   * Credentials keep it.
+   */
   readonly view: CredentialView | undefined
-  /** What the caller was told. It is missing while the Secret's own event is still to come. */
+  /** The condition that the caller was last told. It is missing while the Secret's own event is still to come. */
   readonly applied: Applied | undefined
-  /** The condition has changed, but the Credential could not be sent yet. */
+  /** Whether the condition has changed, but the Credential could not be sent yet. */
   readonly isPostponed: boolean
 }
 
@@ -24,10 +27,13 @@ const sizeOf = (value: object | undefined): number => (value ? JSON.stringify(va
 
 export type Tracker = ReturnType<typeof createTracker>
 
-/** `reserve` accounts for the memory. It returns false when the caller's watches hold too much. */
+/**
+ * Creates the tracker of one watch. `reserve` accounts for the memory, and returns false when the caller's watches hold
+ * too much.
+ */
 export function createTracker(reserve: (bytes: number) => boolean) {
   const entries = new Map<string, Entry>()
-  /** The oldest comes first. */
+  /** The entries that still have their view, oldest first. */
   const withView = new Set<Entry>()
   let isFull = false
 
@@ -68,7 +74,7 @@ export function createTracker(reserve: (bytes: number) => boolean) {
       entries.set(keyOf(secret), entry)
       withView.add(entry)
     },
-    /** Call it when the new Credentials have been sent. */
+    /** Drops the oldest views beyond `KEPT_VIEWS`. Call it when the new Credentials have been sent. */
     dropOldViews(): void {
       for (const entry of withView) {
         if (withView.size <= KEPT_VIEWS) return

@@ -24,12 +24,15 @@ import { createTracker, type TrackedCredential } from './watch-tracker.ts'
 interface WatchOptions {
   readonly selectors?: Pick<KubeListOptions, 'labelSelector' | 'fieldSelector'>
   readonly namespace: string | undefined
-  /** The version that the caller has seen. Undefined: start now. */
+  /** The version that the caller has seen, or undefined to start from now. */
   readonly after: string | undefined
   readonly sendsInitialEvents: boolean
-  /** A person reads the events, so avoid repeating rows. */
+  /** Whether to avoid repeating rows, because a person reads the events. */
   readonly isQuiet: boolean
-  /** Without bookmarks, a repeated event moves the caller's position back, so repeat fewer. */
+  /**
+   * Whether the caller accepts bookmarks. Without them, fewer events are repeated, because each moves the caller's
+   * position back.
+   */
   readonly allowsBookmarks: boolean
   /** Accounts for the memory that this watch holds. False when the caller's watches hold too much. */
   readonly reserve: (bytes: number) => boolean
@@ -53,18 +56,24 @@ interface Watch extends WatchContext {
   seen: string
 }
 
-/** Settled credentials are also checked periodically: a Cluster can start to read a Secret at any time. */
+/**
+ * The number of ticks between two checks of all Credentials, including settled ones: a Cluster can start to read a
+ * Secret at any time.
+ */
 const TICKS_FOR_ALL = 15
 /**
- * A quiet watch accepts increasingly old shared reads. That saves calls where the mint service is not permitted to
- * watch an operator.
+ * How much older a shared read may be with each tick since the last change of a Secret. That saves calls where the mint
+ * service is not permitted to watch an operator.
  */
 const OLDER_EACH_TICK_MS = 250
 const RECENT_MS = 10_000
 
 const FULL = { reason: 'overloaded' } as const
 
-/** The events end when `signal` fires, when the API server closes its watch, or after an ERROR. */
+/**
+ * Starts a watch on Credentials. The events end when `signal` fires, when the API server closes its watch, or after an
+ * ERROR.
+ */
 export async function watchCredentials(
   { kube, engines }: WatchServices,
   options: WatchOptions,
@@ -103,7 +112,10 @@ export async function watchCredentials(
   return ok(events(changes.value))
 }
 
-/** Sends each page before it reads the next one, so that whole Credentials need not stay in memory. */
+/**
+ * Sends the events for the initial list. It sends each page before it reads the next one, so that whole Credentials
+ * need not stay in memory.
+ */
 async function* sendListed(
   watch: Watch,
   nextPage: string | undefined,
@@ -127,7 +139,10 @@ async function* sendInitial(watch: Watch): AsyncGenerator<CredentialEvent> {
     yield { type: 'ADDED', view }
 }
 
-/** The engine may have answered between the caller's list and this watch, and no version records that. */
+/**
+ * Sends the conditions that the caller may have missed. The engine may have answered between the caller's list and this
+ * watch, and no version records that.
+ */
 function sendMissed(watch: Watch): AsyncGenerator<CredentialEvent> {
   const { after, allowsBookmarks, isQuiet } = watch.options
   function mayBeMissed({ applied, stored }: CheckedCredential): boolean {
@@ -140,7 +155,10 @@ function sendMissed(watch: Watch): AsyncGenerator<CredentialEvent> {
   return sendConditions(watch, current, mayBeMissed, SHARED_MS)
 }
 
-/** The versions of these Credentials are old, so a bookmark then restores the caller's position. */
+/**
+ * Rechecks the conditions, and sends those that `shouldSend` selects as MODIFIED events. Their versions are old, so a
+ * bookmark then restores the caller's position.
+ */
 async function* sendConditions(
   watch: Watch,
   credentials: readonly TrackedCredential[],

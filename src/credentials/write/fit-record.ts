@@ -4,7 +4,10 @@ import type { Secret } from '../../k8s/objects.ts'
 import type { AccountRecord } from '../secret/record.ts'
 import { withoutReplacedIds, withReplacedIds } from '../secret/replaced-ids.ts'
 
-/** For all keys and values together (`k8s.io/apimachinery/pkg/api/validation`, TotalAnnotationSizeLimitB). */
+/**
+ * The size limit for all annotation keys and values together (`k8s.io/apimachinery/pkg/api/validation`,
+ * TotalAnnotationSizeLimitB).
+ */
 const MAX_ANNOTATION_BYTES = 256 * 1024
 
 /**

@@ -6,10 +6,16 @@ import { findFreeSlot, type SlotServices } from '../team/free-slot.ts'
 import type { Member } from '../team/member.ts'
 import { type IssueOptions, type IssueResult, type IssueServices, issue } from './issue.ts'
 
-/** Each attempt takes about three calls to Kubernetes, and Cloudflare allows one request as few as 32. */
+/**
+ * The maximum number of slots to try. Each attempt takes about three calls to Kubernetes, and Cloudflare allows one
+ * request as few as 32.
+ */
 const MAX_ATTEMPTS = 4
 
-/** `account` is the first slot to try. At most one write is stored. Fails with `no_free_slot`, or as `issue` does. */
+/**
+ * Mints in a free slot, starting with `account`. At most one write is stored. Fails with `no_free_slot`, or as `issue`
+ * does.
+ */
 export async function issueInSlot(
   services: IssueServices & SlotServices,
   target: Target,

@@ -28,7 +28,7 @@ import { type CallerPreconditions, checkPreconditions } from './preconditions.ts
 import { type Intent, store } from './store.ts'
 
 export interface IssueOptions extends Consent {
-  /** Revoking stores the value of a password that is never shown. */
+  /** Whether to mint or revoke. Revoking stores the value of a password that is never shown. */
   readonly operation: 'Mint' | 'Revoke'
   readonly preconditions: CallerPreconditions
   readonly dryRun: boolean
@@ -46,23 +46,23 @@ export interface IssueOptions extends Consent {
 
 export interface IssueResult {
   readonly username: string
-  /** Undefined for a revocation or a dry run. */
+  /** The minted password. Undefined for a revocation or a dry run. */
   readonly password: string | undefined
-  /** Undefined for a dry run. */
+  /** The id of the new password. Undefined for a dry run, or if there was nothing to revoke. */
   readonly id: string | undefined
   readonly issuedAt: string
   readonly expiresAt: string | undefined
   readonly warnings: readonly string[]
   /** The Secret as it was written, or the team's if nothing was. */
   readonly secret: StoredSecret
-  /** A team member sent a revoke request but does not have an account yet. */
+  /** True if a team member sent a revoke request but does not have an account yet. */
   readonly hadNothingToRevoke?: true
 }
 
 export interface IssueServices {
   readonly kube: Kube
   readonly deps: Pick<Deps, 'randomBytes'>
-  /** Best effort, after the response. */
+  /** Records an Event. It is best effort, and does not delay the response. */
   readonly emit: (event: KubeEvent) => void
 }
 
@@ -156,11 +156,17 @@ function buildSecret(name: string, account: Account, stored: string, entry: Hist
     : fitRecord(name, record, secretWith)
 }
 
-/** An engine keeps its password when the key is empty, so even this format needs a new value. */
+/**
+ * Warns that revoking a plaintext account stores a valid password. Even this format needs a new value, because an
+ * engine keeps its password when the key is empty.
+ */
 const warnOfPlaintext = (secret: string): string =>
   `this account uses the plaintext format, so revoking stored a new password that is valid. Anyone who can read Secret ${secret}, or a copy that an operator makes of it, still has access: to remove that access, disable the user in the engine`
 
-/** Revocations, dry runs and Logins never require a reason. */
+/**
+ * Whether the account requires a reason that the request lacks. Revocations, dry runs and Logins never require a
+ * reason.
+ */
 function lacksReason(account: Account, { operation, reason, dryRun, deliverTo }: IssueOptions): boolean {
   if (operation === 'Revoke' || dryRun || deliverTo !== undefined || reason !== undefined) return false
   const rules = secretWithRules(account)
@@ -174,7 +180,10 @@ function askForReason(name: string): Result<never> {
   return fail({ reason: 'request_invalid', name, causes })
 }
 
-/** The permission to create a person's Secret comes from other manifests than those of the mint service. */
+/**
+ * Marks a 403 on creating a person's Secret, so that the error gives the right advice. The permission to create a
+ * person's Secret comes from other manifests than those of the mint service.
+ */
 function explainFirstMint({ failure }: Failed): Failed {
   if (failure.reason !== 'write_refused' || failure.cause.reason !== 'kube_forbidden') return fail(failure)
   return fail({ ...failure, cause: { ...failure.cause, isForPerson: true } })
@@ -183,8 +192,9 @@ function explainFirstMint({ failure }: Failed): Failed {
 const CONFIRM_MS = 2000
 
 /**
- * Unlike an update, a create has no precondition, and succeeds even if the Secret's owner was just deleted. A slow or
- * failed read counts as "still there", because the password is already stored.
+ * Whether the object that declares the account has been deleted or recreated. Unlike an update, a create has no
+ * precondition, and succeeds even if the Secret's owner was just deleted. A slow or failed read counts as "still
+ * there", because the password is already stored.
  */
 async function isGone(
   kube: Kube,
@@ -250,7 +260,7 @@ const newEntry = (
   wrote,
 })
 
-/** A leftover's history belongs to another account, so it is dropped. */
+/** Returns the record with the new entry. A leftover's history belongs to another account, so it is dropped. */
 const buildRecord = (existing: ExistingSecret, entry: HistoryEntry): AccountRecord => ({
   origin: entry.operation === 'Mint' ? 'Minted' : 'Revoked',
   history: addEntry(existing.is === 'ours' ? existing.record.history : [], entry),

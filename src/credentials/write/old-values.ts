@@ -1,6 +1,6 @@
 /**
- * A new value invalidates the old password only if it is written to the same location, for the same user and in the
- * same format.
+ * Invalidates the old passwords that a write would otherwise leave in the Secret. A new value invalidates the old
+ * password only if it is written to the same location, for the same user and in the same format.
  */
 import type { DeriveDeps } from '../../formats/format.ts'
 import { formats } from '../../formats/index.ts'
@@ -11,7 +11,10 @@ import { describeLocation, describeRename, examineSecret, type Stray, strayValue
 import type { Written } from '../secret/record.ts'
 import { allValues, hasOtherUsers, isSameLocation, replaceLines, valuesAt } from '../secret/value-location.ts'
 
-/** Each new value can cost a bcrypt. Further copies are removed instead, unless they are inside a template's text. */
+/**
+ * The maximum number of old values that get a new one, which can cost a bcrypt hash each. Further copies are removed
+ * instead, unless they are inside a template's text.
+ */
 const MAX_REPLACED = 4
 
 /**
@@ -53,14 +56,17 @@ export async function endOldValues(
   return { secret: { ...next, data }, warnings }
 }
 
-/** A line of a file is removed. Anything else gets a new value, because a database keeps its password when a key disappears. */
+/**
+ * Invalidates the stray values. A line of a file is removed. Anything else gets a new value, because a database keeps
+ * its password when a key disappears.
+ */
 async function overwrite(
   data: Secret['data'],
   strays: readonly Stray[],
   { key, username }: Account,
   deps: DeriveDeps,
 ) {
-  /** By old value, so that its copies share one new value. */
+  /** The new values, keyed by the old value so that its copies share one. */
   const newValues = new Map<string, Promise<string> | undefined>()
   function newValueFor({ text, wrote }: Stray): Promise<string> | undefined {
     if (!newValues.has(text)) {
@@ -87,7 +93,10 @@ function describeFormatChange(from: string, to: string): string | undefined {
   return `the format has changed from ${from} to ${to}: check that the old password is rejected`
 }
 
-/** After a rename to a new user, the old line is still the account's, even if somebody has replaced its hash. */
+/**
+ * Returns the htpasswd lines at the last written location if the account has moved to one that has no value yet. After
+ * a rename to a new user, the old line is still the account's, even if somebody has replaced its hash.
+ */
 function leftBehind(before: Secret, next: Secret, account: Account, last: Written): readonly Stray[] {
   const hasMoved =
     last.isHtpasswd && !isSameLocation(last, account) && valuesAt(before.data, account).length === 0

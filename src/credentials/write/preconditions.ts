@@ -12,7 +12,7 @@ export interface CallerPreconditions {
   readonly id?: string
 }
 
-/** Fails with `password_replaced` or `credential_changed`. */
+/** Checks the caller's preconditions. Fails with `password_replaced` or `credential_changed`. */
 export function checkPreconditions(
   secret: StoredSecret | undefined,
   name: string,
@@ -28,7 +28,10 @@ export function checkPreconditions(
   return fail({ reason: 'credential_changed', name, message: describeChange(name, secret), fields })
 }
 
-/** A cleanup takes `password_replaced` for success, so an id that the record cannot account for gets another failure. */
+/**
+ * Checks that the id is that of the newest password. An id that is not in the record fails with `credential_changed`,
+ * because a cleanup treats `password_replaced` as success.
+ */
 function checkId(secret: StoredSecret | undefined, name: string, id: string): Result<undefined> {
   const state = findPasswordId(secret, id)
   if (state === 'newest') return ok(undefined)

@@ -85,7 +85,7 @@ async function settle(
   const storedNothing = options.dryRun || isCertain(failure)
   if (!conflict && storedNothing) return rejected(intent, failure, leftoverDeleted)
 
-  // No signal: the outcome is needed even after a disconnect or a timeout.
+  // This read has no signal, because the outcome is needed even after a disconnect or a timeout.
   const now = await kube.getSecret(intent.namespace, intent.secretName)
   if (options.dryRun) return changed(intent, now)
   if (now.ok && now.value !== undefined && isWhatWeWrote(intent, now.value)) return ok(now.value)
@@ -128,7 +128,10 @@ const isWhatWeWrote = (intent: Intent, now: StoredSecret): boolean =>
   holdsOurValue(intent, now) &&
   (intent.write.kind !== 'update' || now.metadata.uid === intent.write.secret.metadata.uid)
 
-/** A 4xx response, a failed admission webhook, or a request that never left: nothing was stored. */
+/**
+ * Whether the failure proves that nothing was stored: a 4xx response, a failed admission webhook, or a request that was
+ * never sent.
+ */
 const isCertain = (failure: Failure): boolean => {
   if (failure.reason === 'kube_unreachable') return !failure.sent
   if (failure.reason === 'kube_error') return failure.webhook !== undefined
