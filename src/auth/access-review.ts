@@ -4,11 +4,11 @@ import type { Kube, KubeCallOptions, Subject } from '../k8s/kube.ts'
 import type { Caller } from './authenticator.ts'
 
 export interface AuthorizeOptions extends KubeCallOptions {
-  /** kube-apiserver authorized the same access before it forwarded the request. */
+  /** Whether kube-apiserver authorizes the same access before it forwards such a request. */
   readonly isAskedUpstream?: boolean
 }
 
-/** kube-apiserver allows this group everything (`k8s.io/apiserver/pkg/authentication/user`). */
+/** The group to which kube-apiserver allows everything (`k8s.io/apiserver/pkg/authentication/user`). */
 const MASTERS = 'system:masters'
 
 /**
@@ -30,9 +30,9 @@ export const createAuthorize =
   }
 
 /**
- * HTTP trims header values (RFC 9110, section 5.5), so the harmless group " system:masters" arrives from the
- * front proxy as the real one. It therefore counts only if kube-apiserver, which saw the original name, has
- * already allowed the same access.
+ * Returns the subject of the access review for a caller. HTTP trims header values (RFC 9110, section 5.5), so the
+ * harmless group " system:masters" arrives from the front proxy as the real one. It therefore counts only if
+ * kube-apiserver, which saw the original name, has already allowed the same access.
  */
 function toSubject(caller: Caller, isAskedUpstream: boolean): Subject {
   const { username, uid, groups, extra } = caller

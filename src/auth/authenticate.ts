@@ -23,7 +23,10 @@ export const createAuthenticate =
       : unauthenticated('no authenticator recognises the token')
   }
 
-/** The scheme is case-insensitive (RFC 9110, section 11.1). A comma means that headers were joined. */
+/**
+ * Matches an Authorization header with one bearer token. The scheme is case-insensitive (RFC 9110, section 11.1). A
+ * comma means that headers were joined.
+ */
 const BEARER = /^bearer +([!-+\--~]+)$/i
 
 /**

@@ -15,7 +15,7 @@ import { hasCredentials, isClusterHost, isSecure, parseStrictUrl, withoutSlash }
 
 interface PrefixedClaim {
   readonly claim: string
-  /** May be empty. */
+  /** The text to put before the value of the claim. It may be empty. */
   readonly prefix: string
 }
 
@@ -31,13 +31,13 @@ export interface ClaimRules {
 
 /** An issuer whose tokens are verified locally, without a TokenReview. */
 export interface IssuerConfig extends ClaimRules {
-  /** Must equal a token's `iss` exactly. */
+  /** The issuer's URL, which must equal a token's `iss` exactly. */
   readonly url: string
   /** Overrides the well-known URL of the discovery document. */
   readonly discoveryUrl: string | undefined
   /** The URL of the key set. When set, discovery is skipped. */
   readonly keySetUrl: string | undefined
-  /** PEM. Defaults to the CAs that the runtime trusts. */
+  /** The CA to trust, in PEM. Defaults to the CAs that the runtime trusts. */
   readonly certificateAuthority: string | undefined
   readonly audiences: readonly string[]
 }
@@ -95,7 +95,10 @@ function checkType(root: ConfigField): void {
   }
 }
 
-/** Anonymous callers are never served, so reject the setting rather than ignore it. */
+/**
+ * Rejects settings that enable anonymous access. Anonymous callers are never served, and the setting must not be
+ * silently ignored.
+ */
 function checkAnonymous(field: ConfigField): void {
   checkKeys(field, ['enabled', 'conditions'])
   const enabled = enterField(field, 'enabled')
@@ -210,7 +213,10 @@ function rejectDuplicates(entries: readonly ConfigField[], key: 'url' | 'discove
   }
 }
 
-/** A misspelled issuer would silently leave the keys to discovery. */
+/**
+ * Checks that each key set URL is secure and belongs to a configured issuer. A misspelled issuer would silently leave
+ * the keys to discovery.
+ */
 function checkKeySetUrls(
   issuers: readonly IssuerConfig[],
   { keySetUrls = new Map(), allowLoopbackHttp = false }: ParseOptions,

@@ -7,7 +7,7 @@ import type { Subject } from '../k8s/kube.ts'
 export interface Caller extends Subject {
   /** The real user, under Kubernetes impersonation. */
   readonly impersonator?: string
-  /** Set when kube-apiserver authenticated the caller and forwarded the request. */
+  /** Marks a caller whose request kube-apiserver has authenticated and forwarded. */
   readonly vouchedBy?: 'front-proxy'
 }
 
@@ -19,7 +19,7 @@ export interface ClientCertificate {
 /** The credentials that came with a request. */
 export interface Presented {
   readonly token: string | undefined
-  /** Set when the Authorization header is malformed. */
+  /** The failure to report if the Authorization header is malformed. */
   readonly rejection?: Failed
   readonly headers?: HeaderLines
   readonly clientCertificate?: ClientCertificate

@@ -4,7 +4,10 @@ import { type Failed, ok, type Result } from '../core/result.ts'
 import type { ClaimRules } from './authentication-config.ts'
 import { type Caller, isCleanName, unauthenticated, withAuthenticated } from './authenticator.ts'
 
-/** Use these only to choose an issuer or a hint. Undefined if the token is not a JWT. */
+/**
+ * Decodes a token's claims without verifying them. Use them only to choose an issuer or a hint. Undefined if the token
+ * is not a JWT.
+ */
 export function unverifiedClaims(token: string): unknown {
   try {
     return decodeJwt(token)
@@ -38,8 +41,9 @@ export function callerFrom(claims: Json, rules: ClaimRules): Result<Caller> {
 }
 
 /**
- * A ServiceAccount token is revoked by deleting the object that it is bound to (KEP-1205), which a signature
- * check cannot detect. Legacy tokens have `kubernetes.io/serviceaccount/…` claims.
+ * Whether the claims are those of a ServiceAccount token. Such a token is revoked by deleting the object that it is
+ * bound to (KEP-1205), which a signature check cannot detect. Legacy tokens have `kubernetes.io/serviceaccount/…`
+ * claims.
  */
 const isServiceAccountToken = (claims: Json): boolean =>
   Object.keys(claims).some((claim) => claim === 'kubernetes.io' || claim.startsWith('kubernetes.io/'))
@@ -54,7 +58,7 @@ function usernameFrom(claims: Json, { claim, prefix }: ClaimRules['username']): 
   return prefixed(claim, prefix, value)
 }
 
-/** Some issuers send a single group as a string. */
+/** Reads the groups from their claim, and adds the prefix. Some issuers send a single group as a string. */
 function groupsFrom(claims: Json, mapping: ClaimRules['groups']): Result<readonly string[]> {
   if (mapping === undefined) return ok([])
   const { claim, prefix } = mapping
@@ -90,7 +94,10 @@ function rejectUncleanName(claim: string): Failed {
   return unauthenticated(why, `${why}: correct it at the issuer`)
 }
 
-/** Checks the bare value too, because a prefix would hide leading white space. */
+/**
+ * Adds the prefix, and rejects an unclean or `system:` name. The bare value must be clean too, because a prefix would
+ * hide leading white space.
+ */
 function prefixed(claim: string, prefix: string, value: string): Result<string> {
   const name = `${prefix}${value}`
   if (!isCleanName(value) || !isCleanName(name)) return rejectUncleanName(claim)

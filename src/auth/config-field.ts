@@ -6,7 +6,7 @@ import { isObject, own } from '../core/json.ts'
  */
 export interface ConfigField {
   readonly path: string
-  /** Undefined when the field is absent or null, which Kubernetes treats alike. */
+  /** The value of the field. Undefined if it is absent or null, which Kubernetes treats alike. */
   readonly value: unknown
   readonly problems: string[]
 }
@@ -21,7 +21,7 @@ export function required({ path, problems }: ConfigField, detail = ''): void {
   problems.push(`${path}: Required value${detail === '' ? '' : `: ${detail}`}`)
 }
 
-/** `shown` replaces the value where it may be secret or long. */
+/** Reports an invalid value. `shown` replaces the value where it may be secret or long. */
 export function reportInvalid({ path, value, problems }: ConfigField, detail: string, shown = value): void {
   problems.push(`${path === '' ? '' : `${path}: `}Invalid value: ${JSON.stringify(shown)}: ${detail}`)
 }

@@ -5,7 +5,7 @@ import type { Kube } from '../k8s/kube.ts'
 import { type Presented, unauthenticated } from './authenticator.ts'
 import { createTokenReviewAuthenticator } from './token-review.ts'
 
-/** A sender of events and ticks needs one of the keys, or a token of one of these users for this audience. */
+/** Who may send events and ticks. A sender needs one of the keys, or a token of one of these users for this audience. */
 export interface EventSenders {
   readonly keys: readonly string[]
   readonly oidc: { readonly audience: string; readonly usernames: readonly string[] } | undefined
@@ -23,8 +23,8 @@ interface Options extends Pick<Deps, 'log'> {
 }
 
 /**
- * Returns undefined when no senders are configured. Each event of a batch carries its own key, and all of
- * them must be valid.
+ * Returns the function that authenticates a sender, or undefined if no senders are configured. Each event of a batch
+ * carries its own key, and all of them must be valid.
  */
 export function createEventSender(
   { keys, oidc }: EventSenders,

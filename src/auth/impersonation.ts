@@ -6,7 +6,7 @@ import type { KubeCallOptions } from '../k8s/kube.ts'
 import { isDnsLabel, isDnsSubdomain } from '../k8s/names.ts'
 import { type Caller, isAnonymous, isCleanName, withAuthenticated } from './authenticator.ts'
 
-/** Fails with `forbidden` unless access is allowed. */
+/** Runs an access review. Fails with `forbidden` unless access is allowed. */
 type Authorize = (caller: Caller, access: Access, options: KubeCallOptions) => Promise<Result<undefined>>
 
 const SERVICE_ACCOUNT = /^system:serviceaccount:([^:]*):([^:]*)$/
@@ -32,7 +32,10 @@ export async function impersonated(
   return rejection ?? ok(callerAs(wanted.value, caller))
 }
 
-/** Follows the upstream order, so that a denial reports the same value. */
+/**
+ * Lists the permissions that the impersonation requires. They are in the upstream order, so that a denial reports the
+ * same value.
+ */
 function listRequiredAccess({ username, uid, groups, extra }: Identity): readonly Access[] {
   const core = { verb: 'impersonate', group: '', version: 'v1' } as const
   const authentication = { ...core, group: 'authentication.k8s.io' }
@@ -49,13 +52,16 @@ function listRequiredAccess({ username, uid, groups, extra }: Identity): readonl
   ]
 }
 
-/** Undefined unless namespace and name are valid (`k8s.io/apiserver/pkg/authentication/serviceaccount`). */
+/**
+ * Parses the username of a ServiceAccount. Undefined unless its namespace and name are valid
+ * (`k8s.io/apiserver/pkg/authentication/serviceaccount`).
+ */
 function parseServiceAccount(username: string) {
   const [, namespace = '', name = ''] = SERVICE_ACCOUNT.exec(username) ?? []
   return isDnsLabel(namespace) && isDnsSubdomain(name) ? { namespace, name } : undefined
 }
 
-/** Keeps only the real caller's name, for the record. */
+/** Returns the impersonated caller. Of the real caller, it keeps only the username, for the record. */
 function callerAs({ username, uid, groups, extra }: Identity, caller: Caller): Caller {
   // A ServiceAccount gets its default groups when the request names none.
   const account = groups.length === 0 ? parseServiceAccount(username) : undefined
@@ -83,7 +89,7 @@ const UID = 'impersonate-uid'
 const GROUP = 'impersonate-group'
 const EXTRA = 'impersonate-extra-'
 
-/** Each value costs an access review, even for a caller without any permission. */
+/** The maximum number of impersonation headers. Each costs an access review, even for a caller without any permission. */
 const MAX_VALUES = 32
 const MAX_SHOWN_BYTES = 128
 const ASCII = /^[\x20-\x7e]*$/
@@ -148,7 +154,10 @@ function parseImpersonatedExtra({ lines }: HeaderLines): Result<Identity['extra'
   return ok(extra)
 }
 
-/** Upstream keeps a key with a broken escape unchanged. We reject it as ambiguous. */
+/**
+ * Decodes the percent-encoded key of an extra. Undefined if it is empty, unclean or has a broken escape, which upstream
+ * keeps unchanged although it is ambiguous.
+ */
 function decodeKey(encoded: string): string | undefined {
   try {
     const key = decodeURIComponent(encoded)

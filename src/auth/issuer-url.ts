@@ -9,13 +9,13 @@ export const parseStrictUrl = (text: string): URL | undefined =>
 export const isSecure = ({ protocol, hostname }: URL, allowLoopbackHttp: boolean): boolean =>
   protocol === 'https:' || (allowLoopbackHttp && protocol === 'http:' && LOOPBACK.test(hostname))
 
-/** Credentials in a URL would be sent to the server, and `fetch` rejects them. */
+/** Whether the URL has a username or password. They would be sent to the server, and `fetch` rejects them. */
 export const hasCredentials = ({ username, password }: URL): boolean => username !== '' || password !== ''
 
-/** kube-apiserver's in-cluster names, the usual `--service-account-issuer`. */
+/** Whether the host is one of kube-apiserver's in-cluster names, which are the usual `--service-account-issuer`. */
 export const isClusterHost = ({ hostname }: URL): boolean => CLUSTER_HOST.test(hostname)
 
 export const withoutSlash = (issuer: string): string => issuer.replace(/\/$/, '')
 
-/** OpenID Connect Discovery 1.0, section 4.1. */
+/** Returns the URL of an issuer's discovery document (OpenID Connect Discovery 1.0, section 4.1). */
 export const wellKnownUrl = (issuer: string): string => `${withoutSlash(issuer)}${WELL_KNOWN}`

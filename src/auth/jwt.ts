@@ -13,14 +13,14 @@ export interface JwtAuthenticatorOptions extends Pick<Deps, 'now' | 'log' | 'kee
   readonly issuers: readonly IssuerConfig[]
   /** Returns an HTTP client that trusts this CA (PEM), or by default the runtime's CAs. */
   readonly getFor: (certificateAuthority: string | undefined) => Get
-  /** Applies to `exp` and `nbf`. Capped at two minutes. */
+  /** The clock skew to allow for `exp` and `nbf`. Capped at two minutes. */
   readonly clockToleranceSeconds?: number
   readonly timeoutMs?: number
 }
 
 /**
- * Asymmetric only, so that a public key can never sign (RFC 8725, sections 2.1 and 3.1). Unlike
- * kube-apiserver 1.36, we accept EdDSA.
+ * The accepted signature algorithms. All are asymmetric, so that a public key can never sign (RFC 8725, sections 2.1
+ * and 3.1). Unlike kube-apiserver 1.36, we accept EdDSA.
  */
 const ALGORITHMS = [
   ...['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512'],
@@ -111,12 +111,18 @@ async function check(token: string, keys: JWTVerifyGetKey, options: JWTVerifyOpt
   }
 }
 
-/** Without `kid`, a failed signature is the only sign of a rotated key. */
+/**
+ * Whether the error suggests that the issuer has rotated its keys. Without `kid`, a failed signature is the only sign
+ * of a rotated key.
+ */
 const mayNeedNewerKeys = (error: unknown, token: string): boolean =>
   error instanceof errors.JWKSNoMatchingKey ||
   (error instanceof errors.JWSSignatureVerificationFailed && headerField(token, 'kid') === undefined)
 
-/** Any error rejects the token, including the runtime's error for a key that it cannot import. */
+/**
+ * Turns a verification error into a 401. Any error rejects the token, including the runtime's error for a key that it
+ * cannot import.
+ */
 function toRejection(error: unknown, token: string, { audiences }: IssuerConfig): Failed {
   if (!hasAcceptedAlgorithm(token)) return WRONG_ALGORITHM
   if (!(error instanceof errors.JOSEError)) return unauthenticated('its key cannot be used')

@@ -13,7 +13,7 @@ import { hasCredentials, isSecure, parseStrictUrl, wellKnownUrl } from './issuer
 export type Keys = ReturnType<typeof createLocalJWKSet>
 
 export interface KeySet {
-  /** Undefined if the keys are stale or were never fetched. */
+  /** Returns the cached keys, or undefined if they are stale or were never fetched. */
   readonly cached: () => Keys | undefined
   /** Fetches the keys. Fails with `issuer_unavailable` or `caller_gone`. */
   readonly load: (signal?: AbortSignal) => Promise<Result<Keys>>
@@ -26,22 +26,22 @@ export interface KeySet {
 interface KeySetOptions extends Pick<Deps, 'now' | 'log' | 'keepAlive'> {
   readonly issuer: Pick<IssuerConfig, 'url' | 'discoveryUrl' | 'keySetUrl'>
   readonly get: Get
-  /** For the discovery document and the key set together. */
+  /** The timeout for fetching the discovery document and the key set together. */
   readonly timeoutMs: number
 }
 
-/** A key that an issuer withdraws is accepted for this long at most. */
+/** How long keys are cached, and therefore how long a key that the issuer has withdrawn can still be accepted. */
 export const MAX_AGE_MS = 10 * 60 * 1000
-/** From this age on, a token that uses the keys also refreshes them. */
+/** The age from which a token that uses the keys also refreshes them. */
 export const REFRESH_AGE_MS = MAX_AGE_MS / 2
 /** How long to wait before repeating a background refresh that failed. */
 const REFRESH_COOL_DOWN_MS = 30 * 1000
-/** Tokens with unknown keys trigger at most one refresh in this time. */
+/** The minimum age of the keys before a token with an unknown key triggers a refresh. */
 export const UNKNOWN_KEY_COOL_DOWN_MS = 30 * 1000
 /** How long to wait before retrying an issuer that failed. */
 export const FAILURE_COOL_DOWN_MS = 5 * 1000
 
-/** Even a large provider has only dozens of keys, each under 2 KiB. */
+/** The size limit of an issuer's response. Even a large provider has only dozens of keys, each under 2 KiB. */
 const MAX_BYTES = 256 * 1024
 
 /**
@@ -93,7 +93,7 @@ export function createKeySet(options: KeySetOptions): KeySet {
   }
 }
 
-/** `why` never quotes the response. */
+/** A fetched value, or why the fetch failed. `why` never quotes the response. */
 type Fetched<T> = { readonly value: T } | { readonly why: string }
 
 async function fetchKeys(options: KeySetOptions): Promise<Fetched<Keys>> {
@@ -109,7 +109,10 @@ async function fetchKeys(options: KeySetOptions): Promise<Fetched<Keys>> {
   return { value: createLocalJWKSet({ keys }) }
 }
 
-/** The document must name exactly this issuer (OpenID Connect Discovery 1.0, section 4.3). */
+/**
+ * Reads the URL of the key set from the discovery document. The document must name exactly this issuer (OpenID Connect
+ * Discovery 1.0, section 4.3).
+ */
 async function discover({ issuer, get }: KeySetOptions, signal: AbortSignal): Promise<Fetched<string>> {
   const answer = await getJson(get, issuer.discoveryUrl ?? wellKnownUrl(issuer.url), signal)
   if ('why' in answer) return answer
@@ -140,7 +143,7 @@ const NO_REDIRECTS =
 const UNTRUSTED =
   "the issuer's certificate is not trusted: check its CA, hostname and expiry date. For a private CA, see docs/reference/configuration.md#private-cas"
 
-/** Never quotes the error's message. */
+/** Describes why a request failed, without quoting the error's message. */
 function describeError(error: unknown): string {
   const code = codeOf(error)
   if (isCertificateError(error)) return code ? `${UNTRUSTED} (${code})` : UNTRUSTED

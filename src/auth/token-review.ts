@@ -16,12 +16,12 @@ import { unverifiedClaims } from './claims.ts'
 
 export interface TokenReviewAuthenticatorOptions extends Pick<Deps, 'log'> {
   readonly kube: Pick<Kube, 'reviewToken'>
-  /** A token must have one of these audiences. */
+  /** The accepted audiences. A token must have at least one of them. */
   readonly audiences: readonly string[]
 }
 
 const MAX_ERROR_BYTES = 512
-/** Shorter parts of a token reveal nothing, and would match ordinary text. */
+/** The minimum length of a token part that is redacted. Shorter parts reveal nothing, and would match ordinary text. */
 const MIN_PART_LENGTH = 8
 
 /**
@@ -43,7 +43,10 @@ export function createTokenReviewAuthenticator(options: TokenReviewAuthenticator
   }
 }
 
-/** Checks the audiences too: an API server that ignores them accepts tokens meant for other services. */
+/**
+ * Returns the caller that a TokenReview reports. It checks the audiences too, because an API server that ignores them
+ * accepts tokens meant for other services.
+ */
 function readReviewedCaller(
   status: TokenReviewStatus,
   token: string,
@@ -67,13 +70,19 @@ function readReviewedCaller(
   return ok({ username, uid: uid || undefined, groups: withAuthenticated(groups), extra })
 }
 
-/** `aud` is a string or a list of strings (RFC 7519, section 4.1.3). An opaque token may have any audience. */
+/**
+ * Whether the token is a JWT without any of the wanted audiences. `aud` is a string or a list of strings (RFC 7519,
+ * section 4.1.3). An opaque token may have any audience.
+ */
 function lacksAudience(token: string, wanted: readonly string[]): boolean {
   const claims = unverifiedClaims(token)
   return claims !== undefined && !wanted.some((audience) => [own(claims, 'aud')].flat().includes(audience))
 }
 
-/** Not every caller can get such a token. For example, a Cozystack tenant may not create one. */
+/**
+ * Explains how to get a token with the right audience. Not every caller can get such a token. For example, a Cozystack
+ * tenant may not create one.
+ */
 const audienceHint = (token: string, wanted: readonly string[]): string =>
   textAt(unverifiedClaims(token), 'sub')?.startsWith('system:serviceaccount:')
     ? `${askForAudience(wanted)}: kubectl create token NAME --audience ${wanted[0]}; if that is forbidden, an administrator must allow you to create tokens for a ServiceAccount that may mint`

@@ -18,7 +18,7 @@ export function readAnchors(read: VariableReader): AnchorSettings | undefined {
 /** An application kind, which must also be a valid label value. */
 const KIND = /^[A-Z][A-Za-z0-9]{0,62}$/
 
-/** Accepts `default`, or a JSON table that replaces the default one. */
+/** Reads the naming rules for CA Secrets: `default`, or a JSON table that replaces the default one. */
 function readNames(read: VariableReader): AnchorNames {
   const text = read.text(NAMES)
   if (!text) return new Map()
@@ -39,7 +39,7 @@ function readNames(read: VariableReader): AnchorNames {
   return new Map()
 }
 
-/** Rejects unknown fields to catch typos. */
+/** Parses one naming rule. Undefined if it is invalid or has an unknown field, which catches typos. */
 function ruleOf(value: unknown): NameRule | undefined {
   if (!isObject(value) || Object.keys(value).some((field) => field !== 'source' && field !== 'key'))
     return undefined

@@ -36,7 +36,7 @@ export async function readIssuers(read: VariableReader, host: Host): Promise<rea
   return []
 }
 
-/** `issuer=address` pairs that override where an issuer's keys are fetched. */
+/** Reads the `issuer=address` pairs that override where an issuer's keys are fetched. */
 function readKeySetUrls(read: VariableReader, name: string): ReadonlyMap<string, string> {
   const urls = new Map<string, string>()
   for (const pair of read.words(name)) {
@@ -60,12 +60,15 @@ export function readEventSenders(read: VariableReader): EventSenders {
   return { keys, oidc: audience ? { audience, usernames } : undefined }
 }
 
-/** The old key and the new one, during a rotation. */
+/** The maximum number of keys: the old one and the new one during a rotation. */
 const MAX_KEYS = 2
-/** Characters that need no encoding in a bearer token (RFC 6750, section 2.1) or in an event attribute. */
+/**
+ * Matches a key of at least 16 characters that need no encoding in a bearer token (RFC 6750, section 2.1) or in an
+ * event attribute.
+ */
 const KEY = /^[A-Za-z0-9._~+/=-]{16,}$/
 
-/** Never quotes a key in its message. */
+/** Reads up to two keys from a variable. Its error message never quotes a key. */
 export function readKeys(read: VariableReader, name: string): readonly string[] {
   const keys = read.words(name)
   if (keys.length <= MAX_KEYS && keys.every((key) => KEY.test(key))) return keys

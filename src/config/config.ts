@@ -41,13 +41,13 @@ export interface Config {
   readonly kubeUrl: string
   readonly kubeCaFile: string
   readonly kubeTokenFile: string
-  /** The serving certificate. Undefined: plain HTTP. */
+  /** The serving certificate, or undefined for plain HTTP. */
   readonly tls: TlsConfig | undefined
   /** Whether to trust identity headers from kube-apiserver's front proxy. */
   readonly frontProxy: boolean
   readonly frontProxyPins: FrontProxyPins
   readonly requestHeaderMaxAgeMs: number
-  /** Undefined if metrics are off. */
+  /** The port that serves metrics, or undefined if they are off. */
   readonly metricsPort: number | undefined
   readonly admission: AdmissionConfig | undefined
   /** The bearer tokens for the admission webhooks on the main port. Empty if they are not served there. */
@@ -62,7 +62,10 @@ export interface Config {
 }
 
 const ADMISSION_TOKENS = 'MINTONCE_ADMISSION_TOKENS'
-/** Only the commands that call a mint service use these, but a shell may have exported them for all. */
+/**
+ * The variables of the commands that call a mint service. They are tolerated here, because a shell may have exported
+ * them.
+ */
 const CALLER_VARIABLES = [
   'MINTONCE_SERVER',
   'MINTONCE_TOKEN_FILE',
@@ -71,9 +74,9 @@ const CALLER_VARIABLES = [
 ]
 
 const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount'
-/** Checks only the syntax. Listening fails later if the machine lacks the address. */
+/** Matches a listen address, by its syntax only. Listening fails later if the machine lacks the address. */
 const LISTEN_ADDRESS = /^(localhost|[\d.]+|[\da-fA-F:.]*:[\da-fA-F:.%a-z]*)$/
-/** The token is sent to this URL, so plain HTTP is allowed only on loopback. */
+/** Matches the URL of the API server. The token is sent to this URL, so plain HTTP is allowed only on loopback. */
 const KUBE_URL = /^(https:\/\/[^/?#@\s]+|http:\/\/(127(\.\d+){3}|localhost|\[::1\])(:\d+)?)$/
 const DNS_SUBDOMAIN = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)+$/
 
@@ -165,15 +168,18 @@ export function readWebhookHosts(read: VariableReader): WebhookHosts {
 }
 
 /**
- * The kubelet sets variables for each Service in a pod's namespace, and our Services' names start with "mintonce". One of
- * them, `MINTONCE_ADMISSION_PORT=tcp://…`, even has the name of a setting.
+ * Whether the kubelet set this variable for a Service in the pod's namespace. The names of our Services start with
+ * "mintonce", and one such variable, `MINTONCE_ADMISSION_PORT=tcp://…`, even has the name of a setting.
  */
 const isServiceLink = (name: string, value = ''): boolean =>
   /^MINTONCE_\w+_(SERVICE_(HOST|PORT)|PORT_\d+)(_|$)/.test(name) ||
   /^MINTONCE_(SERVICE|PORT)(_|$)/.test(name) ||
   (/^MINTONCE_\w+_PORT$/.test(name) && /^tcp:\/\//.test(value))
 
-/** The variables that the kubelet sets; an IPv6 address needs brackets in a URL (RFC 3986, section 3.2.2). */
+/**
+ * Builds the URL of the API server from the variables that the kubelet sets. An IPv6 address needs brackets in a URL
+ * (RFC 3986, section 3.2.2).
+ */
 function inClusterUrl({ KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port }: Variables): string {
   if (host === undefined) return 'https://kubernetes.default.svc'
   return `https://${host.includes(':') ? `[${host}]` : host}:${port ?? '443'}`

@@ -3,7 +3,7 @@ import type { VariableReader } from './reader.ts'
 export interface TlsConfig {
   readonly certFile: string
   readonly keyFile: string
-  /** If set, the process writes both files itself. */
+  /** The settings for a self-signed certificate. If they are set, the process writes both files itself. */
   readonly selfSigned?: SelfSignedConfig | undefined
 }
 
@@ -26,7 +26,7 @@ export interface FrontProxyPins {
 /** The listener for admission webhooks. */
 export interface AdmissionConfig {
   readonly port: number
-  /** A PEM file. If set, callers must present a client certificate signed by this CA. */
+  /** The PEM file of the client CA. If set, callers must present a client certificate signed by this CA. */
   readonly clientCaFile: string | undefined
 }
 
@@ -40,7 +40,7 @@ const LIFETIME = 'MINTONCE_TLS_LIFETIME_SECONDS'
 const ADMISSION_PORT = 'MINTONCE_ADMISSION_PORT'
 const CLIENT_CA_FILE = 'MINTONCE_ADMISSION_CLIENT_CA_FILE'
 
-/** The first variable of each pair requires the second. */
+/** Pairs of variables, of which the first requires the second. */
 const REQUIRES = [
   [CERT_FILE, KEY_FILE],
   [KEY_FILE, CERT_FILE],
@@ -52,7 +52,7 @@ const REQUIRES = [
 const NAME = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/
 const DAY_SECONDS = 86_400
 
-/** Returns undefined for plain HTTP. */
+/** Reads the settings of the serving certificate. Returns undefined for plain HTTP. */
 export function readTls(read: VariableReader): TlsConfig | undefined {
   for (const [name, required] of REQUIRES) {
     if (read.text(name) && !read.text(required)) read.reject(required, `must be set beside ${name}`)
@@ -83,7 +83,7 @@ export function readFrontProxyPins(read: VariableReader): FrontProxyPins {
   return { fingerprints, names: read.list(FRONT_PROXY_NAMES) }
 }
 
-/** Returns undefined if webhooks are off. */
+/** Reads the settings of the admission listener. Returns undefined if no admission port is set. */
 export function readAdmission(read: VariableReader): AdmissionConfig | undefined {
   const [port, clientCaFile] = [read.port(ADMISSION_PORT), read.text(CLIENT_CA_FILE)]
   if (port === undefined) {
