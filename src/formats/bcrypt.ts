@@ -4,12 +4,18 @@ import { passwordBytes } from './crypt64.ts'
 import type { Format } from './format.ts'
 
 const SALT_BYTES = 16
-/** About 100 ms of CPU, which engines spend on every authentication. A higher cost adds nothing to 190 random bits. */
+/**
+ * The cost factor. It takes about 100 ms of CPU, which engines spend on every authentication. A higher cost adds
+ * nothing to 190 random bits.
+ */
 const COST = 10
-/** bcrypt ignores everything after this length. */
+/** The maximum length of a password, because bcrypt ignores everything after it. */
 const MAX_BYTES = 72
 
-/** A hash blocks the event loop, which the whole process shares. Accounts take turns, so a busy one cannot delay the others. */
+/**
+ * Runs one hash at a time, because each blocks the event loop of the whole process. Usernames take turns, so that a
+ * busy account cannot starve the others.
+ */
 const turns = createTurns({ limit: 1, leaseMs: 5000, now: () => performance.now() })
 
 /**

@@ -3,7 +3,7 @@ import { passwordBytes, saltBytes, saltText } from './crypt64.ts'
 import type { Format } from './format.ts'
 
 const SALT_BYTES = 20
-/** The salt follows `0x` and the hex of `$A$005$`. */
+/** The position of the salt in the stored value, after `0x` and the hex of `$A$005$`. */
 const SALT_OFFSET = 16
 const ROUNDS = 5000
 
@@ -29,7 +29,7 @@ export const cachingSha2Password: Format = {
   },
 }
 
-/** Accepts any 20 bytes of salt, because MySQL's own salts are binary. */
+/** Computes the verifier as a hex literal. It accepts any 20 bytes of salt, because MySQL's own salts are binary. */
 export async function literalOf(password: Uint8Array, salt: Uint8Array, rounds = ROUNDS): Promise<string> {
   const { shaCrypt } = await import('./sha-crypt.ts')
   const digest = shaCrypt('sha256', password, salt, rounds)

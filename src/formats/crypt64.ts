@@ -1,6 +1,6 @@
 import { utf8 } from '../core/text.ts'
 
-/** The encoding of crypt(3) differs from base64 in both alphabet and bit order. */
+/** The alphabet of crypt(3), whose encoding differs from base64 in both alphabet and bit order. */
 
 const ALPHABET = './0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz'
 
@@ -21,7 +21,7 @@ export function encodeGroups(digest: Uint8Array, groups: readonly Group[]): stri
     .join('')
 }
 
-/** A character for each random byte: 64 divides 256, so all are equally likely. */
+/** Encodes a salt with one character for each random byte. 64 divides 256, so all are equally likely. */
 export const saltText = (random: Uint8Array): string =>
   Array.from(random, (byte) => ALPHABET[byte & 63]).join('')
 

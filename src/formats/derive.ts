@@ -3,17 +3,23 @@ import { toBase64, utf8 } from '../core/text.ts'
 import type { DeriveDeps, FormatInput, NamedFormat } from './format.ts'
 
 const MAX_STORED_BYTES = 8 * 1024
-/** Flux parses a `targetPath` value like `helm --set`, where commas, braces and backslashes are special. */
+/**
+ * Matches text that is safe in Helm values. Flux parses a `targetPath` value like `helm --set`, where commas, braces
+ * and backslashes are special.
+ */
 const SAFE_IN_VALUES = /^[A-Za-z0-9+/=.$:*_-]+$/
 /** Values that Helm converts to a boolean, null or number (`typedVal` in `pkg/strvals/parser.go`). */
 const READ_AS_ANOTHER_TYPE = /^(true|false|null|[+-]?\d+)$/i
 
 interface DeriveOptions {
-  /** Set when the value reaches the chart as a Helm value. Required, so that no caller forgets it. */
+  /**
+   * The path in the Helm values, if the value reaches the chart that way. The field is required, so that no caller
+   * forgets it.
+   */
   readonly valuesPath: string | undefined
   /**
-   * The password was not minted, and may be short enough to appear in the value by chance. Skips that check,
-   * so use it only with built-in formats.
+   * Whether the password was chosen rather than minted. It may then be short enough to appear in the value by chance,
+   * so the check for a leaked password is skipped. Use it only with built-in formats.
    */
   readonly isChosen?: boolean
 }
@@ -38,7 +44,7 @@ export async function deriveStored(
   return format.reject?.(problem) ?? rejection
 }
 
-/** Hashes nothing for a caller who has disconnected or timed out. */
+/** Derives the value, or fails with `caller_gone` if the caller has disconnected or timed out before the hash begins. */
 async function deriveUnlessGone(
   format: NamedFormat,
   input: FormatInput,

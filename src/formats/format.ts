@@ -16,7 +16,7 @@ export interface Format {
   readonly storesPlaintext: boolean
   /** Matches a well-formed value. Some engines treat anything else as a plaintext password. */
   readonly canonical: RegExp
-  /** The values contain a character that Helm would alter, so the format cannot be used with `valuesPath`. */
+  /** True if the values contain a character that Helm would alter. The format then cannot be used with `valuesPath`. */
   readonly neverInValues?: true
   /** Matches passwords that the engine mistakes for a verifier and stores without hashing. */
   readonly takenForStored?: RegExp
@@ -30,12 +30,12 @@ type Salt = Uint8Array<ArrayBuffer>
 /** The `readSalt` of a format that uses no random bytes. */
 export const noSalt = (): Salt => new Uint8Array(0)
 
-/** `signal` fires when the caller stops waiting. */
+/** What a format needs to derive a value. `signal` fires when the caller stops waiting. */
 export type DeriveDeps = Pick<Deps, 'randomBytes'> & { readonly signal?: AbortSignal }
 
 /** The format that a definition names: a built-in one, or a webhook, which can fail. */
 export interface NamedFormat extends Omit<Format, 'derive' | 'readSalt'> {
-  /** Absent for a webhook, which chooses its own salt. */
+  /** Recovers the salt, as in `Format`. Absent for a webhook, which chooses its own salt. */
   readonly readSalt?: Format['readSalt']
   readonly derive: (input: FormatInput, deps: DeriveDeps) => Promise<string | Failed>
   /** Builds the failure for a webhook's unusable value. `why` never quotes the value. */

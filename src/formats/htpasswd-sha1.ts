@@ -2,7 +2,10 @@ import { sha1 } from '#digests'
 import { toBase64, utf8 } from '../core/text.ts'
 import { type Format, noSalt } from './format.ts'
 
-/** `htpasswd -s`, the only hash that Envoy takes. Unsalted, so it is safe only for high-entropy passwords. */
+/**
+ * The SHA-1 format of `htpasswd -s`, the only hash that Envoy takes. Unsalted, so it is safe only for high-entropy
+ * passwords.
+ */
 export const htpasswdSha1: Format = {
   name: 'htpasswd-sha1',
   storesPlaintext: false,

@@ -31,7 +31,10 @@ export function md5Crypt(magic: string, password: Uint8Array, salt: Uint8Array, 
 
 const EMPTY = new Uint8Array(0)
 
-/** For each bit of the length, lowest first: a NUL for a one, the password's first byte for a zero. */
+/**
+ * Returns one byte for each bit of the password's length, lowest first: a NUL for a one, the password's first byte for
+ * a zero.
+ */
 function byBits(password: Uint8Array): Uint8Array {
   const bytes: number[] = []
   for (let length = password.length; length > 0; length >>= 1) bytes.push(length & 1 ? 0 : (password[0] ?? 0))

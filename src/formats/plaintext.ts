@@ -1,6 +1,9 @@
 import { type Format, noSalt } from './format.ts'
 
-/** For engines that accept no hash, such as Redis behind its operator. The platform can read the password. */
+/**
+ * Stores the password itself, for engines that accept no hash, such as Redis behind its operator. The platform can read
+ * the password.
+ */
 export const plaintext: Format = {
   name: 'plaintext',
   storesPlaintext: true,

@@ -49,7 +49,7 @@ export function saslprep(text: string): string | undefined {
 
 const codePointOf = (character: string): number => character.codePointAt(0) ?? 0
 
-/** RFC 3454, section 6. */
+/** Whether the text meets the rules for bidirectional characters (RFC 3454, section 6). */
 function isBidiSound(codePoints: readonly number[]): boolean {
   if (!codePoints.some(isRandAl)) return true
   const [first = 0] = codePoints

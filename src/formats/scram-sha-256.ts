@@ -27,7 +27,7 @@ export const scramSha256: Format = {
   readSalt: (stored) => fromBase64(stored.split(/[:$]/)[2] ?? ''),
 }
 
-/** Accepts any salt and iteration count, because a server chooses its own. */
+/** Computes a SCRAM verifier. It accepts any salt and iteration count, because a server chooses its own. */
 export async function scramVerifier(
   password: string,
   salt: Uint8Array<ArrayBuffer>,
@@ -39,7 +39,7 @@ export async function scramVerifier(
   return `SCRAM-SHA-256$${iterations}:${toBase64(salt)}$${toBase64(storedKey)}:${toBase64(serverKey)}`
 }
 
-/** Minted passwords are ASCII, so they never load SASLprep. */
+/** Returns the bytes to hash, after SASLprep. Minted passwords are ASCII, so they never load that module. */
 async function preparedBytes(password: string): Promise<Uint8Array<ArrayBuffer>> {
   const bytes = passwordBytes(password, 'scram-sha-256')
   if (bytes.length === 0) throw new TypeError('scram-sha-256 does not accept an empty password')

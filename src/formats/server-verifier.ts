@@ -9,11 +9,14 @@ import type { FormatInput } from './format.ts'
 import { nativeVerifier } from './mysql-native.ts'
 import { scramVerifier } from './scram-sha-256.ts'
 
-/** A user can choose its own verifier. These limits keep one check to about a second. */
+/**
+ * The highest costs that are checked. A user can choose its own verifier, and these limits keep one check to about a
+ * second.
+ */
 export const MAX_SCRAM_ITERATIONS = 2_000_000
 export const MAX_SHA2_ROUNDS = 250_000
 
-/** Undefined if the verifier is of another kind. */
+/** Checks a password against one kind of verifier. Undefined if the verifier is of another kind or above the limits. */
 type Check = (verifier: string, credentials: FormatInput) => Promise<boolean | undefined>
 
 const SCRAM = /^SCRAM-SHA-256\$([1-9]\d*):([A-Za-z0-9+/=]+)\$[A-Za-z0-9+/]{43}=:[A-Za-z0-9+/]{43}=$/
@@ -34,9 +37,12 @@ const checkMd5: Check = async (verifier, { username, password }) =>
 const checkNative: Check = async (verifier, { password }) =>
   /^\*[0-9A-F]{40}$/i.test(verifier) ? nativeVerifier(password) === verifier.toUpperCase() : undefined
 
-/** `$A$`, the rounds in thousands, `$`, the salt and the digest. */
+/** Matches a `caching_sha2_password` verifier: `$A$`, the rounds in thousands, `$`, the salt and the digest. */
 const CACHING_SHA2 = /^\$A\$([0-9A-F]{3})\$(.{20})[./0-9A-Za-z]{43}$/s
-/** MySQL rejects longer passwords, and the time of SHA-crypt grows with the square of the length. */
+/**
+ * The longest password that is hashed. MySQL rejects longer passwords, and the time of SHA-crypt grows with the square
+ * of the length.
+ */
 const MAX_SHA2_PASSWORD_BYTES = 256
 
 const checkCachingSha2: Check = async (verifier, { password }) => {
@@ -53,9 +59,9 @@ const checkCachingSha2: Check = async (verifier, { password }) => {
 }
 
 /**
- * Supports PostgreSQL's SCRAM and md5, `mysql_native_password`, and `caching_sha2_password` as a `0x…` literal of
- * `authentication_string`. Undefined means unknown: the verifier is of another kind, malformed, or above the limits.
- * Not constant-time: do not use it for authentication.
+ * Whether the password matches the verifier. Supports PostgreSQL's SCRAM and md5, `mysql_native_password`, and
+ * `caching_sha2_password` as a `0x…` literal of `authentication_string`. Undefined means unknown: the verifier is of
+ * another kind, malformed, or above the limits. Not constant-time: do not use it for authentication.
  */
 export async function matchesServerVerifier(
   verifier: string,

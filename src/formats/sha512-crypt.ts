@@ -3,7 +3,7 @@ import { passwordBytes, readCryptSalt, saltText } from './crypt64.ts'
 import type { Format } from './format.ts'
 
 const SALT_CHARACTERS = 16
-/** `ROUNDS_DEFAULT` in SHA-crypt.txt, so the value need not state it. */
+/** The default number of rounds (`ROUNDS_DEFAULT` in SHA-crypt.txt), which the value need not state. */
 const ROUNDS = 5000
 
 /** SHA-512 crypt: `$6$<salt>$<digest>`. For servers that check passwords with crypt(3), such as nginx. */

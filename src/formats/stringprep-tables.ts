@@ -3,13 +3,16 @@
  * 36: the distance from the end of the previous range, and the number of further code points.
  */
 
-/** C.1.2. */
+/** Table C.1.2: the spaces outside ASCII. */
 export const NON_ASCII_SPACES = '4g 4bk 1vk-b 10 1c 335'
 
-/** B.1. */
+/** Table B.1: the characters that are removed. */
 export const MAPPED_TO_NOTHING = '4t iq 43b 5-2 1ku-2 2b 17s0-f 6o'
 
-/** C.1.2, C.2.1, C.2.2, C.3 to C.9 (RFC 4013, section 2.3), and A.1: not assigned in Unicode 3.2. */
+/**
+ * The prohibited characters: tables C.1.2, C.2.1, C.2.2 and C.3 to C.9 (RFC 4013, section 2.3), and A.1, which has
+ * those not assigned in Unicode 3.2.
+ */
 export const PROHIBITED = [
   '0-v 2o-x ap j-r 2n-1 1s-g 1t-1 f-f h-3 3-3 2-2 2-4 8 2 l 19 14-8 3s 20 13-1 3-5 h-w 13-1 8 14 3-5 i',
   'o b-a s-4 6-m 2-d 2-2 2 r-4 n-9 3i h-1 g f-1 u-2 s-1g 1f-9a 4 1i-1 j-1 6-2 q-f 4 9-1 3-1 n 8 2-2 5-1',
@@ -27,13 +30,13 @@ export const PROHIBITED = [
   '2-1 3-1 5 d 2 5 3 1u 5-1 9 8 t 5 6 2-2 8 9f-3 83-3 1f-7wf wyg-g14 f3-jp41',
 ].join(' ')
 
-/** D.1: written from right to left. */
+/** Table D.1: the characters that are written from right to left. */
 export const RAND_AL = [
   '14u 2 3 d-q 6-4 13 4 2-p 6-a z-2 2-2s 8 8-1 k-4 2-d 3 2-q 2c-11 c 4ta 179q 2-9 2-c 2-4 2 2-1 2-1',
   '2-2z y-a2 j-1r 3-1h 15-c 38-4 2-3q',
 ].join(' ')
 
-/** D.2. */
+/** Table D.2: the characters that are written from left to right. */
 export const LEFT_TO_RIGHT = [
   '1t-p 7-p 1c b 5 6-m 2-u 2-88 2-h t-2l 3-8 3-6 f-1 f-4 a 3w c 2-2 2 2-j 2-17 2-11 b-3m 8-1w 2-11 3-1',
   '7-f y-11 3-6 2-12 2 oq 2-1g 4-3 9-3 4 8-9 3-c i-1 2-7 3-1 3-l 2-6 2 4-3 5-2 7-1 3-1 b 5-1 2-2 5-b',
