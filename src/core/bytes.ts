@@ -1,5 +1,5 @@
 export interface Collector {
-  /** Returns false, and drops the chunk, if it would exceed the limit. */
+  /** Appends a chunk. Returns false, and drops the chunk, if it would exceed the limit. */
   readonly take: (chunk: Uint8Array<ArrayBuffer>) => boolean
   readonly bytes: () => Uint8Array<ArrayBuffer>
 }

@@ -5,13 +5,13 @@
 import { certificatesAmong, toPem } from './pem.ts'
 import { fromBase64 } from './text.ts'
 
-/** As libpq names them. */
+/** The supported TLS modes, with the names that libpq uses. */
 export const TLS_MODES = ['verify-full', 'verify-ca', 'require', 'disable'] as const
 export type TlsMode = (typeof TLS_MODES)[number]
 
 export interface ClientTls {
   readonly mode: TlsMode
-  /** Certificates in PEM. Without them, a client trusts its usual CAs. */
+  /** The CA certificates to trust, in PEM. Without them, a client trusts its usual CAs. */
   readonly ca?: string
 }
 
@@ -24,8 +24,9 @@ export const isTlsMode = (text: string | undefined): text is TlsMode =>
 export const checksCertificate = (mode: string): boolean => mode === 'verify-full' || mode === 'verify-ca'
 
 /**
- * Undefined if neither is given. A mistake must not weaken a connection, so an unknown mode counts as verify-full.
- * So does verify-ca without a CA: public CAs sign for anybody, and only the name tells our server from another.
+ * Builds the TLS settings from a mode and a CA, or returns undefined if neither is given. A mistake must not weaken a
+ * connection, so an unknown mode counts as verify-full. So does verify-ca without a CA: public CAs sign for anybody,
+ * and only the name tells our server from another.
  */
 export function toClientTls({ mode, ca }: { mode?: string | undefined; ca?: string | undefined } = {}) {
   if (mode === undefined && ca === undefined) return undefined
@@ -41,7 +42,10 @@ export interface PublicCa {
   readonly problem?: string
 }
 
-/** Each account's Secret and Credential has a copy. This is room for about ten certificates. */
+/**
+ * The size limit of a CA bundle, which has room for about ten certificates. Each account's Secret and Credential has a
+ * copy.
+ */
 const MAX_CA_KIB = 16
 
 /** Re-encodes the certificates in `text`, so that nothing else is published, such as a private key. */
@@ -55,7 +59,7 @@ export function toPublicCa(text: string): PublicCa {
 }
 
 const SEQUENCE = 0x30
-/** In DER, the first byte of a length says how many bytes follow. */
+/** Maps the first byte of a long-form DER length to the number of bytes that follow it. */
 const LENGTH_BYTES = new Map([
   [0x81, 1],
   [0x82, 2],

@@ -3,9 +3,9 @@ import type { LogEvent } from './log-events.ts'
 
 /** The clock, randomness and output. Entry points pass real ones, and tests pass their own. */
 export interface Deps {
-  /** Milliseconds since the epoch. */
+  /** Returns the current time in milliseconds since the epoch. */
   readonly now: () => number
-  /** From a cryptographic generator. */
+  /** Returns bytes from a cryptographic random generator. */
   readonly randomBytes: (length: number) => Uint8Array<ArrayBuffer>
   readonly log: Log
   readonly metrics: Metrics
@@ -27,30 +27,33 @@ export type Later = (work: () => Promise<unknown>) => void
 export const startNow: Later = (work) => void work().catch(() => undefined)
 
 /**
- * Implemented in `node/metrics.ts`. Every label has few values: none is chosen by a caller, or names a user, namespace,
- * release or account.
+ * Records the metrics of the mint service. Implemented in `node/metrics.ts`. Every label has few values: none is chosen
+ * by a caller, or names a user, namespace, release or account.
  */
 export interface Metrics {
-  /** A request was answered. */
+  /** Records a request that was answered. */
   readonly request: (labels: RequestLabels, seconds: number) => void
-  /** A Kubernetes API call completed, was rejected or was abandoned. */
+  /** Records a Kubernetes API call that completed, was rejected or was abandoned. */
   readonly kubeCall: (labels: KubeCallLabels, seconds: number) => void
-  /** An engine has applied a password that a caller was waiting for. */
+  /** Records that an engine has applied a password that a caller was waiting for. */
   readonly applied: (labels: { readonly engine: string }, seconds: number) => void
-  /** Called twice by a scan: with the overdue passwords that it found, and with those that it left. `at` is the API server's time. */
+  /**
+   * Records the state of an expiry scan, which calls it twice: with the overdue passwords that it found, and with those
+   * that it left. `at` is the API server's time.
+   */
   readonly scanned: (result: {
     readonly overdue: number
     readonly isComplete: boolean
     readonly at: number
   }) => void
-  /** Every scrape will call `count`. */
+  /** Registers the gauge of open waits or watches. Every scrape calls `count`. */
   readonly trackOpen: (what: 'waits' | 'watches', count: () => number) => void
-  /** Every scrape will call `read`, which must not reject. */
+  /** Registers the gauges of a certificate's validity. Every scrape calls `read`, which must not reject. */
   readonly trackCertificate: (certificate: 'serving' | 'ca', read: () => Promise<Validity>) => void
 }
 
 interface Validity {
-  /** Milliseconds since the epoch. */
+  /** When the certificate expires, in milliseconds since the epoch. */
   readonly endsAt: number
   readonly lifetimeMs: number
 }
@@ -79,12 +82,12 @@ export interface RequestLabels {
 }
 
 interface KubeCallLabels {
-  /** For example, `get Secret`. */
+  /** The verb and the kind of the call, such as `get Secret`. */
   readonly call: string
   readonly outcome: 'ok' | KubeFailure['reason']
 }
 
-/** For runtimes that are not scraped. */
+/** Discards all metrics, for runtimes that are not scraped. */
 export const noMetrics: Metrics = {
   request: () => undefined,
   kubeCall: () => undefined,
@@ -94,5 +97,7 @@ export const noMetrics: Metrics = {
   trackCertificate: () => undefined,
 }
 
-/** Never negative, even if the clock was set back. */
+/**
+ * Returns the seconds between two times in milliseconds. The result is never negative, even if the clock was set back.
+ */
 export const secondsBetween = (from: number, to: number): number => Math.max(0, to - from) / 1000

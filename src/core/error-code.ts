@@ -1,4 +1,4 @@
-/** These errors occur before a connection is established, or while credentials are being loaded. */
+/** The codes of errors that occur before a connection is established, or while credentials are being loaded. */
 const NEVER_SENT = new Set([
   'ECONNREFUSED',
   'ENOTFOUND',
@@ -55,7 +55,7 @@ export function wasNeverSent(error: unknown): boolean {
   return code !== undefined && (NEVER_SENT.has(code) || isUntrusted(code)) && !wasConnected(error)
 }
 
-/** A host can also become unreachable while a connection is in use. */
+/** Whether the error occurred on an established connection. A host can also become unreachable while one is in use. */
 const wasConnected = (error: unknown): boolean =>
   error instanceof Error &&
   (['read', 'write'].includes(Reflect.get(error, 'syscall')) || wasConnected(error.cause))

@@ -1,6 +1,9 @@
 /** One reason inside a `Status`: `metav1.StatusCause`. */
 export interface Cause {
-  /** `FieldValueInvalid`, `FieldValueRequired`, … as in `k8s.io/apimachinery/pkg/apis/meta/v1`. */
+  /**
+   * The type of the cause, such as `FieldValueInvalid` or `FieldValueRequired`
+   * (`k8s.io/apimachinery/pkg/apis/meta/v1`).
+   */
   readonly reason: string
   readonly message: string
   readonly field?: string
@@ -10,7 +13,7 @@ export interface Cause {
 export interface Access {
   readonly verb: string
   readonly group: string
-  /** Defaults to the version of this API. */
+  /** The API version of the resource. Defaults to the version of this API. */
   readonly version?: string
   readonly resource: string
   readonly subresource?: string
@@ -34,11 +37,11 @@ export type KubeFailure =
       readonly reason: 'kube_forbidden'
       readonly call: string
       readonly closedNamespace?: string
-      /** The same read was allowed until a moment ago. */
+      /** True if the same read was allowed until a moment ago, which suggests that the API server is restarting. */
       readonly mayBeRestart?: true
-      /** The call would have created the Secret of a person in a team. */
+      /** True if the call would have created the Secret of a person in a team. */
       readonly isForPerson?: true
-      /** The call would have shown whether the account belongs to an application of this kind. */
+      /** The kind of application that the account may belong to. The call would have shown whether it does. */
       readonly possibleKind?: string
     }
   | { readonly reason: 'kube_quota_exceeded'; readonly quota: string }
@@ -46,7 +49,7 @@ export type KubeFailure =
   | { readonly reason: 'kube_immutable' }
   /** 400 or 422: the API server or a policy found the object wrong. */
   | { readonly reason: 'kube_invalid'; readonly call: string }
-  /** 410: the `continue` token of a list is too old. */
+  /** 410: the `continue` token of a list or the resourceVersion of a watch is too old. */
   | { readonly reason: 'kube_expired' }
   | { readonly reason: 'kube_overloaded'; readonly retryAfterSeconds: number | undefined }
   /** 401: our own credentials were rejected. */
@@ -80,7 +83,7 @@ export type Failure =
   | { readonly reason: 'request_malformed'; readonly message: string }
   | { readonly reason: 'request_invalid'; readonly name: string; readonly causes: readonly Cause[] }
   | { readonly reason: 'media_type_unsupported'; readonly contentType: string }
-  /** `served` defaults to the media types of a get or list. */
+  /** The caller accepts none of the served media types. `served` defaults to the media types of a get or list. */
   | { readonly reason: 'not_acceptable'; readonly served?: readonly string[] }
   | { readonly reason: 'body_too_large'; readonly maxBytes: number }
   /** The port has reached its limit of requests or memory. Nothing was done. */
@@ -104,7 +107,7 @@ export type Failure =
       readonly message: string
       /** The preconditions of the caller that did not hold: `uid`, `resourceVersion`, `id`. */
       readonly fields: readonly string[]
-      /** Another write came first, and this request has stored nothing. */
+      /** True if another write came first, and this request has stored nothing. */
       readonly isLostRace?: true
     }
   /** A mint or revocation is recorded after the one that `preconditions.id` names. */
@@ -125,11 +128,11 @@ export type Failure =
   | { readonly reason: 'expiry_unavailable'; readonly name: string; readonly why: string }
   | { readonly reason: 'secret_terminating'; readonly name: string; readonly secret: string }
   | { readonly reason: 'secret_immutable'; readonly name: string; readonly secret: string }
-  /** `why` is set if the HelmRelease exists but has no credentials to sync. */
+  /** There is no HelmRelease to sync. `why` is set if it exists but has no credentials. */
   | { readonly reason: 'release_not_found'; readonly release: string; readonly why?: string }
   /** The state of the cluster stopped a sync, which may be partly done. */
   | { readonly reason: 'sync_refused'; readonly release: string; readonly cause: KubeFailure }
-  /** The name of a TenantProjection. */
+  /** The TenantProjection with this name was not found. */
   | { readonly reason: 'projection_not_found'; readonly name: string }
   /** The state of the cluster prevented a CA from being published. */
   | { readonly reason: 'anchor_refused'; readonly name: string; readonly cause: KubeFailure }

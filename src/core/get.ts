@@ -10,13 +10,13 @@ export type Get = (url: string, options: GetOptions) => Promise<GetResult>
 
 interface GetOptions {
   readonly signal: AbortSignal
-  /** A longer body is not read to its end. */
+  /** The size limit of the body. A longer one is not read to its end. */
   readonly maxBytes: number
 }
 
 interface GetResult {
   readonly status: number
-  /** Undefined above `maxBytes`, and for any status but 200. */
+  /** The body. Undefined above `maxBytes`, and for any status but 200. */
   readonly bytes: Uint8Array | undefined
 }
 

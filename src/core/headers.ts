@@ -3,11 +3,11 @@ import { fromUtf8 } from './text.ts'
 /** A request's headers in order, with lower-case names. On Node, values are bytes read as Latin-1. */
 export interface HeaderLines {
   readonly lines: readonly (readonly [name: string, value: string])[]
-  /** The runtime has joined repeated headers, so a comma may separate two values or be part of one. */
+  /** Whether the runtime has joined repeated headers. A comma may then separate two values or be part of one. */
   readonly areJoined: boolean
 }
 
-/** From Node's `rawHeaders`: names and values in turn. */
+/** Converts Node's `rawHeaders`, in which names and values alternate. */
 export function linesOf(rawHeaders: readonly string[]): HeaderLines {
   const lines: [string, string][] = []
   for (let i = 0; i + 1 < rawHeaders.length; i += 2) {
@@ -16,7 +16,7 @@ export function linesOf(rawHeaders: readonly string[]): HeaderLines {
   return { lines, areJoined: false }
 }
 
-/** From the Fetch API, which joins. */
+/** Converts the headers of the Fetch API, which joins repeated ones. */
 export const toHeaderLines = (headers: Headers): HeaderLines => ({ lines: [...headers], areJoined: true })
 
 /** The values of one name, given in lower case. */

@@ -5,7 +5,7 @@ export type Json = { readonly [key: string]: unknown }
 export const isObject = (value: unknown): value is Json =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** Undefined if `value` is not an object or has no such own property. */
+/** Returns an own property, or undefined if `value` is not an object or has no such property. */
 export const own = (value: unknown, key: string): unknown =>
   isObject(value) && Object.hasOwn(value, key) ? value[key] : undefined
 
@@ -21,11 +21,11 @@ export const textAt = (value: unknown, ...path: readonly string[]): string | und
   return typeof found === 'string' ? found : undefined
 }
 
-/** A non-empty string, or undefined. */
+/** Returns the string at a path, or undefined if there is none or it is empty. */
 export const filledAt = (value: unknown, ...path: readonly string[]): string | undefined =>
   textAt(value, ...path) || undefined
 
-/** An empty list for anything but an array. */
+/** Returns the array at a path, or an empty list if the value is not an array. */
 export function listAt(value: unknown, ...path: readonly string[]): readonly unknown[] {
   const list = at(value, ...path)
   return Array.isArray(list) ? list : []
@@ -35,7 +35,7 @@ export function listAt(value: unknown, ...path: readonly string[]): readonly unk
 export const textsOf = (value: unknown): readonly string[] =>
   Array.isArray(value) ? value.filter((item) => typeof item === 'string') : []
 
-/** Undefined for invalid JSON. */
+/** Parses JSON, or returns undefined if it is invalid. */
 export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text)

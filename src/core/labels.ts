@@ -1,12 +1,15 @@
 /** The labels that several components share. */
 
-/** On every account Secret, with the value "true". */
+/** Marks an account Secret, with the value "true". */
 export const ACCOUNT_LABEL = 'credentials.cozystack.io/account'
-/** On an account Secret that the operator has created. It names the AccountSet. */
+/** Names the AccountSet of an account Secret that the operator has created, or that belongs to a team member. */
 export const ACCOUNT_SET_LABEL = 'delivery.credentials.cozystack.io/account-set'
-/** On a team's Secret, and on those of its members. It holds the name of the team in `spec.teams`. */
+/** Holds the name of a team in `spec.teams`. The team's Secret and those of its members have it. */
 export const TEAM_LABEL = 'credentials.cozystack.io/team'
-/** On the Secret of a slot. It holds a digest of the team and the person, which selects all of their slots. */
+/** Marks the Secret of a slot. It holds a digest of the team and the person, which selects all of their slots. */
 export const SLOT_HOLDER_LABEL = 'credentials.cozystack.io/slot-holder'
-/** On an AccountSet. If it is "true", an admission policy denies edits that can break a running application. */
+/**
+ * Marks an AccountSet as protected. If it is "true", an admission policy denies edits that can break a running
+ * application.
+ */
 export const PROTECTED_LABEL = 'credentials.cozystack.io/protected'

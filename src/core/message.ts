@@ -4,11 +4,14 @@
  */
 
 interface Field {
-  /** As a status shows it, such as `server.tls.mode` or `spec.server.host`. */
+  /** The path of the field as a status shows it, such as `server.tls.mode` or `spec.server.host`. */
   readonly path: string
 }
 
-/** For a phrase that depends on who is acting: a controller in the cluster, or a command on the user's machine. */
+/**
+ * The two versions of a phrase that depends on who is acting: a controller in the cluster, or a command on the user's
+ * machine.
+ */
 interface Wording {
   readonly inStatus: Message
   readonly inCommand: Message
@@ -18,7 +21,7 @@ export type Message = string | Field | Wording | readonly Message[]
 
 export const fieldAt = (path: string): Field => ({ path })
 
-/** A template tag. */
+/** A template tag that builds a `Message` from text and other messages. */
 export const message = (texts: TemplateStringsArray, ...values: readonly Message[]): Message =>
   texts.flatMap((text, index) => [text, values[index] ?? ''])
 

@@ -1,7 +1,10 @@
 /** The readable parts of the names of a team member's account. They are stored in databases, so they must never change. */
 
 const MAX_SHORT_NAME = 14
-/** SQL would need quotes for a leading digit. PostgreSQL, its operators and its clouds reserve the prefixes. */
+/**
+ * Matches the starts that a username must not have. SQL would need quotes for a leading digit. PostgreSQL, its
+ * operators and its clouds reserve the prefixes.
+ */
 const BAD_START = /^(\d|(pg|cnpg|rds)(_|$))/
 
 /** The member's own Credential, such as `orders.analysts.jane-5d1c09e7`. It ends in the same digest as the username. */
@@ -12,11 +15,11 @@ export const toMemberCredential = (teamCredential: string, person: string, usern
 export interface PersonInTeam {
   /** The full Kubernetes username. */
   readonly person: string
-  /** Absent for the ordinary account. */
+  /** The number of the slot. Absent for the ordinary account. */
   readonly slot?: number
 }
 
-/** No caller's name has a control character: see `isCleanName`. */
+/** Separates a person's name from the number of a slot. No caller's name has a control character: see `isCleanName`. */
 const SLOT_SEPARATOR = '\u001f'
 
 /** The name from which an account is derived. To the operator and the database, each slot is a person of its own. */
@@ -30,7 +33,10 @@ export function parseStoredPerson(stored: string): PersonInTeam {
   return isSlot ? { person, slot } : { person: stored }
 }
 
-/** `oidc:Jane.Doe@example.org` becomes `jane_doe`, and `system:serviceaccount:ci:deployer` becomes `deployer`. */
+/**
+ * Shortens a Kubernetes username to its readable part. `oidc:Jane.Doe@example.org` becomes `jane_doe`, and
+ * `system:serviceaccount:ci:deployer` becomes `deployer`.
+ */
 export function shorten(person: string): string {
   const [withoutDomain = ''] = person.split('@')
   const withoutIssuer = withoutDomain
@@ -41,7 +47,7 @@ export function shorten(person: string): string {
   return cutWords(BAD_START.test(name) ? `u${name}` : name, MAX_SHORT_NAME)
 }
 
-/** Lower-case ASCII letters and digits, with one `_` between words. Accents are dropped. */
+/** Reduces text to lower-case ASCII letters and digits, with one `_` between words. Accents are dropped. */
 export function toWords(text: string): string {
   const plain = text.normalize('NFKD').replace(/\p{M}/gu, '').toLowerCase()
   return plain.match(/[a-z0-9]+/g)?.join('_') ?? ''

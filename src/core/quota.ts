@@ -17,7 +17,7 @@ interface Usage extends Amounts {
   readonly endsAt: number
 }
 
-/** One user may hold this fraction of what other users do not hold, so the next user still finds room. */
+/** The fraction that one user may hold of what other users leave free, so that the next user still finds room. */
 const SHARE = 0.8
 
 /** How much of a limit one user may hold, given what the other users hold. */
@@ -37,14 +37,17 @@ export function createQuota(limits: Readonly<Amounts>, now: Deps['now']) {
     return own <= shareOf(limits[measure], others)
   }
 
-  /** A worker can be stopped in the middle of a request, and then never releases its slot. */
+  /**
+   * Frees the slots that are past their end time. A worker can be stopped in the middle of a request, and then never
+   * releases its slot.
+   */
   function dropExpired(): void {
     for (const usage of usages) {
       if (usage.endsAt < now()) usages.delete(usage)
     }
   }
 
-  /** Undefined if there is no room for this user. */
+  /** Takes a slot until `endsAt` at the latest. Returns undefined if there is no room for this user. */
   function acquire(user: string, endsAt: number): Slot | undefined {
     dropExpired()
     const usage = { user, endsAt, count: 1, bytes: 0 }

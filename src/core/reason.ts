@@ -1,9 +1,9 @@
 /**
- * The reason that a caller gives for minting or revoking. The mint service, the plugins and the web UI share this
- * check.
+ * Validates the reason that a caller gives for minting or revoking. The mint service, the plugins and the web UI share
+ * this check.
  */
 
-/** In UTF-16 code units, as a browser counts them. */
+/** The maximum length of a reason in UTF-16 code units, as a browser counts them. */
 const MAX_REASON_LENGTH = 200
 
 /** Control characters, line separators, half of a surrogate pair, and the marks that reorder the text around them. */

@@ -6,19 +6,27 @@
 
 // The mint service writes these.
 
-/** In the warnings about revoking by a team's name. The plugins hide them after a command, where they do not apply. */
+/**
+ * Identifies the warnings about revoking by a team's name. The plugins hide them after a command, where they do not
+ * apply.
+ */
 export const REVOKE_EVERYONE = 'kubectl revoke --everyone'
 
-/** Starts one of those warnings. The web UI hides it, because its dialog says the same. */
+/** Starts one of the warnings about revoking by a team's name. The web UI hides it, because its dialog says the same. */
 export const ONLY_OWN_PASSWORD = 'this revokes only your own password'
 
-/** In the warning that a revocation has skipped the caller's slots. The plugins hide it after a command. */
+/** Identifies the warning that a revocation has skipped the caller's slots. The plugins hide it after a command. */
 export const SLOTS_NOT_REVOKED = 'parallel passwords in this team were not revoked'
 
-/** In the warning about revoking a Login's password. Its clients conclude that the revocation itself has worked. */
+/**
+ * Identifies the warning about revoking a Login's password. Its clients conclude that the revocation itself has worked.
+ */
 export const UNTIL_ROTATION = 'until you run: mintonce rotate'
 
-/** In the error and the warning about a namespace that the service does not serve. `doctor` accepts that as intended. */
+/**
+ * Identifies the error and the warning about a namespace that the service does not serve. `doctor` accepts that as
+ * intended.
+ */
 export const NOT_INSTALLED = 'is not installed for namespace'
 
 // The operator writes these in the status of an AccountSet.
@@ -26,10 +34,16 @@ export const NOT_INSTALLED = 'is not installed for namespace'
 /** Starts the report of an unreachable replica, which `mintonce rotate` prints. */
 export const UNKNOWN_SESSIONS = 'The sessions on a replica are unknown.'
 
-/** In the warning about replicas that `server.replicas` lacks. The mint service then qualifies a confirmed revocation. */
+/**
+ * Identifies the warning about replicas that `server.replicas` lacks. The mint service then qualifies a confirmed
+ * revocation.
+ */
 export const UNLISTED_REPLICAS = 'Revoking a password does not terminate sessions on the others.'
 
-/** In the report of a user that cannot be unlocked. The Login controller concludes that the application is locked out. */
+/**
+ * Identifies the report of a user that cannot be unlocked. The Login controller concludes that the application is
+ * locked out.
+ */
 export const STAYS_LOCKED = 'The user stays locked'
 
 /** Like `STAYS_LOCKED`, for a user with `dualPassword` that is locked while one of its passwords is valid. */

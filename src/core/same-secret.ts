@@ -10,7 +10,7 @@ export async function isOneOf(secrets: readonly string[], text: string): Promise
 const hashOf = async (text: string): Promise<Uint8Array> =>
   new Uint8Array(await crypto.subtle.digest('SHA-256', utf8(text)))
 
-/** Both hashes must have the same length. */
+/** Compares two hashes in constant time. They must have the same length. */
 function isSame(a: Uint8Array, b: Uint8Array): boolean {
   let difference = 0
   for (const [index, byte] of a.entries()) difference |= byte ^ (b[index] ?? 0)

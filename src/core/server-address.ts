@@ -6,10 +6,10 @@ import { type TlsWithFile, withTlsOptions } from './tls-options.ts'
 
 export interface ServerAddress {
   readonly scheme: string
-  /** An IPv6 address has no brackets here. */
+  /** The hostname or IP address. An IPv6 address has no brackets here. */
   readonly host: string
   readonly port: number | undefined
-  /** Empty if the address names none. */
+  /** The name of the database, or empty if the address names none. */
   readonly database: string
   /** What follows "://", without any option that holds a password. */
   readonly rest: string
@@ -18,7 +18,7 @@ export interface ServerAddress {
 export const ADDRESS_FORM =
   'SCHEME://HOST[:PORT][/DATABASE][?OPTIONS], without a user or a password, such as postgresql://orders.db.svc:5432/app'
 
-/** Only characters that are text in a URI, a variable and a client's option file. */
+/** Matches an address. It allows only characters that are plain text in a URI, a variable and a client's option file. */
 const ADDRESS =
   /^([a-z][a-z0-9+]*):\/\/((?:([A-Za-z0-9][-.\w]*)|\[([0-9A-Fa-f:.]+)\])(?::(\d{1,5}))?(?:\/([-.~%\w]*))?(?:\?[-.~%=&+/:,\w]+)?)$/
 const PASSWORD_OPTION = /^(password|pwd)=/i
@@ -31,7 +31,7 @@ const DEFAULT_PORTS = new Map([
   ['mariadb', 3306],
 ])
 
-/** Undefined if the text is missing or does not have `ADDRESS_FORM`. */
+/** Parses an address. Returns undefined if the text is missing or does not have `ADDRESS_FORM`. */
 export function parseServerAddress(text: string | undefined): ServerAddress | undefined {
   const match = text !== undefined && text.length <= MAX_LENGTH && ADDRESS.exec(text)
   if (!match) return undefined
@@ -43,8 +43,8 @@ export function parseServerAddress(text: string | undefined): ServerAddress | un
 }
 
 /**
- * Anyone who can read the Credential can see the address. A client would also prefer such an option to the minted
- * password.
+ * Removes the options `password` and `pwd`. Anyone who can read the Credential can see the address, and a client would
+ * prefer such an option to the minted password.
  */
 function withoutPassword(rest: string): string {
   const [place = '', query] = rest.split('?')
@@ -61,7 +61,7 @@ function decodeDatabase(path: string): string | undefined {
   }
 }
 
-/** With the placeholders `{username}` and `{password}`. */
+/** Returns the connection URI, with the placeholders `{username}` and `{password}`. */
 export const uriTemplate = (address: ServerAddress, tls?: TlsWithFile): string =>
   `${address.scheme}://{username}:{password}@${withTlsOptions(address, 'uri', tls)}`
 

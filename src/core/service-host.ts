@@ -2,11 +2,11 @@
 
 interface ServiceHost {
   readonly name: string
-  /** Undefined for NAME alone, which a pod resolves in its own namespace. */
+  /** The namespace of the Service. Undefined for NAME alone, which a pod resolves in its own namespace. */
   readonly namespace: string | undefined
   /** Whether the host has the label `svc`. Without it, the host is outside the cluster unless the Service exists. */
   readonly isQualified: boolean
-  /** Set if the host names one pod behind the Service. */
+  /** The name of the pod, if the host names one pod behind the Service. */
   readonly pod: string | undefined
   readonly domain: string | undefined
 }
@@ -19,7 +19,7 @@ const QUALIFIED = new RegExp(
   `^(?:(?<pod>${LABEL})\\.)??(?<name>${LABEL})\\.(?<namespace>${LABEL})\\.svc(?:\\.(?<domain>.+?))?\\.?$`,
 )
 
-/** Undefined if the host cannot be the name of a Service. */
+/** Splits a host into the parts of a Service's DNS name. Undefined if it cannot be the name of a Service. */
 export function parseServiceHost(text: string): ServiceHost | undefined {
   const host = text.toLowerCase()
   const qualified = QUALIFIED.exec(host)

@@ -13,7 +13,10 @@ export type Shaped<S> = S extends StringConstructor
       ? Json
       : { readonly [Field in keyof S]: Shaped<S[Field]> }
 
-/** Never throws. As in Go, a missing string, list or object is empty; so is one of the wrong type. */
+/**
+ * Reads a value in the given shape, and never throws. As in Go, a missing string, list or object is empty; so is one of
+ * the wrong type.
+ */
 export const read = <S extends Shape>(shape: S, value: unknown) => conform(shape, value) as Shaped<S>
 
 function conform(shape: Shape, value: unknown): unknown {
@@ -25,7 +28,10 @@ function conform(shape: Shape, value: unknown): unknown {
   return Object.fromEntries(Object.entries(shape).map(([key, part]) => [key, conform(part, own(value, key))]))
 }
 
-/** All Credentials in a namespace use the same objects, so each object is read only once. */
+/**
+ * Caches the result of `compute` for each object. All Credentials in a namespace use the same objects, which are then
+ * read only once.
+ */
 export function oncePerObject<T, Key extends object = Json>(compute: (object: Key) => T): (object: Key) => T {
   const known = new WeakMap<Key, T>()
   return (object) => {
@@ -36,7 +42,7 @@ export function oncePerObject<T, Key extends object = Json>(compute: (object: Ke
 
 const EMPTY: readonly Json[] = []
 
-/** Likewise, each list of objects is indexed only once. All empty lists count as one. */
+/** Caches the result of `compute` for each list, so that it is indexed only once. All empty lists count as one. */
 export function oncePerList<T>(compute: (objects: readonly Json[]) => T): (objects: readonly Json[]) => T {
   const once = oncePerObject(compute)
   return (objects) => once(objects.length > 0 ? objects : EMPTY)

@@ -1,3 +1,3 @@
-/** The operator and the mint service describe a stale password with the same words. */
+/** The message about a stale password, which the operator and the mint service share. */
 export const STALE_PASSWORD =
   'This password was not applied, because the account has been revoked since it was minted. Its Secret was probably restored from a backup. Mint a new password or revoke this one. A Login does that automatically.'

@@ -6,7 +6,10 @@ interface Frame {
   wantsKey: boolean
 }
 
-/** Bounds the cost: building a path takes time proportional to its depth. */
+/**
+ * The maximum number of duplicates to report. It bounds the cost, because building a path takes time proportional to
+ * its depth.
+ */
 const MAX_DUPLICATES = 10
 
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]/gs

@@ -1,7 +1,7 @@
 /** The placeholders of `kubectl mint --template`. A Login has more: see `logins/secret/placeholders.ts`. */
 export const PLACEHOLDER = /\{(username|password)\}/g
 
-/** Percent-encodes the values, so that they cannot change the structure of a URI. */
+/** Fills in the placeholders. The values are percent-encoded, so that they cannot change the structure of a URI. */
 export const fillTemplate = (
   template: string,
   values: { readonly username: string; readonly password?: string },

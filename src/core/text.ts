@@ -3,7 +3,7 @@ const encoder = /* @__PURE__ */ new TextEncoder()
 
 export const utf8 = (text: string): Uint8Array<ArrayBuffer> => encoder.encode(text)
 
-/** Undefined for invalid UTF-8. */
+/** Decodes UTF-8, or returns undefined if it is invalid. */
 export function fromUtf8(bytes: Uint8Array): string | undefined {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
@@ -18,13 +18,13 @@ export const toBase64 = (bytes: Uint8Array): string => {
   return btoa(binary)
 }
 
-/** Undefined for invalid base64. */
+/** Decodes base64, or returns undefined if it is invalid. */
 export function fromBase64(text: string): Uint8Array<ArrayBuffer> | undefined {
   const binary = binaryOf(text)
   return binary === undefined ? undefined : bytesOf(binary)
 }
 
-/** One character for each byte. Undefined for invalid base64. */
+/** Decodes base64 to a string with one character for each byte. Undefined for invalid base64. */
 function binaryOf(text: string): string | undefined {
   try {
     return atob(text)
@@ -39,7 +39,7 @@ function bytesOf(binary: string): Uint8Array<ArrayBuffer> {
   return bytes
 }
 
-/** A value of a Secret's `data`: base64 of UTF-8. */
+/** Encodes text as a value of a Secret's `data`: base64 of UTF-8. */
 export const encodeData = (text: string): string => toBase64(utf8(text))
 
 export function decodeData(value: string | undefined): string | undefined {
@@ -66,7 +66,7 @@ export function cutBytes(text: string, maxBytes: number): string {
   return text
 }
 
-/** RFC 3339 in UTC to the second, as `metav1.Time` is written. */
+/** Formats a time as RFC 3339 in UTC to the second, as `metav1.Time` is written. */
 export const toTimestamp = (milliseconds: number): string =>
   // biome-ignore lint/style/noRestrictedGlobals: formats a given time, reads no clock
   new Date(milliseconds).toISOString().replace(/\.\d{3}Z$/, 'Z')
@@ -79,12 +79,12 @@ export function parseTimestamp(text: string): number | undefined {
   return Number.isNaN(milliseconds) ? undefined : milliseconds
 }
 
-/** RFC 3339 in UTC with six decimals, as `metav1.MicroTime` is written. */
+/** Formats a time as RFC 3339 in UTC with six decimals, as `metav1.MicroTime` is written. */
 export const toMicroTimestamp = (milliseconds: number): string =>
   // biome-ignore lint/style/noRestrictedGlobals: formats a given time, reads no clock
   new Date(milliseconds).toISOString().replace('Z', '000Z')
 
-/** An IMF-fixdate (RFC 9110, section 5.6.7) in milliseconds since the epoch; undefined for anything else. */
+/** Parses an IMF-fixdate (RFC 9110, section 5.6.7) to milliseconds since the epoch. Undefined for anything else. */
 export function parseHttpDate(text: string): number | undefined {
   // biome-ignore lint/style/noRestrictedGlobals: parses a given time, reads no clock
   const date = new Date(text)
@@ -98,7 +98,7 @@ export const countOf = (count: number, noun: string): string =>
 
 const UNITS_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 }
 
-/** Seconds or a Go duration, as kubectl takes them, in milliseconds. `NaN` for anything else. */
+/** Parses seconds or a Go duration, as kubectl takes them, to milliseconds. Returns `NaN` for anything else. */
 export function parseDuration(text: string): number {
   if (/^\d+$/.test(text)) return Number(text) * 1000
   if (!/^(\d+(\.\d+)?(ms|s|m|h))+$/.test(text)) return Number.NaN
@@ -118,7 +118,7 @@ export const visible = (text: string): string =>
 /** Sanitizes and truncates a status message, which may quote user input. */
 export const tidy = (message: string): string => cutBytes(visible(message), 1024)
 
-/** Single quotes keep everything but a single quote (POSIX, Shell Command Language, 2.2.2). */
+/** Quotes text for a shell. Single quotes keep everything but a single quote (POSIX, Shell Command Language, 2.2.2). */
 export const shellQuote = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`
 
 /** One word of a POSIX shell, with quotes if it needs them. */
@@ -134,6 +134,6 @@ export function fingerprint(text: string): string {
   return hash.toString(16).padStart(16, '0')
 }
 
-/** Lower-case hexadecimal. */
+/** Encodes bytes as lower-case hexadecimal. */
 export const toHex = (bytes: ArrayBuffer | Uint8Array): string =>
   Array.from(new Uint8Array(bytes), (byte) => byte.toString(16).padStart(2, '0')).join('')

@@ -32,7 +32,7 @@ export function timeLimit(milliseconds: number, other?: AbortSignal): TimeLimit 
   return { signal: controller.signal, clear, abort }
 }
 
-/** Fires when the other signal does, with its reason. */
+/** Returns a signal that `abort` fires, and that also fires when the other signal does, with its reason. */
 export function abortable(other: AbortSignal): Abortable {
   const { controller, leave } = following(other)
   const abort = () => {
@@ -50,7 +50,10 @@ function following(other: AbortSignal | undefined) {
   return { controller, leave: () => other?.removeEventListener('abort', follow) }
 }
 
-/** A shared reason, because creating an Error with a stack each time is expensive. */
+/**
+ * The reason with which `abort` fires a signal. It is shared, because creating an Error with a stack each time is
+ * expensive.
+ */
 const RELEASED = 'not needed any more'
 
 /** Rejects with the signal's reason when it fires. For use with `Promise.race`. */

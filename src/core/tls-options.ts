@@ -10,13 +10,16 @@ export interface TlsWithFile {
   readonly caFile?: string | undefined
 }
 
-/** An undefined value leaves the option out. */
+/** Connection options by name. An undefined value leaves the option out. */
 type Options = Readonly<Record<string, string | undefined>>
 type Spelling = (tls: TlsWithFile) => Options
 
 const libpq: Spelling = ({ mode, caFile }) => ({ sslmode: mode, sslrootcert: caFile })
 
-/** Without a file, this driver would look only in ~/.postgresql, and not in Java's trust store. */
+/**
+ * The options of the PostgreSQL JDBC driver. Without a CA file, it would by default look only in ~/.postgresql, and not
+ * in Java's trust store.
+ */
 const postgresqlJdbc: Spelling = (tls) => {
   const usesTrustStore = checksCertificate(tls.mode) && !tls.caFile
   return {
@@ -33,15 +36,15 @@ const MYSQL2_SSL = {
 }
 
 /**
- * MySQL drivers have no common option name, and most do not accept a URI. mysql2 does, and is unencrypted without this
- * option.
+ * The URI option of the mysql2 driver, which is unencrypted without it. MySQL drivers have no common option name, and
+ * most do not accept a URI.
  */
 const mysql2: Spelling = ({ mode }) => {
   const ssl = MYSQL2_SSL[mode]
   return { ssl: ssl && encodeURIComponent(JSON.stringify(ssl)) }
 }
 
-/** As MySQL's tools and its JDBC driver name the modes. */
+/** The names of the modes in MySQL's tools and its JDBC driver. */
 const MYSQL_MODES: Readonly<Record<TlsMode, string>> = {
   'verify-full': 'VERIFY_IDENTITY',
   'verify-ca': 'VERIFY_CA',
@@ -49,7 +52,7 @@ const MYSQL_MODES: Readonly<Record<TlsMode, string>> = {
   disable: 'DISABLED',
 }
 
-/** This driver reads a CA only from a key store. */
+/** The options of the MySQL JDBC driver. They omit the CA file, because this driver reads a CA only from a key store. */
 const mysqlJdbc: Spelling = ({ mode }) => ({
   sslMode: MYSQL_MODES[mode],
   allowPublicKeyRetrieval: mode === 'disable' ? 'true' : undefined,
@@ -78,7 +81,7 @@ export function toolOptions(
   ]
 }
 
-/** By the scheme of the address. */
+/** The option syntax for URIs and for JDBC, keyed by the scheme of the address. */
 const SPELLINGS = new Map([
   ['postgresql', { uri: libpq, jdbc: postgresqlJdbc }],
   ['postgres', { uri: libpq, jdbc: postgresqlJdbc }],

@@ -11,7 +11,10 @@ export interface Turn {
 interface Options extends Pick<Deps, 'now'> {
   /** How many turns can be held at once. */
   readonly limit: number
-  /** After this time, a turn is free again: a worker can be stopped in the middle of a request, and then never releases it. */
+  /**
+   * The time after which a turn is free again. A worker can be stopped in the middle of a request, and then never
+   * releases it.
+   */
   readonly leaseMs: number
 }
 
@@ -39,7 +42,10 @@ export function createTurns({ limit, leaseMs, now }: Options) {
     return own < (limit - (leases.size - own)) / 2
   }
 
-  /** The callers queue again in the order in which they wake, so the owner who was just served moves to the back. */
+  /**
+   * Wakes all waiting callers. They queue again in the order in which they wake, so the owner who was just served moves
+   * to the back.
+   */
   function wakeAll(served: string): void {
     const callers = [...waiting].toSorted(([, a], [, b]) => Number(a === served) - Number(b === served))
     waiting.clear()

@@ -1,6 +1,6 @@
 /** Definitions shared by the web UI and the servers that serve it. */
 
-/** The server writes these into the HTML of the web UI. They contain no secrets. */
+/** The settings that the server writes into the HTML of the web UI. They contain no secrets. */
 export interface WebUiSettings {
   /** The API group of Credentials. */
   readonly group: string
