@@ -41,7 +41,7 @@ type User = Shaped<typeof USER_STATUS>
  * The reasons for not being Ready that do not count as an outage. Any other means a problem with the server, or with
  * the whole AccountSet.
  */
-const ABOUT_ONE_USER = ['UserFailed', 'UserPending', 'AddressPending']
+const NOT_AN_OUTAGE = ['UserFailed', 'UserPending', 'AddressPending']
 
 const indexByName = oncePerList(
   (objects) => new Map(objects.map((each) => [textAt(each, 'metadata', 'name'), each])),
@@ -50,7 +50,7 @@ const indexByName = oncePerList(
 const readAccountSet = oncePerObject((object) => {
   const { spec, status } = read(ACCOUNT_SET, object)
   const ready = status.conditions.find(({ type }) => type === 'Ready')
-  const isOutage = ready?.status === 'False' && !ABOUT_ONE_USER.includes(ready.reason)
+  const isOutage = ready?.status === 'False' && !NOT_AN_OUTAGE.includes(ready.reason)
   return {
     clientHost: spec.server.clientHost,
     users: new Map(status.users.map((user) => [`${user.credential}.account`, user])),

@@ -15,7 +15,7 @@ export interface Io {
   /** Writes to standard output. Rejects if the write fails. */
   readonly print: (text: string) => Promise<void>
   /** Returns a reason if output would be discarded. */
-  readonly whyUnseen: () => string | undefined
+  readonly findStdoutProblem: () => string | undefined
   readonly isTerminal: boolean
   /** Writes a line to standard error. */
   readonly say: (line: string) => void

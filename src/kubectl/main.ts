@@ -17,7 +17,7 @@ export async function main(verb: PluginVerb): Promise<void> {
     open: (flags, needsProxy, options) =>
       openKubectlOrDirect(flags, options?.isUnattended ? undefined : showPrompt, needsProxy),
     print,
-    whyUnseen,
+    findStdoutProblem,
     isTerminal: process.stdout.isTTY === true,
     say,
     whenInterrupted,
@@ -52,7 +52,7 @@ const print = (text: string): Promise<void> =>
  * Returns the reason why standard output would be lost, if there is one. Node replaces a closed standard output with
  * `/dev/null`, so those two cases look the same.
  */
-function whyUnseen(): string | undefined {
+function findStdoutProblem(): string | undefined {
   try {
     // An empty write checks that the descriptor is writable.
     writeSync(1, '')

@@ -56,8 +56,9 @@ async function connectAndRun(
   words: readonly string[],
   io: Io,
 ): Promise<number> {
-  const unseen = command.is === 'issue' && showsPassword(command) && io.whyUnseen()
-  if (unseen) return reportMisuse(verb, `${unseen}: the password would be lost. Nothing was sent`, io)
+  const stdoutProblem = command.is === 'issue' && showsPassword(command) && io.findStdoutProblem()
+  if (stdoutProblem)
+    return reportMisuse(verb, `${stdoutProblem}: the password would be lost. Nothing was sent`, io)
   const isSession = command.is === 'issue' && command.run !== undefined
   let connection: Connection | undefined
   let code: number

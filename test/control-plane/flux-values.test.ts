@@ -6,7 +6,7 @@ import { deriveStored } from '../../src/formats/derive.ts'
 import type { Format } from '../../src/formats/format.ts'
 import { noSalt } from '../../src/formats/format.ts'
 import { formats } from '../../src/formats/index.ts'
-import { referencesTo, wired } from '../../src/platform/accounts/values-from.ts'
+import { referencesTo, withValuesReferences } from '../../src/platform/accounts/values-from.ts'
 import { sized } from '../support/soak.ts'
 import { type Composed, type Composition, fluxValues } from '../support/tools/flux-values.ts'
 
@@ -42,7 +42,7 @@ async function wiredWith(
   })
   return {
     values,
-    valuesFrom: wired(before, await referencesTo(accounts, valuesPath), RELEASE),
+    valuesFrom: withValuesReferences(before, await referencesTo(accounts, valuesPath), RELEASE),
     secrets: { ...secrets, ...Object.fromEntries(ours) },
   }
 }

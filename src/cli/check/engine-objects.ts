@@ -17,7 +17,7 @@ import type { Outcome } from './outcome.ts'
 /** The usernames whose references to look up. Undefined stands for a reference that names no user. */
 type Users = readonly (string | undefined)[]
 
-type Finding = Pick<Reference, 'problem' | 'warning'>
+type ReferenceProblem = Pick<Reference, 'problem' | 'warning'>
 
 /**
  * Compares an account with the objects that reference its Secret. `guesses` are the warnings of the mint service, which
@@ -158,7 +158,7 @@ function compareClient(
   { client, key, optional, warning }: Reference,
   account: DeclaredSecret,
   hasServer: boolean,
-): Finding {
+): ReferenceProblem {
   if (key !== undefined && key !== account.key) {
     const isMissing = own(account.secret.data, key) === undefined
     return {

@@ -214,7 +214,7 @@ export async function checkTeamPermissions(
     if (!(await findDenied(reader, installation, each('create', 'secrets'), namespace))) continue
     const problem =
       'it has teams, but mintonce may not create Secrets there, so members cannot mint for the first time'
-    const remedy = (await hasPeopleRole(reader))
+    const remedy = (await readPeopleRole(reader))
       ? (chartUpgrade ?? bind(installation, PEOPLE, namespace))
       : restore(installation, 'kubectl apply -f deploy/operator/people.yaml')
     found.push(error(`namespace/${namespace}`, problem, remedy, ['namespaces']))
@@ -254,7 +254,7 @@ export async function checkReleasePermissions(
  * Returns the ClusterRole for teams, if it exists. The operator's manifests of version 0.3.0 have neither it nor the
  * policy that limits it.
  */
-const hasPeopleRole = (reader: ClusterReader) => reader.get(`${RBAC}/v1/clusterroles`, PEOPLE)
+const readPeopleRole = (reader: ClusterReader) => reader.get(`${RBAC}/v1/clusterroles`, PEOPLE)
 
 /**
  * Whether the Login controller's role covers Argo Rollouts. The manifests of earlier versions have neither this rule
@@ -285,7 +285,7 @@ export async function checkPolicies(
     ],
     ['mintonce-operator-secrets', 'operator/admission-policy', operator],
     ['mintonce-operator-authors', 'operator/admission-policy', operator],
-    ['mintonce-people', 'operator/people', operator && (await hasPeopleRole(reader))],
+    ['mintonce-people', 'operator/people', operator && (await readPeopleRole(reader))],
   ] as const
   const needed = policies.filter(([, , isNeeded]) => isNeeded)
   const found: CheckResult[] = []

@@ -52,13 +52,13 @@ export async function checkDeployment(reader: ClusterReader, { metadata, spec, s
 }
 
 /** For the Login controller or the operator, its key in the chart's values. */
-const findAddition = ({ name }: Workload) => /-(logins|operator)$/.exec(name)?.[1]
+const chartKeyOf = ({ name }: Workload) => /-(logins|operator)$/.exec(name)?.[1]
 
 function adviseOnScale(workload: Workload): string {
-  const addition = findAddition(workload)
-  const command = `${KUBECTL} scale ${workload.name} --replicas=${addition ? 1 : 2}`
-  return addition && workload.release
-    ? `${command} # and in your values, if ${addition}.replicas is 0`
+  const chartKey = chartKeyOf(workload)
+  const command = `${KUBECTL} scale ${workload.name} --replicas=${chartKey ? 1 : 2}`
+  return chartKey && workload.release
+    ? `${command} # and in your values, if ${chartKey}.replicas is 0`
     : command
 }
 
@@ -134,8 +134,8 @@ function describeOom(workload: Workload, hasRecovered = false): CheckResult {
   const limit = mainContainer(workload)?.resources?.limits?.memory ?? ''
   const [, count = '0', unit] = /^(\d+)([MG])/.exec(limit) ?? []
   const more = `${Math.max(256, 2 * Number(count) * (unit === 'G' ? 1024 : 1))}Mi`
-  const addition = findAddition(workload)
-  const value = `${addition ? `${addition}.` : ''}resources.limits.memory=${more}`
+  const chartKey = chartKeyOf(workload)
+  const value = `${chartKey ? `${chartKey}.` : ''}resources.limits.memory=${more}`
   // The chart has no value for the resources of a CronJob.
   const target = workload.name.startsWith('cronjob/') ? { ...workload, release: undefined } : workload
   const remedy = change(target, [value], 'set resources', `-c mintonce --limits=memory=${more}`)

@@ -21,7 +21,7 @@ import { warnOfKeysWithoutTls } from './output/tls-warnings.ts'
 import { requireValid } from './output/validate.ts'
 import type { Plan } from './plan.ts'
 import type { Proposal, ServerPod } from './proposal.ts'
-import { type Choices, surveyClients, toRequest } from './request.ts'
+import { type Choices, discoverClients, toRequest } from './request.ts'
 import type { ImportServer } from './server.ts'
 import { exitCodeOf, type ImportServices } from './services.ts'
 import { listOf, oneLine } from './wording.ts'
@@ -95,11 +95,11 @@ async function importDatabase(
   const { namespace, databases } = target
   const { found, endpoint } = server
   const [database] = databases
-  const survey = await surveyClients(reader, target, server, services.progress)
+  const discovery = await discoverClients(reader, target, server, services.progress)
   const findings = describeFindings(
     `${nameOf(endpoint)}, database ${listOf(databases)}`,
     found,
-    survey.clients,
+    discovery.clients,
   )
 
   const { name = toLabel(database, 'database') } = command
@@ -113,7 +113,7 @@ async function importDatabase(
     database,
     markerOwners,
   })
-  if (managed) return [...findings, ...describeUnmanaged(managed, found, survey.clients)]
+  if (managed) return [...findings, ...describeUnmanaged(managed, found, discovery.clients)]
 
   services.progress('Comparing privileges')
   const { request, exclusions, suspects } = await toRequest(
@@ -121,11 +121,14 @@ async function importDatabase(
     { ...command, name },
     target,
     found,
-    survey,
+    discovery,
   )
   const saving = setAsideSavingClients(request.clients, found.users)
-  const plan = await planWithDeployments({ ...request, clients: saving.clients }, { reader, server, survey })
-  const denied = survey.inventory.listDenied()
+  const plan = await planWithDeployments(
+    { ...request, clients: saving.clients },
+    { reader, server, discovery },
+  )
+  const denied = discovery.inventory.listDenied()
   const gap = `Some clients may be missing here, because you may not ${listOf(denied)}. Ask for that permission, or "import finish" will stop.`
   const proposal: Proposal = {
     ...request,
@@ -137,7 +140,7 @@ async function importDatabase(
     suspects: suspects.filter(({ username }) => isApplicationUser(username, found, plan)),
     warnings: [
       ...(denied.length > 0 ? [gap] : []),
-      ...describeDoubts(plan, request, survey.clients, namespace),
+      ...describeDoubts(plan, request, discovery.clients, namespace),
       ...plan.warnings,
       ...warnOfKeysWithoutTls(plan.applications, command.server, endpoint.tls.ca !== undefined),
     ],

@@ -28,18 +28,18 @@ export interface Choices {
   readonly accepted: readonly string[]
 }
 
-export interface Survey {
+export interface Discovery {
   readonly inventory: Inventory
   readonly topology: Topology
   readonly clients: Clients
 }
 
-export async function surveyClients(
+export async function discoverClients(
   reader: ClusterReader,
   target: Target,
   { found, checkPassword }: ImportServer,
   progress: (activity: string) => void,
-): Promise<Survey> {
+): Promise<Discovery> {
   const inventory = await readInventory(reader, [target.namespace], progress)
   const topology = readTopology(inventory, target, found.sessions)
   const subjects = toSubjects(inventory.workloads, topology, found.sessions)
@@ -75,7 +75,7 @@ export async function toRequest(
   options: Choices & { readonly name: string; readonly server: ServerSpec },
   target: Target,
   found: Findings,
-  { inventory, topology, clients: evidence }: Survey,
+  { inventory, topology, clients: evidence }: Discovery,
 ): Promise<{ request: Request; exclusions: readonly Exclusion[]; suspects: readonly Suspect[] }> {
   const { name, server, strategies, appNames } = options
   const choiceFor = (username: string) =>

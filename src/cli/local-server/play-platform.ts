@@ -6,7 +6,7 @@ import type { HelmRelease } from '../../k8s/objects.ts'
 import { KUBE_ORIGIN } from '../../k8s/send.ts'
 import { declaredByTemplate } from '../../platform/accounts/declared-by-template.ts'
 import { nameAccounts } from '../../platform/accounts/release-accounts.ts'
-import { referencesTo, valuesFromOf, wired } from '../../platform/accounts/values-from.ts'
+import { referencesTo, valuesFromOf, withValuesReferences } from '../../platform/accounts/values-from.ts'
 import { type PlatformServices, syncServicesWith } from '../../platform/services.ts'
 import { seedValue } from '../../platform/sync/carry-out.ts'
 import { seedMissing } from '../../platform/sync/seed-missing.ts'
@@ -53,7 +53,11 @@ async function wireReleases(sandbox: Sandbox, services: PlatformServices): Promi
     if (rules?.valuesPath === undefined || current === undefined) continue
     const { resourceVersion: _, ...metadata } = release.metadata
     const { accounts } = nameAccounts(await resolveDeclared(rules, release), metadata.name)
-    const valuesFrom = wired(current, await referencesTo(accounts, rules.valuesPath), metadata.name)
+    const valuesFrom = withValuesReferences(
+      current,
+      await referencesTo(accounts, rules.valuesPath),
+      metadata.name,
+    )
     sandbox.load({ ...release, metadata, spec: { ...release.spec, valuesFrom } })
   }
 }

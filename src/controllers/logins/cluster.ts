@@ -12,7 +12,7 @@ import type { Login, LoginStatus, Name } from '../../k8s/crds/login.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import { toWorkloadPatch } from '../../k8s/pods/kinds.ts'
 import { createEventWriter } from '../runtime/report.ts'
-import { createTurns } from '../runtime/throttle.ts'
+import { createThrottle } from '../runtime/throttle.ts'
 import { type Consumer, kubectlName } from './consumers/consumers.ts'
 import { kindOf, workloadPath } from './consumers/kinds.ts'
 import { type ConsumerListOptions, createConsumerLists } from './consumers/lists.ts'
@@ -29,7 +29,7 @@ const PATCH_COST = 5
 export type LoginCluster = ReturnType<typeof createCluster>
 
 export function createCluster(fetch: Fetch, listOptions: ConsumerListOptions = {}) {
-  const takeTurn = createTurns()
+  const takeTurn = createThrottle()
 
   /**
    * Throttles the restarts in a namespace after a patch of a large workload. Such patches would otherwise keep the API

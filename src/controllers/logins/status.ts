@@ -48,7 +48,7 @@ export interface State {
 }
 
 /** A condition without its times. */
-export type Finding = Pick<LoginCondition, 'type' | 'status' | 'reason' | 'message'>
+export type UntimedCondition = Pick<LoginCondition, 'type' | 'status' | 'reason' | 'message'>
 
 export const state = (
   reason: State['reason'],
@@ -70,8 +70,11 @@ export function nextRotationTime({ spec: { rotation } }: Login, last: Delivery):
  * part is present without a finding, its condition is removed.
  */
 export interface Reviews {
-  readonly rotatable?: { readonly finding: Finding | undefined } | undefined
-  readonly health?: { readonly degraded: Finding | undefined; readonly restarts: readonly WorkloadRestart[] }
+  readonly rotatable?: { readonly finding: UntimedCondition | undefined } | undefined
+  readonly health?: {
+    readonly degraded: UntimedCondition | undefined
+    readonly restarts: readonly WorkloadRestart[]
+  }
 }
 
 interface Progress {
@@ -91,7 +94,7 @@ export function nextStatus(
   { last, delivering, request, reviews: { rotatable, health }, now }: Progress,
 ): LoginStatus {
   const observedGeneration = login.metadata.generation
-  function toCondition(finding: Finding): LoginCondition {
+  function toCondition(finding: UntimedCondition): LoginCondition {
     const before = findCondition(login, finding.type)
     const lastTransitionTime =
       before?.status === finding.status ? before.lastTransitionTime : toTimestamp(now)

@@ -8,7 +8,7 @@ export const BYTES_PER_SECOND = 5_000_000
  * Gives each namespace one turn at a time. `takeTurn` resolves to a function that ends the turn. Pass that function the
  * number of bytes read. The next turn of that namespace starts after a pause in proportion to that number.
  */
-export function createTurns() {
+export function createThrottle() {
   const lastTurns = new Map<string, Promise<void>>()
   return async function takeTurn(namespace: string): Promise<(bytes: number) => void> {
     const previous = lastTurns.get(namespace)

@@ -60,7 +60,7 @@ const LISTING_AN_ADMIN =
 const OWNERS_FIXES_ONLY_LEVELS =
   'Listing their owner in server.owners helps only read and write, and so leaves a warning for owner.'
 
-interface Finding {
+interface OwnerProblem {
   readonly levels: readonly Access[]
   readonly groups: readonly Group[]
   readonly harm: string
@@ -73,7 +73,7 @@ const isUnreadable = (role: string): string =>
  * Finds the objects that `role` cannot alter. It skips the objects of an owner that another entry acts as, because that
  * entry can migrate them.
  */
-async function checkOwner(context: DatabaseContext, role: string): Promise<Finding | undefined> {
+async function checkOwner(context: DatabaseContext, role: string): Promise<OwnerProblem | undefined> {
   const hasNoEntry = ({ owner }: Group) => !context.desiredAccess.roles.includes(owner)
   const groups = (await findForeign(context, role)).filter(hasNoEntry)
   if (groups.length === 0) return undefined
@@ -90,7 +90,7 @@ async function checkOwner(context: DatabaseContext, role: string): Promise<Findi
 async function checkLevels(
   context: DatabaseContext,
   { levels, granted }: GrantedLevels,
-): Promise<Finding | undefined> {
+): Promise<OwnerProblem | undefined> {
   const sources = granted.sources.map(({ name }) => name)
   const isOfOtherOwner = sources.length > 0 ? `NOT ${ownedBy(sources)}` : 'TRUE'
   // A promoted role (an application role that has become an admin) gets its own warning.

@@ -43,7 +43,7 @@ export function valuesFromOf({ spec }: Pick<HelmRelease, 'spec'>): readonly unkn
  * Makes our `valuesFrom` entries equal to `wanted`. Keeps the order of other and correct entries, and appends
  * the missing ones. Returns `current` itself if nothing changes.
  */
-export function wired(
+export function withValuesReferences(
   current: readonly unknown[],
   wanted: readonly ValuesReference[],
   release: string,

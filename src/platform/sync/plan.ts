@@ -21,7 +21,7 @@ import {
   readStoredValue,
   undeclaredSince,
 } from '../accounts/release-secret.ts'
-import { referencesTo, valuesFromOf, wired } from '../accounts/values-from.ts'
+import { referencesTo, valuesFromOf, withValuesReferences } from '../accounts/values-from.ts'
 import { isAbandonedSeed, isTerminating, needsAdoption } from './existing-secrets.ts'
 import {
   allowsSeeding,
@@ -102,7 +102,9 @@ async function wiringSteps(accounts: readonly NamedAccount[], { release, rules }
   const current = valuesFromOf(release)
   if (rules.valuesPath === undefined || current === undefined) return []
   const wanted = await referencesTo(accounts, rules.valuesPath)
-  return wired(current, wanted, release.metadata.name) === current ? [] : [warn({ is: 'unwired' })]
+  return withValuesReferences(current, wanted, release.metadata.name) === current
+    ? []
+    : [warn({ is: 'unwired' })]
 }
 
 function stepsFor(account: NamedAccount, input: PlanInput): readonly SyncStep[] {

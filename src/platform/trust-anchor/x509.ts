@@ -63,9 +63,9 @@ function timeOf({ tag, content }: DerElement): number | undefined {
 }
 
 type Shape = (field: DerElement) => boolean
-type Member = Shape | { readonly optional: Shape }
+type ExpectedField = Shape | { readonly optional: Shape }
 
-function hasMembers(field: DerElement, members: readonly Member[]): boolean {
+function hasMembers(field: DerElement, members: readonly ExpectedField[]): boolean {
   const left = childrenOf(field)
   for (const member of members) {
     const fits = 'optional' in member ? member.optional : member
@@ -80,7 +80,7 @@ const tagged =
   ({ tag }) =>
     tags.includes(tag)
 const struct =
-  (tag: number, ...members: readonly Member[]): Shape =>
+  (tag: number, ...members: readonly ExpectedField[]): Shape =>
   (field) =>
     field.tag === tag && hasMembers(field, members)
 /** A BIT STRING of whole bytes. */

@@ -24,7 +24,7 @@ async function mint(args: readonly string[], respond: Parameters<typeof fakeKube
     open,
     print: async (text) => say(text),
     say,
-    whyUnseen: () => 'standard output is /dev/null',
+    findStdoutProblem: () => 'standard output is /dev/null',
     isTerminal: false,
     whenInterrupted: () => () => undefined,
   })

@@ -96,7 +96,7 @@ export async function runAgainst(
     say: (line) => {
       output.stderr += `${line}\n`
     },
-    whyUnseen: () => undefined,
+    findStdoutProblem: () => undefined,
     isTerminal: false,
     whenInterrupted: () => () => undefined,
   })

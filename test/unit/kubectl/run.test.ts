@@ -39,7 +39,7 @@ async function runWith(respond: (request: Request) => Response | Promise<Respons
       await script.print?.(text, warned)
       stdout += text
     },
-    whyUnseen: () => script.unseen,
+    findStdoutProblem: () => script.unseen,
     isTerminal,
     say: (line) => {
       stderr += `${line}\n`

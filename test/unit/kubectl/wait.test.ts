@@ -96,7 +96,7 @@ async function runWith(verb: 'mint' | 'revoke', args: string[], reads: object[])
     open: async () => ({ namespace: 'a', fetch }),
     print: async (text) => say(text),
     say,
-    whyUnseen: () => undefined,
+    findStdoutProblem: () => undefined,
     isTerminal: false,
     whenInterrupted: () => () => undefined,
   })

@@ -117,7 +117,7 @@ function commands(): void {
       open,
       print: async (text) => record(text),
       say: record,
-      whyUnseen: () => undefined,
+      findStdoutProblem: () => undefined,
       isTerminal: false,
       whenInterrupted: () => () => undefined,
     })

@@ -8,7 +8,7 @@ import type { Client } from '../evidence/clients.ts'
 import { chooseRoute, findOldValues, type HelmTarget, readHelmTargets } from '../helm/targets.ts'
 import { warnOfRelease } from '../helm/upgrade.ts'
 import { type Application, deliveryOf, type Plan, type Request } from '../plan.ts'
-import type { Survey } from '../request.ts'
+import type { Discovery } from '../request.ts'
 import type { ImportServer } from '../server.ts'
 import type { Deployment, HelmDeployment } from './deployments.ts'
 import { keysForSettings } from './named-secrets.ts'
@@ -20,7 +20,7 @@ import { planSecretSwap } from './secret-swap.ts'
 interface Sources {
   readonly reader: ClusterReader
   readonly server: ImportServer
-  readonly survey: Survey
+  readonly discovery: Discovery
 }
 
 interface DeployedPlan extends Plan {
@@ -29,8 +29,8 @@ interface DeployedPlan extends Plan {
 }
 
 export async function planWithDeployments(request: Request, sources: Sources): Promise<DeployedPlan> {
-  const { reader, server, survey } = sources
-  const targets = await readHelmTargets(reader, request.clients, survey)
+  const { reader, server, discovery } = sources
+  const targets = await readHelmTargets(reader, request.clients, discovery)
   const targetOf = new Map(
     targets.flatMap((target) => target.clients.map((client) => [client, target] as const)),
   )
@@ -52,7 +52,7 @@ export async function planWithDeployments(request: Request, sources: Sources): P
 async function addDeployments(
   plan: Plan,
   targets: readonly HelmTarget[],
-  { server, survey }: Sources,
+  { server, discovery }: Sources,
 ): Promise<DeployedPlan> {
   const planned = plan.applications
   // Several releases can share a Login, so each one sees the keys that the earlier ones have added.
@@ -73,7 +73,7 @@ async function addDeployments(
     const inRelease = clients.map(({ workload }) => workload)
     const [first, ...more] = applicationsOf(inRelease)
     if (!first) return undefined
-    const { values, reason, keys } = chooseRoute(target, [first, ...more], survey)
+    const { values, reason, keys } = chooseRoute(target, [first, ...more], discovery)
     const patches = allPatches.filter(({ workload }) => inRelease.includes(workload))
     if (!values && patches.length === 0) return undefined
     addKeys(first, keys)
@@ -88,9 +88,11 @@ async function addDeployments(
     const manager = workloads[0]?.manager
     if (!manager) return { by: 'kubectl', workloads, patches }
     if (manager.tool !== 'argo-cd') return { by: 'source', manager, workloads, patches }
-    const managed = survey.inventory.workloads.filter((each) => managerOf(each) === describeManager(manager))
+    const managed = discovery.inventory.workloads.filter(
+      (each) => managerOf(each) === describeManager(manager),
+    )
     const own = applicationsOf(managed)
-    const swap = planSecretSwap(own, managed, survey)
+    const swap = planSecretSwap(own, managed, discovery)
     if (own[0] && typeof swap !== 'string') addKeys(own[0], swap.keys)
     return { by: 'source', manager, workloads, patches, swap }
   }

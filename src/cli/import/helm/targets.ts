@@ -10,7 +10,7 @@ import { planSecretSwap } from '../deployment/secret-swap.ts'
 import type { Client } from '../evidence/clients.ts'
 import { findPasswordValues } from '../evidence/text.ts'
 import { type Application, changesUsername } from '../plan.ts'
-import type { Survey } from '../request.ts'
+import type { Discovery } from '../request.ts'
 import type { ImportServer } from '../server.ts'
 import { distinct } from '../wording.ts'
 import { readAppliedPatches } from './applied-patches.ts'
@@ -30,7 +30,7 @@ export interface HelmTarget extends Pick<HelmDeployment, 'release' | 'flux' | 'r
 export async function readHelmTargets(
   reader: ClusterReader,
   candidates: readonly Client[],
-  { inventory, clients: { clients: all } }: Survey,
+  { inventory, clients: { clients: all } }: Discovery,
 ): Promise<readonly HelmTarget[]> {
   const releaseOf = ({ manager }: Workload) => findRelease(inventory.releases, manager)
   const byRelease = Map.groupBy(inventory.workloads, releaseOf)
@@ -78,7 +78,7 @@ type Route = Pick<HelmDeployment, 'values' | 'reason'> & {
 export function chooseRoute(
   { release, recipe, reason }: HelmTarget,
   applications: readonly [DeployedApplication, ...DeployedApplication[]],
-  survey: Survey,
+  discovery: Discovery,
 ): Route {
   const [{ namespace, login, strategy }] = applications
   if (recipe && (recipe.setsUsername || !changesUsername(strategy)))
@@ -88,10 +88,10 @@ export function chooseRoute(
   const swap = planSecretSwap(
     applications,
     [...release.manifest.templates, ...release.hooks.templates],
-    survey,
+    discovery,
   )
   if (typeof swap === 'string') return { reason: reason ?? swap }
-  const values = toSecretValues(release, swap, survey.inventory.data.lookupIn(namespace))
+  const values = toSecretValues(release, swap, discovery.inventory.data.lookupIn(namespace))
   return typeof values === 'string' ? { reason: reason ?? values } : { values, keys: swap.keys }
 }
 

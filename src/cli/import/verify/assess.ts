@@ -2,7 +2,7 @@
 
 import { commandsFor } from '../output/commands.ts'
 import type { ImportServices } from '../services.ts'
-import type { Check, Finding } from './check.ts'
+import type { Check, VerifyFinding } from './check.ts'
 import { checkConsumers } from './consumers.ts'
 import { checkCredentials, checkReadiness } from './credentials.ts'
 import { checkOldPassword, checkStoredConnections } from './old-password-copies.ts'
@@ -23,11 +23,11 @@ export interface Assessment {
   /** Whether it is safe to deploy the change. */
   readonly isEquivalent: boolean
   /** The findings that stop `finish`. */
-  readonly blockers: readonly Finding[]
+  readonly blockers: readonly VerifyFinding[]
   /** The findings that it is too late to stop for, because the old password is revoked. */
-  readonly leftovers: readonly Finding[]
+  readonly leftovers: readonly VerifyFinding[]
   /** The leftovers that are about a client that can no longer log in. */
-  readonly lockouts: readonly Finding[]
+  readonly lockouts: readonly VerifyFinding[]
 }
 
 const ABOUT_PASSWORD = /^(old|saved|stored)-password:/
@@ -67,7 +67,7 @@ export async function assess(
     some.flatMap(({ findings }) => findings).filter(({ id }) => !accepted.includes(id))
   // Nothing can protect a password that is revoked already.
   const pending = state.users.filter(({ isRetired }) => !isRetired).map(({ username }) => username)
-  const matters = ({ username }: Finding) =>
+  const matters = ({ username }: VerifyFinding) =>
     username === undefined ? pending.length > 0 : pending.includes(username)
   const leftovers = openIn(checks).filter((finding) => !matters(finding))
   return {

@@ -1,6 +1,6 @@
 /** The results of `verify`. No text in here may quote a value from a workload or a Secret. */
 
-export interface Finding {
+export interface VerifyFinding {
   /** The id that `--accept` takes, as TOPIC:SUBJECT. */
   readonly id: string
   /** One or more sentences: what is wrong, and what to do. */
@@ -23,7 +23,7 @@ export interface Check {
    * unsafe to finish.
    */
   readonly subject: 'credentials' | 'clients'
-  readonly findings: readonly Finding[]
+  readonly findings: readonly VerifyFinding[]
   /** The check could not run. `title` then explains why. */
   readonly isSkipped?: boolean
   /** The parts of the check that could not run, as sentences. */

@@ -8,7 +8,7 @@ import { pathIn } from '../output/commands.ts'
 import { wrap } from '../output/layout.ts'
 import { distinct, listOf, oneLine } from '../wording.ts'
 import type { Assessment } from './assess.ts'
-import type { Check, Finding } from './check.ts'
+import type { Check, VerifyFinding } from './check.ts'
 import type { State } from './state.ts'
 
 const MAX_FINDINGS_PER_CHECK = 25
@@ -25,7 +25,7 @@ export function describeChecks(
   accepted: readonly string[],
   notes: readonly string[] = [],
 ): readonly string[] {
-  function describeFinding({ id, message, command }: Finding, { subject }: Check): readonly string[] {
+  function describeFinding({ id, message, command }: VerifyFinding, { subject }: Check): readonly string[] {
     const label = subject === 'credentials' ? 'FAILED' : 'to do'
     const remedy = command === undefined ? [] : [`${' '.repeat(LABEL_WIDTH)}Run: ${oneLine(command)}`]
     return [...line(accepted.includes(id) ? 'accepted' : label, `${message} [${id}]`), ...remedy]

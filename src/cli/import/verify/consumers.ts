@@ -9,7 +9,7 @@ import { listNamedSecrets } from '../evidence/settings.ts'
 import { namesUser } from '../evidence/text.ts'
 import { changesUsername } from '../plan.ts'
 import { listOf } from '../wording.ts'
-import type { Check, Finding } from './check.ts'
+import type { Check, VerifyFinding } from './check.ts'
 import type { ApplicationState, State } from './state.ts'
 
 /**
@@ -44,7 +44,7 @@ export function checkConsumers(
   const secret = `${namespace}/${secretName}`
   const workloads = workloadsOf(state, application)
   const consumers = workloads.filter(({ containers }) => readsSecret(containers, secretName))
-  const findings = workloads.flatMap((workload): readonly Finding[] => {
+  const findings = workloads.flatMap((workload): readonly VerifyFinding[] => {
     const title = titleOf(workload)
     if (consumers.includes(workload))
       return findProblems(state, application, workload).map((finding) => ({ ...finding, username }))
@@ -95,9 +95,13 @@ function describeMissedRestart(
   )
 }
 
-function findProblems(state: State, application: ApplicationState, workload: Workload): readonly Finding[] {
+function findProblems(
+  state: State,
+  application: ApplicationState,
+  workload: Workload,
+): readonly VerifyFinding[] {
   const title = titleOf(workload)
-  const findings: Finding[] = []
+  const findings: VerifyFinding[] = []
   if (changesUsername(application.strategy) && hasOldUsername(state, application, workload)) {
     const message = `${title} takes the new password, but not the new username. Take both from the Secret ${application.secretName}.`
     findings.push({ id: `old-username:${title}`, message, hasOldCredentials: true })

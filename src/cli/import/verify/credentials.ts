@@ -6,7 +6,7 @@ import type { UserCredentials } from '../credentials.ts'
 import { changesUsername } from '../plan.ts'
 import type { ComparisonResult } from '../server.ts'
 import { distinct, listOf, summarize } from '../wording.ts'
-import type { Check, Finding } from './check.ts'
+import type { Check, VerifyFinding } from './check.ts'
 import { workloadsOf } from './consumers.ts'
 import { type ApplicationState, hasPlannedUsers, type State, type UserState } from './state.ts'
 
@@ -107,7 +107,7 @@ function describe(
 ): Pick<Check, 'findings' | 'notes' | 'skipped'> {
   const unintended = differences.filter(({ isIntended }) => !isIntended)
   const findings = [...Map.groupBy(unintended, ({ topic }) => topic)].map(
-    ([topic, own]): Finding => ({
+    ([topic, own]): VerifyFinding => ({
       id: `${topic}:${namespace}/${login}`,
       message: `The credentials differ: ${summarize(own.map(({ text }) => text))}. Remove the difference on the server, or accept this finding if it is harmless.`,
       username,
@@ -142,7 +142,7 @@ function findNotReady(
   kind: string,
   { metadata, status }: AccountSet | Login,
   ready: Pick<LoginCondition, 'status' | 'message' | 'observedGeneration'> | undefined,
-): Finding | undefined {
+): VerifyFinding | undefined {
   if (ready?.status === 'True' && ready.observedGeneration === metadata.generation) return undefined
   const name = fullName(metadata)
   const message = `The ${kind} ${name} is not ready: ${withPeriod(ready?.message ?? 'no controller has seen it')} ${IF_NOT_READY}`

@@ -4,17 +4,17 @@ import { describeManager, FIELD_MANAGERS, findManager, type Manager } from '../c
 import { listNamedSecrets } from '../evidence/settings.ts'
 import { findRelease, type Release } from '../helm/releases.ts'
 import { distinct, distinctBy } from '../wording.ts'
-import type { Finding } from './check.ts'
+import type { VerifyFinding } from './check.ts'
 import { workloadsOf } from './consumers.ts'
 import { listOldUses, type OldSecret, subjectOf, type Use } from './old-secret-uses.ts'
 import { readRenderedWorkloads } from './rendered-workloads.ts'
 import type { State, UserState } from './state.ts'
 
-export async function findLiveEdits(
+export async function findOldSecretsInSources(
   state: State,
   user: UserState,
   secrets: readonly OldSecret[],
-): Promise<readonly Finding[]> {
+): Promise<readonly VerifyFinding[]> {
   const changed = listUsesOfLogins(state, user)
   const workloads = [
     ...user.applications.flatMap((application) => workloadsOf(state, application)),
@@ -23,7 +23,7 @@ export async function findLiveEdits(
   const releases = distinct(
     workloads.flatMap(({ manager }) => findRelease(state.inventory.releases, manager) ?? []),
   )
-  const findings: Finding[] = []
+  const findings: VerifyFinding[] = []
   for (const release of releases) {
     for (const use of await listRenderedUses(state, release, secrets))
       findings.push(toFinding(use, { tool: 'helm', release }, user))
@@ -76,7 +76,7 @@ async function findBypassedTool(
   return Object.keys(data).every(isOwned) ? undefined : manager
 }
 
-function toFinding(use: Use, manager: Manager, { username }: UserState): Finding {
+function toFinding(use: Use, manager: Manager, { username }: UserState): VerifyFinding {
   return {
     id: `live-patch:${subjectOf(use)}`,
     username,

@@ -10,7 +10,7 @@ import { namesUser } from '../evidence/text.ts'
 import { findRelease } from '../helm/releases.ts'
 import type { StoredConnection } from '../server.ts'
 import { distinct, listOf } from '../wording.ts'
-import type { Check, Finding } from './check.ts'
+import type { Check, VerifyFinding } from './check.ts'
 import { containersOf } from './consumers.ts'
 import type { State, UserState } from './state.ts'
 
@@ -53,7 +53,7 @@ export function checkOldPassword(
 ): Check & { readonly reported: ReadonlySet<string> } {
   const { username, isRetired } = user
   const password = `the ${isRetired ? 'revoked' : 'old'} password of ${username}`
-  const problems = new Map<string, Pick<Finding, 'message' | 'isTransient'>>()
+  const problems = new Map<string, Pick<VerifyFinding, 'message' | 'isTransient'>>()
 
   for (const { workload, copies } of state.evidence.clients.filter(
     (client) => client.username === username,

@@ -8,8 +8,8 @@ import { containsPassword } from '../evidence/escapes.ts'
 import { hasPasswordValue, isCommonPassword, namesUser } from '../evidence/text.ts'
 import { changesUsername } from '../plan.ts'
 import { distinct, distinctBy, listOf } from '../wording.ts'
-import type { Check, Finding } from './check.ts'
-import { findLiveEdits } from './named-secret-sources.ts'
+import type { Check, VerifyFinding } from './check.ts'
+import { findOldSecretsInSources } from './named-secret-sources.ts'
 import { listOldUses, type OldSecret, subjectOf, type Use } from './old-secret-uses.ts'
 import type { State, UserState } from './state.ts'
 
@@ -91,14 +91,20 @@ export async function checkNamedSecrets(
   const inCluster = distinctBy(uses, subjectOf).map((use) =>
     toFinding(use, usesBySubject.get(subjectOf(use)) ?? [], user),
   )
-  const isReported = ({ id }: Finding) => usesBySubject.has(id.replace(/^[^:]*:/, ''))
-  const liveEdits = (await findLiveEdits(state, user, secrets)).filter((finding) => !isReported(finding))
-  const findings = [...inCluster, ...liveEdits]
+  const isReported = ({ id }: VerifyFinding) => usesBySubject.has(id.replace(/^[^:]*:/, ''))
+  const inSources = (await findOldSecretsInSources(state, user, secrets)).filter(
+    (finding) => !isReported(finding),
+  )
+  const findings = [...inCluster, ...inSources]
   const title = `No setting names a Secret with the old password of ${user.username}.`
   return findings.length > 0 ? [{ title, subject: 'clients', findings }] : []
 }
 
-function toFinding(use: Use, all: readonly Use[], { username, isRetired, applications }: UserState): Finding {
+function toFinding(
+  use: Use,
+  all: readonly Use[],
+  { username, isRetired, applications }: UserState,
+): VerifyFinding {
   const { name, setting, workload } = use
   const readers = listOf(distinct(all.map((each) => titleOf(each.workload))))
   const login = applications.find(({ namespace }) => namespace === workload.namespace)?.secretName

@@ -10,7 +10,7 @@ import {
 } from '../evidence/outside-sessions.ts'
 import { countSessions, type Sessions } from '../findings.ts'
 import { distinct, listOf } from '../wording.ts'
-import type { Check, Finding } from './check.ts'
+import type { Check, VerifyFinding } from './check.ts'
 import { workloadsOf } from './consumers.ts'
 import type { State, UserState } from './state.ts'
 
@@ -64,7 +64,7 @@ function describeOrigin(sessions: Sessions, { topology }: State): string {
 function findEarlierClients(
   { set }: State,
   { username, retirement, outsideAddresses }: UserState,
-): readonly Finding[] {
+): readonly VerifyFinding[] {
   const earlier = `At the time of the import, ${username} had sessions from ${listOf(outsideAddresses)}.`
   if (retirement?.by !== 'revoke') {
     const message = `${earlier} Accept this finding once those clients have other credentials.`

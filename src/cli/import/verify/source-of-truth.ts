@@ -14,7 +14,7 @@ import { toSubject } from '../evidence/search.ts'
 import { describeReleaseChange } from '../helm/changed-release.ts'
 import { findRelease, type Release, readRelease } from '../helm/releases.ts'
 import { distinct, listOf } from '../wording.ts'
-import type { Check, Finding } from './check.ts'
+import type { Check, VerifyFinding } from './check.ts'
 import { workloadsOf } from './consumers.ts'
 import { findOldCopies, isAffected } from './old-password-copies.ts'
 import { readRenderedWorkloads } from './rendered-workloads.ts'
@@ -30,7 +30,7 @@ export async function checkSourceOfTruth(
   const toChecks = (
     title: string,
     subject: Check['subject'],
-    findings: readonly Finding[],
+    findings: readonly VerifyFinding[],
   ): readonly Check[] =>
     findings.length > 0 ? [{ title, subject, findings: findings.map((each) => ({ ...each, username })) }] : []
   const changed = isRetired ? [] : await findChangedReleases(state, application)
@@ -50,9 +50,12 @@ export async function checkSourceOfTruth(
  * Reports the Helm releases that have changed since the import. Only one that is yet to be upgraded with the printed
  * command counts.
  */
-async function findChangedReleases(state: State, application: ApplicationState): Promise<readonly Finding[]> {
+async function findChangedReleases(
+  state: State,
+  application: ApplicationState,
+): Promise<readonly VerifyFinding[]> {
   const { reader, inventory, record } = state
-  const findings: Finding[] = []
+  const findings: VerifyFinding[] = []
   const releaseOf = ({ manager }: Workload) => findRelease(inventory.releases, manager)
   for (const [ref, own] of Map.groupBy(workloadsOf(state, application), releaseOf)) {
     const planned = findRelease(record.helmRevisions, own[0]?.manager)
@@ -83,7 +86,7 @@ async function checkManagers(
 ): Promise<readonly Check[]> {
   const workloads = workloadsOf(state, application).filter((workload) => !isCreatedAnew(workload))
   const moved = workloads.filter(({ containers }) => readsSecret(containers, application.secretName))
-  const findings: Finding[] = []
+  const findings: VerifyFinding[] = []
   const warnings: string[] = []
 
   for (const release of distinct(
@@ -125,7 +128,7 @@ async function checkManagers(
   ]
 }
 
-function toLivePatchFinding(workload: Workload): Finding {
+function toLivePatchFinding(workload: Workload): VerifyFinding {
   const manager = workload.manager ? describeManager(workload.manager) : 'its source'
   const message = `The change to ${titleOf(workload)} is only a patch of the live object, which ${manager} would undo. Make it there.`
   return { id: `live-patch:${titleOf(workload)}`, message }
@@ -145,7 +148,7 @@ async function checkRelease(
   { secretName }: ApplicationState,
   ref: Release,
   moved: readonly Workload[],
-): Promise<readonly Finding[]> {
+): Promise<readonly VerifyFinding[]> {
   const { topology } = state
   return (await readRenderedWorkloads(state, ref)).flatMap(({ workload: rendered }) => {
     const title = titleOf(rendered)

@@ -8,7 +8,7 @@ import { abortable } from '../../../core/time-limit.ts'
 import type { Name } from '../../../k8s/crds/login.ts'
 import { isRolloutPod } from './argo-rollouts.ts'
 import type { Consumer } from './consumers.ts'
-import type { Survey } from './survey.ts'
+import type { ConsumerStore } from './store.ts'
 import { watchConsumers } from './watches.ts'
 
 /** How long a round stays cached. It exceeds any caller's `maxAgeMs`, and the time between reconciliations in a rotation. */
@@ -18,10 +18,10 @@ const LARGE_LISTS_BYTES = 1_000_000
 /** Each watched namespace takes up to six connections. */
 const MAX_WATCHED_NAMESPACES = 8
 
-/** A round lists each kind of consumer once in one namespace, and collects the results in a survey. */
+/** A round lists each kind of consumer once in one namespace, and collects the results in a store. */
 export interface Round {
-  readonly survey: Survey
-  /** By kind: the resourceVersion that the survey has reached. */
+  readonly store: ConsumerStore
+  /** By kind: the resourceVersion that the store has reached. */
   readonly versions: Map<string, string>
   readonly done: Promise<void>
   begunAt?: number
@@ -30,7 +30,7 @@ export interface Round {
 interface CacheEntry {
   readonly round: Round
   expiry?: NodeJS.Timeout
-  /** Set while watches keep the survey up to date. */
+  /** Set while watches keep the store up to date. */
   stopWatching?: () => void
 }
 
@@ -63,10 +63,10 @@ export function createListCache(fetch: Fetch, signal: AbortSignal | undefined, o
   async function watch(namespace: string, entry: CacheEntry): Promise<void> {
     const watched = [...all.values()].filter(({ stopWatching }) => stopWatching)
     if (!signal || watched.length >= MAX_WATCHED_NAMESPACES) return
-    const { survey, versions } = entry.round
+    const { store, versions } = entry.round
     function onChange(kind: string, object: Json, isDeleted: boolean): void {
-      if (isDeleted) survey.remove(kind, object)
-      else survey.put(kind, object, onGrowth)
+      if (isDeleted) store.remove(kind, object)
+      else store.put(kind, object, onGrowth)
     }
     const watching = abortable(signal)
     entry.stopWatching = watching.abort
@@ -87,13 +87,13 @@ export function createListCache(fetch: Fetch, signal: AbortSignal | undefined, o
     namespaces: () => all.keys(),
     rounds: (): readonly Round[] => [...all.values()].map(({ round }) => round),
 
-    /** Returns the consumers from a survey that watches keep up to date. Undefined if the caller must list them instead. */
+    /** Returns the consumers from a store that watches keep up to date. Undefined if the caller must list them instead. */
     async findWatched({ namespace, name }: Name): Promise<WatchedConsumers | undefined> {
       const entry = all.get(namespace)
       if (!entry?.stopWatching) return undefined
       keepLonger(namespace, entry)
       const podsVersion = entry.round.versions.get('Pod') ?? ''
-      const consumers = await entry.round.survey.consumersOf(name)
+      const consumers = await entry.round.store.consumersOf(name)
       // A Rollout's pod exists, but Rollouts could not be listed. Only a new list shows whether their CRD or the permission
       // has been added since.
       if (!entry.round.versions.has('Rollout') && consumers?.some(isRolloutPod)) return undefined

@@ -9,11 +9,11 @@ import { isFresh } from '../../../core/time-limit.ts'
 import { CallError, unless } from '../../../k8s/client/call-error.ts'
 import { readList } from '../../../k8s/client/lists.ts'
 import type { Name } from '../../../k8s/crds/login.ts'
-import { createTurns } from '../../runtime/throttle.ts'
+import { createThrottle } from '../../runtime/throttle.ts'
 import type { Consumer } from './consumers.ts'
 import { consumerKindsIn } from './kinds.ts'
 import { createListCache, type Round, type WatchedConsumers } from './list-cache.ts'
-import { createSurvey, fitsAll, largest, MAX_MIB } from './survey.ts'
+import { createConsumerStore, fitsAll, largest, MAX_MIB } from './store.ts'
 
 export interface ConsumerListOptions {
   /** The Secrets of all Logins in a namespace, so that one Login can reuse the lists that another has requested. */
@@ -27,7 +27,7 @@ export function createConsumerLists(
   fetch: Fetch,
   { secretsIn = () => [], signal, now = () => performance.now() }: ConsumerListOptions,
 ) {
-  const takeTurn = createTurns()
+  const takeTurn = createThrottle()
   /**
    * The rounds by namespace. A round lists every kind once, for all Logins there. It moves from `waiting` to `running` to
    * `finished`, unless it fails.
@@ -36,11 +36,11 @@ export function createConsumerLists(
   const running = new Map<string, Round>()
   const finished = createListCache(fetch, signal, makeRoom)
 
-  const surveysOf = (rounds: Iterable<Round>) => [...rounds].map(({ survey }) => survey)
-  const hasRoom = () => fitsAll(surveysOf([...running.values(), ...finished.rounds()]))
+  const storesOf = (rounds: Iterable<Round>) => [...rounds].map(({ store }) => store)
+  const hasRoom = () => fitsAll(storesOf([...running.values(), ...finished.rounds()]))
 
   /**
-   * Frees memory until the surveys fit into the budget. Evicts finished rounds first, because they can be read again, and
+   * Frees memory until the stores fit into the budget. Evicts finished rounds first, because they can be read again, and
    * then parts of the largest running round.
    */
   function makeRoom(): void {
@@ -48,12 +48,12 @@ export function createConsumerLists(
       if (hasRoom()) return
       finished.forget(namespace)
     }
-    while (!hasRoom()) largest(surveysOf(running.values()), (survey) => survey.bytes()).dropLargestPart()
+    while (!hasRoom()) largest(storesOf(running.values()), (store) => store.bytes()).dropLargestPart()
   }
 
-  async function listKinds(namespace: string, { survey, versions }: Round, onBytes: (bytes: number) => void) {
+  async function listKinds(namespace: string, { store, versions }: Round, onBytes: (bytes: number) => void) {
     for (const { kind, plural, path, query, isOptional } of consumerKindsIn(namespace)) {
-      const onItem = (object: Json) => survey.put(kind, object, makeRoom)
+      const onItem = (object: Json) => store.put(kind, object, makeRoom)
       const list = readList(fetch, { what: plural, path, query, onItem, onBytes })
       // CronJobs and Argo Rollouts are optional: without the permission or the CRD, the kind is skipped.
       const version = await (isOptional ? list.catch(unless(403)).catch(unless(404)) : list)
@@ -67,7 +67,7 @@ export function createConsumerLists(
     finished.forget(namespace)
     running.set(namespace, round)
     round.begunAt = now()
-    for (const secret of secretsIn(namespace)) round.survey.want(secret)
+    for (const secret of secretsIn(namespace)) round.store.want(secret)
     let bytesRead = 0
     try {
       await listKinds(namespace, round, (bytes) => {
@@ -83,7 +83,7 @@ export function createConsumerLists(
   /** Returns the namespace's latest round, if it covers the Secret and began at most `maxAgeMs` ago. */
   function findRecent({ namespace, name }: Name, maxAgeMs: number): Round | undefined {
     const latest = running.get(namespace) ?? finished.get(namespace)
-    return latest?.survey.wants(name) && isFresh(latest.begunAt, maxAgeMs, now()) ? latest : undefined
+    return latest?.store.wants(name) && isFresh(latest.begunAt, maxAgeMs, now()) ? latest : undefined
   }
 
   /** Adds the Secret to the namespace's next round, which has not begun yet. Schedules that round if there is none. */
@@ -91,11 +91,11 @@ export function createConsumerLists(
     let round = waiting.get(namespace)
     if (!round) {
       const { promise: done, resolve, reject } = Promise.withResolvers<void>()
-      round = { survey: createSurvey(), versions: new Map(), done }
+      round = { store: createConsumerStore(), versions: new Map(), done }
       waiting.set(namespace, round)
       run(namespace, round).then(resolve, reject)
     }
-    round.survey.want(name)
+    round.store.want(name)
     return round
   }
 
@@ -107,7 +107,7 @@ export function createConsumerLists(
     async findConsumers(secret: Name, maxAgeMs = 0): Promise<readonly Consumer[]> {
       const round = findRecent(secret, maxAgeMs) ?? joinNext(secret)
       await round.done
-      const consumers = await round.survey.consumersOf(secret.name)
+      const consumers = await round.store.consumersOf(secret.name)
       if (consumers) return consumers
       throw new CallError(
         `too many or too large pods and workloads name Secret ${secret.name}: the Login controller keeps at most ${MAX_MIB.ofSecret} MiB of data about them, and less while other Logins need the memory. Delete those that you do not need, or divide them among several Logins`,

@@ -7,7 +7,7 @@ import { findCondition, type Login, type WorkloadRestart } from '../../../k8s/cr
 import type { Consumer } from '../consumers/consumers.ts'
 import type { ObservedState } from '../plan/step.ts'
 import { type Delivery, recordedPasswords } from '../secret/secret.ts'
-import type { Finding, State } from '../status.ts'
+import type { State, UntimedCondition } from '../status.ts'
 import { findLockouts, isInvalidated } from './lockouts.ts'
 import { findOutages, OUTAGE_REASONS, type Outage } from './outages.ts'
 import { findDeliveryTime, findEndOfOldPassword } from './pod-password.ts'
@@ -27,7 +27,7 @@ const RECHECK_FOR_MS = 900_000
 const MAX_OTHERS_LENGTH = 100
 
 export interface Health {
-  readonly degraded: Finding | undefined
+  readonly degraded: UntimedCondition | undefined
   readonly restarts: readonly WorkloadRestart[]
   /** When this process first saw an outage that needs intervention. Set only during the grace period. */
   readonly stalledSince: number | undefined
@@ -106,7 +106,7 @@ function mayFailSoon({ observed, last, state, restarts, lockouts }: Situation): 
 }
 
 /** Builds the Degraded condition from one outage, preferably one that needs intervention, and names the other workloads. */
-function describeOutages(outages: readonly Outage[]): Finding | undefined {
+function describeOutages(outages: readonly Outage[]): UntimedCondition | undefined {
   const worst = outages.find(({ advice }) => advice) ?? outages[0]
   if (!worst) return undefined
   const { reason, workload, effect, advice, progress } = worst

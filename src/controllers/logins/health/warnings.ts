@@ -6,7 +6,7 @@ import { withOthers } from '../../../core/lists.ts'
 import { findCondition, secretName } from '../../../k8s/crds/login.ts'
 import { type Consumer, isTask, kubectlName } from '../consumers/consumers.ts'
 import { kubectlIn } from '../consumers/remedies.ts'
-import type { Finding } from '../status.ts'
+import type { UntimedCondition } from '../status.ts'
 import { countPods } from './outages.ts'
 import { findEndOfOldPassword } from './pod-password.ts'
 import {
@@ -24,10 +24,10 @@ import { findStall } from './stalls.ts'
 /** A pod that becomes unready later than this after the rotation probably has another reason. */
 const AFTER_ROTATION_MS = 3_600_000
 
-export const findWarning = (situation: Situation): Finding | undefined =>
+export const findWarning = (situation: Situation): UntimedCondition | undefined =>
   findUnreadyWorkloads(situation) ?? findPodsAtRisk(situation)
 
-const warning = (reason: string, message: string): Finding => ({
+const warning = (reason: string, message: string): UntimedCondition => ({
   type: 'Degraded',
   status: 'True',
   reason,
@@ -38,7 +38,7 @@ const warning = (reason: string, message: string): Finding => ({
  * Warns about workloads that are not in `status.restarts`, but lost all ready pods soon after a rotation. A workload that
  * has served with the new password may still depend on the old one, or may have an unrelated problem.
  */
-function findUnreadyWorkloads({ observed, last, groups, restarts }: Situation): Finding | undefined {
+function findUnreadyWorkloads({ observed, last, groups, restarts }: Situation): UntimedCondition | undefined {
   // The first delivery is not a rotation.
   if (last.revision < 2) return undefined
   const { login, now } = observed
@@ -79,7 +79,7 @@ function findUnreadyWorkloads({ observed, last, groups, restarts }: Situation): 
  * Warns about pods that have read an invalid password but may never need it again (tasks, and pods in which only finished
  * containers have read it), if no rollout is replacing them. Once reported, the warning stays during a rollout too.
  */
-function findPodsAtRisk({ observed, last, groups, lockouts }: Situation): Finding | undefined {
+function findPodsAtRisk({ observed, last, groups, lockouts }: Situation): UntimedCondition | undefined {
   const { login, now } = observed
   const isReported = findCondition(login, 'Degraded')?.reason === 'PodsMayBeLockedOut'
   if (!isReported && now < findEndOfOldPassword(observed, last) + GRACE_MS) return undefined

@@ -4,7 +4,7 @@ import { accountNames, findCondition, fullName, secretName } from '../../../k8s/
 import type { Consumer } from '../consumers/consumers.ts'
 import type { ObservedState } from '../plan/step.ts'
 import { type Delivery, findStaleKeys, isUnfinished } from '../secret/secret.ts'
-import type { Finding } from '../status.ts'
+import type { UntimedCondition } from '../status.ts'
 import { findObstacles, type Obstacle, OPERATOR_REASONS } from './obstacles.ts'
 import { withOperatorReports } from './operator-reports.ts'
 import { findTrackRecord } from './track-record.ts'
@@ -47,7 +47,7 @@ export function judgeNextRotation(
   observed: ObservedState,
   last: Delivery,
   consumers: readonly Consumer[],
-): Finding | undefined {
+): UntimedCondition | undefined {
   if (observed.login.spec.rotation?.skipChecks) return undefined
   const type = 'Rotatable'
   const [worst, ...others] = withOperatorReports(observed, findLoginObstacles(observed, consumers))

@@ -6,7 +6,7 @@
 
 import { createSemaphore } from '../../../core/semaphore.ts'
 import type { Name } from '../../../k8s/crds/login.ts'
-import { createTurns } from '../../runtime/throttle.ts'
+import { createThrottle } from '../../runtime/throttle.ts'
 import type { LoginCluster } from '../cluster.ts'
 
 const MAX_LARGE_RECONCILIATIONS = 2
@@ -31,7 +31,7 @@ async function ifSmall<T>(read: Promise<T>, maxBytes: number): Promise<T | typeo
 type EndTurn = (bytesRead: number) => void
 
 export function createLargeObjectLimiter(cluster: LoginCluster) {
-  const takeNamespaceTurn = createTurns()
+  const takeNamespaceTurn = createThrottle()
   const semaphore = createSemaphore(MAX_LARGE_RECONCILIATIONS)
 
   /** Waits for the other large reconciliations in the namespace, and then for a slot among all namespaces. */

@@ -15,8 +15,8 @@ import type { Replica } from '../converge/sessions.ts'
 import type { SharedHost } from './hosts.ts'
 import { createLeases, type Lease } from './lease.ts'
 import type { Ticket } from './line.ts'
-import { joinPool, type Member } from './member.ts'
 import type { Pool } from './pool.ts'
+import { joinPool, type PoolMember } from './pool-member.ts'
 
 export type Resolve = (host: string) => Promise<readonly string[]>
 
@@ -117,7 +117,7 @@ async function addressesOf(host: HostAndPort, resolve: Resolve): Promise<readonl
 type Seen = Pick<Replica, 'serverId' | 'certificates' | 'isReadOnly'>
 
 /** Manages the connection to one address of a replica. `reach` reports an outage in its result instead of throwing it. */
-function createServer(host: HostAndPort, member: Member) {
+function createServer(host: HostAndPort, member: PoolMember) {
   const waitFor = createBoundedWait<Seen>(host, member.shared)
   const withConnection = createLeases(member)
 

@@ -8,7 +8,7 @@ import {
   referencedSecret,
   referencesTo,
   valuesFromOf,
-  wired,
+  withValuesReferences,
 } from '../../accounts/values-from.ts'
 import { type KnownSecrets, readExistingSecrets } from '../existing-secrets.ts'
 import type { ServedRelease } from '../served.ts'
@@ -93,7 +93,7 @@ async function wireSecrets(
   // The accounts are unknown. Validation rejects the write, unless the problem already existed.
   if (declared.causes.length > 0) return UNCHANGED
   const { accounts } = nameAccounts(declared, name)
-  const value = wired(current, await referencesTo(accounts, valuesPath), name)
+  const value = withValuesReferences(current, await referencesTo(accounts, valuesPath), name)
   const op = own(release.spec, 'valuesFrom') === undefined ? 'add' : 'replace'
   const manuallyAdded = current.filter(
     (entry) => !value.includes(entry) && !isGeneratedReference(entry, valuesPath),

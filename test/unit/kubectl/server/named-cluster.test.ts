@@ -59,7 +59,7 @@ async function runPlugin(line: string, cluster: Cluster) {
     }),
     print: async () => undefined,
     say: (text) => void said.push(text),
-    whyUnseen: () => undefined,
+    findStdoutProblem: () => undefined,
     isTerminal: false,
     whenInterrupted: () => () => undefined,
   })

@@ -55,7 +55,7 @@ async function runPlugin(args: readonly string[], { env = {}, cluster, verb = 'm
     open: kubectl.open,
     print: async (text) => void printed.push(text),
     say: (line) => void said.push(`${line}\n`),
-    whyUnseen: () => undefined,
+    findStdoutProblem: () => undefined,
     isTerminal: false,
     whenInterrupted: () => () => undefined,
   })

@@ -6,15 +6,15 @@ import { haveSameUser, type Person, readPersonIn } from './person.ts'
 import { isTeamSecret } from './team-secret.ts'
 
 /** The result of the last attempt to apply a member's Secret to the database. */
-export type Finding = Pick<
+export type MemberResult = Pick<
   UserResult,
   'state' | 'message' | 'warnings' | 'uncheckedReplicas' | 'hasStalePassword' | 'awaitsInspection'
 >
 
-/** A team member and the scheduler's state for them. It is unrelated to a member of the connection pool. */
-export interface Member extends Person {
+/** A team member and the scheduler's state for them. */
+export interface ScheduledMember extends Person {
   /** The result for this version of the Secret. Undefined until the database or the last status has supplied one. */
-  finding?: Finding
+  lastResult?: MemberResult
   /**
    * The scheduler's round (one pass over all members) in which the member was last checked. Undefined until this process
    * has checked this version against the current spec.
@@ -27,19 +27,19 @@ export interface Member extends Person {
 
 export function createMembers() {
   /** The members who have a Secret, by Credential. */
-  let withSecret = new Map<string, Member>()
+  let withSecret = new Map<string, ScheduledMember>()
   /**
    * The *lost* members, whose Secret is gone. The key is the username, because another Secret may have taken the
    * Secret's name.
    */
-  const lost = new Map<string, Member>()
+  const lost = new Map<string, ScheduledMember>()
 
   /** Whether the Secret with this person's name is still theirs. */
   const hasSecret = (person: Person): boolean => haveSameUser(withSecret.get(person.credential), person)
 
   /**
    * Rebuilds the members from `secrets`, which are all the Secrets with a team label, and skips each team's own Secret. A
-   * member whose Secret has changed loses their finding. `hasLostSecret` is true if a known member's Secret has
+   * member whose Secret has changed loses their result. `hasLostSecret` is true if a known member's Secret has
    * disappeared.
    */
   function update(set: AccountSet, secrets: readonly AccountSecret[]): { readonly hasLostSecret: boolean } {
@@ -58,13 +58,13 @@ export function createMembers() {
   }
 
   return {
-    all: (): readonly Member[] => [...withSecret.values(), ...lost.values()],
+    all: (): readonly ScheduledMember[] => [...withSecret.values(), ...lost.values()],
     update,
     addLost(person: Person, hasReturned: boolean): void {
       const username = person.user?.username ?? ''
       lost.set(username, { ...person, hasReturned: lost.get(username)?.hasReturned ?? hasReturned })
     },
-    forget({ credential, secret, user }: Member): void {
+    forget({ credential, secret, user }: ScheduledMember): void {
       if (secret) withSecret.delete(credential)
       else lost.delete(user?.username ?? '')
     },
@@ -76,17 +76,17 @@ export function createMembers() {
 }
 
 /**
- * The finding of a member who is applied according to the status, but whom this process has not checked. Compared by
+ * The result of a member who is applied according to the status, but whom this process has not checked. Compared by
  * identity.
  */
-const REPORTED: Finding = { state: 'Applied' }
+const REPORTED: MemberResult = { state: 'Applied' }
 
 /**
- * Whether the member's warnings are unknown: the finding comes only from the status, or predates the preparation's first
+ * Whether the member's warnings are unknown: the result comes only from the status, or predates the preparation's first
  * report on the access levels (`awaitsInspection`).
  */
-export const hasUnknownWarnings = ({ finding }: Member): boolean =>
-  finding === REPORTED || finding?.awaitsInspection === true
+export const hasUnknownWarnings = ({ lastResult }: ScheduledMember): boolean =>
+  lastResult === REPORTED || lastResult?.awaitsInspection === true
 
 /**
  * Returns the Secret versions that a team's row reports as applied. Versions with an unchecked replica are left out, so
@@ -101,13 +101,13 @@ function listSettledVersions({
 }
 
 /**
- * Returns a function that gives a Secret version the finding `REPORTED` if the status lists it as applied. A member
- * without a finding is urgent, so after a restart every member would otherwise be.
+ * Returns a function that gives a Secret version the result `REPORTED` if the status lists it as applied. A member
+ * without a result is urgent, so after a restart every member would otherwise be.
  */
-function reportsIn({ status }: AccountSet): (version: string) => Pick<Member, 'finding'> {
+function reportsIn({ status }: AccountSet): (version: string) => Pick<ScheduledMember, 'lastResult'> {
   let applied: ReadonlySet<string> | undefined
   return (version) => {
     applied ??= new Set(status?.teams?.flatMap(listSettledVersions))
-    return applied.has(version) ? { finding: REPORTED } : {}
+    return applied.has(version) ? { lastResult: REPORTED } : {}
   }
 }

@@ -9,7 +9,7 @@
 import { backOff } from '../../../../core/back-off.ts'
 import type { AccountSet } from '../../../../k8s/crds/account-set.ts'
 import type { AccountSecret } from '../../kubernetes/account-secret.ts'
-import { createMembers, type Finding, type Member } from './members.ts'
+import { createMembers, type MemberResult, type ScheduledMember } from './members.ts'
 import { isLeaving, type Person } from './person.ts'
 
 /**
@@ -75,11 +75,11 @@ export function createScheduler(resyncMs: number) {
     search.onSuccess()
   }
 
-  function record(member: Member, finding: Finding, now: number): void {
+  function record(member: ScheduledMember, lastResult: MemberResult, now: number): void {
     const count = (member.retry?.count ?? 0) + 1
-    member.finding = finding
+    member.lastResult = lastResult
     member.round = round.number
-    member.retry = finding.state === 'Pending' ? { count, at: now + backOff(RETRY_MS, count) } : undefined
+    member.retry = lastResult.state === 'Pending' ? { count, at: now + backOff(RETRY_MS, count) } : undefined
   }
 
   /** Ends the deferral if no routine work is waiting, because nothing has then been deferred. */
@@ -111,8 +111,8 @@ export function createScheduler(resyncMs: number) {
     isSearchDue: (now: number): boolean => !deferral.isActive() && search.isDue(now),
     /** Whether the search for users without a Secret is up to date: none is due, and none awaits a retry. */
     hasSearched: (): boolean => search.dueAt() === undefined,
-    findAwaited: (): readonly Member[] => findAwaited(members.all()),
-    findDue: (set: AccountSet, now: number): readonly Member[] =>
+    findAwaited: (): readonly ScheduledMember[] => findAwaited(members.all()),
+    findDue: (set: AccountSet, now: number): readonly ScheduledMember[] =>
       deferral.isActive() ? [] : findDue(set, round, members.all(), now),
     /** The delay until a reconciliation has something to do. */
     nextDelay: (now: number): number => Math.max(nextWorkAt(now) - now, PAUSE_MS),
@@ -161,16 +161,16 @@ function createDeferral() {
   }
 }
 
-/** Whether somebody may be waiting for this member's password or revocation: it has no result (`finding`) yet. */
-const isAwaited = ({ finding }: Member): boolean => finding === undefined
+/** Whether somebody may be waiting for this member's password or revocation: it has no `lastResult` yet. */
+const isAwaited = ({ lastResult }: ScheduledMember): boolean => lastResult === undefined
 
 /** A round ends when its time is up and every member from the previous round has been checked again. */
-const isRoundOver = (round: Round, members: readonly Member[], now: number): boolean =>
+const isRoundOver = (round: Round, members: readonly ScheduledMember[], now: number): boolean =>
   now >= round.endsAt && members.every((member) => member.round !== round.number - 1)
 
 /** Returns the next batch of awaited members. Revocations come first, and within each group the newest Secrets. */
-function findAwaited(members: readonly Member[]): readonly Member[] {
-  const rank = ({ secret }: Member) => Number(secret?.password.is === 'live')
+function findAwaited(members: readonly ScheduledMember[]): readonly ScheduledMember[] {
+  const rank = ({ secret }: ScheduledMember) => Number(secret?.password.is === 'live')
   return members
     .filter(isAwaited)
     .sort((a, b) => rank(a) - rank(b) || b.version.localeCompare(a.version, 'en', { numeric: true }))
@@ -181,10 +181,15 @@ function findAwaited(members: readonly Member[]): readonly Member[] {
  * Returns the next batch of routine work. Members who have not been checked against the current spec come first,
  * starting with those being removed. Retries and this round's checks follow once none of them is left.
  */
-function findDue(set: AccountSet, round: Round, members: readonly Member[], now: number): readonly Member[] {
+function findDue(
+  set: AccountSet,
+  round: Round,
+  members: readonly ScheduledMember[],
+  now: number,
+): readonly ScheduledMember[] {
   const known = members.filter((member) => !isAwaited(member))
   const unchecked = known.filter((member) => member.round === undefined)
-  const rank = (member: Member) => Number(!isLeaving(set, member, now))
+  const rank = (member: ScheduledMember) => Number(!isLeaving(set, member, now))
   if (unchecked.length > 0) return unchecked.sort((a, b) => rank(a) - rank(b)).slice(0, BATCH.writes)
 
   const retries = known.filter(({ retry }) => retry !== undefined && retry.at <= now)

@@ -10,7 +10,7 @@ import { teamCredential } from '../../../../credentials/team/names.ts'
 import type { TeamResult } from '../../../../databases/results.ts'
 import { type AccountSet, MAX_UNAPPLIED, type TeamStatus } from '../../../../k8s/crds/account-set.ts'
 import { type Problem, withLastFindings } from '../status.ts'
-import { type Finding, hasUnknownWarnings, type Member } from './members.ts'
+import { hasUnknownWarnings, type MemberResult, type ScheduledMember } from './members.ts'
 import type { ListedTeam } from './team-secret.ts'
 
 type OwnStatus = Omit<TeamStatus, 'name' | 'credential' | 'people'>
@@ -23,7 +23,7 @@ export function statusOfListed(
   set: AccountSet,
   team: ListedTeam,
   found: TeamResult | Problem,
-  members: readonly Member[],
+  members: readonly ScheduledMember[],
 ): TeamStatus {
   const { spec, credential, secret, problem } = team
   const {
@@ -37,8 +37,8 @@ export function statusOfListed(
     ? findLastWarningOfPeople(set, team)
     : warnOfPeople(members)
   const allWarnings = [...new Set([...warnings, ...ofPeople])]
-  const applied = members.filter(({ finding }) => finding?.state === 'Applied')
-  const stale = members.filter(({ finding }) => finding?.hasStalePassword)
+  const applied = members.filter(({ lastResult }) => lastResult?.state === 'Applied')
+  const stale = members.filter(({ lastResult }) => lastResult?.hasStalePassword)
   const row: TeamStatus = {
     name: spec.name,
     credential,
@@ -57,11 +57,11 @@ export function statusOfListed(
 }
 
 function listUnchecked(
-  members: readonly Member[],
+  members: readonly ScheduledMember[],
 ): Pick<TeamStatus, 'uncheckedReplicas' | 'uncheckedVersions'> {
-  const unchecked = members.filter(({ secret, finding }) => secret && finding?.uncheckedReplicas)
+  const unchecked = members.filter(({ secret, lastResult }) => secret && lastResult?.uncheckedReplicas)
   if (unchecked.length === 0) return {}
-  const replicas = new Set(unchecked.flatMap(({ finding }) => finding?.uncheckedReplicas ?? []))
+  const replicas = new Set(unchecked.flatMap(({ lastResult }) => lastResult?.uncheckedReplicas ?? []))
   return { uncheckedReplicas: [...replicas].sort(), uncheckedVersions: listVersions(unchecked) }
 }
 
@@ -69,7 +69,7 @@ function listUnchecked(
  * Joins the members' Secret versions into one string, because a row per member would slow down minting. The versions
  * are sorted, so that two operators write the same text.
  */
-const listVersions = (members: readonly Member[]): string =>
+const listVersions = (members: readonly ScheduledMember[]): string =>
   members
     .map(({ version }) => version)
     .sort()
@@ -88,9 +88,16 @@ export function findApplied(
  * Keeps the team `Pending` after a change of the spec until each member has been checked, because the change may have
  * reduced the team's privileges.
  */
-function awaitPeople(set: AccountSet, team: ListedTeam, found: TeamResult, members: readonly Member[]) {
-  // Without a `round`, a member's result (`finding`) predates the current spec or this process.
-  const hasUnchecked = members.some(({ finding, round }) => finding !== undefined && round === undefined)
+function awaitPeople(
+  set: AccountSet,
+  team: ListedTeam,
+  found: TeamResult,
+  members: readonly ScheduledMember[],
+) {
+  // Without a `round`, a member's `lastResult` predates the current spec or this process.
+  const hasUnchecked = members.some(
+    ({ lastResult, round }) => lastResult !== undefined && round === undefined,
+  )
   if (found.state !== 'Applied' || !hasUnchecked || findApplied(set, team)) return found
   const message = "the operator is checking the team's people against the changed AccountSet"
   return { ...found, state: 'Pending', message } as const
@@ -112,7 +119,7 @@ function withoutServer(set: AccountSet, team: ListedTeam, { message }: Problem):
 export function statusOfRemoved(
   set: AccountSet,
   name: string,
-  members: readonly Member[],
+  members: readonly ScheduledMember[],
   obstacle: string | undefined,
 ): TeamStatus {
   const people = describePeople(members)
@@ -132,17 +139,17 @@ const byCredential = (a: { credential: string }, b: { credential: string }): num
   a.credential < b.credential ? -1 : 1
 
 /**
- * Counts the team's people, and lists the members that are not applied. A member who has no result (`finding`) yet is
+ * Counts the team's people, and lists the members that are not applied. A member who has no `lastResult` yet is
  * listed only while the server has a `problem`. Otherwise their password or revocation is applied within moments.
  */
 function describePeople(
-  members: readonly Member[],
+  members: readonly ScheduledMember[],
   problem?: Problem,
 ): Pick<TeamStatus, 'people' | 'unapplied'> {
-  const waiting: Finding | undefined = problem && { state: 'Pending', message: problem.message }
-  const rows = members.flatMap(({ credential, secret, finding = waiting }) => {
-    if (finding === undefined || finding.state === 'Applied') return []
-    const { state, message = '' } = finding
+  const waiting: MemberResult | undefined = problem && { state: 'Pending', message: problem.message }
+  const rows = members.flatMap(({ credential, secret, lastResult = waiting }) => {
+    if (lastResult === undefined || lastResult.state === 'Applied') return []
+    const { state, message = '' } = lastResult
     return { credential, ...(secret && { secretVersion: secret.version }), state, message }
   })
   const failedFirst = (['Failed', 'Pending'] as const).flatMap((desired) =>
@@ -153,7 +160,7 @@ function describePeople(
 }
 
 /** Counts the people who have a Secret. A person counts once, however many slots they have. */
-function countPeople(members: readonly Member[]): number {
+function countPeople(members: readonly ScheduledMember[]): number {
   const names = members.flatMap(({ secret, credential }) =>
     secret ? parseStoredPerson(secret.person ?? credential).person : [],
   )
@@ -174,8 +181,10 @@ function findLastWarningOfPeople(
 }
 
 /** Summarizes the warnings about individual members in one, which quotes the first member and counts the others. */
-function warnOfPeople(members: readonly Member[]): readonly string[] {
-  const [first, ...others] = members.filter(({ finding }) => finding?.warnings?.length).sort(byCredential)
+function warnOfPeople(members: readonly ScheduledMember[]): readonly string[] {
+  const [first, ...others] = members
+    .filter(({ lastResult }) => lastResult?.warnings?.length)
+    .sort(byCredential)
   if (!first) return []
-  return [`${withOthers(first.credential, others.length)}: ${first.finding?.warnings?.[0]}`]
+  return [`${withOthers(first.credential, others.length)}: ${first.lastResult?.warnings?.[0]}`]
 }

@@ -21,7 +21,7 @@ import { type Revoking, toRevokingPerson } from '../renamed.ts'
 import { announce } from '../report.ts'
 import type { OperatorServices } from '../services.ts'
 import type { Answer, Problem } from '../status.ts'
-import type { Finding, Member } from './members.ts'
+import type { MemberResult, ScheduledMember } from './members.ts'
 import { isLeaving, type Person, personOfUser, rereadPerson, toDesiredPerson } from './person.ts'
 import type { Scheduler } from './scheduler.ts'
 import { findApplied, statusOfListed, statusOfRemoved } from './status.ts'
@@ -86,7 +86,7 @@ export const NO_TEAMS: TeamWork = {
 
 /** One member's part in this reconciliation. */
 interface Turn {
-  readonly member: Member
+  readonly member: ScheduledMember
   /** Undefined if the Secret's name or username does not match its person, so that it has no user (see `NOT_GENUINE`). */
   readonly desired: DesiredUser | undefined
   readonly isLeaving: boolean
@@ -125,8 +125,8 @@ export async function beginTeams(
     teams: teams.map(({ spec }) => ({ name: spec.name, ...privilegesOf(spec) })),
     people: turns.flatMap(({ desired }) => desired ?? []),
     isAwaited: awaited.length > 0,
-    revoking: turns.flatMap(({ member: { user, secret, finding } }) => {
-      const isRevoking = secret?.password.is === 'revoked' && finding?.state !== 'Applied'
+    revoking: turns.flatMap(({ member: { user, secret, lastResult } }) => {
+      const isRevoking = secret?.password.is === 'revoked' && lastResult?.state !== 'Applied'
       return user && isRevoking ? toRevokingPerson(user.username, user.identity) : []
     }),
     getUsernames() {
@@ -146,11 +146,11 @@ export async function beginTeams(
  * Sets `appliedVersion` if the member's user is known to have been in sync, so that a write to it counts as a repair. For
  * a member who is being removed, that is so only if their user has come back (`hasReturned`), as after a restore.
  */
-function withAppliedVersion(set: AccountSet, member: Member, desired: DesiredUser | undefined) {
+function withAppliedVersion(set: AccountSet, member: ScheduledMember, desired: DesiredUser | undefined) {
   if (desired === undefined) return undefined
   const spec = set.spec.teams?.find(({ name }) => name === member.team)
   // The status lists a person as applied even before they have been checked against a changed team.
-  const isApplied = member.finding?.state === 'Applied' && spec !== undefined && findApplied(set, { spec })
+  const isApplied = member.lastResult?.state === 'Applied' && spec !== undefined && findApplied(set, { spec })
   const wasInSync = desired.isRemoved ? member.hasReturned : isApplied
   return wasInSync ? { ...desired, appliedVersion: member.version } : desired
 }
@@ -211,7 +211,7 @@ async function findLost(
   return lost
 }
 
-const NOT_GENUINE: Finding = {
+const NOT_GENUINE: MemberResult = {
   state: 'Failed',
   message:
     "The Secret's name or username does not match its person, so the operator does not apply it. Delete the Secret and mint the team's Credential.",
@@ -241,7 +241,7 @@ async function finishTurn(
   const { cluster, scheduler, now } = context
   const isLocked = isLeaving && (result === undefined || result.state === 'Applied')
   if (!isLocked) {
-    scheduler.record(member, result ? toFinding(member, result, ofTeam) : NOT_GENUINE, now())
+    scheduler.record(member, result ? toMemberResult(member, result, ofTeam) : NOT_GENUINE, now())
     return
   }
   const obstacle = member.secret && (await tryDelete(cluster, member.secret))
@@ -258,7 +258,11 @@ async function finishTurn(
  * Warns about what a member's removal has left behind. The member has neither a Secret nor a row, so only an Event can
  * report it.
  */
-async function announceLeftBehind(context: Context, member: Member, { username, leftBehind }: UserResult) {
+async function announceLeftBehind(
+  context: Context,
+  member: ScheduledMember,
+  { username, leftBehind }: UserResult,
+) {
   context.scheduler.teamsWithLeftovers.add(member.team)
   const note = tidy(
     `${member.credential}, with the user ${JSON.stringify(username)}, has left. ${leftBehind}`,
@@ -266,7 +270,11 @@ async function announceLeftBehind(context: Context, member: Member, { username, 
   await announce(context, context.set, { reason: 'UserWarning', note, isWarning: true })
 }
 
-function toFinding(member: Member, result: UserResult, ofTeam: TeamResult | undefined): Finding {
+function toMemberResult(
+  member: ScheduledMember,
+  result: UserResult,
+  ofTeam: TeamResult | undefined,
+): MemberResult {
   if (result.secretVersion !== member.version)
     return { state: 'Pending', message: 'its Secret has just changed' }
   const { state, message, warnings = [], uncheckedReplicas, hasStalePassword, awaitsInspection } = result

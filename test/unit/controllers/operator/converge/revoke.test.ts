@@ -1,7 +1,7 @@
 /** The order of a revoke, and what it waits for, with servers in memory and a clock that the test moves. */
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import { MAX_AGE_MS } from '../../../../../src/controllers/operator/connections/member.ts'
 import { openDatabase } from '../../../../../src/controllers/operator/connections/open-database.ts'
+import { MAX_AGE_MS } from '../../../../../src/controllers/operator/connections/pool-member.ts'
 import { REPLICA_WAIT_MS } from '../../../../../src/controllers/operator/connections/replicas.ts'
 import type { Connection } from '../../../../../src/databases/connection.ts'
 import type { DesiredPassword, DesiredUser } from '../../../../../src/databases/desired-user.ts'

@@ -1,4 +1,4 @@
-/** A member is one AccountSet's handle on the pool for one host. It acquires clients from the queue, and releases them. */
+/** A pool member is one AccountSet's handle on the pool for one host. It acquires clients from the queue, and releases them. */
 import type { Endpoint, HostAndPort } from '../../../databases/endpoint.ts'
 import { ConnectionLimit, NoFreeConnection } from '../../../databases/errors.ts'
 import { tryEachPassword } from '../../../databases/passwords.ts'
@@ -25,7 +25,7 @@ export interface Need {
   readonly mustBeNew?: boolean
 }
 
-export type Member = ReturnType<typeof joinPool>
+export type PoolMember = ReturnType<typeof joinPool>
 
 export function joinPool(pool: Pool, endpoint: Endpoint, host: HostAndPort) {
   const { clients, queue } = pool

@@ -1,5 +1,5 @@
 /**
- * A `Survey` is the in-memory store of the consumers in one namespace, grouped by Login Secret, with a memory limit for
+ * A `ConsumerStore` holds the consumers of one namespace in memory, grouped by Login Secret, with a memory limit for
  * each Secret. `lists.ts` fills it, and the watches of `list-cache.ts` can keep it up to date.
  */
 import { type Json, textAt } from '../../../core/json.ts'
@@ -9,7 +9,7 @@ import { ALL_ROLLOUTS, type Consumer, kubectlName, toConsumers } from './consume
 import { createPodIndex } from './pod-index.ts'
 
 const MIB = 2 ** 20
-/** The memory limits for the consumers of one Secret, and for all surveys together. A consumer takes about 500 bytes. */
+/** The memory limits for the consumers of one Secret, and for all stores together. A consumer takes about 500 bytes. */
 export const MAX_MIB = { ofSecret: 6, ofAll: 16 }
 const SMALL_BYTES = 64 * 1024
 
@@ -27,9 +27,9 @@ const createEmpty = (): SecretConsumers => ({ texts: new Map(), bytes: 0, isDrop
 const parseAll = ({ texts }: SecretConsumers): readonly Consumer[] =>
   [...texts.values()].map((text) => JSON.parse(text))
 
-export type Survey = ReturnType<typeof createSurvey>
+export type ConsumerStore = ReturnType<typeof createConsumerStore>
 
-export function createSurvey() {
+export function createConsumerStore() {
   /** Every Argo Rollout in the namespace. One with `workloadRef` can use a Secret without naming it. */
   const rollouts = createEmpty()
   /** The consumers of each Secret that was registered with `want`, by Secret name. Those of other Secrets are discarded. */
@@ -126,7 +126,7 @@ export function createSurvey() {
       else drop(found)
     },
 
-    /** Returns the consumers of a Secret. Undefined if the survey does not cover the Secret, or had no room for them. */
+    /** Returns the consumers of a Secret. Undefined if the store does not cover the Secret, or had no room for them. */
     async consumersOf(secret: string): Promise<readonly Consumer[] | undefined> {
       const found = bySecret.get(secret)
       // All callers resume together. A large result yields to the event loop, so that they do not all parse theirs at once.
@@ -139,9 +139,9 @@ export function createSurvey() {
   }
 }
 
-/** Whether the surveys together fit into the shared memory budget. */
-export const fitsAll = (surveys: readonly Survey[]): boolean =>
-  surveys.reduce((sum, { bytes }) => sum + bytes(), 0) <= MAX_MIB.ofAll * MIB
+/** Whether the stores together fit into the shared memory budget. */
+export const fitsAll = (stores: readonly ConsumerStore[]): boolean =>
+  stores.reduce((sum, { bytes }) => sum + bytes(), 0) <= MAX_MIB.ofAll * MIB
 
 export const largest = <T>(all: Iterable<T>, sizeOf: (each: T) => number): T =>
   [...all].reduce((most, other) => (sizeOf(other) > sizeOf(most) ? other : most))

@@ -3,7 +3,7 @@
  * the namespace. Many such lists at once would overload the API server, and keep the watches from ever starting.
  */
 import { timeLimit, whenAborted } from '../../../core/time-limit.ts'
-import { createTurns } from '../../runtime/throttle.ts'
+import { createThrottle } from '../../runtime/throttle.ts'
 
 /** A turn ends after this time, so that a list that hangs does not block the others. */
 const LONGEST_TURN_MS = 2000
@@ -38,7 +38,7 @@ export function withListTurns<T>(
   reconcile: (key: string, onListed?: () => void) => Promise<T>,
   isWatching: () => boolean,
 ) {
-  const takeTurn = createTurns()
+  const takeTurn = createThrottle()
   return async (key: string): Promise<T> => {
     if (isWatching()) return reconcile(key)
     // All namespaces share the one key '', and each turn ends with 0 bytes read, so that no pause follows it.
