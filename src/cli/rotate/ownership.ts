@@ -4,7 +4,7 @@
  */
 import type { Credential } from '../../client/client.ts'
 import { CallError } from '../../k8s/client/call-error.ts'
-import { fullName, type Login, type Name } from '../../k8s/crds/login.ts'
+import { fullName, isSameName, type Login, type Name } from '../../k8s/crds/login.ts'
 import type { RotateServices } from './services.ts'
 
 /**
@@ -23,7 +23,7 @@ export const recordedPasswords = ({ status }: Login) =>
 
 export const recordedIds = (login: Login, account: Name): readonly string[] =>
   recordedPasswords(login)
-    .filter((password) => fullName(password) === fullName(account))
+    .filter((password) => isSameName(password, account))
     .map(({ id }) => id)
 
 export async function findOwnership(

@@ -1,7 +1,7 @@
 /** The Login controller's view of the Credentials that a Login uses. */
 import type { Condition, Credential, Preconditions } from '../../client/client.ts'
 import { type ClientTls, toClientTls } from '../../core/client-tls.ts'
-import { accountNames, fullName, type Login, type Name } from '../../k8s/crds/login.ts'
+import { accountNames, fullName, isSameName, type Login, type Name } from '../../k8s/crds/login.ts'
 import { findAddressProblem } from './secret/placeholders.ts'
 import type { PasswordRef } from './secret/secret.ts'
 import { type State, state } from './status.ts'
@@ -89,7 +89,7 @@ export function toAccount(
 }
 
 export const isListed = (login: Login, name: Name): boolean =>
-  accountNames(login).some((listed) => fullName(listed) === fullName(name))
+  accountNames(login).some((listed) => isSameName(listed, name))
 
 /**
  * Returns a placeholder for an account that the record names, but that is gone, unreadable or does not consent. Its
@@ -126,7 +126,7 @@ export const isStale = ({ applied }: LoginAccount): boolean => applied.reason ==
 export const holds = (account: LoginAccount | undefined, password: PasswordRef): account is LoginAccount =>
   account !== undefined &&
   hasLivePassword(account) &&
-  fullName(account) === fullName(password) &&
+  isSameName(account, password) &&
   account.id === password.id
 
 /**

@@ -1,10 +1,11 @@
 /** Creates Kubernetes Events for the Login controller and the operator. */
 import type { Fetch, Log } from '../../core/deps.ts'
 import { describeError } from '../../k8s/client/call-error.ts'
-import { METADATA_ONLY, send } from '../../k8s/client/client.ts'
+import { send } from '../../k8s/client/client.ts'
 import { eventsPath } from '../../k8s/client/paths.ts'
 import { discard } from '../../k8s/client/responses.ts'
 import { toEventObject } from '../../k8s/event.ts'
+import { METADATA_ONLY } from '../../k8s/media-types.ts'
 import type { KubeEvent } from '../../k8s/objects.ts'
 
 const REPORTING_CONTROLLER = 'delivery.credentials.cozystack.io/mintonce'

@@ -13,8 +13,6 @@ import { readObject } from './responses.ts'
 
 export const TIMEOUT_MS = 30_000
 /** Values for `accept` that request only the metadata of an object, or of the objects in a list. */
-export const METADATA_ONLY = 'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json'
-export const METADATA_LIST = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1'
 
 const SECRETS_PATH = /^\/api\/v1\/namespaces\/[^/]+\/secrets\b/
 

@@ -5,8 +5,9 @@
  */
 import type { Fetch } from '../../core/deps.ts'
 import type { CustomResource } from '../crds/resource.ts'
+import { METADATA_ONLY } from '../media-types.ts'
 import type { ObjectMeta } from '../objects.ts'
-import { type ApiRequest, METADATA_ONLY, requestObject } from './client.ts'
+import { type ApiRequest, requestObject } from './client.ts'
 
 type Metadata = CustomResource<unknown, unknown>['metadata'] &
   Pick<ObjectMeta, 'managedFields'> & {

@@ -18,6 +18,9 @@ export type Login = CustomResource<LoginSpec, LoginStatus>
 
 export const fullName = ({ namespace, name }: Name): string => `${namespace}/${name}`
 
+export const isSameName = (one: Name, other: Name): boolean =>
+  one.namespace === other.namespace && one.name === other.name
+
 export const secretName = ({ metadata, spec }: Login): string => spec.secret?.name ?? metadata.name
 
 export const accountNames = ({ metadata, spec: { credentials } }: Login): readonly Name[] =>

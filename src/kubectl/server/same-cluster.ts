@@ -6,6 +6,7 @@ import type { Credential } from '../../client/client.ts'
 import type { Fetch } from '../../core/deps.ts'
 import { parseJson, textAt } from '../../core/json.ts'
 import { toMemberCredential } from '../../core/person-names.ts'
+import { METADATA_ONLY } from '../../k8s/media-types.ts'
 import { EXIT, KubectlError } from '../exit-codes.ts'
 import { BASE_URL } from '../kubectl.ts'
 
@@ -26,8 +27,6 @@ export interface ServerCheck {
   readonly isTunneled: boolean
   readonly compare: (credential: Credential) => Promise<Comparison>
 }
-
-const METADATA_ONLY = 'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json'
 
 /**
  * Compares the UID of a Credential with that of its account Secret in the cluster that `fetch` calls. A failed read is

@@ -4,12 +4,13 @@ import type * as k8s from '@kubernetes/client-node'
 import type { Fetch } from '../../../core/deps.ts'
 import { ExplainedError } from '../../../core/message.ts'
 import { RequestError } from '../../../k8s/client/call-error.ts'
-import { type ApiRequest, METADATA_LIST, requestObject, send } from '../../../k8s/client/client.ts'
+import { type ApiRequest, requestObject, send } from '../../../k8s/client/client.ts'
 import { collectList } from '../../../k8s/client/lists.ts'
 import { pathsOf } from '../../../k8s/client/paths.ts'
 import { readObject } from '../../../k8s/client/responses.ts'
 import type { AccountSet } from '../../../k8s/crds/account-set.ts'
 import type { Login } from '../../../k8s/crds/login.ts'
+import { METADATA_LIST } from '../../../k8s/media-types.ts'
 import type {
   ApplicationDefinition,
   CredentialTemplate,

@@ -1,6 +1,6 @@
 /** Chooses the account that gets the next password: the one for which minting is least disruptive. */
 import { decodeData } from '../../../core/text.ts'
-import { fullName, type Name } from '../../../k8s/crds/login.ts'
+import { isSameName, type Name } from '../../../k8s/crds/login.ts'
 import {
   hasLivePassword,
   holds,
@@ -17,7 +17,7 @@ import type { ObservedState } from './step.ts'
 type Preference = (account: LoginAccount) => boolean
 
 const isNamed = (account: LoginAccount, name: Name | undefined): boolean =>
-  name !== undefined && fullName(account) === fullName(name)
+  name !== undefined && isSameName(account, name)
 
 /** Filters the accounts in the spec by each preference, the most important first. Skips one that no candidate meets. */
 function narrow(

@@ -3,7 +3,7 @@
  * obstacles, claim the Secret, mint, wait for the engine, and write the password. `retirement.ts` takes over from there.
  */
 import { decodeData, toTimestamp } from '../../../core/text.ts'
-import { fullName, rotationRequest, secretName } from '../../../k8s/crds/login.ts'
+import { fullName, isSameName, rotationRequest, secretName } from '../../../k8s/crds/login.ts'
 import type { Secret } from '../../../k8s/objects.ts'
 import {
   hasLivePassword,
@@ -247,7 +247,7 @@ function backOff({ now, mayMintAt }: ObservedState, { account }: NextDelivery): 
 function claimSecret(observed: ObservedState, { account, last }: NextDelivery): LoginStep | undefined {
   const { secret, controllerId } = observed
   const current = readClaim(secret)
-  const isClaimed = current?.helper === controllerId && fullName(current) === fullName(account)
+  const isClaimed = current?.helper === controllerId && isSameName(current, account)
   if (!secret || isClaimed) return undefined
   const answers = last && findAnswers(observed, last)
   const claim = { namespace: account.namespace, name: account.name, helper: controllerId, answers }
@@ -307,7 +307,7 @@ function findReplacedAccounts(
   const { login, accounts } = observed
   const delivered = [...recordedPasswords(last), ...findUnrecorded(login, last)]
   return [...accounts.values()].filter((other) => {
-    if (fullName(other) === fullName(account) || !hasLivePassword(other)) return false
+    if (isSameName(other, account) || !hasLivePassword(other)) return false
     // Leave out a restored password that no pod uses. The health review assumes that old pods have a retiring password, so
     // it would miss that their actual one no longer works. `retireStrayPasswords` retires it later.
     if (last && other.isListed && hasUnusedRestoredPassword(observed, last, other)) return false

@@ -4,14 +4,14 @@
  * of such a user with increasing delays.
  */
 
-import { fullName, type Name } from '../../../k8s/crds/login.ts'
+import { isSameName, type Name } from '../../../k8s/crds/login.ts'
 import { type LoginAccount, listedAccounts } from '../accounts.ts'
 import { overlapEnd } from './retirement.ts'
 import type { IntactDelivery, LoginStep, ObservedState } from './step.ts'
 
 function findUnissued({ login, accounts }: ObservedState, except: Name | undefined): readonly LoginAccount[] {
   const unissued = listedAccounts(login, accounts).filter(({ origin }) => origin === 'NotIssued')
-  return except ? unissued.filter((account) => fullName(account) !== fullName(except)) : unissued
+  return except ? unissued.filter((account) => !isSameName(account, except)) : unissued
 }
 
 /**

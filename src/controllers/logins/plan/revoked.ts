@@ -4,7 +4,7 @@
  * revocation stops it. A revocation that is recognized as restored from a backup leads to a repair instead.
  */
 
-import { fullName, type Login, rotationRequest } from '../../../k8s/crds/login.ts'
+import { fullName, isSameName, type Login, rotationRequest } from '../../../k8s/crds/login.ts'
 import { hasLivePassword, holds, isStale, type LoginAccount, toPasswordRef } from '../accounts.ts'
 import { hasNewRequest } from '../schedule.ts'
 import { findUnrecorded } from '../secret/record.ts'
@@ -56,7 +56,7 @@ function listRevoked({ accounts }: ObservedState): readonly LoginAccount[] {
 /** Whether the claim lists the current revocation of this account as one that its delivery may override. */
 function isOverridden({ secret }: ObservedState, account: LoginAccount): boolean {
   const answered = readClaim(secret)?.answers?.revocations ?? []
-  return answered.some((each) => fullName(each) === fullName(account) && each.id === account.id)
+  return answered.some((each) => isSameName(each, account) && each.id === account.id)
 }
 
 /**
@@ -119,7 +119,7 @@ function isUnmarkedRetirement(observed: ObservedState, last: Delivery, active: L
   return [...accounts.values()].some((other) => {
     const isMintedBySameUser = other.origin === 'Minted' && other.history[0]?.by === revoke?.by
     // A claim explains the other password, except on a restored Secret, where the repair itself has written the claim.
-    const isBeingDelivered = claim && fullName(claim) === fullName(other) && !hasOlderSecret(observed, last)
+    const isBeingDelivered = claim && isSameName(claim, other) && !hasOlderSecret(observed, last)
     const isRetiring = listStillRetiring(observed, last).some((old) => holds(other, old))
     const isUnrecorded = findUnrecorded(login, last).some((password) => holds(other, password))
     return (hasRevokedOwnMint || isUnrecorded) && isMintedBySameUser && !isBeingDelivered && !isRetiring

@@ -1,6 +1,13 @@
 /** The reads that precede each step of a reconciliation. */
 import { unless } from '../../../k8s/client/call-error.ts'
-import { accountNames, fullName, type Login, type Name, secretName } from '../../../k8s/crds/login.ts'
+import {
+  accountNames,
+  fullName,
+  isSameName,
+  type Login,
+  type Name,
+  secretName,
+} from '../../../k8s/crds/login.ts'
 import type { Secret } from '../../../k8s/objects.ts'
 import { type Accounts, holds, isListed, type LoginAccount, outOfReach, toAccount } from '../accounts.ts'
 import { CHECKS_NEEDED } from '../plan/sessions.ts'
@@ -141,7 +148,7 @@ async function readAccounts(
     // The controller may have lost its permissions in the namespace of a former account.
     const account = await (isInSpec ? reading : reading.catch(unless(403)))
     if (account?.consents) return account
-    const password = recorded.find((each) => fullName(each) === fullName(name))
+    const password = recorded.find((each) => isSameName(each, name))
     return password && { ...outOfReach(password), isListed: isInSpec }
   }
   const found = await Promise.all([...distinct.values()].map(read))
