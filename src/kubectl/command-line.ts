@@ -275,7 +275,7 @@ function wrongSelection({ values, positionals }: Args): string | undefined {
 
 function wrongName(verb: PluginVerb, { values, positionals, startsWithDashes }: Args): string | undefined {
   const [name, another] = positionals
-  if (name === undefined) return 'a credential is missing: give its name, such as orders.web'
+  if (name === undefined) return 'a credential is missing: give its name, such as orders.analysts'
   // Do not quote the extra word. It may be part of the token command, which can hold a secret.
   if (another !== undefined && values.has('token-command'))
     return 'too many arguments: give one credential, and put the command of --token-command in quotes'

@@ -35,7 +35,7 @@ Usage:
 
 Examples:
   # Mint a password and print it with the username and the time of issue
-  kubectl mint -n db orders.web
+  kubectl mint -n db orders.analysts
 
   # Connect as your own user in a team, and record a reason in the history
   kubectl mint -n db orders.analysts --reason INC-2041 -- psql
@@ -47,27 +47,27 @@ Examples:
   kubectl mint -n db orders.analysts --hold --local-port 15432
 
   # Run psql through a tunnel to a Service, with a password that is revoked on exit or after one hour
-  kubectl mint -n db orders.web --ttl 1h --forward svc/orders:5432 -- psql app
+  kubectl mint -n db orders.analysts --ttl 1h --forward svc/orders:5432 -- psql app
 
   # Listen on local port 15432 instead of a random port
-  kubectl mint -n db orders.web --ttl 1h --forward svc/orders:15432:5432 -- psql app
+  kubectl mint -n db orders.analysts --ttl 1h --forward svc/orders:15432:5432 -- psql app
 
   # Store the credentials in a Secret
-  kubectl mint -n db orders.web --to-secret orders-login
+  kubectl mint -n db orders.analysts --to-secret orders-login
 
   # Write DB_USERNAME and DB_PASSWORD to a private file that a shell can source
-  kubectl mint -n db orders.web -o env --to-file orders.env
+  kubectl mint -n db orders.analysts -o env --to-file orders.env
 
   # Print a connection URI with percent-encoded credentials
-  kubectl mint -n db orders.web -o uri --template 'postgresql://{username}:{password}@orders.db.svc/app'
+  kubectl mint -n db orders.analysts -o uri --template 'postgresql://{username}:{password}@orders.db.svc/app'
 
   # Check that the request would succeed, without changing anything
-  kubectl mint -n db orders.web --dry-run=server
+  kubectl mint -n db orders.analysts --dry-run=server
 
   # Mint a password only if the Credential has not changed since you read it
-  version=$(kubectl get credentials.credentials.cozystack.io -n db orders.web \\
+  version=$(kubectl get credentials.credentials.cozystack.io -n db orders.analysts \\
     -o jsonpath='{.metadata.resourceVersion}')
-  kubectl mint -n db orders.web --resource-version "$version"
+  kubectl mint -n db orders.analysts --resource-version "$version"
 
 When the password takes effect:
   A successful request (HTTP 201) means that the password is stored. It takes effect when the database
@@ -123,8 +123,8 @@ Usage:
   Flags must follow "revoke", because kubectl does not accept flags before a plugin name.
 
 Examples:
-  # Revoke the password of an account, and wait until the database has applied that
-  kubectl revoke -n db orders.web --wait
+  # Revoke your own password in a team, and wait until the database has applied that
+  kubectl revoke -n db orders.analysts --wait
 
   # Offboard a person by revoking the passwords of their own accounts and any others that they minted
   kubectl revoke -A --person jane@example.org --reason "left the company" --wait
@@ -136,11 +136,11 @@ Examples:
   kubectl revoke -n db orders.analysts --id "$DB_PASSWORD_ID" --wait
 
   # Check that the request would succeed, without changing anything
-  kubectl revoke -n db orders.web --dry-run=server
+  kubectl revoke -n db orders.analysts --dry-run=server
 
   # Revoke the password only if the Credential has not been deleted and recreated
-  uid=$(kubectl get credentials.credentials.cozystack.io -n db orders.web -o jsonpath='{.metadata.uid}')
-  kubectl revoke -n db orders.web --uid "$uid" --wait
+  uid=$(kubectl get credentials.credentials.cozystack.io -n db orders.analysts -o jsonpath='{.metadata.uid}')
+  kubectl revoke -n db orders.analysts --uid "$uid" --wait
 
 When the revocation takes effect:
   A successful request (HTTP 201) means that the revocation is stored. The old password remains valid until

@@ -100,7 +100,8 @@ function describeMismatch(
     ? `remove this account's entry from AccountSet "${set}"`
     : `remove the annotation ${DELIVER_TO}${isOnTemplate ? ` from ${holder}` : ''}`
   const takeOver = set ? `set deliverTo of its entry in AccountSet "${set}"` : `set ${annotation}`
+  const [loginNamespace, loginName] = named.split('/')
   return deliverTo === undefined
-    ? `Login "${named}" manages the password of this account, and minting would lock its application out: to rotate, change spec.rotation.request of the Login; to mint anyway, use kubectl mint --force or spec.force; if the Login is gone, ${withdraw}`
+    ? `Login "${named}" manages the password of this account, and minting would lock its application out: to rotate, run mintonce rotate ${loginName} -n ${loginNamespace}, or change spec.rotation.request of the Login; to mint anyway, use kubectl mint --force or spec.force; if the Login is gone, ${withdraw}`
     : `${holder} names Login "${named}", not "${deliverTo}": use another account, or ${takeOver} to take this one over`
 }

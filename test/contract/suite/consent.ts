@@ -49,7 +49,12 @@ export function consent(context: Contract): void {
       await acme.mint(WEB)
       await expectMismatch(acme, 'mint', { deliverTo: LOGIN }, `add the annotation ${DELIVER_TO}=${LOGIN}`)
       await annotate(acme, LOGIN)
-      await expectMismatch(acme, 'mint', {}, /"shop\/orders".*lock.*spec\.rotation\.request.*--force/)
+      await expectMismatch(
+        acme,
+        'mint',
+        {},
+        /"shop\/orders".*lock.*mintonce rotate orders -n shop.*spec\.rotation\.request.*--force/,
+      )
       expect((await acme.mint(WEB, sending({ deliverTo: LOGIN }))).status).toBe(201)
       expect((await acme.get(WEB)).body.spec.deliverTo).toBe(LOGIN)
       expect((await acme.list()).body.items).toMatchObject([{ spec: { deliverTo: LOGIN } }])
