@@ -15,7 +15,8 @@ const INLINE = 'MINTONCE_AUTHENTICATION_CONFIG'
 const FILE = 'MINTONCE_AUTHENTICATION_CONFIG_FILE'
 
 const noFiles = () => Promise.reject(new Error(`this runtime has no files: use ${INLINE}`))
-const noYaml = () => Promise.reject(new Error('must be JSON'))
+const noYaml = () =>
+  Promise.reject(new Error('must be JSON in a worker: convert YAML with "npx yaml --json --single < FILE"'))
 
 export async function readIssuers(read: VariableReader, host: Host): Promise<readonly IssuerConfig[]> {
   const { readText = noFiles, parseYaml = noYaml, serviceAccountIssuers = [] } = host

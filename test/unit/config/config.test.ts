@@ -1,5 +1,9 @@
+import { execFileSync } from 'node:child_process'
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { readConfig } from '../../../src/config/config.ts'
+import { readText } from '../../support/pages/page.ts'
+import { ROOT } from '../../support/root.ts'
 
 type Env = Readonly<Record<string, string>>
 
@@ -215,6 +219,15 @@ test.each([
   [INLINE, { serviceAccountIssuers: ['https://idp.example'] }, 'MINTONCE_AUTHENTICATION_CONFIG: '],
 ])('rejects invalid issuers: %#', async (env, host, problem) => {
   await expect(readConfig(env, host)).rejects.toThrow(problem)
+})
+
+test('a worker accepts the output of the command that it suggests for YAML', async () => {
+  const yaml = await readText('examples/ci/github/authentication.yaml')
+  const { message } = await readConfig({ MINTONCE_AUTHENTICATION_CONFIG: yaml }).catch((error) => error)
+  const [, flags = ''] = /"npx yaml (.*) < FILE"/.exec(message) ?? []
+  const args = [join(ROOT, 'node_modules/.bin/yaml'), ...flags.split(' ')]
+  const json = execFileSync(process.execPath, args, { input: yaml, encoding: 'utf8' })
+  expect((await readConfig({ MINTONCE_AUTHENTICATION_CONFIG: json })).issuers).toHaveLength(1)
 })
 
 test('everything that opens a port or trusts a caller is off by default', async () => {
