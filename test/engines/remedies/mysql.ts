@@ -222,10 +222,11 @@ async function stallRotation(application: Application): Promise<void> {
 function storedCodeRemedies(): readonly Remedy[] {
   // The operator would otherwise repeat its search only after a minute.
   const follow = ({ editServer }: Application) => editServer()
-  const common = { printedBy: 'mysql/stored-code.ts findStoredCode', only: 'mariadb', follow } as const
+  const common = { only: 'mariadb', follow } as const
   return [
     {
       ...common,
+      printedBy: 'mysql/stored-code.ts findStoredCode',
       title: 'an untrusted event blocks a revocation',
       says: 'Minting will not unlock it',
       cause: stallRotation,
@@ -233,6 +234,7 @@ function storedCodeRemedies(): readonly Remedy[] {
     },
     {
       ...common,
+      printedBy: 'mysql/stored-code.ts findStoredCode',
       title: "the application's event blocks a revocation",
       says: 'Minting will not unlock it',
       cause: stallRotation,
@@ -240,6 +242,7 @@ function storedCodeRemedies(): readonly Remedy[] {
     },
     {
       ...common,
+      printedBy: 'mysql/stored-code.ts findStoredCode',
       title: "the application's event would block a revocation",
       says: 'which could set its password',
       cause: createEvent,
