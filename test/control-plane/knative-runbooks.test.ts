@@ -314,6 +314,7 @@ describe('leaks', () => {
       data.uri = btoa(decode(data.uri).replace(stolen.password, password))
     })
     await run(onCall, '#leak-everything')
+    await run(onCall, '#leak-login')
 
     for (const holder of holders) await holder.expectOut()
     await expectApplicationWorks()

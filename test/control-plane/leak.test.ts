@@ -288,7 +288,7 @@ describe.each(SERVERS)('on $engine', (kind) => {
     await expectApplicationWorks()
   })
 
-  testOnce("an application's password, with kubectl alone", async () => {
+  testOnce("an application's password, revoked first and rotated later", async () => {
     const holder = await holdApplication()
     await page.run('#leak-login-by-hand')
     await holder.expectOut()
@@ -486,6 +486,7 @@ describe.each(SERVERS)('on $engine', (kind) => {
       data.uri = btoa(decode(data.uri).replace(stolen.password, password))
     })
     await adminPage.run('#leak-everything')
+    await page.run('#leak-login')
 
     for (const holder of [thief, ...holders]) await holder.expectOut()
     for (const username of ['mintonce', 'backdoor'])
@@ -520,6 +521,7 @@ describe.each(SERVERS)('on $engine', (kind) => {
     await runSql(server, kind.newPassword, (sql) => sql.replace('CHANGE-ME', NEW_ADMIN_PASSWORD))
     await adminPage.run('#detach-admin-login', '#leak-admin-login')
     await adminPage.run('#leak-everything')
+    await page.run('#leak-login')
     await thief.expectOut()
     await expectApplicationWorks()
     expect(await readPassword()).toBe(NEW_ADMIN_PASSWORD)
