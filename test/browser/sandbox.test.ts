@@ -215,6 +215,33 @@ describe('minting', () => {
     await sees('Your password for orders.jane')
   })
 
+  test.each(['Copy password', 'Copy URI', 'Show'])(
+    'Escape closes the dialog only after "%s" was selected',
+    async (label) => {
+      const { page, button, dialog, copy } = await open(linkTo('orders.jane'))
+      const warning = dialog.getByRole('alert').getByText('You have not copied the password yet')
+      await button('Mint…').click()
+      await button('Mint').click()
+      await copy('user')
+      // Chromium lets a page cancel only the first Escape.
+      for (let presses = 0; presses < 4; presses++) await page.keyboard.press('Escape')
+      await warning.waitFor()
+
+      await button(label).click()
+      await warning.waitFor({ state: 'detached' })
+      await page.keyboard.press('Escape')
+      await page.locator('dialog').waitFor({ state: 'detached' })
+    },
+  )
+
+  test('Done discards a password that was neither shown nor copied', async () => {
+    const { page, button } = await open(linkTo('orders.jane'))
+    await button('Mint…').click()
+    await button('Mint').click()
+    await button('Done').click()
+    await page.locator('dialog').waitFor({ state: 'detached' })
+  })
+
   const LEAVING: Record<string, (page: Page) => Promise<unknown>> = {
     'a reload': (page) => page.reload(),
     'back and forward': (page) => page.goBack().then(() => page.goForward()),

@@ -21,11 +21,15 @@ interface DialogProps {
   readonly onClose: () => void
 }
 
+/** The progress of the dialog. `unclaimed` means that it holds a password that was neither shown nor copied. */
+type Stage = 'asking' | 'sending' | 'unclaimed' | 'finished'
+
 export function IssueDialog({ request, live, onAnswer, onClose }: DialogProps) {
   const { api } = useWebUi()
   const dialog = useRef<HTMLDialogElement>(null)
   // Not state, because a second click can come before the next render.
-  const stage = useRef<'asking' | 'sending' | 'answered'>('asking')
+  const stage = useRef<Stage>('asking')
+  const [isEscapeBlocked, setEscapeBlocked] = useState(false)
   const [isSent, setSent] = useState(false)
   const [answer, setAnswer] = useState<Answer<Issued> | undefined>(undefined)
   const { verb, shown } = request
@@ -43,18 +47,38 @@ export function IssueDialog({ request, live, onAnswer, onClose }: DialogProps) {
     if (stage.current !== 'asking') return
     stage.current = 'sending'
     setSent(true)
-    setAnswer(await (verb === 'mint' ? api.mint(shown, ttl, reason) : api.revoke(shown, reason)))
-    stage.current = 'answered'
+    const received = await (verb === 'mint' ? api.mint(shown, ttl, reason) : api.revoke(shown, reason))
+    stage.current = received.ok && received.value.status.password ? 'unclaimed' : 'finished'
+    setAnswer(received)
     onAnswer()
   }
 
+  function finish(): void {
+    stage.current = 'finished'
+    setEscapeBlocked(false)
+  }
+  function close(): void {
+    finish()
+    dialog.current?.close()
+  }
+  const wouldLoseAnswer = () => stage.current === 'sending' || stage.current === 'unclaimed'
+  function handleEscape(event: Event): void {
+    if (wouldLoseAnswer()) event.preventDefault()
+    setEscapeBlocked(stage.current === 'unclaimed')
+  }
+  /** Reopens the dialog if necessary, because Chromium does not let a page cancel a second Escape. */
+  const handleClose = () => (wouldLoseAnswer() ? dialog.current?.showModal() : onClose())
+
   const progress = answer?.ok && describeProgress({ ...request, issued: answer.value.status }, live.value)
-  const close = () => dialog.current?.close()
-  /** Pressing Escape during a request would lose the response. */
-  const closed = () => (stage.current === 'sending' ? dialog.current?.showModal() : onClose())
 
   return (
-    <dialog ref={dialog} aria-labelledby="dialog-title" onClose={closed} onClickCapture={ignoreDoubleClick}>
+    <dialog
+      ref={dialog}
+      aria-labelledby="dialog-title"
+      onCancel={handleEscape}
+      onClose={handleClose}
+      onClickCapture={ignoreDoubleClick}
+    >
       {answer === undefined && (
         <Confirm request={request} isSent={isSent} onConfirm={send} onCancel={close} />
       )}
@@ -66,6 +90,8 @@ export function IssueDialog({ request, live, onAnswer, onClose }: DialogProps) {
           warnings={answer.warnings.filter((warning) => isWorthShowing(warning, answer.value))}
           progress={progress}
           isStale={live.failure !== undefined}
+          isEscapeBlocked={isEscapeBlocked}
+          onClaim={finish}
           onClose={close}
         />
       )}

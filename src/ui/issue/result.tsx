@@ -19,10 +19,23 @@ interface ResultProps {
   readonly progress: Progress
   /** The last read of the account has failed. */
   readonly isStale: boolean
+  /** Whether the user has tried to dismiss the dialog before showing or copying the password. */
+  readonly isEscapeBlocked: boolean
+  /** Called when the user shows or copies the password. */
+  readonly onClaim: () => void
   readonly onClose: () => void
 }
 
-export function Result({ title, issued: { status }, warnings, progress, isStale, onClose }: ResultProps) {
+export function Result({
+  title,
+  issued: { status },
+  warnings,
+  progress,
+  isStale,
+  isEscapeBlocked,
+  onClaim,
+  onClose,
+}: ResultProps) {
   const { password, expiresAt } = status
   return (
     <div class="view">
@@ -30,8 +43,13 @@ export function Result({ title, issued: { status }, warnings, progress, isStale,
         {title}
       </h2>
       {password && <p>Copy the password now. It will not be shown again after you close this dialog.</p>}
+      {isEscapeBlocked && (
+        <p class="notice waiting" role="alert">
+          You have not copied the password yet. To discard it, select Done.
+        </p>
+      )}
       <Warnings texts={warnings} />
-      {password && <Secrets credentials={{ ...status, password }} />}
+      {password && <Secrets credentials={{ ...status, password }} onClaim={onClaim} />}
       <div class="progress">
         <div role="status">
           <Mark {...progress} />
@@ -48,17 +66,21 @@ export function Result({ title, issued: { status }, warnings, progress, isStale,
   )
 }
 
-/** The password is not in the document until the user asks to see it. */
-function Secrets({
-  credentials,
-}: {
+interface SecretsProps {
   readonly credentials: Issued['status'] & { readonly password: string }
-}) {
+  readonly onClaim: () => void
+}
+
+/** The password is not in the document until the user asks to see it. */
+function Secrets({ credentials, onClaim }: SecretsProps) {
   const [isShown, setShown] = useState(false)
   const { username, password } = credentials
   const ca = credentials.tls?.ca
   const { uri, maskedUri, command, isInCluster } = describeConnection(credentials) ?? {}
-  const show = () => setShown(true)
+  function show(): void {
+    setShown(true)
+    onClaim()
+  }
   return (
     <dl class="secrets">
       <div>
@@ -72,10 +94,10 @@ function Secrets({
         <dt>Password</dt>
         <dd>
           <code translate="no">{isShown ? password : '•'.repeat(password.length)}</code>
-          <button type="button" onClick={() => setShown(!isShown)}>
+          <button type="button" onClick={isShown ? () => setShown(false) : show}>
             {isShown ? 'Hide' : 'Show'}
           </button>
-          <CopyButton what="password" text={() => password} isPrimary onFailure={show} />
+          <CopyButton what="password" text={() => password} isPrimary onSuccess={onClaim} onFailure={show} />
         </dd>
       </div>
       {uri && (
@@ -83,7 +105,7 @@ function Secrets({
           <dt>URI</dt>
           <dd>
             <code translate="no">{isShown ? uri : maskedUri}</code>
-            <CopyButton what="URI" text={() => uri} onFailure={show} />
+            <CopyButton what="URI" text={() => uri} onSuccess={onClaim} onFailure={show} />
           </dd>
           {isInCluster && (
             <dd class="muted">

@@ -6,18 +6,20 @@ interface CopyButtonProps {
   /** A function, so that a secret is in no attribute or property of the document. */
   readonly text: () => string
   readonly isPrimary?: boolean
+  readonly onSuccess?: () => void
   /** The clipboard is unavailable over plain HTTP, and users can deny access to it. */
   readonly onFailure?: () => void
 }
 
 const FEEDBACK_MS = 2000
 
-export function CopyButton({ what, text, isPrimary, onFailure }: CopyButtonProps) {
+export function CopyButton({ what, text, isPrimary, onSuccess, onFailure }: CopyButtonProps) {
   const [feedback, setFeedback] = useState('')
   async function copy(): Promise<void> {
     try {
       await navigator.clipboard.writeText(text())
       setFeedback('Copied')
+      onSuccess?.()
     } catch {
       setFeedback('Copy manually')
       onFailure?.()
