@@ -366,6 +366,13 @@ test("a Login's account cannot be minted, and leads to the steps of its rotation
   await sees('cannot connect to billing.example.org:3306')
 })
 
+test("a Login's account and its revoke dialog name the command that rotates the password", async () => {
+  const { button, dialog, sees } = await open(linkTo('orders.web-a'))
+  await sees('To get a new password, run mintonce rotate orders -n shop.')
+  await button('Revoke…').click()
+  await dialog.getByText('locked out until you run mintonce rotate orders -n shop.').waitFor()
+})
+
 test('HTML, javascript: URLs and formulas are escaped in the web UI and in the CSV file', async () => {
   const [html, address, formula] = [
     '<img src=x onerror="window.hit=1"><b>',

@@ -19,6 +19,7 @@ import { describePerson, hasPersonsName, hasTeamsName } from '../teams/people.ts
 import { exactly, plural } from '../time.ts'
 import { History } from './history.tsx'
 import { chooseOffers } from './offers.ts'
+import { RotateCommand } from './rotate-command.tsx'
 import { describeState, describeWorks, hasPassword, isPlaintext } from './summary.ts'
 
 const PAUSE_MS = 2000
@@ -80,8 +81,7 @@ function Details({ credential }: { readonly credential: Credential }) {
         <p class="notice">
           This password is managed by the Login{' '}
           <DeliveryLink to={routeToLogin(deliverTo)}>{visible(deliverTo)}</DeliveryLink>. Minting it here
-          would lock the application out. To rotate it, change <code>spec.rotation.request</code> on the
-          Login.
+          would lock the application out. To get a new password, run <RotateCommand login={deliverTo} />.
         </p>
       )}
       {isTeam && <p class="muted">This is a team. Each member gets their own database user and password.</p>}

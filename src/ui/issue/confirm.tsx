@@ -3,6 +3,7 @@
 import { useRef, useState } from 'hono/jsx/dom'
 import { adviseOnPooler } from '../../core/pooler.ts'
 import { visible } from '../../core/text.ts'
+import { RotateCommand } from '../accounts/rotate-command.tsx'
 import { hasPassword, isPlaintext } from '../accounts/summary.ts'
 import { useWebUi } from '../context.ts'
 import { describeLoss, titleBefore } from './messages.ts'
@@ -89,7 +90,7 @@ export function Confirm({ request: { verb, shown }, isSent, onConfirm, onCancel 
       {!isMint && deliverTo && hasPassword(shown) && (
         <p class="notice bad">
           This password is managed by the Login {visible(deliverTo)}. If the application is using it, it will
-          be locked out until you request a rotation.
+          be locked out until you run <RotateCommand login={deliverTo} />.
         </p>
       )}
       <div class="buttons">
