@@ -7,6 +7,7 @@ import { AxeBuilder } from '@axe-core/playwright'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { createClient } from '../../src/client/client.ts'
+import { findBrokenWords } from '../support/browser/broken-words.ts'
 import { launchChromium } from '../support/browser/chromium.ts'
 import { listedNames, PATIENCE_MS, startVisit, type Visit } from '../support/browser/visit.ts'
 import type { Anything } from '../support/kube.ts'
@@ -103,6 +104,15 @@ describe('the table', () => {
         '[document.documentElement, document.querySelector(".sheet")].map((each) => each.scrollWidth - each.clientWidth)',
       ),
     ).toEqual([0, 0])
+  })
+
+  test.each([1360, 1200, 900])('fits in %i pixels without breaking a word, in a wide font', async (width) => {
+    const { page, sees } = await open()
+    await page.setViewportSize({ width, height: 900 })
+    await sees('shop/orders')
+    await page.evaluate('document.documentElement.style.fontFamily = "DejaVu Sans"')
+    expect(await findBrokenWords(page.getByRole('table'), /[\w/]+/g)).toEqual([])
+    expect(await page.locator('.sheet').evaluate((sheet) => sheet.scrollWidth - sheet.clientWidth)).toBe(0)
   })
 
   test('shows the loading, empty, forbidden and unreachable states, and recovers automatically', async () => {
