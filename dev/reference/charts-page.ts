@@ -123,7 +123,7 @@ export function chartsPage(): string {
     ]),
   )
   const notice =
-    '> `npm run docs:reference` generates this section and the table above from `src/cli/shared/charts`. Do not edit them.'
+    '<!-- Do not edit: "npm run docs:reference" generates this section and the table above from src/cli/shared/charts. -->'
   const recipes = [RECIPES_HEADING, notice, ...CHARTS.flatMap(blocksOf)]
   return `${introduction.replace(TABLE, () => overview)}${recipes.join('\n\n')}\n`
 }

@@ -1,4 +1,5 @@
 /** The Markdown of a page in docs/reference. */
+import { readFileSync } from 'node:fs'
 import { posix } from 'node:path'
 
 export interface Page {
@@ -18,8 +19,8 @@ export const listOf = (items: readonly string[], type: 'conjunction' | 'disjunct
   new Intl.ListFormat('en-GB', { type }).format(items)
 
 export function render({ title, sources, blocks }: Omit<Page, 'subject'>): string {
-  const from = listOf(sources.map(code), 'conjunction')
-  const notice = `> \`npm run docs:reference\` generates this page from ${from}. Do not edit it.`
+  const from = listOf(sources, 'conjunction')
+  const notice = `<!-- Do not edit: "npm run docs:reference" generates this page from ${from}. -->`
   return `${[`# ${title}`, notice, ...contentsOf(blocks), ...blocks].join('\n\n')}\n`
 }
 
@@ -37,8 +38,10 @@ export const anchorOf = (heading: string): string =>
     .replace(/[^\w -]/g, '')
     .replaceAll(' ', '-')
 
-export const anchorsOf = (page: string): readonly string[] =>
-  Array.from(page.matchAll(/^#+ (.*)$/gm), ([, heading = '']) => anchorOf(heading))
+const headingsOf = (page: string): readonly string[] =>
+  Array.from(page.matchAll(/^#+ (.*)$/gm), ([, heading = '']) => heading)
+
+export const anchorsOf = (page: string): readonly string[] => headingsOf(page).map(anchorOf)
 
 export function table(columns: readonly string[], rows: readonly (readonly string[])[]): string {
   // A bar ends a cell even inside a code span.
@@ -61,9 +64,18 @@ const CODE_SPAN = /(`[^`]*`)/
 const MARKUP = /[\\<*_[]/g
 const PAGE_PATH = /docs\/[\w/-]+\.md(#[\w-]+)?/g
 
+/** Returns the title of the page at `path`, followed by the heading of the section if the path has an anchor. */
+function labelOf(path: string): string {
+  const [file, anchor] = path.split('#')
+  const page = readFileSync(new URL(`../../${file}`, import.meta.url), 'utf8')
+  const [title = path, ...headings] = headingsOf(page)
+  const section = headings.find((heading) => anchorOf(heading) === anchor)
+  return section ? `${title}: ${section}` : title
+}
+
 /** Converts text that is written for a terminal. Code spans stay, and the path of a page becomes a link. */
 export function fromPlainText(text: string): string {
-  const link = (path: string) => `[${path}](${posix.relative('docs/reference', path)})`
+  const link = (path: string) => `[${labelOf(path)}](${posix.relative('docs/reference', path)})`
   const convert = (part: string) => part.replace(MARKUP, '\\$&').replace(PAGE_PATH, link)
   const parts = text.replaceAll('\n', ' ').split(CODE_SPAN)
   return parts.map((part) => (CODE_SPAN.test(part) ? part : convert(part))).join('')

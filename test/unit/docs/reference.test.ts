@@ -29,6 +29,11 @@ describe('the pages', () => {
     expect(await readText(path).catch(() => ''), STALE).toBe(pages.get(path))
   })
 
+  test.each([...pages])('%s hides its notice from readers, and labels no link with a path', (_path, text) => {
+    expect(text).toMatch(/^<!-- Do not edit: .* -->$/m)
+    expect(text).not.toMatch(/\[docs\/\S+\]\(/)
+  })
+
   test(`${FOLDER} has no leftover generated page`, () => {
     const others = globSync(`${FOLDER}/*`, { cwd: ROOT }).filter((path) => !pages.has(path))
     const isGenerated = (path: string) => readFileSync(join(ROOT, path), 'utf8').includes('docs:reference')
@@ -62,7 +67,7 @@ test("a field's row shows its full path and limits, and escapes Markdown", () =>
   const [, , ...rows] = fieldTable(fieldsOf({ properties: { users } }, 'spec')).split('\n')
   expect(rows).toEqual([
     '| `spec.users` | list of objects, 1 to 2 entries | The users. |',
-    '| `spec.users[].name` | string, required, up to 9 characters | Not \\<a>\\|\\*b\\*, but `<c>\\|*`. See [docs/databases/tls-for-clients.md](../databases/tls-for-clients.md). |',
+    '| `spec.users[].name` | string, required, up to 9 characters | Not \\<a>\\|\\*b\\*, but `<c>\\|*`. See [TLS for clients](../databases/tls-for-clients.md). |',
   ])
 })
 
