@@ -7,6 +7,7 @@ import { AxeBuilder } from '@axe-core/playwright'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { createClient } from '../../src/client/client.ts'
+import { findBrokenWords } from '../support/browser/broken-words.ts'
 import { launchChromium } from '../support/browser/chromium.ts'
 import { listedNames, PATIENCE_MS, startVisit, type Visit } from '../support/browser/visit.ts'
 import type { Anything } from '../support/kube.ts'
@@ -103,6 +104,15 @@ describe('the table', () => {
         '[document.documentElement, document.querySelector(".sheet")].map((each) => each.scrollWidth - each.clientWidth)',
       ),
     ).toEqual([0, 0])
+  })
+
+  test.each([1360, 1200, 900])('fits in %i pixels without breaking a word, in a wide font', async (width) => {
+    const { page, sees } = await open()
+    await page.setViewportSize({ width, height: 900 })
+    await sees('shop/orders')
+    await page.evaluate('document.documentElement.style.fontFamily = "DejaVu Sans"')
+    expect(await findBrokenWords(page.getByRole('table'), /[\w/]+/g)).toEqual([])
+    expect(await page.locator('.sheet').evaluate((sheet) => sheet.scrollWidth - sheet.clientWidth)).toBe(0)
   })
 
   test('shows the loading, empty, forbidden and unreachable states, and recovers automatically', async () => {
@@ -213,6 +223,33 @@ describe('minting', () => {
     await page.keyboard.press('Escape')
     release()
     await sees('Your password for orders.jane')
+  })
+
+  test.each(['Copy password', 'Copy URI', 'Show'])(
+    'Escape closes the dialog only after "%s" was selected',
+    async (label) => {
+      const { page, button, dialog, copy } = await open(linkTo('orders.jane'))
+      const warning = dialog.getByRole('alert').getByText('You have not copied the password yet')
+      await button('Mint…').click()
+      await button('Mint').click()
+      await copy('user')
+      // Chromium lets a page cancel only the first Escape.
+      for (let presses = 0; presses < 4; presses++) await page.keyboard.press('Escape')
+      await warning.waitFor()
+
+      await button(label).click()
+      await warning.waitFor({ state: 'detached' })
+      await page.keyboard.press('Escape')
+      await page.locator('dialog').waitFor({ state: 'detached' })
+    },
+  )
+
+  test('Done discards a password that was neither shown nor copied', async () => {
+    const { page, button } = await open(linkTo('orders.jane'))
+    await button('Mint…').click()
+    await button('Mint').click()
+    await button('Done').click()
+    await page.locator('dialog').waitFor({ state: 'detached' })
   })
 
   const LEAVING: Record<string, (page: Page) => Promise<unknown>> = {
@@ -337,6 +374,13 @@ test("a Login's account cannot be minted, and leads to the steps of its rotation
   await expectAccessible(page)
   await page.getByRole('link', { name: 'AccountSets' }).click()
   await sees('cannot connect to billing.example.org:3306')
+})
+
+test("a Login's account and its revoke dialog name the command that rotates the password", async () => {
+  const { button, dialog, sees } = await open(linkTo('orders.web-a'))
+  await sees('To get a new password, run mintonce rotate orders -n shop.')
+  await button('Revoke…').click()
+  await dialog.getByText('locked out until you run mintonce rotate orders -n shop.').waitFor()
 })
 
 test('HTML, javascript: URLs and formulas are escaped in the web UI and in the CSV file', async () => {
