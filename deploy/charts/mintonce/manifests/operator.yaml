@@ -1230,7 +1230,7 @@ spec:
         - node
         - dist/cli.js
         - operator
-        image: ghcr.io/mintonce/mintonce:0.10.0
+        image: ghcr.io/mintonce/mintonce:0.11.0
         livenessProbe:
           failureThreshold: 3
           httpGet:
