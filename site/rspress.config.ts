@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import { VERSION } from '../src/version.ts'
 import { REPOSITORY } from './pages.ts'
 import { buildSidebar } from './sidebar.ts'
+import { addBreaksToTables } from './table-breaks.ts'
 
 export default {
   root: 'input',
@@ -11,7 +12,8 @@ export default {
   logoText: `mintonce ${VERSION}`,
   llms: false,
   globalUIComponents: [join(import.meta.dirname, 'diagrams.js')],
-  globalStyles: join(import.meta.dirname, 'diagrams.css'),
+  globalStyles: join(import.meta.dirname, 'styles.css'),
+  markdown: { rehypePlugins: [() => addBreaksToTables] },
   themeConfig: {
     nav: [
       { text: 'All pages', link: '/docs/' },

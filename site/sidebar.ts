@@ -9,10 +9,19 @@ interface Item {
 
 interface Group {
   readonly text: string
+  /** Whether the group starts collapsed. The theme expands the group of the current page. */
+  readonly collapsed: boolean
   readonly items: readonly Item[]
 }
 
 const CONTENTS = 'docs/README.md'
+
+/** Labels for the pages whose title is ambiguous in the sidebar. */
+const LABELS: Readonly<Record<string, string>> = {
+  'docs/import/strategies.md': 'Import strategies',
+  'docs/import/helm-and-gitops.md': 'Importing with Helm and GitOps',
+  'docs/reference/README.md': 'Overview',
+}
 
 /** The pages that a text links to, in order. A link to a folder stands for all its pages. */
 function findPages(text: string): readonly string[] {
@@ -25,7 +34,9 @@ function findPages(text: string): readonly string[] {
 
 function itemOf(source: string): Item {
   const [, title = source] = /^# (.*)$/m.exec(readSource(source)) ?? []
-  return { text: title.replaceAll('`', ''), link: `/${fileOnSite(source)}` }
+  // The theme recognizes the current page only by its route, which has no file extension.
+  const route = `/${fileOnSite(source)}`.replace(/(?:(?<=\/)index)?\.md$/, '')
+  return { text: LABELS[source] ?? title.replaceAll('`', ''), link: route }
 }
 
 /** A group for each section of the table of contents. A page stands in the first group that names it. */
@@ -35,6 +46,6 @@ export function buildSidebar(): readonly Group[] {
   return sections.map((section) => {
     const pages = [...new Set(findPages(section))].filter((page) => !listed.has(page))
     for (const page of pages) listed.add(page)
-    return { text: section.slice(0, section.indexOf('\n')), items: pages.map(itemOf) }
+    return { text: section.slice(0, section.indexOf('\n')), collapsed: true, items: pages.map(itemOf) }
   })
 }

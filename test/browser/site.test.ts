@@ -1,6 +1,8 @@
 /** The manual as a site, built and served by the commands of CONTRIBUTING.md. */
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { fileOnSite, readSource, SOURCES } from '../../site/pages.ts'
+import { findBrokenWords } from '../support/browser/broken-words.ts'
 import { launchChromium } from '../support/browser/chromium.ts'
 import { startVisit } from '../support/browser/visit.ts'
 import { codeOf } from '../support/pages/code.ts'
@@ -51,6 +53,30 @@ test.each([
   await page.locator('.rp-suggest-item a').first().click()
   await page.getByRole('heading', { level: 1, name: title }).waitFor()
   expect(new URL(page.url()).pathname).toBe(path)
+})
+
+test('at 1,360 pixels, no table scrolls, cuts off its text or breaks a word', async () => {
+  // The pages are prerendered, and load faster without their scripts.
+  const { page } = await startVisit(browser, {
+    viewport: { width: 1360, height: 900 },
+    javaScriptEnabled: false,
+  })
+  const tables = page.locator('main table')
+  for (const source of SOURCES.filter((each) => /^\|[-:| ]+\|$/m.test(readSource(each)))) {
+    await page.goto(`${origin}/${fileOnSite(source).replace(/\.md$/, '.html')}`)
+    const overflows = await tables.evaluateAll((all) =>
+      all.flatMap((table) => [table, table.parentElement]).map((box) => box.scrollWidth - box.clientWidth),
+    )
+    expect.soft(Math.max(...overflows), `the overflow in ${source}`).toBe(0)
+    expect.soft(await findBrokenWords(tables, /[A-Za-z][a-z]+/g), `broken words in ${source}`).toEqual([])
+  }
+})
+
+test('the sidebar expands only the group of the current page', async () => {
+  const page = await open('/docs/operations/leaked-passwords.html')
+  const expanded = page.locator('.rp-sidebar-group:has(+ [style*="1fr"])')
+  expect(await expanded.allTextContents()).toEqual(['Operations'])
+  expect(await page.locator('.rp-sidebar-item--active').allTextContents()).toEqual(['Leaked passwords'])
 })
 
 test('a former address redirects to the same section', async () => {

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { convertPage, linkOnSite, REPOSITORY, SOURCES } from '../../../site/pages.ts'
 import { REDIRECTS, redirectPage } from '../../../site/redirects.ts'
 import { buildSidebar } from '../../../site/sidebar.ts'
+import { splitWord } from '../../../site/table-breaks.ts'
 import { PAGES } from '../../support/pages/code.ts'
 import { readText } from '../../support/pages/page.ts'
 
@@ -43,7 +44,26 @@ test('the site has every page, and its sidebar lists each guide once', () => {
   const links = buildSidebar().flatMap(({ items }) => items.map(({ link }) => link))
   expect(links).toEqual([...new Set(links)])
   for (const page of PAGES.filter((each) => /^docs\/(?!.*README|contributing|upgrade-notes)/.test(each)))
-    expect(links).toContain(`/${page}`)
+    expect(links).toContain(`/${page.replace(/\.md$/, '')}`)
+})
+
+test('the sidebar has its own label for a page with an ambiguous title', () => {
+  expect(buildSidebar().flatMap(({ items }) => items)).toEqual(
+    expect.arrayContaining([
+      { text: 'Import strategies', link: '/docs/import/strategies' },
+      { text: 'Importing with Helm and GitOps', link: '/docs/import/helm-and-gitops' },
+    ]),
+  )
+})
+
+test.each([
+  ['spec.server.host', ['spec.server.host']],
+  ['status.users[].sessions.addresses', ['status.', 'users[].', 'sessions.', 'addresses']],
+  ['MINTONCE_AUTHENTICATION_CONFIG', ['MINTONCE_', 'AUTHENTICATION_', 'CONFIG']],
+  ['ValidatingAdmissionPolicyBinding', ['Validating', 'Admission', 'Policy', 'Binding']],
+  ['0'.repeat(25), ['0'.repeat(23), '00']],
+])('in a table, %s can wrap as %j', (word, parts) => {
+  expect(splitWord(word)).toEqual(parts)
 })
 
 test.each([
