@@ -20,7 +20,7 @@ const CONTENTS = 'docs/README.md'
 const LABELS: Readonly<Record<string, string>> = {
   'docs/import/strategies.md': 'Import strategies',
   'docs/import/helm-and-gitops.md': 'Importing with Helm and GitOps',
-  'docs/reference/README.md': 'Overview',
+  'docs/reference/README.md': 'All reference pages',
 }
 
 /** The pages that a text links to, in order. A link to a folder stands for all its pages. */
