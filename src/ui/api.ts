@@ -13,16 +13,19 @@ export type Api = ReturnType<typeof createApi>
 interface ApiOptions {
   readonly baseUrl: string
   readonly group: string
-  /** Only the sandbox has one. Elsewhere a proxy or `mintonce ui` authenticates. */
+  /** The bearer token. Only the sandbox has one. Elsewhere, a proxy or `mintonce ui` authenticates. */
   readonly token: string | undefined
   readonly fetch: Fetch
   readonly now: () => number
 }
 
 const PAGE_SIZE = 500
-/** Longer than any request timeout of the mint service. */
+/** The time limit of a call. It is longer than any request timeout of the mint service. */
 const TIME_LIMIT_MS = 60_000
-/** The Date header has one-second resolution and is delayed by the network. */
+/**
+ * The difference from the server's clock that is ignored, because the Date header has one-second resolution and is
+ * delayed by the network.
+ */
 const SKEW_TOLERANCE_MS = 5000
 
 export function createApi({ baseUrl, group, token, ...browser }: ApiOptions) {
@@ -45,7 +48,7 @@ export function createApi({ baseUrl, group, token, ...browser }: ApiOptions) {
       get: ({ namespace, name }: Address) =>
         send<T>(fetch, token, { url: `${urlIn(namespace)}/${name}`, apiVersion, kind, ...limited() }),
 
-      /** An empty namespace means all of them. */
+      /** Lists the objects in a namespace, or in all namespaces if it is empty. */
       async list(namespace: string): Promise<Answer<readonly T[]>> {
         const call = { url: urlIn(namespace), apiVersion, kind: `${kind}List` }
         const items: T[] = []
@@ -58,7 +61,7 @@ export function createApi({ baseUrl, group, token, ...browser }: ApiOptions) {
     }
   }
 
-  /** A write succeeds only if the account has not changed since it was displayed. */
+  /** Returns the preconditions with which a write succeeds only if the account has not changed since it was displayed. */
   const guarded = ({ metadata: { uid, resourceVersion } }: Credential) => ({
     preconditions: { uid, resourceVersion },
     ...limited(),

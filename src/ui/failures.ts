@@ -8,27 +8,33 @@ export interface Explanation {
   readonly advice: string
   /** The server's own message. */
   readonly detail?: string | undefined
-  /** Reloading redirects to the sign-in page of the proxy. */
+  /** Whether to offer a reload, which redirects to the sign-in page of the proxy. */
   readonly needsSignIn?: boolean
 }
 
 type Caller = WebUiSettings['caller']['from']
 
-/** The mint service returns 401. An authenticating proxy redirects, or returns 401 or 403 with its own page. */
+/**
+ * Whether the user must sign in again. The mint service then returns 401. An authenticating proxy redirects, or returns
+ * 401 or 403 with its own page.
+ */
 function isSignedOut(failure: Failure): boolean {
   if (failure.kind === 'silence') return false
   if (failure.code === 401) return true
   return failure.kind === 'foreign' && (isRedirect(failure.code) || failure.code === 403)
 }
 
-/** A failed precondition, or a lost race. An older server sends no failure code for the race. */
+/** The failure codes of a failed precondition and of a lost race. An older server sends no code for the race. */
 const CHANGE_CODES = ['FieldValueInvalid', 'CredentialChanged', undefined]
 
-/** Other conflicts, such as an immutable Secret, need the server's own message. */
+/**
+ * Whether a write has failed because the account changed. Other conflicts, such as an immutable Secret, need the
+ * server's own message.
+ */
 const hasAccountChanged = (failure: Failure): boolean =>
   failure.kind === 'status' && failure.code === 409 && CHANGE_CODES.includes(failure.failureCode)
 
-/** RBAC has denied the call. */
+/** Whether the call was denied with 403. */
 export const isForbidden = (failure: Failure | undefined): boolean =>
   failure?.kind === 'status' && failure.code === 403
 
@@ -61,7 +67,7 @@ function explainOutage(failure: Failure, caller: Caller): Explanation {
   return { title, advice: `${advice} Retrying automatically.`, detail: detailOf(failure) }
 }
 
-/** `what` is, for example, "accounts in all namespaces" or "the account orders.jane". */
+/** Explains a failed read. `what` is, for example, "accounts in all namespaces" or "the account orders.jane". */
 export function explainRead(failure: Failure, what: string, caller: Caller): Explanation {
   if (isSignedOut(failure)) return explainSignedOut(failure, caller)
   const detail = detailOf(failure)

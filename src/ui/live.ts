@@ -14,7 +14,10 @@ export interface Live<T> {
   readonly warnings: readonly string[]
 }
 
-/** Slow reads are repeated less often, so that an open tab keeps the server busy at most 5% of the time. */
+/**
+ * The pause after a slow read, as a multiple of its duration, so that an open tab keeps the server busy about 5% of the
+ * time.
+ */
 const PAUSES_PER_READ = 20
 const LONGEST_PAUSE_MS = 60_000
 

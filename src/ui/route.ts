@@ -8,9 +8,9 @@ export type Section = 'accounts' | 'logins' | 'account-sets'
 
 export interface Route {
   readonly section: Section
-  /** Empty means all namespaces. */
+  /** The namespace to show. Empty means all namespaces. */
   readonly namespace: string
-  /** Without a name, the route is a list. */
+  /** The object to show. Without a name, the route is a list. */
   readonly name?: string | undefined
 }
 
@@ -33,13 +33,16 @@ export function formatRoute({ section, namespace, name }: Route): string {
   return `?${query}`
 }
 
-/** Names become part of a request's path, so a link must not be able to point them elsewhere. */
+/**
+ * Whether the route's names are valid. They become part of a request's path, so a link must not be able to point them
+ * elsewhere.
+ */
 export function isValidRoute({ namespace, name }: Route): boolean {
   if (name === undefined) return namespace === '' || isName(namespace)
   return isName(namespace) && isName(name)
 }
 
-/** For `NAMESPACE/NAME`, as `deliverTo` has it. */
+/** Returns the route to a Login that is given as `NAMESPACE/NAME`, as in `deliverTo`. */
 export function routeToLogin(fullName: string): Route {
   const [namespace = '', name = ''] = fullName.split('/')
   return { section: 'logins', namespace, name }

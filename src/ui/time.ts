@@ -12,19 +12,19 @@ const UNITS = [
 export const plural = (count: number, noun: string): string =>
   `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`
 
-/** In its largest unit. An age is rounded down. */
+/** Formats a duration in its largest unit. By default, it is rounded down, as an age is. */
 export function roughly(seconds: number, round = Math.floor): string {
   const unit = UNITS.find((each) => seconds >= each.seconds)
   return unit ? plural(round(seconds / unit.seconds), unit.name) : '0 seconds'
 }
 
-/** In the largest unit that loses nothing, such as "90 minutes". */
+/** Formats a duration in the largest unit that loses nothing, such as "90 minutes". */
 export function exactly(seconds: number): string {
   const unit = UNITS.find((each) => seconds % each.seconds === 0)
   return unit ? plural(seconds / unit.seconds, unit.name) : plural(seconds, 'second')
 }
 
-/** Negative for a time in the past. */
+/** Returns the seconds until a timestamp, which are negative for one in the past. */
 export const secondsUntil = (timestamp: string, now: number): number => (Date.parse(timestamp) - now) / 1000
 
 export function relative(timestamp: string, now: number): string {
@@ -33,13 +33,13 @@ export function relative(timestamp: string, now: number): string {
   return seconds > -MINUTE ? 'just now' : `${roughly(-seconds)} ago`
 }
 
-/** Such as "0:59:58". A day or more is given roughly. */
+/** Formats the remaining time, such as "0:59:58". A day or more is given roughly. */
 export function countdown(seconds: number): string {
   if (seconds >= DAY) return roughly(seconds, Math.round)
   const part = (value: number) => String(Math.floor(value) % 60).padStart(2, '0')
   return `${Math.floor(seconds / HOUR)}:${part(seconds / MINUTE)}:${part(seconds)}`
 }
 
-/** In the viewer's time zone. */
+/** Formats a timestamp in the viewer's time zone. */
 export const absolute = (timestamp: string): string =>
   new Date(timestamp).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'short' })

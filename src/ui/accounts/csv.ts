@@ -2,7 +2,10 @@ import type { Credential } from '../../client/client.ts'
 import { formatCsv } from '../csv.ts'
 import { describeState, describeWorks, findBirth, findMinter, findReason } from './summary.ts'
 
-/** Spreadsheets and scripts may match these values, so they stay the same when a label in the UI changes. */
+/**
+ * The CSV values that differ from their label in the UI. Spreadsheets and scripts may match them, so they must not
+ * change.
+ */
 const PASSWORD_VALUES = new Map([
   ['Rejected', 'Refused'],
   ['Pending', 'Not yet'],
@@ -13,7 +16,7 @@ function exportPasswordState(credential: Credential): string {
   return PASSWORD_VALUES.get(label) ?? label
 }
 
-/** Add new columns at the end, because spreadsheets and scripts may depend on their position. */
+/** The columns, by heading. Add new ones at the end, because spreadsheets and scripts may depend on their position. */
 const FIELDS: Readonly<Record<string, (credential: Credential) => string | undefined>> = {
   Namespace: ({ metadata }) => metadata.namespace,
   Account: ({ metadata }) => metadata.name,

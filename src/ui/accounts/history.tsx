@@ -10,7 +10,7 @@ const WORDS = new Map([
   ['Migrate', 'Migrated'],
 ])
 
-/** The Secret keeps the last ten operations. */
+/** Lists the operations on an account. Its Secret keeps the last ten. */
 export function History({ entries }: { readonly entries: Credential['status']['history'] }) {
   if (entries.length === 0) return <p class="muted">This password has not been minted or revoked yet.</p>
   return (

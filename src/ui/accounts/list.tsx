@@ -99,7 +99,7 @@ function Selected({ credentials, showsNamespace, selection, onSelect }: Selected
   )
 }
 
-/** For users whose Role is limited to specific accounts or teams and does not allow `list`. */
+/** A form that opens an account by name, for users whose Role names specific accounts or teams and does not allow `list`. */
 function OpenByName({ namespace }: { readonly namespace: string }) {
   const { navigate } = useWebUi()
   const open = (event: Event) =>

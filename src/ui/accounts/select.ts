@@ -14,7 +14,7 @@ import {
 
 export interface Selection {
   readonly search: string
-  /** An account is shown if it matches any of these. An empty list shows all accounts. */
+  /** The selected filters. An account is shown if it matches any of them. An empty list shows all accounts. */
   readonly filters: readonly FilterName[]
   readonly oldAfterDays: number
   readonly sortBy: ColumnName
@@ -34,7 +34,7 @@ interface Limits {
   readonly now: number
 }
 
-/** A password of unknown age is at least as suspect as an old one. */
+/** Whether the password is older than `oldAfterDays`. One of unknown age counts too, because it is at least as suspect. */
 function isOld(credential: Credential, { oldAfterDays, now }: Limits): boolean {
   const birth = findBirth(credential)
   return birth === undefined ? hasPassword(credential) : -secondsUntil(birth, now) > oldAfterDays * DAY
@@ -50,7 +50,10 @@ export const FILTERS = {
 
 export type FilterName = keyof typeof FILTERS
 
-/** Each key sorts as text. Timestamps are in UTC, so they do too. */
+/**
+ * The sortable columns, each with its sort key. Keys sort as text, which also works for timestamps, because they are in
+ * UTC.
+ */
 export const COLUMNS = {
   name: { label: 'Account', key: ({ metadata }) => `${metadata.namespace} ${metadata.name}` },
   user: { label: 'User', key: ({ spec }) => spec.user },
@@ -87,7 +90,10 @@ function toRow(credential: Credential): Row {
 
 const { compare } = new Intl.Collator('en', { numeric: true })
 
-/** Accounts without a value come last in both directions. Sorting is slow, so it is kept apart from searching. */
+/**
+ * Sorts the accounts. Those without a value come last in both directions. Sorting is slow, so it is kept apart from
+ * searching.
+ */
 export function sortRows(
   credentials: readonly Credential[],
   { sortBy, isDescending }: Pick<Selection, 'sortBy' | 'isDescending'>,

@@ -4,12 +4,12 @@ import type { Credential } from '../../client/client.ts'
 import { isWholeTeam } from '../teams/people.ts'
 import type { Labelled } from '../tone.ts'
 
-/** For an origin that a later version adds, assume that somebody knows the password. */
+/** Whether somebody may know a password of the account. That is assumed for an origin that a later version adds. */
 export function hasPassword({ status: { password } }: Credential): boolean {
   return password.origin === 'NotIssued' ? password.setElsewhere === true : password.origin !== 'Revoked'
 }
 
-/** A revoked password still counts until the engine has confirmed the revocation. */
+/** Whether somebody may be able to log in. A revoked password still counts until the engine has confirmed the revocation. */
 export function mayHaveAccess(credential: Credential): boolean {
   const isRevoked = credential.status.password.origin === 'Revoked'
   return isRevoked ? findApplied(credential)?.status !== 'True' : hasPassword(credential)
@@ -27,7 +27,7 @@ export function describeState(credential: Credential): Labelled {
   return { tone: 'waiting', label: isChosen ? 'Set elsewhere' : origin }
 }
 
-/** Whether the engine accepts a password for this account, as far as the engine reports it. */
+/** Describes whether the engine accepts a password for this account, as far as the engine reports it. */
 export function describeWorks(credential: Credential): Labelled {
   const applied = findApplied(credential)
   const isRevoked = credential.status.password.origin === 'Revoked'
@@ -60,5 +60,5 @@ export const findMinter = ({ status: { password } }: Credential): string | undef
 export const findReason = ({ status: { password, history } }: Credential): string | undefined =>
   password.at === undefined ? undefined : history[0]?.reason
 
-/** For a narrow column: `system:serviceaccount:ci:deploy` becomes `ci:deploy`. */
+/** Shortens a username for a narrow column: `system:serviceaccount:ci:deploy` becomes `ci:deploy`. */
 export const shortenUser = (username: string): string => username.replace(/^system:serviceaccount:/, '')

@@ -87,7 +87,10 @@ function AccountRow({ credential, showsNamespace }: RowProps) {
   )
 }
 
-/** A member's account is labeled with the person and the team, which are more useful than its generated name. */
+/**
+ * Shows an account's name. For a team member, it shows the person and the team, which are more useful than the generated
+ * name.
+ */
 function Name({ credential, showsNamespace }: RowProps) {
   const { namespace, name } = credential.metadata
   const { person, team } = credential.spec

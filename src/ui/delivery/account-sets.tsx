@@ -88,7 +88,7 @@ function Server({ set }: { readonly set: AccountSet }) {
   )
 }
 
-/** One on each line, because a name may contain a comma. */
+/** Lists names one on each line, because a name may contain a comma. */
 const Names = ({ name, names }: { readonly name: string; readonly names: readonly string[] }) => (
   <Fact name={name}>
     {names.map((each) => (

@@ -4,7 +4,10 @@ import type { AccountSet } from '../../k8s/crds/account-set.ts'
 import { formatCsv } from '../csv.ts'
 import { plural } from '../time.ts'
 
-/** A user with an ownership marker is named even if it is not among the first 20. */
+/**
+ * Lists the other users that the status names. One with an ownership marker is included even if it is not among the
+ * first 20.
+ */
 export function listOtherUsers({
   status,
 }: AccountSet): readonly { readonly name: string; readonly remark?: string }[] {
@@ -20,16 +23,19 @@ export function listOtherUsers({
   })
 }
 
-/** Undefined if the status names all the other users. */
+/** Says how many other users the status counts but does not name. Undefined if it names them all. */
 export function describeUnnamed(set: AccountSet): string | undefined {
   const unnamed = (set.status?.otherUsers?.count ?? 0) - listOtherUsers(set).length
   return unnamed > 0 ? `${plural(unnamed, 'more user')} not listed.` : undefined
 }
 
-/** Add new columns at the end, because spreadsheets and scripts may depend on their position. */
+/** The CSV columns. Add new ones at the end, because spreadsheets and scripts may depend on their position. */
 const HEADINGS = ['Namespace', 'AccountSet', 'User', 'Kind', 'Message']
 
-/** The last row counts any omitted users, so that a reviewer does not assume that the file is complete. */
+/**
+ * Exports these users as CSV. The last row counts any omitted ones, so that a reviewer does not assume that the file is
+ * complete.
+ */
 export function toOtherUsersCsv(set: AccountSet): string {
   const { namespace, name } = set.metadata
   const { strayUsers = [] } = set.status ?? {}

@@ -8,7 +8,7 @@ type Resource = AccountSet | Login
 export const findCondition = ({ status }: Resource, wanted: string) =>
   status?.conditions?.find(({ type }) => type === wanted)
 
-/** Such as "Waiting for pods", from the reason WaitingForPods. */
+/** Describes the Ready condition, such as "Waiting for pods" for the reason WaitingForPods. */
 export function describeReadiness(resource: Resource): Labelled {
   const ready = findCondition(resource, 'Ready')
   const isCurrent = resource.status?.observedGeneration === resource.metadata.generation

@@ -22,7 +22,7 @@ export interface DeliveryStep {
   readonly state: 'done' | 'current' | 'ahead'
 }
 
-/** Undefined if no rotation is in progress. */
+/** Returns the step that a rotation has reached. Undefined if none is in progress. */
 function findCurrentStep(login: Login): StepName | undefined {
   const reason = findCondition(login, 'Ready')?.reason
   const isRetiring = Boolean(login.status?.retiring?.length) && !login.status?.delivering?.length

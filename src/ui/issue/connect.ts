@@ -41,7 +41,10 @@ const redis: Command = ({ scheme, rest }, username) => [
   '--askpass',
 ]
 
-/** Keyed by the scheme of the address. Each client prompts for the password, which keeps it out of the shell history. */
+/**
+ * Builds the client's command line for each scheme of an address. Each client prompts for the password, which keeps it
+ * out of the shell history.
+ */
 const COMMANDS = new Map([
   ['postgresql', psql],
   ['postgres', psql],
@@ -58,7 +61,7 @@ interface ConnectionDetails {
   readonly tls?: Issued['status']['tls']
 }
 
-/** Undefined if the account has no address. */
+/** Returns the URI and the command with which to connect. Undefined if the account has no address. */
 export function describeConnection({ username, password, address: text, tls: given }: ConnectionDetails) {
   const address = parseServerAddress(text)
   if (!address) return undefined
@@ -73,7 +76,7 @@ export function describeConnection({ username, password, address: text, tls: giv
     uri: fillTemplate(template, { username, password }),
     maskedUri: fillTemplate(template.replace('{password}', '••••••••'), { username }),
     command: losesOptions || losesTls ? undefined : words?.map(shellWord).join(' '),
-    /** The name of a Service, which a laptop cannot resolve. */
+    /** Whether the host is the name of a Service, which a laptop cannot resolve. */
     isInCluster: parseServiceHost(address.host)?.isQualified === true,
   }
 }

@@ -99,11 +99,14 @@ export function IssueDialog({ request, live, onAnswer, onClose }: DialogProps) {
   )
 }
 
-/** The dialog has said whose password it revokes. Its status shows an obstacle, and only for as long as that lasts. */
+/**
+ * Whether a warning adds anything. The dialog already says whose password it revokes, and its status shows an obstacle
+ * for as long as that lasts.
+ */
 const isWorthShowing = (warning: string, issued: Issued): boolean =>
   !warning.startsWith(ONLY_OWN_PASSWORD) && !repeatsObstacle(warning, issued)
 
-/** The second click of a double click lands on whatever has appeared under the pointer, such as Done. */
+/** Ignores the second click of a double click, which lands on whatever has appeared under the pointer, such as Done. */
 function ignoreDoubleClick(event: MouseEvent): void {
   if (event.detail < 2) return
   event.preventDefault()
@@ -116,7 +119,10 @@ interface RejectedProps {
   readonly onClose: () => void
 }
 
-/** There is no retry button, because another attempt must start from the current version of the account. */
+/**
+ * Explains a failed request. There is no retry button, because another attempt must start from the current version of
+ * the account.
+ */
 function Rejected({ verb, failure, onClose }: RejectedProps) {
   const { title, advice, detail, needsSignIn } = explainWrite(failure, verb, useWebUi().settings.caller.from)
   return (

@@ -13,7 +13,10 @@ export function titleBefore(verb: Verb, shown: Credential): string {
   return verb === 'mint' ? `Mint a password for ${name}` : `Revoke the password for ${name}`
 }
 
-/** `isIneffective`: the change is stored, but is known not to have taken effect. */
+/**
+ * Returns the title of the result. `isIneffective` means that the change is stored, but is known not to have taken
+ * effect.
+ */
 export function titleAfter(verb: Verb, shown: Credential, isIneffective = false): string {
   const { name } = shown.metadata
   if (verb === 'mint') return `Your password for ${name}`

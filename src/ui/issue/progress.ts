@@ -25,7 +25,7 @@ const STILL_WORKS: Progress = {
   label: 'Not applied: assume that the old password still works',
 }
 
-/** `current` is undefined if the account can no longer be read. */
+/** Describes whether the engine has applied the change. `current` is undefined if the account can no longer be read. */
 export function describeProgress({ verb, shown, issued }: Change, current: Credential | undefined): Progress {
   // The Credential cannot show this. The dialog has a warning with the cause.
   if (issued.applied === false) return NO_EFFECT

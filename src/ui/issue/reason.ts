@@ -1,7 +1,7 @@
 import type { Credential } from '../../client/client.ts'
 import { findReasonProblem } from '../../core/reason.ts'
 
-/** Revoking never requires a reason, so that nothing delays the response to a leaked password. */
+/** Whether the request requires a reason. Revoking never does, so that nothing delays the response to a leaked password. */
 export const needsReason = (verb: 'mint' | 'revoke', { spec }: Credential): boolean =>
   verb === 'mint' && spec.requireReason === true
 

@@ -71,7 +71,7 @@ interface SecretsProps {
   readonly onClaim: () => void
 }
 
-/** The password is not in the document until the user asks to see it. */
+/** Shows the credentials. The password is not in the document until the user asks to see it. */
 function Secrets({ credentials, onClaim }: SecretsProps) {
   const [isShown, setShown] = useState(false)
   const { username, password } = credentials

@@ -1,14 +1,17 @@
 import { DAY, exactly, HOUR, MINUTE } from '../time.ts'
 
 export interface TtlOption {
-  /** Undefined means that the password does not expire. */
+  /** The TTL. Undefined means that the password does not expire. */
   readonly seconds: number | undefined
   readonly label: string
 }
 
 const USUAL = [30 * DAY, 7 * DAY, DAY, 8 * HOUR, HOUR, 15 * MINUTE]
 
-/** The first option is the default for a request without a TTL: the limit of the account, or no expiry. */
+/**
+ * Lists the TTLs to choose from. The first is the default for a request without a TTL: the limit of the account, or no
+ * expiry.
+ */
 export function offerTtls(limit: number | undefined): readonly TtlOption[] {
   const longest = { seconds: limit, label: limit ? `${exactly(limit)} (maximum)` : 'No expiry' }
   const shorter = USUAL.filter((seconds) => limit === undefined || seconds < limit)

@@ -1,13 +1,13 @@
 import { useState } from 'hono/jsx/dom'
 
 interface CopyButtonProps {
-  /** Such as "password". */
+  /** The name of what is copied, such as "password". */
   readonly what: string
-  /** A function, so that a secret is in no attribute or property of the document. */
+  /** Returns the text to copy. It is a function, so that a secret is in no attribute or property of the document. */
   readonly text: () => string
   readonly isPrimary?: boolean
   readonly onSuccess?: () => void
-  /** The clipboard is unavailable over plain HTTP, and users can deny access to it. */
+  /** Called if copying fails. The clipboard is unavailable over plain HTTP, and users can deny access to it. */
   readonly onFailure?: () => void
 }
 

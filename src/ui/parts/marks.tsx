@@ -4,7 +4,7 @@ import { useWebUi } from '../context.ts'
 import { absolute, relative } from '../time.ts'
 import type { Labelled } from '../tone.ts'
 
-/** A state, in words and in colour. */
+/** Shows a state in words and in color. */
 export const Mark = ({ tone, label }: Labelled) => <span class={`mark ${tone}`}>{label}</span>
 
 export const Badge = ({ tone, label }: Labelled) => <span class={`badge ${tone}`}>{label}</span>

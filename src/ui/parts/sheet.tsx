@@ -1,6 +1,9 @@
 import { type Child, useState } from 'hono/jsx/dom'
 
-/** Thousands of rows would slow down every keystroke. Searching, sorting and the CSV export still cover all rows. */
+/**
+ * How many rows are drawn at a time, because thousands would slow down every keystroke. Searching, sorting and the CSV
+ * export still cover all rows.
+ */
 const ROWS_AT_ONCE = 50
 
 interface SheetProps<T> {

@@ -27,7 +27,7 @@ export const Warnings = ({ texts }: { readonly texts: readonly string[] }) => (
   </div>
 )
 
-/** Reloading never repeats a mint request, because only the dialog sends one. */
+/** A button that reloads the page to sign in. That never repeats a mint request, because only the dialog sends one. */
 export const SignInButton = () => (
   <button type="button" class="primary" onClick={() => location.reload()}>
     Sign in again

@@ -20,7 +20,7 @@ export interface ListTitleProps {
   readonly namespace: string
 }
 
-/** The namespace is a text field because few users have permission to list namespaces. */
+/** The header of a list. Its namespace is a text field, because few users have permission to list namespaces. */
 export function ListTitle({ title, about, section, namespace }: ListTitleProps) {
   const { navigate } = useWebUi()
   return (

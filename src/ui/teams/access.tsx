@@ -17,7 +17,7 @@ import { countPeople, describePerson, findPeople } from './people.ts'
 const PAUSE_MS = 5000
 const HEADINGS = ['Person', 'User', 'State', 'Password', 'Changed', 'Expires', 'Reason']
 
-/** Stops polling after a denial, because the mint service logs each one. */
+/** Lists the members of a team who have access. It stops polling after a denial, because the mint service logs each one. */
 export function TeamAccess({ team }: { readonly team: Credential }) {
   const [mayList, setMayList] = useState(true)
   const { namespace, resourceVersion } = team.metadata

@@ -1,14 +1,17 @@
 /** Classifies Credentials as teams and team members. */
 import type { Credential } from '../../client/client.ts'
 
-/** A list shows the team itself under this name. A get shows the caller's own account in the team. */
+/**
+ * Whether the Credential has the name of its team. Under that name, a list shows the team itself, and a get shows the
+ * caller's own account.
+ */
 export const hasTeamsName = ({ metadata, spec }: Credential): boolean => spec.team === metadata.name
 
-/** The team as a list shows it. It has no user or password. */
+/** Whether this is the team itself, as a list shows it. It has no user or password. */
 export const isWholeTeam = (credential: Credential): boolean =>
   hasTeamsName(credential) && credential.spec.person === undefined
 
-/** Such as `orders.analysts.jane-5d1c09e7`. It cannot be minted by that name. */
+/** Whether the Credential has a member's name, such as `orders.analysts.jane-5d1c09e7`. It cannot be minted by that name. */
 export const hasPersonsName = (credential: Credential): boolean =>
   credential.spec.team !== undefined && !hasTeamsName(credential)
 
@@ -22,10 +25,10 @@ export const findPeople = (listed: readonly Credential[], team: string): readonl
       (a, b) => compare(a.spec.person ?? '', b.spec.person ?? '') || (a.spec.slot ?? 0) - (b.spec.slot ?? 0),
     )
 
-/** A person counts once, however many slots they have. */
+/** Counts the people who have these accounts. A person counts once, however many slots they have. */
 export const countPeople = (accounts: readonly Credential[]): number =>
   new Set(accounts.map(({ spec }) => spec.person)).size
 
-/** Tells the accounts of one person apart. */
+/** Names the person, and adds the slot to tell their accounts apart. */
 export const describePerson = ({ metadata, spec: { person = metadata.name, slot } }: Credential): string =>
   slot ? `${person} (slot ${slot})` : person
