@@ -18,6 +18,7 @@ const CRON_JOB = {
   status: { lastScheduleTime: String, lastSuccessfulTime: String, active: [{ name: String }] },
 }
 const NAMESPACE_FLAGS = ['-n', '--namespace']
+const FLAGS_WITH_VALUE = [...NAMESPACE_FLAGS, '--context', '--kubeconfig']
 
 export function readAdminRotation(object: Json): AdminRotation | undefined {
   if (object.kind !== 'CronJob') return undefined
@@ -26,13 +27,13 @@ export function readAdminRotation(object: Json): AdminRotation | undefined {
   if (!line) return undefined
 
   const words = line.slice(line.indexOf('rotate-admin') + 1).flatMap((word) => word.split('='))
-  const isNamespace = (_word: string, index: number) => NAMESPACE_FLAGS.includes(words[index - 1] ?? '')
-  const accountSet = words.find((word, index) => !word.startsWith('-') && !isNamespace(word, index))
+  const follows = (flags: readonly string[], index: number) => flags.includes(words[index - 1] ?? '')
+  const accountSet = words.find((word, index) => !word.startsWith('-') && !follows(FLAGS_WITH_VALUE, index))
   if (accountSet === undefined) return undefined
   const { metadata, status } = read(CRON_JOB, object)
   return {
     cronJob: metadata.name,
-    namespace: words.find(isNamespace) ?? readNamespace(object),
+    namespace: words.find((_, index) => follows(NAMESPACE_FLAGS, index)) ?? readNamespace(object),
     accountSet,
     hasFailed: status.active.length === 0 && status.lastSuccessfulTime < status.lastScheduleTime,
   }

@@ -44,6 +44,12 @@ test.each([
   ],
   ['a failed run', [cronJob('orders', FAILED)], {}, 'the last run of CronJob "weekly"'],
   [
+    'a failed run that selects a cluster',
+    [cronJob('--kubeconfig, /etc/kubeconfig, --context=production, orders', FAILED)],
+    {},
+    'the last run of CronJob "weekly"',
+  ],
+  [
     'an unfinished rotation',
     [{ ...SECRET, metadata: { ...metadata, annotations: { [ROTATION_STARTED_AT]: 'noon' } } }],
     {},
