@@ -210,7 +210,7 @@ const ADOPTIONS_AT_ONCE = 4
 
 /**
  * Adopts the account Secrets of a stored release. Reads everything again instead of trusting the review. A
- * write that loses a race is left for next time.
+ * write that loses a race is left for next time. If other writes fail, returns the first failure.
  */
 export async function adoptSecrets(
   services: AdmissionServices,
@@ -228,11 +228,13 @@ export async function adoptSecrets(
   const seeding = { ...served.value, isStored: true }
   const { accounts } = nameAccounts(declared, release.metadata.name)
   const existingSecrets = await readExistingSecrets(services, seeding, accounts, options)
+  let outcome: Result<undefined> = ok(undefined)
   await forEachLimited(existingSecrets, ADOPTIONS_AT_ONCE, async ({ account, existing }) => {
     const decision = existing && decide(existing, account, seeding)
     if (decision?.do !== 'adopt') return
     const written = await services.kube.updateSecret(decision.secret, options)
     if (written.ok) logWrite(services.deps, seeding, 'adopted', account.name, by)
+    else if (outcome.ok && !isRace(written.failure)) outcome = written
   })
-  return ok(undefined)
+  return outcome
 }

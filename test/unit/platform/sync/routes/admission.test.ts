@@ -153,6 +153,21 @@ describe('an AdmissionReview', () => {
     }
     expect(JSON.stringify(cluster.logged)).toContain('adoption_failed')
   })
+
+  test.each([
+    [500, true],
+    [409, false],
+  ])(
+    'is followed by adoption, whose write with status %i is logged as a failure: %s',
+    async (answer, isLogged) => {
+      const review = wireOf(updateOf(await cluster.orders(users('web')), { suspend: true }))
+      await cluster.put('web', { owner: null })
+      failCalls(/^PUT .*secrets/, { answer })
+      await ask(VALIDATE, review)
+      await app.afterwards()
+      expect(JSON.stringify(cluster.logged).includes('adoption_failed')).toBe(isLogged)
+    },
+  )
 })
 
 describe('an invalid review', () => {
