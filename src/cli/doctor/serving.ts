@@ -11,6 +11,7 @@ import { type ClusterReader, ReadError } from '../shared/cluster/reader.ts'
 import { type Check, type CheckResult, error, fine, orOk, skipped, warning } from './finding.ts'
 import { type Installation, KUBECTL, NAMESPACE, restore, setting } from './installation.ts'
 
+/** The checks whose errors would explain why the API does not respond. The report then names that error as the cause. */
 export const SERVING: readonly Check[] = [
   'aggregation',
   'front-proxy',

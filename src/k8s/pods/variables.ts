@@ -1,4 +1,7 @@
-/** Resolves the environment of a container as the kubelet does. Never print a value, because it may be a password. */
+/**
+ * Resolves the environment of a container as the kubelet does, except that `$$` is not treated as an escape. `check` and
+ * `import` use it to find a workload's credentials. Never print a value, because it may be a password.
+ */
 import { textAt } from '../../core/json.ts'
 import { read } from '../../core/shape.ts'
 import { decodeData } from '../../core/text.ts'

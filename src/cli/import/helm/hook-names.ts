@@ -1,6 +1,7 @@
 /**
- * Builds patterns for the names of hooks. Many charts put the revision, a version or random characters into such a
- * name, and a patch must match the next name too.
+ * Builds the name patterns with which the post-renderer of `import` selects a Helm hook or a release's Job, such as a
+ * migration, to patch its credentials. Many charts put the revision, a version or random characters into such a name,
+ * so the patch must also match the name that the next upgrade renders.
  */
 
 import { read } from '../../../core/shape.ts'

@@ -31,8 +31,8 @@ export function runVerify(options: VerifyOptions, services: ImportServices): Pro
 }
 
 /**
- * Whether the user's old password no longer works. A kept user can always log in, so the server is asked about the old
- * password itself.
+ * Whether the user's old password no longer works. A kept user, which the application continues to use with a new
+ * password, can always log in. The server is then asked about the old password itself.
  */
 async function isFinished(user: UserState, { set, server }: State): Promise<boolean> {
   const { username, isRetired, applications, oldPasswords } = user
@@ -43,6 +43,7 @@ async function isFinished(user: UserState, { set, server }: State): Promise<bool
   return !(await Promise.all(checks)).includes(true)
 }
 
+/** Returns the last lines of the report. A *leftover* is a finding that remains after the old password was revoked. */
 async function describeNextStep(
   state: State,
   assessment: Assessment,

@@ -249,6 +249,7 @@ function claimSecret(observed: ObservedState, { account, last }: NextDelivery): 
   const current = readClaim(secret)
   const isClaimed = current?.helper === controllerId && isSameName(current, account)
   if (!secret || isClaimed) return undefined
+  // The claim records which revocations this delivery may override, and the rotation request that allows it.
   const answers = last && findAnswers(observed, last)
   const claim = { namespace: account.namespace, name: account.name, helper: controllerId, answers }
   return { do: 'record', secret: withClaim(secret, claim) }
