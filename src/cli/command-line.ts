@@ -1,3 +1,7 @@
+/**
+ * Parses the command line of `mintonce` for `src/cli.ts`. `commands.ts` declares the commands, and commander validates
+ * the arguments after this file has put them in a normal form. An *operand* is an argument that is not a flag.
+ */
 import { parseArgs } from 'node:util'
 import { CommanderError, type Option, Command as Parser } from 'commander'
 import { type Command, declareCommands } from './commands.ts'

@@ -1,3 +1,8 @@
+/**
+ * `mintonce check`: reads manifest files, passes each object to the check for its kind, and prints the results. A
+ * *subject* is an object that is checked. *Related* objects, such as workloads, are only context for those checks. A
+ * *definition* is an ApplicationDefinition, and a *template* is a CredentialTemplate.
+ */
 import type { Json } from '../../core/json.ts'
 import type { Webhooks } from '../../definitions/webhook.ts'
 import {
@@ -36,8 +41,8 @@ interface DefinitionCheckOptions extends DefinitionFileOptions {
 }
 
 /**
- * Checks definitions with the server's own code, without a cluster. Returns the exit code: 0 if all is well, 1
- * for problems, 2 if there is nothing to check.
+ * Checks the objects in the files, without a cluster. Returns the exit code: 0 if all is well, 1 for problems,
+ * 2 if there is nothing to check.
  */
 export async function runDefinitionCheck(options: DefinitionCheckOptions): Promise<0 | 1 | 2> {
   const { files, release, hosts, print, printError } = options

@@ -1,3 +1,7 @@
+/**
+ * Finds a release's legacy Secrets for `check` and `doctor`. These are the Secrets in which a chart that does not
+ * support account Secrets stores plaintext passwords.
+ */
 import { legacyNameOf, matchUserPart, type ReleaseWithRules } from '../../platform/accounts/legacy.ts'
 import type { Entry } from './entry.ts'
 import type { Input } from './input.ts'

@@ -1,3 +1,4 @@
+/** Reads and compares namespaces for the checks. In a manifest, the namespace may be missing or have a placeholder. */
 import { filledAt } from '../../core/json.ts'
 import { mayEqual } from '../shared/manifests/placeholder.ts'
 

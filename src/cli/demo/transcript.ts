@@ -1,3 +1,4 @@
+/** Prints the API calls of `mintonce demo` as curl commands, each followed by its response. */
 import { STATUS_CODES } from 'node:http'
 import type { Fetch } from '../../core/deps.ts'
 import { parseJson } from '../../core/json.ts'

@@ -1,3 +1,4 @@
+/** Lets `mintonce demo` check a password against a stored SCRAM verifier without a database. */
 import { createHash, createHmac, pbkdf2Sync } from 'node:crypto'
 
 const SCRAM = /^SCRAM-SHA-256\$(\d+):([^$:]+)\$([^$:]+):([^$:]+)$/

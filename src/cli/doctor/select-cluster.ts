@@ -1,3 +1,4 @@
+/** Adapts the commands that `mintonce doctor` suggests to its own `--kubeconfig`, `--context` and `--server`. */
 import { shellWord } from '../../core/text.ts'
 import { type ServerOptions, toServerFlags } from '../../kubectl/server/options.ts'
 import type { ClusterOptions } from '../shared/cluster/connect.ts'

@@ -1,3 +1,4 @@
+/** An in-process client of the mint service, with which a sandbox's accounts are listed and given their history. */
 import { createApp } from '../../app.ts'
 import { type Credential, type CredentialList, createClient } from '../../client/client.ts'
 import { ok } from '../../core/result.ts'

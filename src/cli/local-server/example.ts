@@ -1,3 +1,7 @@
+/**
+ * Creates the sandbox that the local servers and `mintonce demo` start from. It has the shipped RBAC roles, and the
+ * example objects and users of `src/sandbox/example.ts`.
+ */
 import { readdir, readFile } from 'node:fs/promises'
 import { parseAllDocuments } from 'yaml'
 import type { Deps } from '../../core/deps.ts'

@@ -1,3 +1,4 @@
+/** Keeps `mintonce import finish` from acting on a mint service that belongs to another cluster than the kubeconfig. */
 import type { Address } from '../../../client/client.ts'
 import { describeComparison } from '../../../kubectl/server/same-cluster.ts'
 import { ImportError } from '../findings.ts'

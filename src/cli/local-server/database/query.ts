@@ -1,3 +1,4 @@
+/** Runs SQL on the temporary PostgreSQL server, to set up a sandbox with a database and for `mintonce demo`. */
 import pg from 'pg'
 import { DATABASE } from '../../../sandbox/database-example.ts'
 import type { Credentials, TemporaryServer } from './postgresql.ts'

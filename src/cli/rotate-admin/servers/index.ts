@@ -1,3 +1,4 @@
+/** Opens the database session of `mintonce rotate-admin`, with the implementation for the server's engine. */
 import type { ServerSpec } from '../../../k8s/crds/account-set.ts'
 import { openMysqlSession } from './mysql.ts'
 import { openPostgresqlSession } from './postgresql.ts'

@@ -1,3 +1,7 @@
+/**
+ * What `mintonce rotate-admin` needs from a database server. `postgresql.ts` and `mysql.ts` implement it. The *rotation
+ * lock* is a lock in the database that keeps two runs from changing the admin password at once.
+ */
 import type { Endpoint, HostAndPort } from '../../../databases/endpoint.ts'
 
 export interface AdminAccount {
@@ -24,6 +28,7 @@ export interface Session {
 
 export type OpenSession = (endpoint: Endpoint, host: HostAndPort) => Promise<Session>
 
+/** The database connection that holds the rotation lock. */
 export interface LockHolder {
   readonly id: number
   readonly username: string

@@ -1,3 +1,7 @@
+/**
+ * Reads manifests from disk or standard input, for `check`, `convert` and the sandbox's `-f`. It is the real
+ * implementation of the `readDocuments` that `files.ts` takes as an argument.
+ */
 import { createReadStream } from 'node:fs'
 import { resolve } from 'node:path'
 import { UNTIL_FINISH } from '../../../core/recognized-phrases.ts'
