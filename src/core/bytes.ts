@@ -1,3 +1,5 @@
+/** Reads the body of an HTTP request or response into memory, up to a size limit. */
+
 export interface Collector {
   /** Appends a chunk. Returns false, and drops the chunk, if it would exceed the limit. */
   readonly take: (chunk: Uint8Array<ArrayBuffer>) => boolean

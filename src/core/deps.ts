@@ -1,3 +1,6 @@
+/**
+ * The types of the side effects that code receives as arguments: the clock, randomness, the log, metrics and `Fetch`.
+ */
 import type { KubeFailure } from './failure.ts'
 import type { LogEvent } from './log-events.ts'
 

@@ -1,3 +1,7 @@
+/**
+ * The HTTP GET with which the mint service fetches documents from an OIDC issuer, such as its signing keys. A worker
+ * uses `getOver`, and Node uses `src/k8s/node-issuer.ts`.
+ */
 import { readBytes } from './bytes.ts'
 import type { Fetch } from './deps.ts'
 import { abortable } from './time-limit.ts'

@@ -1,3 +1,7 @@
+/**
+ * Reads HTTP headers in the same form on Node and in a worker. Authentication needs each line separately where the
+ * runtime allows it, because a header such as a group may be repeated.
+ */
 import { fromUtf8 } from './text.ts'
 
 /** A request's headers in order, with lower-case names. On Node, values are bytes read as Latin-1. */

@@ -1,3 +1,4 @@
+/** The JSON logger of the mint service and the controllers. `log-events.ts` lists the events. */
 import type { Log, LogLevel } from './deps.ts'
 
 export const LOG_LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error']

@@ -1,3 +1,4 @@
+/** Reads and writes certificates as PEM text, without Node's APIs. It checks the encoding, but does not parse X.509. */
 import { fromBase64, toBase64 } from './text.ts'
 
 const BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END \1-----/g

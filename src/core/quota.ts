@@ -1,3 +1,7 @@
+/**
+ * Shares the capacity for long requests among the users of the mint service, so that one user cannot take it all. Waits
+ * and watches each have a quota. A *slot* here is one open request, and is unrelated to the slots of a team.
+ */
 import type { Deps } from './deps.ts'
 
 /** One request's share of a quota. */

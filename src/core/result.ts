@@ -1,3 +1,4 @@
+/** `Result`, with which a function returns an expected failure instead of throwing. `failure.ts` lists the failures. */
 import type { Failure } from './failure.ts'
 
 /** An outcome that the caller must check. See docs/contributing/architecture.md for which code returns these and which throws. */

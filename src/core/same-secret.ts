@@ -1,3 +1,4 @@
+/** Checks a presented token or key against the expected ones, without revealing them through timing. */
 import { utf8 } from './text.ts'
 
 /** Whether the text equals one of the secrets. Compares hashes in constant time. */

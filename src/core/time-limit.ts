@@ -1,3 +1,5 @@
+/** Timeouts, abort signals, sleeps and the age check of caches. They use only APIs that Node and workers share. */
+
 export interface TimeLimit {
   /** Fires with a `TimeoutError`, or earlier with the other signal's reason. */
   readonly signal: AbortSignal

@@ -1,3 +1,7 @@
+/**
+ * A fair queue for the expensive work of the mint service: lists of Credentials and bcrypt hashes. An *owner* is the
+ * name by which turns are shared fairly, such as a username.
+ */
 import type { Deps } from './deps.ts'
 import { createAlarm, isFresh } from './time-limit.ts'
 

@@ -1,3 +1,4 @@
+/** The input that `outages.ts`, `warnings.ts` and `advice.ts` share when `health.ts` judges a Login's consumers. */
 import type { WorkloadRestart } from '../../../k8s/crds/login.ts'
 import type { ObservedState } from '../plan/step.ts'
 import type { Delivery } from '../secret/secret.ts'

@@ -1,3 +1,7 @@
+/**
+ * The input of the search for obstacles (`obstacles.ts`). It is independent of its source, because the Login controller
+ * and `mintonce check` run the same search.
+ */
 import { addressTemplates } from '../../../core/server-address.ts'
 import type { LoginSpec } from '../../../k8s/crds/login.ts'
 import type { Consumer } from '../consumers/consumers.ts'
