@@ -1,3 +1,6 @@
+/**
+ * The format `caching_sha2_password`. `server-verifier.ts` also uses it to recompute a verifier that MySQL has made.
+ */
 import { toHex, utf8 } from '../core/text.ts'
 import { passwordBytes, saltBytes, saltText } from './crypt64.ts'
 import type { Format } from './format.ts'

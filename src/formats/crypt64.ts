@@ -1,7 +1,7 @@
+/** Helpers that the formats share: the text encoding of crypt(3) for salts and digests, and the bytes of a password. */
 import { utf8 } from '../core/text.ts'
 
 /** The alphabet of crypt(3), whose encoding differs from base64 in both alphabet and bit order. */
-
 const ALPHABET = './0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz'
 
 /** Three indexes into a digest, and the number of characters that encode those bytes. */

@@ -1,3 +1,7 @@
+/**
+ * Turns a password into the value of an account Secret, and rejects a value that is unsafe to store. Issuing, seeding
+ * and converting a release all use it, for built-in formats and webhooks alike.
+ */
 import { type Failed, fail, ok, type Result } from '../core/result.ts'
 import { toBase64, utf8 } from '../core/text.ts'
 import type { DeriveDeps, FormatInput, NamedFormat } from './format.ts'

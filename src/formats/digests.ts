@@ -1,13 +1,13 @@
+/**
+ * Portable hashes for the formats, imported as `#digests`. On Node, `imports` in package.json selects `node-digests.ts`
+ * instead. Except for PBKDF2, they run in JavaScript, because WebCrypto's thread switch takes longer than the hash.
+ */
 import { hmac } from '@noble/hashes/hmac.js'
 import * as legacy from '@noble/hashes/legacy.js'
 import * as sha2 from '@noble/hashes/sha2.js'
 
 export type Digest = (data: Uint8Array) => Uint8Array
 
-/**
- * Portable hashes, imported as `#digests`. On Node, `imports` in package.json selects `node-digests.ts`
- * instead. They run in JavaScript, because WebCrypto's thread switch takes longer than the hash.
- */
 export const md5: Digest = legacy.md5
 export const sha1: Digest = legacy.sha1
 export const sha256: Digest = sha2.sha256

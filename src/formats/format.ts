@@ -1,3 +1,7 @@
+/**
+ * The interface of a *format*, which turns a password into the value that an engine stores, usually a verifier.
+ * `index.ts` lists the built-in formats, and `derive.ts` applies one and checks its result.
+ */
 import type { Deps } from '../core/deps.ts'
 import type { Failed } from '../core/result.ts'
 

@@ -1,3 +1,4 @@
+/** Checks a password against a stored value by deriving it again with the same salt. `mintonce convert` uses it. */
 import type { FormatInput, NamedFormat } from './format.ts'
 
 /**

@@ -1,3 +1,4 @@
+/** The hash algorithm of the format `apr1`, which loads this file on first use. */
 import { md5 } from '#digests'
 import { utf8 } from '../core/text.ts'
 import { encodeGroups, type Group, join, NONE } from './crypt64.ts'

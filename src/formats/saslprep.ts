@@ -1,3 +1,4 @@
+/** Normalizes a Unicode password before SCRAM hashes it. `scram-sha-256.ts` loads this file only for non-ASCII text. */
 import {
   LEFT_TO_RIGHT,
   MAPPED_TO_NOTHING,

@@ -1,3 +1,4 @@
+/** The format `scram-sha-256`. `server-verifier.ts` also uses it to recompute a verifier that PostgreSQL has made. */
 import { hmacSha256, pbkdf2Sha256, sha256 } from '#digests'
 import { fromBase64, toBase64, utf8 } from '../core/text.ts'
 import { passwordBytes } from './crypt64.ts'
