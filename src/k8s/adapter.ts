@@ -1,3 +1,7 @@
+/**
+ * Implements `Kube` (`kube.ts`) on top of a `Send`, for the mint service and `mintonce convert`. `resource.ts` builds
+ * the calls for each kind, and `call.ts` sends them. The controllers use `client/` instead.
+ */
 import type { Deps } from '../core/deps.ts'
 import { isObject, type Json } from '../core/json.ts'
 import { ok } from '../core/result.ts'

@@ -1,3 +1,7 @@
+/**
+ * Makes one JSON call to the Kubernetes API over a `Send`, with limits on its time and size. Network errors, timeouts
+ * and error responses all become a `KubeFailure`. Every method of `Kube` that calls the API goes through this file.
+ */
 import type { Deps, Log } from '../core/deps.ts'
 import { secondsBetween } from '../core/deps.ts'
 import { codeOf, wasNeverSent } from '../core/error-code.ts'

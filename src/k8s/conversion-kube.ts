@@ -1,3 +1,7 @@
+/**
+ * The additional Kubernetes calls of `mintonce convert` (`src/platform/conversion/`), which moves a platform's releases
+ * from plaintext passwords to account Secrets. `node-exec.ts` implements `ExecInPod`.
+ */
 import type { JsonPatchOperation } from '../core/json.ts'
 import type { Result } from '../core/result.ts'
 import type { KubeOptions } from './adapter.ts'

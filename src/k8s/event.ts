@@ -1,3 +1,4 @@
+/** Builds the Kubernetes Events of the mint service and the controllers. The caller sends them. */
 import type { Json } from '../core/json.ts'
 import { cutBytes, fingerprint, toMicroTimestamp } from '../core/text.ts'
 import type { KubeEvent } from './objects.ts'

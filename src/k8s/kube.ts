@@ -1,3 +1,7 @@
+/**
+ * `Kube`, the interface through which the mint service uses the Kubernetes API. `adapter.ts` implements it. *Engine
+ * objects* are the custom resources of a database operator, which the integrations in `src/engines/` read.
+ */
 import type { Access, Failure, KubeFailure } from '../core/failure.ts'
 import type { Json } from '../core/json.ts'
 import type { Result } from '../core/result.ts'

@@ -1,3 +1,4 @@
+/** Follows the `continue` tokens of a paginated Kubernetes list, for the list calls of `Kube` and `ConversionKube`. */
 import { fail, ok, type Result } from '../core/result.ts'
 import { nextTurn } from '../core/time-limit.ts'
 import type { KubeListOptions, Page } from './kube.ts'

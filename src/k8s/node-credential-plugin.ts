@@ -1,3 +1,7 @@
+/**
+ * Runs a *credential plugin* for `node-kubeconfig.ts`. This is the program in the `exec` field of a kubeconfig's user,
+ * which prints a token or a client certificate.
+ */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { isatty } from 'node:tty'

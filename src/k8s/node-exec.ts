@@ -1,3 +1,7 @@
+/**
+ * The equivalent of `kubectl exec`, over a WebSocket. `mintonce convert` uses it to change the root password of MariaDB
+ * (`src/platform/conversion/rotate/mariadb-root.ts`).
+ */
 import { PassThrough, Writable } from 'node:stream'
 import type { Exec, KubeConfig, V1Status } from '@kubernetes/client-node'
 import { codeOf, isUntrusted } from '../core/error-code.ts'

@@ -1,3 +1,4 @@
+/** Reads text files and locates the kubeconfig, for all programs that run on Node. */
 import { existsSync, readFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 

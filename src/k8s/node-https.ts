@@ -1,3 +1,7 @@
+/**
+ * The HTTP client on Node, for the Kubernetes API, token issuers, webhooks and the mint service. Unlike the global
+ * `fetch`, it takes TLS options, can repeat a header, and reports whether a failed request may have been sent.
+ */
 import {
   type ClientRequest,
   Agent as HttpAgent,
@@ -133,6 +137,7 @@ function below(base: Address, asked: string): Address {
   return { ...base, path: `${base.path.replace(/\/+$/, '')}${path}` }
 }
 
+/** Closes the idle connections of an agent, and keeps it from pooling those that are still busy. */
 function retire(agent: HttpAgent): void {
   agent.maxFreeSockets = 0
   for (const sockets of Object.values(agent.freeSockets)) {

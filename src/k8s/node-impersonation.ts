@@ -1,3 +1,4 @@
+/** Builds the `Impersonate-*` headers of Kubernetes, from a kubeconfig's user or from flags such as `--as`. */
 import type { HeaderLists } from './node-https.ts'
 
 /** The identity to impersonate, as written in a kubeconfig's user. */

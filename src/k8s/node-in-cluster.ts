@@ -1,3 +1,4 @@
+/** The `Send` of a process in a pod, such as the mint service on Node. It authenticates as the pod's ServiceAccount. */
 import { markNeverSent } from '../core/error-code.ts'
 import { isBearerToken } from '../core/headers.ts'
 import { isFresh } from '../core/time-limit.ts'

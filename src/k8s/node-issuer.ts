@@ -1,3 +1,4 @@
+/** Implements `Get` on Node. The mint service uses it to fetch the signing keys of an OIDC issuer. */
 import type { Get } from '../core/get.ts'
 import { USER_AGENT } from '../version.ts'
 import { createHttpsClient } from './node-https.ts'

@@ -1,3 +1,8 @@
+/**
+ * Reaches a cluster from a kubeconfig without kubectl. The `mintonce` commands use it, and so do the plugins if they
+ * cannot use kubectl. To *log in* is to collect the headers and TLS options for a request, which may run a credential
+ * plugin.
+ */
 import type { RequestOptions } from 'node:https'
 import { basename, dirname, resolve } from 'node:path'
 import type { Cluster, KubeConfig, User } from '@kubernetes/client-node'
@@ -193,6 +198,7 @@ function choose(kubeconfig: KubeConfig, options: KubeconfigOptions) {
   }
 }
 
+/** Returns the function that logs in. It reuses the result of a credential plugin until that expires. */
 function createLogin(kubeconfig: KubeConfig, { impersonate, mayPrompt = false }: KubeconfigOptions) {
   const user: FullUser | null = kubeconfig.getCurrentUser()
   const reject = (why: string): never => {

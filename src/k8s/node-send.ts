@@ -1,3 +1,7 @@
+/**
+ * Sends a `KubeRequest` through the client of `node-https.ts`. The `Send` implementations on Node and `node-issuer.ts`
+ * build on it. It returns the status before the body, so that a caller can drop a response, for example to retry a 401.
+ */
 import type { IncomingMessage } from 'node:http'
 import { createCollector } from '../core/bytes.ts'
 import type { HeaderLists, HttpsClient } from './node-https.ts'

@@ -1,3 +1,8 @@
+/**
+ * The HTTPS client with which the mint service on Node calls the webhook of an ApplicationDefinition. To prevent
+ * server-side request forgery, it rejects names that resolve to addresses such as loopback or a cloud's metadata
+ * service.
+ */
 import { type LookupAddress, type LookupOptions, lookup } from 'node:dns'
 import { BlockList, isIPv6, type LookupFunction } from 'node:net'
 import { createHttpsClient, type HttpsClient } from './node-https.ts'

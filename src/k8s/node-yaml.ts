@@ -1,3 +1,7 @@
+/**
+ * Parses the YAML of manifests, kubeconfigs and configuration files. These files can hold credentials, so errors give a
+ * position and never quote the parser's message. Each error is worded to follow the name of the file.
+ */
 import {
   Composer,
   type Document,
@@ -12,8 +16,6 @@ import {
 import { isObject, own } from '../core/json.ts'
 import { createAliasCheck, type RepeatedText, readSyntax } from './node-yaml-limits.ts'
 import { KUBECTL_SCHEMA } from './node-yaml-scalars.ts'
-
-// These files can hold credentials, so errors give a position and never quote the parser's message.
 
 type Options = NonNullable<ConstructorParameters<typeof Composer>[0]>
 type Warn = (warning: string) => void

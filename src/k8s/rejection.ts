@@ -1,3 +1,4 @@
+/** Converts an error response of the Kubernetes API into a `KubeFailure`, for `call.ts`. */
 import type { KubeFailure } from '../core/failure.ts'
 import { at, textAt } from '../core/json.ts'
 

@@ -1,3 +1,7 @@
+/**
+ * Builds the get, list, create, update and delete calls for any kind, from which `Kube` and `ConversionKube` are
+ * assembled. Every update and delete requires the uid and resourceVersion that were read.
+ */
 import { isObject, type Json, textAt } from '../core/json.ts'
 import { fail, ok } from '../core/result.ts'
 import { type Call, type KubeCall, type KubeResult, MAX_LIST_BYTES, unexpectedResponse } from './call.ts'
@@ -136,6 +140,7 @@ export function guard({ uid, resourceVersion }: KubePreconditions): void {
   }
 }
 
+/** Converts the options of a write to the `signal` and `query` of its `Call`. */
 export const toWriteCall = ({ dryRun, signal }: WriteOptions) => ({
   signal,
   query: { dryRun: dryRun ? 'All' : undefined, fieldManager: 'mintonce' },

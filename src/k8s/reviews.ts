@@ -1,3 +1,7 @@
+/**
+ * The methods of `Kube` that ask the API server about identities and permissions: TokenReview to authenticate a caller,
+ * SubjectAccessReview to authorize one, and SelfSubjectReview to learn the mint service's own username.
+ */
 import type { Log } from '../core/deps.ts'
 import type { Access } from '../core/failure.ts'
 import { isObject, type Json, own, textAt, textsOf } from '../core/json.ts'

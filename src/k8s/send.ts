@@ -1,3 +1,7 @@
+/**
+ * `Send`, the lowest layer of the mint service's calls to Kubernetes and the one that differs between runtimes. This
+ * file implements it with the Fetch API. `node-in-cluster.ts` and `node-kubeconfig.ts` implement it for Node.
+ */
 import { readBytes } from '../core/bytes.ts'
 import type { Fetch } from '../core/deps.ts'
 import { abortable } from '../core/time-limit.ts'

@@ -1,3 +1,4 @@
+/** Reads a Secret and builds the request that writes one, for both controllers and `mintonce rotate-admin`. */
 import type { Fetch } from '../../core/deps.ts'
 import type { Name } from '../crds/login.ts'
 import type { Secret, StoredSecret } from '../objects.ts'
