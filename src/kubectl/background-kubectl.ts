@@ -1,3 +1,4 @@
+/** Starts the long-running `kubectl proxy` and `kubectl port-forward`, so that neither outlives the plugin. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { kubectlEnv } from './run-kubectl.ts'
 

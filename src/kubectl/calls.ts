@@ -1,3 +1,7 @@
+/**
+ * The plugins' calls to the mint service. They wrap `mintonce/client`, print each warning of the server once, and turn
+ * a failure into an exit code and the lines to print.
+ */
 import { repeatsObstacle } from '../client/applied.ts'
 import { send } from '../client/call.ts'
 import {

@@ -1,3 +1,8 @@
+/**
+ * Validates the arguments of `kubectl mint` and `kubectl revoke`, and turns them into the command that `run.ts` runs.
+ * `flags.ts` declares the flags, and `args.ts` splits the arguments. Each `wrong…` function returns a usage error, or
+ * undefined if its part of the command line is valid.
+ */
 import { isName } from '../client/address.ts'
 import type { Issued, Preconditions } from '../client/client.ts'
 import { findReasonProblem } from '../core/reason.ts'

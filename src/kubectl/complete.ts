@@ -1,3 +1,7 @@
+/**
+ * Shell completion for the plugins: flags, their values, and the names of Credentials, which it lists from the mint
+ * service. kubectl reaches it through the programs `kubectl_complete-mint` and `kubectl_complete-revoke`.
+ */
 import { isName } from '../client/address.ts'
 import { type Credential, createClient } from '../client/client.ts'
 import { readPages } from '../client/pages.ts'

@@ -1,3 +1,7 @@
+/**
+ * The fallback for `kubectl.ts`, which `open.ts` loads if kubectl is missing or would not send the token. It reads the
+ * kubeconfig and sends the requests in this process. *kuberc* is kubectl's file of user preferences.
+ */
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { filledAt } from '../core/json.ts'

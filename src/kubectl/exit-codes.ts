@@ -1,3 +1,8 @@
+/**
+ * The exit codes of the plugins, and the code, message and hint for each failed call. A failure of the kind `status` is
+ * an error response, `silence` means that no response arrived, and `foreign` is a response that came from a proxy or
+ * was not understood.
+ */
 import { constants } from 'node:os'
 import { mayBeStored } from '../client/advice.ts'
 import type { ClientFailure, Silence } from '../client/client.ts'
@@ -80,6 +85,7 @@ export interface Exit {
   readonly lines: readonly string[]
 }
 
+/** The call that a plugin makes, as far as its error messages and hints depend on it. */
 export interface Attempt {
   readonly verb: PluginVerb
   readonly name: string

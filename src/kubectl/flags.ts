@@ -1,3 +1,4 @@
+/** Declares the flags of `kubectl mint` and `kubectl revoke`. Parsing, `--help` and completion all use these lists. */
 import { FORMATS } from './output.ts'
 import { AGGREGATED_GROUP, SERVER_HELP } from './server/options.ts'
 

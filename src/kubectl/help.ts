@@ -1,3 +1,4 @@
+/** The `--help` of `kubectl mint` and `kubectl revoke`. `dev/reference/commands-page.ts` also puts it in the manual. */
 import { EXIT_MEANINGS } from './exit-codes.ts'
 import { type Flag, flagsOf, type PluginVerb } from './flags.ts'
 import { DIRECT_GROUP } from './server/options.ts'

@@ -1,3 +1,4 @@
+/** The input and output of the plugins. `main.ts` implements it with the real process, and passes it to `run.ts`. */
 import type { Kubectl } from './kubectl.ts'
 
 /** What a command needs from its process. */

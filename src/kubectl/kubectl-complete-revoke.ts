@@ -1,4 +1,5 @@
 #!/usr/bin/env node
+/** The entry point of `kubectl_complete-revoke`, which kubectl runs to complete the arguments of `kubectl revoke`. */
 import { complaintAboutNode } from './node-version.ts'
 
 // Stay quiet on an old Node: "kubectl revoke" explains the problem.

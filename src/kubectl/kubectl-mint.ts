@@ -1,4 +1,5 @@
 #!/usr/bin/env node
+/** The entry point of `kubectl mint`. It checks the version of Node before it loads code that needs a recent one. */
 import { complaintAboutNode } from './node-version.ts'
 
 const complaint = complaintAboutNode('kubectl-mint')

@@ -1,3 +1,8 @@
+/**
+ * Reaches a cluster by running the user's kubectl, so that authentication works as in any other kubectl command. An
+ * *ordinary* request starts its own kubectl process with `--raw`. Where possible, requests share one `kubectl proxy`
+ * instead (`share-proxy.ts`). A *plugin* in this file is a credential plugin of the kubeconfig.
+ */
 import { findNamespace, type Kubeconfig, readKubeconfig } from './kubeconfig.ts'
 import { type StartedProxy, startProxy } from './proxy.ts'
 import { findMissingPrefix, sendRaw } from './raw-request.ts'

@@ -1,3 +1,7 @@
+/**
+ * Connects the plugins and their completion to the process: its arguments, output, signals and exit code. The four
+ * `kubectl-*.ts` entry points call it.
+ */
 import { fstatSync, statSync, writeSync } from 'node:fs'
 import { codeOf } from '../core/error-code.ts'
 import { completionsOf } from './complete.ts'

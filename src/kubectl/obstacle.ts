@@ -1,3 +1,7 @@
+/**
+ * Words the *obstacle* of a revocation for the plugins. This is a condition in which the mint service reports why the
+ * revocation may not take effect, such as a missing AccountSet. It is unrelated to the obstacles of a Login.
+ */
 import { lacksAccountSet } from '../client/applied.ts'
 import type { Condition } from '../client/client.ts'
 

@@ -1,3 +1,6 @@
+/**
+ * Chooses how the plugins, and the commands that call the mint service, reach a cluster: with kubectl or without it.
+ */
 import { type Kubectl, openKubectl } from './kubectl.ts'
 import type { Show } from './run-kubectl.ts'
 

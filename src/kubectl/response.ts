@@ -1,3 +1,7 @@
+/**
+ * Reconstructs an HTTP response from the exit code, output and log of a kubectl that ran with `--raw`. If there was no
+ * response, kubectl's error text decides whether nothing was sent or the outcome is unknown.
+ */
 import { own, parseJson, textAt } from '../core/json.ts'
 import { toWarningHeader } from '../core/warning-header.ts'
 import { EXIT, KubectlError } from './exit-codes.ts'
@@ -49,6 +53,7 @@ const ERROR = /^(error: |Error |Unable to connect |The )[\s\S]*/m
 /** Matches the line that kubectl prints for each Warning header. */
 const WARNING_LINES = /^Warning: (.*)$/gm
 
+/** Splits kubectl's log at the line that ends the request. `status` is 0 if no response was logged. */
 function split(stderr: string) {
   const ended = REQUEST_ENDED.exec(stderr)
   const at = ended?.index ?? stderr.length

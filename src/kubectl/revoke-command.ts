@@ -1,3 +1,4 @@
+/** Builds the `kubectl revoke` commands that the plugins and `mintonce doctor` suggest in their messages. */
 import { shellWord } from '../core/text.ts'
 import type { Issue } from './command-line.ts'
 import type { Attempt } from './exit-codes.ts'

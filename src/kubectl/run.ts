@@ -1,3 +1,8 @@
+/**
+ * The main flow of both plugins: parse the arguments, connect, prepare the destination of the password, mint or revoke,
+ * write the result, and wait if asked to. A *session* is a run with a command or `--hold`, which `session.ts` takes
+ * over. Code that only some flags need is imported on demand.
+ */
 import { findObstacle, lacksAccountSet } from '../client/applied.ts'
 import type { Credential, Issued } from '../client/client.ts'
 import { toClientTls } from '../core/client-tls.ts'

@@ -1,3 +1,7 @@
+/**
+ * `kubectl mint --to-file`. The path is tested before minting, because a password that cannot be written is lost. The
+ * file is replaced atomically, by renaming a private temporary file in the same folder.
+ */
 import { randomUUID } from 'node:crypto'
 import { linkSync, lstatSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'

@@ -1,3 +1,7 @@
+/**
+ * `kubectl mint --to-secret`. It sets the keys `username` and `password` of a Secret with the user's own Kubernetes
+ * credentials, and keeps the other keys. It rejects a Secret that belongs to an account, a Login or another controller.
+ */
 import { randomUUID } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
 import { codeOf } from '../core/error-code.ts'
@@ -26,6 +30,7 @@ const RESERVED = {
   'delivery.credentials.cozystack.io/login': "a Login's Secret",
 }
 
+/** Describes what manages a Secret, or returns undefined if the plugin may write to it. */
 function describeOwner({ labels = {}, ownerReferences = [] }: ObjectMeta): string | undefined {
   const [, reserved] = Object.entries(RESERVED).find(([label]) => label in labels) ?? []
   const owner = ownerReferences.find(({ controller }) => controller)

@@ -1,3 +1,7 @@
+/**
+ * Decides whether the engine has applied a stored password or revocation, and waits for that. It serves `--wait` and
+ * the wait before a command starts. The other code that waits, such as `revoke-all/`, shares its results and messages.
+ */
 import { findApplied, lacksAccountSet } from '../client/applied.ts'
 import type { Client, Credential, Issued } from '../client/client.ts'
 import { own, parseJson } from '../core/json.ts'
@@ -17,6 +21,7 @@ interface CredentialSource extends Pick<Client, 'get'> {
   readonly watch?: ((onLine: (line: string) => void, signal: AbortSignal) => Promise<unknown>) | undefined
 }
 
+/** The result of waiting for a stored change to be applied. */
 export interface Waited {
   readonly code: ExitCode
   /** The reason why the change is not confirmed. It continues the sentence "the change is stored, but". */

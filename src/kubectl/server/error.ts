@@ -1,3 +1,4 @@
+/** Errors in reaching the mint service at `--server`, which the plugins and the `mintonce` commands share. */
 import type { Failure } from '../../client/client.ts'
 import { EXIT, type ExitCode, KubectlError } from '../exit-codes.ts'
 
