@@ -1,3 +1,7 @@
+/**
+ * Authentication and authorization in the sandbox: token reviews against the registered tokens, and RBAC from the
+ * stored roles and bindings. The same RBAC answers access reviews and guards the sandbox's own API.
+ */
 import type { Access } from '../core/failure.ts'
 import { type Json, own, textAt, textsOf } from '../core/json.ts'
 import { CLUSTER_ROLE_BINDINGS, CLUSTER_ROLES, ROLE_BINDINGS, ROLES } from './objects.ts'

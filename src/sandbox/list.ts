@@ -1,3 +1,4 @@
+/** The sandbox's list and watch requests, with label selectors, field selectors and pagination. */
 import { parseJson, textAt } from '../core/json.ts'
 import { decodeData, encodeData, utf8 } from '../core/text.ts'
 import { isLabelKey, isLabelValue } from '../k8s/names.ts'

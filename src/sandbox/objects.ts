@@ -1,3 +1,6 @@
+/**
+ * The kinds that the sandbox serves, and the shape of a stored object. To serve another, add it to `RESOURCE_TYPES`.
+ */
 import type { Json } from '../core/json.ts'
 import { DELIVERY_API } from '../core/web-ui.ts'
 import type { OwnerReference } from '../k8s/objects.ts'

@@ -1,3 +1,4 @@
+/** Applies the body of a PATCH in the sandbox. Strategic merge patches and server-side apply are not supported. */
 import { getIn, immutableJSONPatch, type JSONPatchOperation, parsePath } from 'immutable-json-patch'
 import { isObject, isSameJson } from '../core/json.ts'
 import { badRequest, StatusError, unsupportedMediaType } from './status.ts'

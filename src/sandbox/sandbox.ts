@@ -1,3 +1,7 @@
+/**
+ * Creates the sandbox, which stands in for a cluster in the local servers, `mintonce demo` and tests. It opens no port:
+ * callers get `Fetch` functions. `server.ts` handles their requests, and `store.ts` holds the objects.
+ */
 import type { Deps, Fetch } from '../core/deps.ts'
 import { ANONYMOUS, API_AUDIENCES, type TokenUser, type User } from './access.ts'
 import { type KubeObject, RESOURCE_TYPES, type RequestPath } from './objects.ts'

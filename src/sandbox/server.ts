@@ -1,3 +1,7 @@
+/**
+ * The sandbox's request handler. It parses the path, enforces RBAC, and dispatches to `access.ts` for reviews,
+ * `list.ts` for lists and watches, and `write.ts` for single objects. `sandbox.ts` has already authenticated the user.
+ */
 import { own, parseJson, textsOf } from '../core/json.ts'
 import { enforceRbac, reviewAccess, reviewToken, type TokenUser, type User } from './access.ts'
 import { listObjects, type Snapshots, watchObjects } from './list.ts'

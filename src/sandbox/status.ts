@@ -1,3 +1,4 @@
+/** The sandbox's errors, with the codes and reasons of kube-apiserver. `server.ts` turns them into responses. */
 import type { Json } from '../core/json.ts'
 
 /** An API error. It is thrown where it is detected and returned as a `metav1.Status`. */

@@ -1,3 +1,7 @@
+/**
+ * The sandbox's substitute for etcd. It holds the objects, and the latest changes for watches to replay. It checks
+ * nothing: validation and preconditions are in `write.ts`.
+ */
 import type { Deps } from '../core/deps.ts'
 import { toTimestamp } from '../core/text.ts'
 import { type KubeObject, type ResourceType, withMetadata } from './objects.ts'

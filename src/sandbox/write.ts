@@ -1,3 +1,7 @@
+/**
+ * Gets, creates, updates and deletes single objects in the sandbox, with the preconditions, finalizers and quotas of
+ * Kubernetes. Unlike in a cluster, garbage collection finishes within the request that deletes an object.
+ */
 import { at, isSameJson, textAt } from '../core/json.ts'
 import type { OwnerReference } from '../k8s/objects.ts'
 import {
@@ -93,6 +97,7 @@ function replaced(old: KubeObject, sent: KubeObject): KubeObject {
 
 const nextGeneration = ({ metadata: { generation } }: KubeObject) => generation && generation + 1
 
+/** Returns the stored object. Throws a 409 if it lacks the uid or resourceVersion that the request expects. */
 function getUnchanged(store: Store, target: RequestPath, preconditions: unknown): KubeObject {
   const old = getObject(store, target)
   for (const field of ['uid', 'resourceVersion'] as const) {
@@ -110,6 +115,7 @@ export function remove(store: Store, write: Write, preconditions: unknown): obje
   return left ?? { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success' }
 }
 
+/** Whether deletion is deferred: a namespace waits for its content, and any object for its finalizers. */
 const mustWait = ({ kind, metadata }: KubeObject): boolean =>
   kind === 'Namespace' || metadata.finalizers !== undefined
 
