@@ -1,3 +1,7 @@
+/**
+ * The root component of the web UI. It keeps the route in the URL's query, creates the API client, and chooses the
+ * view. Only a sandbox has a `token`, which is that of the user selected in the header.
+ */
 import { useEffect, useMemo, useState } from 'hono/jsx/dom'
 import type { WebUiSettings } from '../core/web-ui.ts'
 import { Account } from './accounts/account.tsx'

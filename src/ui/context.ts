@@ -1,3 +1,7 @@
+/**
+ * The context through which `app.tsx` gives every component the API client, the settings and navigation. In the web UI,
+ * *delivery* means Logins and AccountSets, after the API group that they share.
+ */
 import { createContext, useContext } from 'hono/jsx/dom'
 import type { WebUiSettings } from '../core/web-ui.ts'
 import type { Api } from './api.ts'

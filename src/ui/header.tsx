@@ -1,3 +1,7 @@
+/**
+ * The top bar of the web UI. It links to the sections, and shows the kubeconfig context or the server in use. In a
+ * sandbox, it has a menu for switching between the example users.
+ */
 import { useWebUi } from './context.ts'
 import { Link } from './parts/link.tsx'
 import type { Route } from './route.ts'

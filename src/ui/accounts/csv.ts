@@ -1,3 +1,4 @@
+/** The CSV export of accounts, for "Save as CSV" in the list of accounts and in the list of a team's members. */
 import type { Credential } from '../../client/client.ts'
 import { formatCsv } from '../csv.ts'
 import { describeState, describeWorks, findBirth, findMinter, findReason } from './summary.ts'

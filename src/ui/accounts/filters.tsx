@@ -1,3 +1,7 @@
+/**
+ * The search box and the filter buttons above the accounts table. Each button shows how many accounts match its filter.
+ * `select.ts` defines the filters, and the `Selection` that holds the user's search, filters and sort order.
+ */
 import { useMemo } from 'hono/jsx/dom'
 import type { Credential } from '../../client/client.ts'
 import { useWebUi } from '../context.ts'

@@ -1,3 +1,4 @@
+/** The timeline on the page of an account, which shows the Credential's `status.history`. */
 import type { Credential } from '../../client/client.ts'
 import { visible } from '../../core/text.ts'
 import { When } from '../parts/marks.tsx'

@@ -1,3 +1,7 @@
+/**
+ * The Accounts page. It polls the Credentials of one namespace, or of all if `namespace` is empty, and searches,
+ * filters and sorts them in the browser.
+ */
 import { useMemo } from 'hono/jsx/dom'
 import type { Credential } from '../../client/client.ts'
 import { useWebUi } from '../context.ts'

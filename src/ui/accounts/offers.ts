@@ -1,3 +1,7 @@
+/**
+ * Chooses the mint and revoke buttons on the page of an account. Minting is not offered for an account that a Login
+ * uses, or under the name of a team member, who mints under the team's name. Permissions are not considered.
+ */
 import type { Credential } from '../../client/client.ts'
 import { hasPersonsName, hasTeamsName } from '../teams/people.ts'
 import { hasPassword } from './summary.ts'

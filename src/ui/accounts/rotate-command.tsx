@@ -1,3 +1,4 @@
+/** The command that the account page and the confirmation dialog suggest for an account that belongs to a Login. */
 import { shellWord, visible } from '../../core/text.ts'
 import { routeToLogin } from '../route.ts'
 

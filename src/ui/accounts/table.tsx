@@ -1,3 +1,7 @@
+/**
+ * The table of the Accounts page. It receives its rows filtered and sorted, and only reports clicks on a heading. The
+ * cells of a row must be in the order of `COLUMNS` in `select.ts`.
+ */
 import type { Credential } from '../../client/client.ts'
 import { visible } from '../../core/text.ts'
 import { useWebUi } from '../context.ts'

@@ -1,3 +1,4 @@
+/** The read-only pages for AccountSets: the list, and the details of one with its server, users and teams. */
 import type { Address } from '../../client/client.ts'
 import { visible } from '../../core/text.ts'
 import type { AccountSet, StrayUser, TeamStatus, UserStatus } from '../../k8s/crds/account-set.ts'

@@ -1,3 +1,4 @@
+/** The read-only pages for Logins: the list, and the details of one with the progress of its rotation. */
 import type { Address } from '../../client/client.ts'
 import type { Login } from '../../k8s/crds/login.ts'
 import { useWebUi } from '../context.ts'

@@ -1,3 +1,4 @@
+/** Validates the reason that a user enters in the dialog for minting or revoking (`confirm.tsx`). */
 import type { Credential } from '../../client/client.ts'
 import { findReasonProblem } from '../../core/reason.ts'
 

@@ -1,3 +1,4 @@
+/** What the page of an account passes to the dialog for minting or revoking (`dialog.tsx`). */
 import type { Credential } from '../../client/client.ts'
 
 /** The operation that the dialog asks the user to confirm. */

@@ -1,3 +1,4 @@
+/** The choices for a password's expiry in the dialog for minting (`confirm.tsx`). */
 import { DAY, exactly, HOUR, MINUTE } from '../time.ts'
 
 export interface TtlOption {

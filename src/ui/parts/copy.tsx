@@ -1,3 +1,4 @@
+/** A button that copies text to the clipboard, and briefly shows in its label whether that worked. */
 import { useState } from 'hono/jsx/dom'
 
 interface CopyButtonProps {

@@ -1,3 +1,4 @@
+/** Links between the views of the web UI. A plain click changes the route without loading the page again. */
 import type { Child } from 'hono/jsx/dom'
 import { useWebUi } from '../context.ts'
 import { formatRoute, type Route } from '../route.ts'

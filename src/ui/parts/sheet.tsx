@@ -1,3 +1,4 @@
+/** The table for long lists, which the accounts and the members of a team use. */
 import { type Child, useState } from 'hono/jsx/dom'
 
 /**
