@@ -1,3 +1,7 @@
+/**
+ * Asks Kubernetes whether an authenticated caller may do something. Handlers call this as `services.authorize`. The
+ * *front proxy* is kube-apiserver, when it forwards a request to the mint service through an APIService.
+ */
 import type { Access } from '../core/failure.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import type { Kube, KubeCallOptions, Subject } from '../k8s/kube.ts'

@@ -1,3 +1,7 @@
+/**
+ * Validates the configuration of the OIDC issuers whose tokens `jwt.ts` verifies. `config/callers.ts` calls this at
+ * startup. The file format is that of kube-apiserver, which the comments here call *upstream*.
+ */
 import { certificatesIn } from '../core/pem.ts'
 import {
   type ConfigField,
@@ -296,6 +300,7 @@ function readRequiredClaims(rules: ConfigField): ReadonlyMap<string, string> {
   return claims
 }
 
+/** Whether the field sets `claim` or `expression`. */
 const hasEither = (field: ConfigField): boolean =>
   isFilled(enterField(field, 'claim')) || isFilled(enterField(field, 'expression'))
 

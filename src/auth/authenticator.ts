@@ -1,3 +1,7 @@
+/**
+ * The `Authenticator` interface and the `Caller` that it returns, with the helpers that its implementations share.
+ * `authenticate.ts` tries the authenticators in the order that `src/services.ts` lists them.
+ */
 import type { Later } from '../core/deps.ts'
 import type { HeaderLines } from '../core/headers.ts'
 import { type Failed, fail, type Result } from '../core/result.ts'

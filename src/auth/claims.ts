@@ -1,3 +1,6 @@
+/**
+ * Turns the claims of a JWT into a caller, by the rules configured for its issuer. `jwt.ts` verifies the token first.
+ */
 import { decodeJwt } from 'jose'
 import { type Json, own } from '../core/json.ts'
 import { type Failed, ok, type Result } from '../core/result.ts'

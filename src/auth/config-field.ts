@@ -1,3 +1,7 @@
+/**
+ * Helpers with which `authentication-config.ts` walks through a document and validates its fields. They do not throw.
+ * Instead, they append to `problems`, a list that all fields of the document share.
+ */
 import { isObject, own } from '../core/json.ts'
 
 /**
@@ -17,6 +21,7 @@ export const enterField = ({ path, value, problems }: ConfigField, key: string):
   problems,
 })
 
+/** Reports a required field as missing. */
 export function required({ path, problems }: ConfigField, detail = ''): void {
   problems.push(`${path}: Required value${detail === '' ? '' : `: ${detail}`}`)
 }
@@ -26,6 +31,7 @@ export function reportInvalid({ path, value, problems }: ConfigField, detail: st
   problems.push(`${path === '' ? '' : `${path}: `}Invalid value: ${JSON.stringify(shown)}: ${detail}`)
 }
 
+/** Reports the field's value as a duplicate. */
 export function duplicate({ path, value, problems }: ConfigField): void {
   problems.push(`${path}: Duplicate value: ${JSON.stringify(value)}`)
 }

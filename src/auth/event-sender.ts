@@ -1,3 +1,7 @@
+/**
+ * Authenticates the senders of hints and ticks, for `POST /events` and `POST /tick` in `platform/hints/routes.ts`. A
+ * *key* is a shared secret from `MINTONCE_EVENTS_KEYS`, sent as a bearer token or as an attribute of a CloudEvent.
+ */
 import type { Deps } from '../core/deps.ts'
 import { ok, type Result } from '../core/result.ts'
 import { isOneOf } from '../core/same-secret.ts'

@@ -1,3 +1,8 @@
+/**
+ * Authenticates the requests that kube-apiserver forwards through an APIService. In that role, kube-apiserver is the
+ * *front proxy*: it has already authenticated the user, and names them in headers such as `X-Remote-User`. Only Node
+ * uses this authenticator. `node/request-header.ts` loads its configuration.
+ */
 import type { Deps } from '../core/deps.ts'
 import { decodeUtf8Value, type HeaderLines, valuesOf } from '../core/headers.ts'
 import { ok, type Result } from '../core/result.ts'

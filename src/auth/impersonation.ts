@@ -1,3 +1,7 @@
+/**
+ * Implements Kubernetes impersonation (the `Impersonate-*` headers) for callers that reach the mint service directly.
+ * `handlers/identity.ts` applies it after authentication. *Upstream* means kube-apiserver's own implementation.
+ */
 import type { Access } from '../core/failure.ts'
 import { decodeUtf8Value, type HeaderLines, valuesOf } from '../core/headers.ts'
 import { fail, malformed, ok, type Result } from '../core/result.ts'

@@ -1,3 +1,5 @@
+/** Parses and checks the URLs of an OIDC issuer, both configured ones and the one in its discovery document. */
+
 const LOOPBACK = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])$/
 const CLUSTER_HOST = /^kubernetes\.default(\.svc(\..+)?)?\.?$/
 const WELL_KNOWN = '/.well-known/openid-configuration'

@@ -1,3 +1,7 @@
+/**
+ * Authenticates the tokens of the configured OIDC issuers by their signature, without a call to Kubernetes.
+ * `key-set.ts` provides the issuer's public keys, and `claims.ts` turns a verified token into a caller.
+ */
 import { decodeProtectedHeader, errors, type JWTVerifyGetKey, type JWTVerifyOptions, jwtVerify } from 'jose'
 import { type Deps, type Later, startNow } from '../core/deps.ts'
 import type { Get } from '../core/get.ts'
@@ -95,6 +99,7 @@ function createVerifier(issuer: IssuerConfig, keySet: KeySet, now: Deps['now'], 
 
 type Checked = { readonly payload: Json } | { readonly error: unknown }
 
+/** Verifies a token's signature and claims. Returns the error instead of throwing it. */
 async function check(token: string, keys: JWTVerifyGetKey, options: JWTVerifyOptions): Promise<Checked> {
   try {
     return await jwtVerify(token, keys, options)

@@ -1,3 +1,7 @@
+/**
+ * Fetches and caches the public keys (the JSON Web Key Set) of one OIDC issuer, for `jwt.ts`. There is no timer: only
+ * requests cause a fetch, and concurrent requests share one.
+ */
 import { createLocalJWKSet } from 'jose'
 import { createShare } from '../core/concurrency.ts'
 import type { Deps, Later } from '../core/deps.ts'

@@ -1,3 +1,7 @@
+/**
+ * Asks Kubernetes who a bearer token belongs to. This is the last authenticator, so it gets every token that is not
+ * from a configured OIDC issuer, such as a ServiceAccount's. `event-sender.ts` uses it too, with another audience.
+ */
 import type { Deps } from '../core/deps.ts'
 import { own, textAt } from '../core/json.ts'
 import { ok, type Result } from '../core/result.ts'
