@@ -1,3 +1,4 @@
+/** Validates the parts of the client's request URLs: the base URL, and the names in the path. */
 import { isObject } from '../core/json.ts'
 
 /** Normalises the base URL and removes trailing slashes. Errors never quote the URL, which may contain a password. */

@@ -1,3 +1,8 @@
+/**
+ * Classifies a failed API call: whether it may have changed the password, and whether to retry. `call.ts` adds the
+ * result to every failure. `failure.ts` defines the advice and the three kinds of failure: `status` (a Kubernetes
+ * Status), `foreign` (any other unexpected response) and `silence` (no response).
+ */
 import { isUntrusted } from '../core/error-code.ts'
 import {
   type ClientFailure,

@@ -1,3 +1,7 @@
+/**
+ * Sends one API request, and turns the response or the network error into an `Answer`. Every method of `client.ts` uses
+ * this. The plugins, the web UI and `mintonce doctor` also import it directly.
+ */
 import type { Fetch } from '../core/deps.ts'
 import { isBearerToken } from '../core/headers.ts'
 import { at, filledAt, isObject, own, parseJson, textAt } from '../core/json.ts'
@@ -73,6 +77,7 @@ function unlessAborted<T>(work: () => Promise<T>, signal: AbortSignal | undefine
   })
 }
 
+/** Describes an unexpected response: as `status` if it is a Kubernetes Status with an error, otherwise as `foreign`. */
 function failureOf(code: number, body: unknown, text: string): ClientFailure {
   const reason = textAt(body, 'reason')
   const message = textAt(body, 'message')

@@ -1,3 +1,7 @@
+/**
+ * The entry point of `mintonce/client`, the published client of the mint service's API. This file builds the request of
+ * each method, and `call.ts` sends it.
+ */
 import { filledAt } from '../core/json.ts'
 import { baseOf, isName, joinNames } from './address.ts'
 import type { Credential, CredentialList, Issued, Minted, Synced } from './api.ts'

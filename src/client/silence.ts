@@ -1,3 +1,7 @@
+/**
+ * Builds the failure for a call that got no response (a `Silence`), for `call.ts`. It sets `neverSent` if the request
+ * certainly did not reach the server, from which `advice.ts` concludes that nothing was stored.
+ */
 import { codeOf, isUntrusted, wasNeverSent } from '../core/error-code.ts'
 import type { Silence } from './failure.ts'
 
