@@ -1,3 +1,7 @@
+/**
+ * Defines `Account`, which connects the two halves of issuing: `find/find-account.ts` returns one, and `write/issue.ts`
+ * stores a new password for it without knowing whether a platform, a team or the Secret declares it.
+ */
 import type { NamedFormat } from '../formats/format.ts'
 import type { KubeEvent, Secret } from '../k8s/objects.ts'
 import type { ExistingSecret } from './secret/account-secret.ts'

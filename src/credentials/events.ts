@@ -1,3 +1,7 @@
+/**
+ * Builds the Kubernetes Events about account Secrets, but does not send them. A *foreign* Secret has the name of an
+ * account Secret, but mintonce must not write it, for example because something else created it.
+ */
 import type { KubeEvent, StoredSecret } from '../k8s/objects.ts'
 import type { HistoryEntry } from './secret/record.ts'
 

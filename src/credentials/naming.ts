@@ -1,3 +1,7 @@
+/**
+ * Converts between usernames, Credential names and Secret names. The Credential `NAME` is stored in the Secret
+ * `NAME.account`. On a platform, `NAME` is `<release>.<account>`, where `<account>` is derived from the username.
+ */
 import { isDnsSubdomain } from '../k8s/names.ts'
 
 /** The two parts of a Credential's name on a platform: `<release>.<account>`. */

@@ -1,3 +1,6 @@
+/**
+ * Generates the random passwords that mintonce mints, including those that it discards to revoke or seed an account.
+ */
 import type { Deps } from '../core/deps.ts'
 
 const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789'
@@ -5,6 +8,7 @@ export const PASSWORD_LENGTH = 32
 /** The smallest random byte that is discarded, to avoid modulo bias. */
 const LIMIT = 256 - (256 % ALPHABET.length)
 
+/** Whether the text has the length and the alphabet of a generated password. */
 export const looksGenerated = (text: string): boolean =>
   text.length === PASSWORD_LENGTH && [...text].every((character) => ALPHABET.includes(character))
 

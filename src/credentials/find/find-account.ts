@@ -1,3 +1,8 @@
+/**
+ * Resolves the name of a Credential to the `Account` to write, for mint and revoke requests and for password expiry. A
+ * platform, a team or the Secret itself may declare the account. A revocation can also fall back on the *record*, the
+ * Secret's annotations that describe its last write, so that it works when the declaration is broken or gone.
+ */
 import { own } from '../../core/json.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import type { Kube, KubeCallOptions } from '../../k8s/kube.ts'
@@ -13,8 +18,8 @@ import { declaredBySecret } from './declared-by-secret.ts'
 import { declaredByTeam, rejectMintByOwnName } from './declared-by-team.ts'
 
 /**
- * Declares accounts outside their Secrets. The first call makes all reads, in parallel. The function that it returns
- * decides, and may call webhooks.
+ * Looks up an account that is declared outside its Secret, as on a platform. The first call makes all reads, in
+ * parallel. The function that it returns decides whether the source declares the account, and may call webhooks.
  */
 export type AccountSource = (
   target: Target,
@@ -33,6 +38,7 @@ interface Decided {
   readonly templateConsent?: string | undefined
 }
 
+/** The answer of a source that does not declare the account. The Secret may still declare it. */
 interface LeftToSecret {
   /** Why the source has no such account, for the message of a 404. */
   readonly whyNot?: string

@@ -1,3 +1,4 @@
+/** Identifies the Cozystack application that a HelmRelease belongs to. Only accounts on a platform have one. */
 import { filledAt } from '../../core/json.ts'
 import { isLabelValue } from '../../k8s/names.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'

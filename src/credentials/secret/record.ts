@@ -1,3 +1,8 @@
+/**
+ * Reads and writes the *record* of an account Secret: two annotations that hold the origin of the current password and
+ * the last ten operations. Credentials show it in their status. It never contains a password or a verifier. Other
+ * versions of mintonce read and write the same annotations, so unknown fields are kept, up to a size limit.
+ */
 import { isObject, type Json, own, parseJson, textAt } from '../../core/json.ts'
 import { findReasonProblem } from '../../core/reason.ts'
 import { cutBytes } from '../../core/text.ts'
@@ -69,6 +74,7 @@ type Annotations = Readonly<Record<string, string>>
 export const ORIGIN = 'credentials.cozystack.io/origin'
 export const HISTORY = 'credentials.cozystack.io/history'
 
+/** The size limit of an entry's `furtherFields` as JSON. These include `wrote`. */
 export const MAX_UNKNOWN_BYTES = 1024
 const MAX_ENTRIES = 10
 const MAX_BY_BYTES = 256

@@ -1,3 +1,8 @@
+/**
+ * Builds the Credential that the API shows. Credentials are not stored: each is derived from its account Secret.
+ * `readCredential` reads the Secret, the caller then checks the engine (`engines/applied.ts`), and `completeView` adds
+ * the result.
+ */
 import type { ClientTls } from '../../core/client-tls.ts'
 import { textAt } from '../../core/json.ts'
 import { ACCOUNT_LABEL, ACCOUNT_SET_LABEL, TEAM_LABEL } from '../../core/labels.ts'
@@ -281,6 +286,7 @@ function identifySelfDeclared(secret: StoredSecret, record: AccountRecord | unde
   }
 }
 
+/** Identifies the account or team that a Secret holds. Undefined if the Secret must not be shown as a Credential. */
 function identify(secret: StoredSecret, record: AccountRecord | undefined): Identity | undefined {
   const team = readTeam(secret)
   if (team)

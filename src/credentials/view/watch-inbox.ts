@@ -1,3 +1,7 @@
+/**
+ * Gives a watch of Credentials (`watch.ts`) one stream to loop over: the events of the Secrets, and the signals `tick`
+ * and `news`, on which it rechecks `Applied` conditions. This `tick` is unrelated to the ticks of a platform.
+ */
 import { createAlarm } from '../../core/time-limit.ts'
 
 const TICK_MS = 1000

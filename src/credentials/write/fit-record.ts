@@ -1,3 +1,7 @@
+/**
+ * Shortens the history in an account Secret when its annotations would exceed the size limit of Kubernetes. `issue.ts`
+ * calls this before every write. The oldest entries are dropped first.
+ */
 import { fail, ok, type Result } from '../../core/result.ts'
 import { utf8 } from '../../core/text.ts'
 import type { Secret } from '../../k8s/objects.ts'

@@ -1,3 +1,8 @@
+/**
+ * Mints or revokes the password of an account that has already been found: checks that the write is allowed, generates
+ * a password, derives the value to store, writes the Secret through `store.ts` and emits the Event. `handlers/issue.ts`
+ * calls this after the access review. Password expiry also uses it to revoke.
+ */
 import type { Deps } from '../../core/deps.ts'
 import { type Failed, fail, ok, type Result } from '../../core/result.ts'
 import { toTimestamp } from '../../core/text.ts'

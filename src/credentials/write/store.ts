@@ -1,3 +1,7 @@
+/**
+ * Writes the account Secret that `issue.ts` has built, and determines whether the write took effect. The write creates
+ * the Secret, updates it, or *replaces* a leftover by deleting it first and then creating the new Secret.
+ */
 import type { Failure, KubeFailure } from '../../core/failure.ts'
 import { textAt } from '../../core/json.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
