@@ -1,3 +1,6 @@
+/**
+ * Builds the HTTP responses of the mint service. An error is a Kubernetes `Status`, whose content `status.ts` chooses.
+ */
 import type { Context } from 'hono'
 import type { Failure } from '../core/failure.ts'
 import { toWarningHeader } from '../core/warning-header.ts'

@@ -1,3 +1,7 @@
+/**
+ * Reads request bodies with a size limit, for the handlers. On Node, the bytes come from `node/body.ts`, which counts
+ * them against the port's memory budget. In a worker, they come from the request's stream.
+ */
 import type { Context } from 'hono'
 import { readBytes } from '../core/bytes.ts'
 import { fail, ok, type Result } from '../core/result.ts'

@@ -1,3 +1,8 @@
+/**
+ * The types of the Hono context (`c`) that all handlers receive. The runtime passes the `Bindings` with each request as
+ * `c.env`: see `node/server.ts` and `worker.ts`. Middleware and handlers share the `Variables` through `c.set` and
+ * `c.get`.
+ */
 import type { Context } from 'hono'
 import type { Caller, Presented } from '../auth/authenticator.ts'
 import { type Later, startNow, type Verb } from '../core/deps.ts'

@@ -1,3 +1,7 @@
+/**
+ * Parses and validates a `CredentialRequest`, the body of a mint or revoke request, for `issue.ts`. It checks only the
+ * request itself, not the account. A new field must also be added to `SPEC` and to `openapi.json`.
+ */
 import type { Cause } from '../core/failure.ts'
 import { isObject, own, parseJson } from '../core/json.ts'
 import { findReasonProblem } from '../core/reason.ts'

@@ -1,3 +1,8 @@
+/**
+ * The read routes of Credentials: get, list and watch. After the access review, a list continues in `list.ts` unless it
+ * selects one Credential, and a watch continues in `watch.ts`. A request that names a team returns the caller's own
+ * account in that team.
+ */
 import type { Context, Handler, MiddlewareHandler } from 'hono'
 import { fail, malformed, ok, type Result } from '../core/result.ts'
 import { visibleSecrets } from '../credentials/chosen-namespaces.ts'

@@ -1,3 +1,7 @@
+/**
+ * Serves Kubernetes API discovery, from which kubectl and kube-apiserver learn the resources of the mint service. It
+ * requires no authentication. The *aggregator* is the part of kube-apiserver that forwards requests to an APIService.
+ */
 import { Hono } from 'hono'
 import { reject } from './answer.ts'
 import type { Env } from './context.ts'

@@ -1,3 +1,7 @@
+/**
+ * Sends the Kubernetes Events of the mint service. An Event that cannot be created is logged as `event_lost`, and is
+ * not retried. `later` keeps the process or worker alive until the Event is sent.
+ */
 import type { Deps, Later } from '../core/deps.ts'
 import type { Kube } from '../k8s/kube.ts'
 import type { KubeEvent } from '../k8s/objects.ts'

@@ -1,3 +1,4 @@
+/** The handlers of the liveness probe, the readiness probe and `/version`. They require no authentication. */
 import type { Context } from 'hono'
 import { createShare } from '../core/concurrency.ts'
 import type { Kube } from '../k8s/kube.ts'

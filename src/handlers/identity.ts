@@ -1,3 +1,7 @@
+/**
+ * Connects the routes to `src/auth/`. The middleware `authenticated` identifies the caller, but does not check their
+ * access to the resource: each handler must call `authorize` itself.
+ */
 import type { Context, MiddlewareHandler } from 'hono'
 import { presentedBy } from '../auth/authenticate.ts'
 import type { Caller } from '../auth/authenticator.ts'

@@ -1,3 +1,8 @@
+/**
+ * Handles mint and revoke requests in four steps: `admit` authorizes the request and finds the account,
+ * `replacePassword` writes the Secret (`credentials/write/issue.ts`), `awaitEngine` waits for the engine if the caller
+ * has asked for that, and `respond` builds the response. The middleware of these two routes is at the end of the file.
+ */
 import type { Context, Handler, MiddlewareHandler } from 'hono'
 import { textAt } from '../core/json.ts'
 import { ACCOUNT_SET_LABEL } from '../core/labels.ts'
@@ -290,6 +295,7 @@ const REJECTED_HEADERS = [
   'If-Unmodified-Since',
 ]
 
+/** Rejects a request that has one of the `REJECTED_HEADERS`. */
 export const noRetries: MiddlewareHandler<Env> = async (c, next) => {
   const sent = REJECTED_HEADERS.find((name) => c.req.raw.headers.has(name))
   if (sent === undefined) return next()

@@ -1,3 +1,7 @@
+/**
+ * The response body through which `list.ts` streams a list of Credentials. A *turn* is the permission to run one of the
+ * few concurrent lists (`list-turns.ts`). It expires unless it is renewed.
+ */
 import type { Context } from 'hono'
 import { utf8 } from '../core/text.ts'
 import { timeLimit, whenAborted } from '../core/time-limit.ts'

@@ -1,3 +1,7 @@
+/**
+ * Parses the query parameters of a list or watch of Credentials, for `credentials.ts`. Credentials are derived from
+ * Secrets, so the selectors are translated into selectors for Secrets, which the Kubernetes API then evaluates.
+ */
 import { ACCOUNT_LABEL } from '../core/labels.ts'
 import { malformed, ok, type Result } from '../core/result.ts'
 import { SHOWN_LABELS } from '../credentials/view/view.ts'
@@ -13,6 +17,7 @@ export interface ListQuery {
 }
 
 export interface WatchQuery {
+  /** The resourceVersion after which the watch starts. Undefined to start at the current state. */
   readonly after: string | undefined
   readonly sendsInitialEvents: boolean
   /** Whether a bookmark marks the end of the initial events, as informers ask (KEP-3157). */
@@ -27,6 +32,7 @@ export interface WatchQuery {
   readonly timeoutSeconds: number
 }
 
+/** The parameters that must not be repeated. */
 const ONCE = ['labelSelector', 'fieldSelector', 'limit', 'continue', 'watch', 'resourceVersionMatch']
 /**
  * The accepted values of `resourceVersionMatch`. A list always shows the newest state, which satisfies `NotOlderThan`.

@@ -1,3 +1,6 @@
+/**
+ * Chooses the media type of a response from the `Accept` header, such as a Table for kubectl or aggregated discovery.
+ */
 import { fail, ok, type Result } from '../core/result.ts'
 
 export const JSON_TYPE = 'application/json'

@@ -1,3 +1,7 @@
+/**
+ * The middleware that the routes share: metrics, path checks, load shedding, timeouts, the request log and error
+ * responses. Both the API (`app.ts`) and the admission webhooks (`platform/sync/routes/admission-app.ts`) build on it.
+ */
 import { type Context, type ErrorHandler, type Handler, Hono, type MiddlewareHandler } from 'hono'
 import { methodNotAllowed } from 'hono/method-not-allowed'
 import { TrieRouter } from 'hono/router/trie-router'

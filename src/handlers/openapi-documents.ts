@@ -1,3 +1,6 @@
+/**
+ * Builds the OpenAPI 3 and 2.0 documents from `openapi.json`. `openapi.ts` loads this file on demand and serves them.
+ */
 import { at, isObject, type Json, textAt } from '../core/json.ts'
 import { capitalize } from '../core/text.ts'
 import source from './openapi.json' with { type: 'json' }

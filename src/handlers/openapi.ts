@@ -1,3 +1,7 @@
+/**
+ * Serves the OpenAPI documents at the same paths as kube-apiserver, without authentication. `openapi-documents.ts`
+ * builds them.
+ */
 import { Hono } from 'hono'
 import type { Env } from './context.ts'
 import { countAs } from './middleware.ts'

@@ -1,3 +1,8 @@
+/**
+ * Validates the path and the query parameters of a request. `list-query.ts` parses the query of a list or watch.
+ * *Target* has two meanings here: `checkTarget` takes the HTTP request target (the path and query as they were sent),
+ * and `parseTarget` returns the namespace and name of a Credential.
+ */
 import { malformed, ok, type Result } from '../core/result.ts'
 import type { Target } from '../credentials/account.ts'
 import { SECRET_SUFFIX } from '../credentials/naming.ts'

@@ -1,3 +1,4 @@
+/** Caches and serves the discovery and OpenAPI documents, with an ETag. They do not change while the process runs. */
 import type { Context, Handler, MiddlewareHandler } from 'hono'
 import { toHex, utf8 } from '../core/text.ts'
 import { json, reject } from './answer.ts'

@@ -1,3 +1,7 @@
+/**
+ * Declares what the handlers depend on. `src/services.ts` builds it, and `platform/services.ts` extends it for the
+ * platform's routes.
+ */
 import type { AuthorizeOptions } from '../auth/access-review.ts'
 import type { Authenticator, Caller } from '../auth/authenticator.ts'
 import type { Deps } from '../core/deps.ts'

@@ -1,3 +1,8 @@
+/**
+ * Maps each `Failure` (`core/failure.ts`) to the HTTP status, failure code and message that the caller sees.
+ * `answer.ts` turns the result into a response. Failure codes are derived from the reasons, so renaming a reason
+ * changes the API: see docs/reference/failure-codes.md.
+ */
 import type { Access, Cause, Failure, KubeFailure } from '../core/failure.ts'
 import { NOT_INSTALLED } from '../core/recognized-phrases.ts'
 

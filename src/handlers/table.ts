@@ -1,3 +1,7 @@
+/**
+ * Defines the columns and rows that `kubectl get credentials` prints. `presentation.ts` uses them when a client asks
+ * for a Table.
+ */
 import { andMore } from '../core/lists.ts'
 import { cutBytes } from '../core/text.ts'
 import type { CredentialView } from '../credentials/view/view.ts'

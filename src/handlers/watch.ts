@@ -1,3 +1,8 @@
+/**
+ * The HTTP side of a watch of Credentials: its limits, its duration and the encoding of its events, which come from
+ * `credentials/view/watch.ts`. A *bookmark* is an event that carries only a resourceVersion. `slot` is the watch's
+ * share of the limits, and is unrelated to the slots of a team.
+ */
 import type { Context } from 'hono'
 import type { Deps } from '../core/deps.ts'
 import { createQuota } from '../core/quota.ts'
