@@ -1,3 +1,7 @@
+/**
+ * Lists the routes of the mint service's API, each with its middleware and handler. `node.ts` and `worker.ts` serve
+ * this app, and add the web UI and the admission webhooks around it if they are enabled.
+ */
 import { Hono } from 'hono'
 import type { Env } from './handlers/context.ts'
 import { get, list, logRejection } from './handlers/credentials.ts'

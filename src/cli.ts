@@ -1,4 +1,8 @@
 #!/usr/bin/env node
+/**
+ * The entry point of the `mintonce` command, which also starts the Login controller and the operator. It runs the
+ * chosen subcommand and sets the exit code, which is 2 for a usage error.
+ */
 import './node/require-version.ts'
 import './node/crash.ts'
 import { parseCommandLine } from './cli/command-line.ts'

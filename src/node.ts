@@ -1,3 +1,8 @@
+/**
+ * The entry point of the mint service on Node. It reads the settings, builds the app, opens the main port and the
+ * optional metrics and admission ports, and shuts down gracefully on a signal. `worker.ts` is its counterpart for a
+ * worker.
+ */
 import './node/require-version.ts'
 import './node/crash.ts'
 import { randomBytes as random } from 'node:crypto'

@@ -1,3 +1,8 @@
+/**
+ * Builds the dependencies of the mint service's handlers from the settings and a `Runtime`. `node.ts` and `worker.ts`
+ * call this once, and `node/command-services.ts` does so for commands. `handlers/services.ts` and
+ * `platform/services.ts` describe the result.
+ */
 import { createAuthorize } from './auth/access-review.ts'
 import { authorizationHeader, createAuthenticate } from './auth/authenticate.ts'
 import type { Authenticator } from './auth/authenticator.ts'
@@ -30,6 +35,7 @@ export interface Runtime {
   readonly getFor: (certificateAuthority: string | undefined) => Get
   /** Calls the webhooks that definitions name. Undefined if the runtime cannot verify their certificates. */
   readonly webhookFetch?: WebhookFetch
+  /** The name of this process, for the `reportingInstance` of its Events. */
   readonly instance: string
   /** Whether requests can share a watch. False if a connection ends with the request that opened it. Waits then poll. */
   readonly canShareWatches?: boolean

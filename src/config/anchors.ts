@@ -1,3 +1,4 @@
+/** Reads the settings for publishing trust anchors, which `platform/trust-anchor/` implements. */
 import { isObject, own, parseJson } from '../core/json.ts'
 import { type AnchorNames, DEFAULT_NAMES, type NameRule, nameRuleOf } from '../platform/trust-anchor/names.ts'
 import type { AnchorSettings } from '../platform/trust-anchor/services.ts'
@@ -7,6 +8,7 @@ const ENABLED = 'MINTONCE_TRUST_ANCHORS'
 const LABELS = 'MINTONCE_TRUST_ANCHOR_LABELS'
 const NAMES = 'MINTONCE_TRUST_ANCHOR_NAMES'
 
+/** Returns undefined if publishing is off. */
 export function readAnchors(read: VariableReader): AnchorSettings | undefined {
   const [isOn, labels, names] = [read.isOn(ENABLED), read.isOn(LABELS), readNames(read)]
   if (isOn) return { labels, names }

@@ -1,3 +1,7 @@
+/**
+ * Reads the settings that authenticate callers, for `config.ts`: the OIDC issuers, the senders of hints and ticks, and
+ * shared keys.
+ */
 import { type IssuerConfig, parseAuthenticationConfig } from '../auth/authentication-config.ts'
 import type { EventSenders } from '../auth/event-sender.ts'
 import { parseJson } from '../core/json.ts'

@@ -1,3 +1,7 @@
+/**
+ * Reads and validates the settings of the mint service, and defines their defaults. They come from environment
+ * variables, or from the text bindings of a worker. An unknown `MINTONCE_` variable is an error.
+ */
 import type { IssuerConfig } from '../auth/authentication-config.ts'
 import type { EventSenders } from '../auth/event-sender.ts'
 import type { LogLevel } from '../core/deps.ts'

@@ -1,3 +1,8 @@
+/**
+ * Typed access to environment variables, for the other files of this folder. A getter does not throw on an invalid
+ * value: it records the problem, and `throwIfRejected` reports all problems at the end.
+ */
+
 export type Variables = Readonly<Record<string, string | undefined>>
 
 export type VariableReader = ReturnType<typeof createVariableReader>
@@ -37,6 +42,7 @@ export function createVariableReader(env: Variables) {
       if (!pattern.test(value)) reject(name, `must be ${what}, such as ${fallback}`)
       return value
     },
+    /** The variables that no getter has asked for. */
     unread: (): readonly string[] => [...unread],
     throwIfRejected(): void {
       if (problems.length > 0) throw new Error(`bad configuration:\n  ${problems.join('\n  ')}`)

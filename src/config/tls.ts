@@ -1,3 +1,7 @@
+/**
+ * Reads the TLS settings for `config.ts`: the serving certificate, the admission port and the front proxy *pins*. Pins
+ * limit which of the cluster's CAs and common names may identify kube-apiserver when it forwards a request.
+ */
 import type { VariableReader } from './reader.ts'
 
 export interface TlsConfig {

@@ -1,3 +1,7 @@
+/**
+ * The separate HTTPS port on which kube-apiserver calls the platform's admission webhooks. `node.ts` opens it if
+ * `MINTONCE_ADMISSION_PORT` is set. The routes are in `platform/sync/routes/admission-app.ts`.
+ */
 import type { Config } from '../config/config.ts'
 import type { AdmissionConfig } from '../config/tls.ts'
 import { statusResponse } from '../handlers/answer.ts'
@@ -58,6 +62,7 @@ export async function openAdmission(
   })
 }
 
+/** Wraps the app so that a request without a verified client certificate gets a 401. */
 const knownOnly = (app: App, group: string): App => ({
   fetch: (request, bindings) =>
     bindings.clientCertificate === undefined

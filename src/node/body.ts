@@ -1,3 +1,8 @@
+/**
+ * Receives request bodies for `server.ts`, and counts their bytes against the port's memory budget (`limits.ts`).
+ * Handlers read the result through `handlers/body.ts`. This file also handles a response that is ready before the
+ * upload has ended.
+ */
 import { type IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { whenAborted } from '../core/time-limit.ts'

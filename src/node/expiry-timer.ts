@@ -6,7 +6,7 @@ const PAUSE_MS = 3000
 
 /**
  * Scans for overdue passwords immediately and then every few seconds, without keeping the process alive. Returns a
- * function that stops the timer.
+ * function that stops the timer. Does nothing unless the expiry mode (`MINTONCE_EXPIRY`) is `timer`.
  */
 export function startExpiryTimer({ mode, scan }: Expiry, log: Log): () => void {
   const stopping = new AbortController()

@@ -1,3 +1,8 @@
+/**
+ * Sets up the *front* of the main port for `node.ts`, if a serving certificate is configured: TLS and, optionally, the
+ * authenticator for requests that kube-apiserver (the *front proxy*) forwards through an APIService. The
+ * *request-header CA* signs the client certificate that kube-apiserver presents for those requests.
+ */
 import type { Authenticator } from '../auth/authenticator.ts'
 import { createFrontProxyAuthenticator } from '../auth/front-proxy.ts'
 import type { Config } from '../config/config.ts'

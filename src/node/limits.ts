@@ -1,3 +1,8 @@
+/**
+ * Protects a port of the mint service from overload, for `server.ts`. `createBudget` limits the requests in progress
+ * and their memory, and the app rejects a request that does not fit with a 429. `limitConnections` limits the open
+ * connections and the size of their headers.
+ */
 import type { IncomingMessage, Server } from 'node:http'
 import type { Socket } from 'node:net'
 import { shareOf } from '../core/quota.ts'

@@ -1,3 +1,7 @@
+/**
+ * Writes the log of the mint service on Node. If a write fails, callers get errors instead of responses, and `node.ts`
+ * stops the process. `core/log.ts` formats the lines.
+ */
 import { writeSync } from 'node:fs'
 import { statusResponse } from '../handlers/answer.ts'
 import { internal, unavailable } from '../handlers/status.ts'

@@ -1,3 +1,7 @@
+/**
+ * Implements the mint service's `Metrics` with prom-client, and serves them without authentication. `node.ts` loads
+ * this file only if `MINTONCE_METRICS_PORT` is set. A worker has no metrics.
+ */
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'

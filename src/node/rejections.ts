@@ -1,3 +1,7 @@
+/**
+ * Rejects malformed, ambiguous or oversized HTTP requests before they reach the app, for `server.ts`. Like every error
+ * of the API, the response is a Kubernetes `Status`.
+ */
 import { type IncomingMessage, STATUS_CODES } from 'node:http'
 import type { Socket } from 'node:net'
 import { JSON_HEADERS, statusBody } from '../handlers/answer.ts'

@@ -1,3 +1,8 @@
+/**
+ * Reads, validates and caches the ConfigMap `kube-system/extension-apiserver-authentication`, in which kube-apiserver
+ * publishes its `--requestheader-*` flags. They tell `auth/front-proxy.ts` which client certificate identifies
+ * kube-apiserver, and which headers name the user. `mintonce doctor` runs the same validation.
+ */
 import type { X509Certificate } from 'node:crypto'
 import type { RequestHeaderConfig } from '../auth/front-proxy.ts'
 import { FRONT_PROXY_CA, FRONT_PROXY_NAMES, type FrontProxyPins } from '../config/tls.ts'

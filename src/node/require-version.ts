@@ -1,6 +1,9 @@
+/**
+ * Exits with a message if this version of Node is too old. Entry points import this file first, because an older Node
+ * would start, and fail only when it handles a request.
+ */
 import { complaintAboutNode } from '../kubectl/node-version.ts'
 
-// Entry points import this first. An older Node would start, and fail only when it handles a request.
 const complaint = complaintAboutNode('mintonce')
 if (complaint !== undefined) {
   process.stderr.write(complaint)

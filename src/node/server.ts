@@ -1,3 +1,8 @@
+/**
+ * The HTTP or HTTPS server that runs an app on Node, for the main port, the admission port and the local commands such
+ * as `mintonce dev`. It applies the limits of `limits.ts`, provides the `Bindings` of `handlers/context.ts`, runs the
+ * work that follows a response, and shuts down gracefully.
+ */
 import { setMaxListeners } from 'node:events'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
@@ -247,6 +252,7 @@ interface Running {
   readonly later: ReturnType<typeof createLater>
 }
 
+/** Keeps serving for `drainMs`, then ends watches and waits, closes the port, and waits for the remaining work. */
 async function stop(
   { server, unanswered, closeQuiet, stopping, later }: Running,
   { drainMs, log }: ServeOptions,

@@ -1,3 +1,4 @@
+/** Applies source maps to the stack frames in the log line of a crash, for `crash.ts` and `log.ts`. */
 import { readFileSync } from 'node:fs'
 import { SourceMap } from 'node:module'
 

@@ -1,3 +1,8 @@
+/**
+ * Provides TLS for `server.ts`: loads the serving certificate, and verifies client certificates. Both can change
+ * without a restart, but this file has no timer: `front-proxy.ts` and `admission.ts` call `refresh`. An *authority* is
+ * a bundle of CA certificates in PEM.
+ */
 import { constants, createPrivateKey, X509Certificate } from 'node:crypto'
 import { createServer, type Server, type ServerOptions } from 'node:https'
 import type { Socket } from 'node:net'

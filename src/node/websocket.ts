@@ -1,3 +1,7 @@
+/**
+ * Lets `server.ts` serve a watch of Credentials over a WebSocket. The app handles the request like any other watch, and
+ * the server upgrades the connection only if the response is successful.
+ */
 import { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 
