@@ -155,9 +155,9 @@ function send(
   const headers = { ...request.headers, 'content-length': String(Buffer.byteLength(body)) }
   const start = to.protocol === 'https:' ? httpsRequest : httpRequest
   return new Promise((resolve, reject) => {
-    let isOverridden = false
+    let isAnswered = false
     const answered = (answer: IncomingMessage) => {
-      isOverridden = true
+      isAnswered = true
       resolve(answer)
     }
     const outgoing = begin(() => start({ ...to, method, headers, agent: agentFor(to) }, answered))
@@ -175,7 +175,7 @@ function send(
       .once('close', () => {
         signal.removeEventListener('abort', abort)
         // A 101 response closes the request without an error.
-        if (!isOverridden) reject(new Error('no answer'))
+        if (!isAnswered) reject(new Error('no answer'))
       })
       .end(body)
   })

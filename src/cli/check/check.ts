@@ -32,7 +32,7 @@ import { checkTemplate, isTemplate } from './template.ts'
 
 type Print = (text: string) => void
 
-interface DefinitionCheckOptions extends DefinitionFileOptions {
+interface CheckOptions extends DefinitionFileOptions {
   readonly files: readonly string[]
   /** A file of HelmReleases whose accounts to show. */
   readonly release: string | undefined
@@ -44,7 +44,7 @@ interface DefinitionCheckOptions extends DefinitionFileOptions {
  * Checks the objects in the files, without a cluster. Returns the exit code: 0 if all is well, 1 for problems,
  * 2 if there is nothing to check.
  */
-export async function runDefinitionCheck(options: DefinitionCheckOptions): Promise<0 | 1 | 2> {
+export async function checkFiles(options: CheckOptions): Promise<0 | 1 | 2> {
   const { files, release, hosts, print, printError } = options
   const read = await readInput(options, files)
   const releases = release === undefined ? [] : await readAll(options, [release], 'HelmRelease')

@@ -2,7 +2,7 @@
 
 import { readWebhookHosts } from '../../config/config.ts'
 import { createVariableReader } from '../../config/reader.ts'
-import { runDefinitionCheck } from '../check/check.ts'
+import { checkFiles } from '../check/check.ts'
 import type { CheckCommand } from '../flags/check.ts'
 import { createDocumentReader } from '../shared/manifests/documents.ts'
 import { findFileOverLimit, InputTooLargeError } from '../shared/manifests/read-text.ts'
@@ -18,7 +18,7 @@ export async function runCheck({ files, release }: CheckCommand): Promise<number
     printError(`${overLimit}: ${new InputTooLargeError().message}`)
     return 2
   }
-  return runDefinitionCheck({
+  return checkFiles({
     files,
     release,
     readDocuments: createDocumentReader(),

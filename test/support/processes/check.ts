@@ -1,12 +1,12 @@
-import { runDefinitionCheck } from '../../../src/cli/check/check.ts'
+import { checkFiles } from '../../../src/cli/check/check.ts'
 import { parseManifests } from '../../../src/k8s/node-yaml.ts'
 
-type Files = Pick<Parameters<typeof runDefinitionCheck>[0], 'files' | 'release' | 'readDocuments'>
+type Files = Pick<Parameters<typeof checkFiles>[0], 'files' | 'release' | 'readDocuments'>
 
 async function run(files: Files) {
   const stdout: string[] = []
   const stderr: string[] = []
-  const code = await runDefinitionCheck({
+  const code = await checkFiles({
     ...files,
     hosts: ['.svc'],
     print: (line) => stdout.push(line),

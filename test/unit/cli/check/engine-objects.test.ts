@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { runDefinitionCheck } from '../../../../src/cli/check/check.ts'
+import { checkFiles } from '../../../../src/cli/check/check.ts'
 import { sampled } from '../../../sizes.ts'
 import { codeOf } from '../../../support/pages/code.ts'
 import { check } from '../../../support/processes/check.ts'
@@ -296,7 +296,7 @@ test.each([...WARNINGS, ...ERRORS])('survives malformed manifests: %s', async (_
   const lines: string[] = []
   const print = (line: string) => lines.push(line)
   for (const documents of sampled(malformed(files.map((file) => parse(file)))))
-    await runDefinitionCheck({
+    await checkFiles({
       files: ['-'],
       release: undefined,
       hosts: [],
