@@ -34,7 +34,7 @@ async function main(): Promise<void> {
   const config = await readConfig(process.env, {
     readText,
     parseYaml: async (text) => (await import('./k8s/node-yaml.ts')).parseSettings(text),
-    serviceAccountIssuers: await ownIssuer(process.env.MINTONCE_KUBE_TOKEN_FILE),
+    serviceAccountIssuers: await ownIssuer(process.env.MINTONCE_KUBE_TOKEN_FILE || undefined),
   })
   await requireFiles(config)
   const now = () => Date.now()
