@@ -1,3 +1,8 @@
+/**
+ * Finds the credentials block of an ApplicationDefinition, the cluster-scoped object with which a platform defines a
+ * kind of application. The block is `spec.credentials`, which declares the accounts of that kind. `parse.ts` validates
+ * it.
+ */
 import { isObject, isSameJson, type Json, own, parseJson, textAt } from '../core/json.ts'
 import { type Failed, ok, type Result } from '../core/result.ts'
 import { duplicateFields } from '../core/strict-json.ts'

@@ -1,3 +1,6 @@
+/**
+ * Error reporting for the parsers of the credentials block, which is `spec.credentials` of an ApplicationDefinition.
+ */
 import type { Json } from '../core/json.ts'
 
 /** A mistake in a credentials block. It never leaves `parseRules`, which returns it as `definition_wrong`. */
@@ -10,6 +13,7 @@ export class FieldError extends Error {
   }
 }
 
+/** Throws a `FieldError` for the first field that is not in `known`. `path` locates the object, for the message. */
 export function checkFields(value: Json, known: readonly string[], path: string): void {
   const unknown = Object.keys(value).find((field) => !known.includes(field))
   if (unknown === undefined) return

@@ -1,3 +1,4 @@
+/** Validates `spec.credentials.secretLabels`, the labels that an ApplicationDefinition adds to its account Secrets. */
 import { isLabelKey, isLabelValue } from '../k8s/names.ts'
 
 /** The label domains that a definition must not use. Their labels decide who reads, owns or reconciles an object. */

@@ -1,3 +1,8 @@
+/**
+ * Lists and caches the cluster's ApplicationDefinitions, and looks them up by application kind, such as `Postgres`. The
+ * "rules" of a kind are its parsed `spec.credentials` (`rules.ts`). They are parsed on first use, and an invalid
+ * definition affects only its own kind.
+ */
 import { createShare } from '../core/concurrency.ts'
 import type { Deps } from '../core/deps.ts'
 import { own, textAt } from '../core/json.ts'

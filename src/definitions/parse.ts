@@ -1,3 +1,7 @@
+/**
+ * Validates the credentials block (`spec.credentials`) of an ApplicationDefinition, and turns it into the
+ * `CredentialRules` of `rules.ts`. The `read…` functions throw a `FieldError`, which `parseRules` returns as a failure.
+ */
 import { canonicalJson, filledAt, isObject, type Json, listAt, own, parseJson, textAt } from '../core/json.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import { fingerprint } from '../core/text.ts'

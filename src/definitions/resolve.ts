@@ -1,3 +1,7 @@
+/**
+ * Determines which accounts a HelmRelease declares, by running the account sources of its ApplicationDefinition on its
+ * `spec.values`. Minting, syncs, admission and conversion all start from this result. `rules.ts` defines the terms.
+ */
 import type { Cause, Failure } from '../core/failure.ts'
 import { isObject, listAt, own, textAt } from '../core/json.ts'
 import { cutBytes } from '../core/text.ts'

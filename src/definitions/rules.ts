@@ -1,8 +1,17 @@
+/**
+ * The types and limits for the accounts that an ApplicationDefinition declares. Its "rules" are its parsed
+ * `spec.credentials`, and apply to every release (HelmRelease) of that application kind. A "source" is one item of
+ * `spec.credentials.accounts`, which yields usernames for a release. `sources/` has a file for each kind of source.
+ */
 import type { Cause, Failure } from '../core/failure.ts'
 import type { Json } from '../core/json.ts'
 import { cutBytes } from '../core/text.ts'
 import type { NamedFormat } from '../formats/format.ts'
 
+/**
+ * Who an account is for. A `tenant` account gets an account Secret and can be minted. A `platform` account, such as
+ * `postgres`, only reserves its username, so that no tenant can use it.
+ */
 export type Owner = 'tenant' | 'platform'
 
 /** An account that a source declares. */

@@ -1,3 +1,8 @@
+/**
+ * Evaluates `spec.secrets` of an ApplicationDefinition: the `include` and `exclude` selectors by which Cozystack
+ * decides which Secrets a tenant sees. `parse.ts` uses it to reject a definition that would expose account Secrets.
+ * Conversion and CA publishing use it to check one existing Secret.
+ */
 import { isObject, type Json, own, textAt, textsOf } from '../core/json.ts'
 
 /** Stands for a label that is always present, but whose value is not known in advance. */

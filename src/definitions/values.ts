@@ -1,3 +1,7 @@
+/**
+ * Reads dotted paths from the `spec.values` of a HelmRelease for the account sources, and describes values of the wrong
+ * type. "The schema" is the `openAPISchema` of the ApplicationDefinition, which describes those values.
+ */
 import type { Cause } from '../core/failure.ts'
 import { at, isObject, type Json, own, textsOf } from '../core/json.ts'
 

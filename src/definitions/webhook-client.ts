@@ -1,3 +1,7 @@
+/**
+ * The HTTPS client for the webhooks that an ApplicationDefinition declares (`webhook.ts`). As with a Kubernetes
+ * admission webhook, it posts a review with a random `request.uid`, which the server must repeat in `response.uid`.
+ */
 import { readBytes } from '../core/bytes.ts'
 import type { Deps, Fetch } from '../core/deps.ts'
 import { codeOf } from '../core/error-code.ts'

@@ -1,3 +1,8 @@
+/**
+ * The types and the parser for a webhook in an ApplicationDefinition. Such a webhook is an external server that lists a
+ * release's accounts (`AccountReview`, `sources/webhook.ts`) or computes the value to store for a password
+ * (`FormatReview`, `webhook-format.ts`). `webhook-client.ts` makes the calls.
+ */
 import { isObject, type Json, textAt } from '../core/json.ts'
 import { certificatesIn } from '../core/pem.ts'
 import { decodeData } from '../core/text.ts'

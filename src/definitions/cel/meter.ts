@@ -1,3 +1,8 @@
+/**
+ * Limits the cost of evaluating the CEL expression of an `Expression` account source, whose input comes from tenants.
+ * Every function call and every loop spends steps from a fixed budget. Names such as `_+_` and `@in` are CEL's internal
+ * names for its operators.
+ */
 import { type CelEnv, type CelValue, celEnv, celList, isCelList, isCelMap } from '@bufbuild/cel'
 
 /** The budget of one evaluation. Steps are counted, not timed, so every machine gives the same result. */

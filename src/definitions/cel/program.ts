@@ -1,3 +1,7 @@
+/**
+ * Compiles and evaluates the CEL expression of an `Expression` account source. `../sources/expression.ts` loads this
+ * file on first use. A problem is returned as a string that completes the sentence "the expression …".
+ */
 import { type CelError, isCelError, parse, plan } from '@bufbuild/cel'
 import { at, type Json } from '../../core/json.ts'
 import { createMeter, LOOP, meteredEnv } from './meter.ts'

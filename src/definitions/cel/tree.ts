@@ -1,3 +1,7 @@
+/**
+ * Prepares the syntax tree of a CEL expression for `program.ts`: checks its names and depth, and makes its loops spend
+ * from the budget in `meter.ts`. A loop is a comprehension, which is what macros such as `map` and `filter` expand to.
+ */
 import type { parse } from '@bufbuild/cel'
 import { LOOP } from './meter.ts'
 

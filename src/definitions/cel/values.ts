@@ -1,3 +1,6 @@
+/**
+ * Converts the JSON input of a CEL expression to CEL values and its result back to JSON, and limits the size of both.
+ */
 import { type CelInput, type CelMap, type CelValue, isCelList, isCelMap } from '@bufbuild/cel'
 import { isObject, type Json } from '../../core/json.ts'
 
@@ -6,6 +9,7 @@ const MAX_DEPTH = 100
 /** The most keys in a map of the input. The library scans a whole map to find a numeric key. */
 const MAX_KEYS = 500
 
+/** Returns the problem if the input nests too deeply or has too large a map. `allowed` is the remaining depth. */
 export function sizeProblem(value: unknown, allowed = MAX_DEPTH): string | undefined {
   if (allowed < 0) return 'is given values that nest too deep'
   const parts = typeof value === 'object' && value !== null ? Object.values(value) : []

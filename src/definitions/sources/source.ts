@@ -1,3 +1,7 @@
+/**
+ * The interface of an account source, and the parsing of its `owner`. A source is one item of
+ * `spec.credentials.accounts` in an ApplicationDefinition, and yields usernames for each HelmRelease of that kind.
+ */
 import type { Json } from '../../core/json.ts'
 import { FieldError } from '../fields.ts'
 import type { BoundSource, Owner } from '../rules.ts'

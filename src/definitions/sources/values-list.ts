@@ -1,3 +1,9 @@
+/**
+ * The account source for a chart that takes its users as a list. `parse` runs on the source's settings in the
+ * ApplicationDefinition, and the functions that it returns run on the values of each HelmRelease. `owner` applies to
+ * the whole list. With `tenant`, the default, each user gets an account Secret and can be minted. With `platform`, the
+ * usernames are only reserved: they get no account Secret and cannot be minted.
+ */
 import type { Cause } from '../../core/failure.ts'
 import { isObject, own, textAt } from '../../core/json.ts'
 import { ok } from '../../core/result.ts'
@@ -23,6 +29,7 @@ export const valuesList: SourceKind = {
     const owner = readOwner(entry, field)
     const usernameIn = (item: unknown) => (nameField === undefined ? textAt(item) : textAt(item, nameField))
     return {
+      /** Returns the accounts that the list declares, and the items that have no username. */
       async resolve({ values }) {
         const found = readPath(values, path)
         if (!found.ok) return found
@@ -37,6 +44,10 @@ export const valuesList: SourceKind = {
         }
         return ok({ accounts, malformed })
       },
+      /**
+       * Returns where each item is in the values, and whether it has a plaintext `password` that may be removed.
+       * Admission and conversion use this to remove such passwords, and messages use it to name an item's field.
+       */
       entries({ values, schema }) {
         const found = readPath(values, path)
         if (!found.ok || !Array.isArray(found.value)) return []

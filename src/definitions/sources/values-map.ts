@@ -1,3 +1,7 @@
+/**
+ * The account source for a chart that takes its users as a map by username. `resolve` returns the accounts of a
+ * HelmRelease, and `entries` locates each user in its values. See `Owner` and `Entry` in `../rules.ts`.
+ */
 import { at, isObject, own } from '../../core/json.ts'
 import { ok } from '../../core/result.ts'
 import { FieldError } from '../fields.ts'
