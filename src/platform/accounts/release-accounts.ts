@@ -1,3 +1,8 @@
+/**
+ * Maps the usernames that a HelmRelease declares to the names of Credentials and account Secrets, and back. Different
+ * usernames can map to the same account name, which is a collision. Only tenant accounts get a name: a platform account
+ * (`owner: platform`) just reserves its username.
+ */
 import type { Cause } from '../../core/failure.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import {

@@ -1,3 +1,8 @@
+/**
+ * Finds the problems in the accounts that a HelmRelease declares, for the validating webhook.
+ * Tenants edit an application object whose `spec` becomes the release's `spec.values`, so problems name the fields of
+ * that object: `spec.users` instead of `spec.values.users`.
+ */
 import type { Cause } from '../../core/failure.ts'
 import { isObject, own } from '../../core/json.ts'
 import { cutBytes } from '../../core/text.ts'
@@ -53,6 +58,7 @@ export function findReleaseProblems(
   ]
 }
 
+/** Rewrites a cause with the application's field path, or with `place` if it is given, and truncates it. */
 function asWritten({ reason, message, field = 'spec.values' }: Cause, place?: string): Cause {
   const written = field.startsWith('spec.values') ? `spec${field.slice('spec.values'.length)}` : field
   return {

@@ -1,3 +1,8 @@
+/**
+ * Builds and checks the `spec.valuesFrom` entries through which Flux passes each account's stored value to the chart.
+ * They apply only if the definition has a `valuesPath`. The mutating webhook writes them, which is called "wiring". An
+ * entry is "ours" if it names a Secret `<release>.<account>.account`.
+ */
 import { isObject, isSameJson, own, textAt } from '../../core/json.ts'
 import { toHex, utf8 } from '../../core/text.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'

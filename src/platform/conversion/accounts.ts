@@ -1,3 +1,6 @@
+/**
+ * Determines which accounts of a HelmRelease a conversion (`hook.ts`, `job.ts`) can process, and which it must skip.
+ */
 import type { Application } from '../../credentials/secret/application.ts'
 import { type Declarations, resolveDeclared } from '../../definitions/resolve.ts'
 import { usernameProblem } from '../../definitions/rules.ts'

@@ -1,3 +1,7 @@
+/**
+ * Deletes the plaintext passwords of converted users from a HelmRelease's values and from its legacy Secrets, in which
+ * the old chart stored them. The conversion's job (`job-release.ts`) does this once the release runs the new chart.
+ */
 import type { JsonPatchOperation } from '../../core/json.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import type { Declarations } from '../../definitions/resolve.ts'

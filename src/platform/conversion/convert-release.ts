@@ -1,3 +1,8 @@
+/**
+ * Converts the accounts of one HelmRelease: derives each account Secret from the "legacy password", the plaintext that
+ * the old chart keeps in its own Secret, so that clients keep their passwords. Both steps of a conversion (`hook.ts`
+ * and `job.ts`) run it. `migrated-secret.ts` defines the states of an account Secret.
+ */
 import { ok, type Result } from '../../core/result.ts'
 import { decodeData } from '../../core/text.ts'
 import { matches } from '../../formats/matches.ts'

@@ -1,3 +1,7 @@
+/**
+ * Determines the application kinds that `mintonce convert` processes, and their rules, from the ApplicationDefinitions
+ * in the `--definitions` files and in the cluster. The "block" of a definition is its `spec.credentials`.
+ */
 import { isSameJson, type Json, listAt, own, textAt } from '../../core/json.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import { type ReportProblem, ROOT, readBlock } from '../../definitions/block.ts'

@@ -1,3 +1,7 @@
+/**
+ * Finds the plaintext passwords of a HelmRelease for a conversion. They can be in the old chart's Secrets (the legacy
+ * Secrets), in the values, and in the annotation that `kubectl apply` leaves on either object.
+ */
 import { at, isObject, own, parseJson, pointerTo, textAt } from '../../core/json.ts'
 import type { CredentialRules } from '../../definitions/rules.ts'
 import { type HelmRelease, LAST_APPLIED, type StoredSecret } from '../../k8s/objects.ts'
@@ -57,6 +61,7 @@ export function passwordsInValues(rules: CredentialRules, release: HelmRelease):
 const childOf = (parent: unknown, key: string): unknown =>
   Array.isArray(parent) ? parent[Number(key)] : own(parent, key)
 
+/** Returns warnings about plaintext passwords in the last-applied annotation of the legacy Secrets and the release. */
 export function lastAppliedNotes(
   { rules, release }: ReleaseToConvert,
   legacy: readonly StoredSecret[],

@@ -1,3 +1,8 @@
+/**
+ * `mintonce convert hook`. A conversion moves existing releases from charts that store plaintext passwords in legacy
+ * Secrets to charts that read account Secrets. The hook runs before that "switch" of charts, and the job (`job.ts`)
+ * finishes the work after it. They share their progress through "the record", a set of ConfigMaps (`record-store.ts`).
+ */
 import { forEachLimited } from '../../core/concurrency.ts'
 import type { Failure } from '../../core/failure.ts'
 import { isSameJson } from '../../core/json.ts'

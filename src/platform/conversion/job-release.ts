@@ -1,3 +1,7 @@
+/**
+ * The work of `mintonce convert job` on one release. `job.ts` calls `pollRelease` until it stops returning `waiting`. A
+ * release has "switched" once it is Ready on a chart version other than the one that the hook recorded (`switched.ts`).
+ */
 import type { Failure } from '../../core/failure.ts'
 import { ok, type Result } from '../../core/result.ts'
 import { readApplication } from '../../credentials/secret/application.ts'

@@ -1,3 +1,7 @@
+/**
+ * `mintonce convert job`, which finishes the conversion that `hook.ts` has started. It polls the unfinished releases in
+ * the record (`record-store.ts`), and saves their results there. `job-release.ts` does the work on each release.
+ */
 import { forEachLimited } from '../../core/concurrency.ts'
 import { type Failed, ok, type Result } from '../../core/result.ts'
 import { toTimestamp } from '../../core/text.ts'
@@ -90,6 +94,7 @@ export async function runConversionJob(
   }
 }
 
+/** Whether the job still has to process a release: it is not done, or has platform passwords that were not rotated. */
 const isOpen = ({ recorded }: Pick<Task, 'recorded'>): boolean =>
   recorded.done === undefined || recorded.notRotated !== undefined
 

@@ -1,3 +1,7 @@
+/**
+ * Classifies an account Secret for a conversion, and stores in it the value derived from a legacy password, the
+ * plaintext that the old chart kept. Such a Secret gets the origin `Migrated`. A minted password is never overwritten.
+ */
 import type { Deps } from '../../core/deps.ts'
 import type { Failure } from '../../core/failure.ts'
 import { fail, ok, type Result } from '../../core/result.ts'

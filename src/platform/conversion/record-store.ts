@@ -1,3 +1,7 @@
+/**
+ * Reads and writes the conversion record, in which `mintonce convert hook` and `mintonce convert job` keep one entry
+ * for each HelmRelease (`record.ts`). The record is spread over several ConfigMaps, called shards.
+ */
 import { isSameJson } from '../../core/json.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import type { StoredConfigMap } from '../../k8s/conversion-kube.ts'

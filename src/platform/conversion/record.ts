@@ -1,3 +1,7 @@
+/**
+ * The format of one entry in the conversion record (`record-store.ts`). The hook records a release's chart version, so
+ * that the job can tell when the chart has changed. Both add what they skipped, truncated to keep the entry small.
+ */
 import { isObject, listAt, parseJson, textAt, textsOf } from '../../core/json.ts'
 import { OMITTED_SKIPS, omittedSkips } from '../../core/recognized-phrases.ts'
 import { utf8 } from '../../core/text.ts'

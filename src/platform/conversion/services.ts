@@ -1,3 +1,4 @@
+/** The dependencies and retry limits of `mintonce convert hook` and `mintonce convert job`. */
 import type { Deps } from '../../core/deps.ts'
 import type { Failure } from '../../core/failure.ts'
 import type { ConversionKube, ExecInPod } from '../../k8s/conversion-kube.ts'

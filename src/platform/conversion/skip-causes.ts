@@ -1,3 +1,7 @@
+/**
+ * The causes for which `mintonce convert` skips a release or an account, and the builders of their messages. A skip is
+ * reported, and does not stop the run. "The hook" and "the job" are the steps of a conversion (`hook.ts`, `job.ts`).
+ */
 import { shortList } from '../../core/lists.ts'
 import { HOW_TO_WIRE } from '../accounts/unused-accounts.ts'
 

@@ -1,3 +1,4 @@
+/** Prints the progress and the final report of `mintonce convert`. `convert-reports.ts` builds the report. */
 import { formatColumns } from '../../core/columns.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Json } from '../../core/json.ts'

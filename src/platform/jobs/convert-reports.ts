@@ -1,3 +1,7 @@
+/**
+ * Turns the result of `mintonce convert hook` or `mintonce convert job` into the report that `convert-output.ts`
+ * prints. Only a dry run has table rows, which list the planned changes.
+ */
 import { countOf } from '../../core/text.ts'
 import { countAccounts } from '../conversion/convert-release.ts'
 import type { HookResult } from '../conversion/hook.ts'

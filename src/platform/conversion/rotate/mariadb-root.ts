@@ -1,3 +1,8 @@
+/**
+ * Changes the `root` password of a MariaDB release for the conversion's job, by running the `mariadb` client in the
+ * primary pod. The "pending" password is the new one (`pending.ts`), and the "known" ones are those that may still
+ * work.
+ */
 import { textAt } from '../../../core/json.ts'
 import { ok, type Result } from '../../../core/result.ts'
 import { mysqlNative } from '../../../formats/mysql-native.ts'

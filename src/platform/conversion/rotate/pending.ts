@@ -1,3 +1,8 @@
+/**
+ * Keeps the new, "pending" passwords of a rotation (`rotate.ts`) in a Secret in the platform's namespace, so that an
+ * interrupted run continues with the same passwords. Also builds the update that copies them to the release's legacy
+ * Secret, where the passwords of platform accounts remain after a conversion.
+ */
 import { isObject, own, parseJson, textAt } from '../../../core/json.ts'
 import { fail, ok, type Result } from '../../../core/result.ts'
 import { decodeData, encodeData } from '../../../core/text.ts'

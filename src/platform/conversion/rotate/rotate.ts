@@ -1,3 +1,8 @@
+/**
+ * Rotates the passwords of platform accounts, such as MariaDB's `root`, which tenants could read in the legacy Secret.
+ * This is the last step of `mintonce convert job` for a release, and is unrelated to the rotation of a Login.
+ * `rotator.ts` lists the supported accounts, `pending.ts` stores the new passwords, and `suspension.ts` pauses Flux.
+ */
 import { textAt } from '../../../core/json.ts'
 import { fail, ok, type Result } from '../../../core/result.ts'
 import { decodeData } from '../../../core/text.ts'

@@ -1,3 +1,7 @@
+/**
+ * Lists the platform accounts whose password the conversion's job can rotate (`rotate.ts`), each with its "rotator",
+ * the method that applies the new password. The job reports other platform accounts for manual rotation.
+ */
 import { quoteName } from '../skip-causes.ts'
 import { changeMariadbRoot } from './mariadb-root.ts'
 

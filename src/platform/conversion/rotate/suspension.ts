@@ -1,3 +1,7 @@
+/**
+ * Suspends and resumes a HelmRelease around a rotation (`rotate.ts`), so that no Helm upgrade can write the old
+ * passwords back. An annotation, the "mark", tells this suspension from one by someone else, which is never lifted.
+ */
 import { type JsonPatchOperation, listAt, own, pointerTo, textAt } from '../../../core/json.ts'
 import { fail, ok, type Result } from '../../../core/result.ts'
 import { toTimestamp } from '../../../core/text.ts'
@@ -23,6 +27,7 @@ export const stayedSuspended = (release: HelmRelease, suspended: HelmRelease): b
   release.metadata.uid === suspended.metadata.uid &&
   release.metadata.generation === suspended.metadata.generation
 
+/** A release to poll, and the limits of the wait. */
 export interface Watch {
   readonly release: HelmRelease
   /** When to stop waiting, in milliseconds since the epoch. */
