@@ -1,3 +1,7 @@
+/**
+ * The dependencies of the platform features, which `src/services.ts` builds, and the subsets that a sync and CA
+ * publishing need. The subsets are built for each request or run, with its `later`, which takes background work.
+ */
 import type { AuthenticateSender } from '../auth/event-sender.ts'
 import type { Later } from '../core/deps.ts'
 import { ok, type Result } from '../core/result.ts'

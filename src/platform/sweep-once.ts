@@ -1,3 +1,4 @@
+/** Runs one sweep for `mintonce sweep` or the worker's cron trigger. Ticks over HTTP use `hints/follow.ts` instead. */
 import type { Later } from '../core/deps.ts'
 import { ok, type Result } from '../core/result.ts'
 import type { PlatformServices } from './services.ts'

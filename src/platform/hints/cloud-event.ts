@@ -1,3 +1,4 @@
+/** Parses CloudEvents from an HTTP request for `routes.ts`. `parse.ts` then turns each event into a hint. */
 import { isObject, own, parseJson, textAt } from '../../core/json.ts'
 import { fail, malformed, ok, type Result } from '../../core/result.ts'
 import { fromBase64, fromUtf8 } from '../../core/text.ts'

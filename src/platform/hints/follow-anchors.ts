@@ -1,3 +1,7 @@
+/**
+ * Updates the published CA certificates (trust anchors) after hints about Secrets and TenantProjections, for
+ * `follow.ts`. A "declaration" is an object that asks for a CA to be published: see `../trust-anchor/declaration.ts`.
+ */
 import { createOnceAtATime, forEachLimited } from '../../core/concurrency.ts'
 import type { Later } from '../../core/deps.ts'
 import type { Failure } from '../../core/failure.ts'

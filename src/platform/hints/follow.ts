@@ -1,3 +1,7 @@
+/**
+ * Does the work that the hints and ticks from `routes.ts` ask for, and merges repeated requests for the same work.
+ * `later` takes work that may continue after the response, such as sending Events.
+ */
 import { createOnceAtATime, forEachLimited } from '../../core/concurrency.ts'
 import type { Later } from '../../core/deps.ts'
 import type { Failure } from '../../core/failure.ts'

@@ -1,3 +1,8 @@
+/**
+ * Turns a Knative CloudEvent, or the object reference in a Flux notification, into a hint for `routes.ts`. Hints about
+ * Secrets and TenantProjections matter only for publishing CA certificates, which `anchors` enables. An ApiServerSource
+ * sends either a reference to the changed object (`ref` mode) or the whole object (`resource` mode).
+ */
 import type { Failure } from '../../core/failure.ts'
 import { isObject, own, textAt } from '../../core/json.ts'
 import { fail, ok, type Result } from '../../core/result.ts'

@@ -1,3 +1,8 @@
+/**
+ * The routes on which the mint service receives hints and ticks: `/events` for Knative's CloudEvents, `/tick` for a
+ * timer, and `/hooks/flux` for Flux's notifications. Each authenticates the sender, and passes the hints to
+ * `follow.ts`.
+ */
 import { type Context, type Handler, Hono } from 'hono'
 import { presentedBy } from '../../auth/authenticate.ts'
 import type { AuthenticateSender } from '../../auth/event-sender.ts'

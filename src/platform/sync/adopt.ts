@@ -1,3 +1,7 @@
+/**
+ * The work of `mintonce adopt`, which lets account Secrets outlive a HelmRelease that is recreated or restored. It only
+ * marks the Secrets. A later sync or admission request makes the new release their owner.
+ */
 import { isSameJson } from '../../core/json.ts'
 import { ok, type Result } from '../../core/result.ts'
 import { credentialOfSecret } from '../../credentials/naming.ts'

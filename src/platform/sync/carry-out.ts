@@ -1,3 +1,7 @@
+/**
+ * Performs the writes to account Secrets that `plan.ts` has planned for the sync of one HelmRelease. Admission and
+ * `mintonce seed` also use `seed` directly.
+ */
 import type { Deps } from '../../core/deps.ts'
 import type { Failure } from '../../core/failure.ts'
 import { isSameJson } from '../../core/json.ts'

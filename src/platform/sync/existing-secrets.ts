@@ -1,3 +1,8 @@
+/**
+ * Reads the Secrets that have the names of a HelmRelease's account Secrets, for syncs, admission and conversion. Each
+ * is classified as `absent`, `ours` (it belongs to this release and user), `leftover` (to an earlier release or another
+ * user) or `foreign` (it is not the account Secret of a release). See `classifySecret`.
+ */
 import { textAt } from '../../core/json.ts'
 import { ok, type Result } from '../../core/result.ts'
 import { type ExistingSecret, readUsername } from '../../credentials/secret/account-secret.ts'

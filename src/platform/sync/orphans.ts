@@ -1,3 +1,7 @@
+/**
+ * The part of a sweep (`sweep.ts`) that handles orphans: account Secrets whose HelmRelease does not exist, and that the
+ * garbage collector ignores because they have no owner reference.
+ */
 import { textAt } from '../../core/json.ts'
 import { parseTimestamp } from '../../core/text.ts'
 import { credentialOfSecret } from '../../credentials/naming.ts'

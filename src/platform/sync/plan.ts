@@ -1,3 +1,8 @@
+/**
+ * Plans the sync of one HelmRelease: compares the accounts that it declares with its account Secrets, and returns the
+ * steps that `carry-out.ts` performs. The Secret of an account that is no longer declared is first "marked" with the
+ * current time, and deleted once the grace period has passed.
+ */
 import type { Cause } from '../../core/failure.ts'
 import { textAt } from '../../core/json.ts'
 import { parseTimestamp } from '../../core/text.ts'

@@ -1,3 +1,7 @@
+/**
+ * Answers questions about a Flux HelmRelease from the object alone, such as whether it was ever deployed. Syncs and
+ * conversions use the answers to decide whether it is safe to seed or delete a Secret.
+ */
 import { listAt, own, textAt } from '../../core/json.ts'
 import { parseTimestamp } from '../../core/text.ts'
 import { APPLICATION_GROUP, isSuspended } from '../../credentials/secret/application.ts'

@@ -1,3 +1,7 @@
+/**
+ * The work of `mintonce seed`. By default, a sync does not seed a release that was deployed before the grace period,
+ * because a seed could replace a working password. This command does, except for users that have a legacy password.
+ */
 import { ok, type Result } from '../../core/result.ts'
 import { APPLICATION_GROUP, GROUP_LABEL } from '../../credentials/secret/application.ts'
 import type { KubeListOptions } from '../../k8s/kube.ts'

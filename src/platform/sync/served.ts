@@ -1,3 +1,7 @@
+/**
+ * Determines whether mintonce "serves" a HelmRelease, that is, manages its accounts. The release must have the labels
+ * of a platform application, and the ApplicationDefinition of its kind must have `spec.credentials` (the "rules").
+ */
 import { ok, type Result } from '../../core/result.ts'
 import { type Application, readApplication } from '../../credentials/secret/application.ts'
 import type { Definitions } from '../../definitions/lookup.ts'

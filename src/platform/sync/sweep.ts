@@ -1,3 +1,7 @@
+/**
+ * The sweep of account Secrets in all namespaces, which catches the changes that admission and hints have missed. A
+ * tick (`../hints/follow.ts`) or `../sweep-once.ts` starts it.
+ */
 import { forEachLimited } from '../../core/concurrency.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import {

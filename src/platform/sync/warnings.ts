@@ -1,3 +1,6 @@
+/**
+ * Builds the Kubernetes Events for the warnings in a sync's plan (`plan.ts`), and for the orphans that a sweep keeps.
+ */
 import { shortList } from '../../core/lists.ts'
 import { foreignEvent, regardingSecret } from '../../credentials/events.ts'
 import type { HelmRelease, KubeEvent, StoredSecret } from '../../k8s/objects.ts'

@@ -1,3 +1,4 @@
+/** Validates the CA bundle in a database operator's Secret (the source) before `publish.ts` copies it for tenants. */
 import { toPem } from '../../core/pem.ts'
 import { blocksIn, byteText, whyNoPem } from './pem.ts'
 import { containsKey, hasKeyMarker } from './private-key.ts'

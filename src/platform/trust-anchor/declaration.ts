@@ -1,3 +1,9 @@
+/**
+ * Reads "declarations", the objects that ask for the CA certificate of a HelmRelease to be published. The main kind is
+ * Cozystack's TenantProjection ("projection"), whose `spec.projections` names the "source": the Secret and key that
+ * hold the CA. A label on the source, or a row in the table in `names.ts`, can be used instead. A "claim" is the
+ * release and the sources that one declaration names.
+ */
 import { filledAt, own, textAt } from '../../core/json.ts'
 import { isDnsSubdomain } from '../../k8s/names.ts'
 import type { ObjectMeta, StoredSecret, TenantProjection } from '../../k8s/objects.ts'

@@ -1,3 +1,7 @@
+/**
+ * Builds the Kubernetes Events about publishing a CA certificate, on a Secret or on the HelmRelease. The "source" is
+ * the Secret that the CA is copied from.
+ */
 import { shortList } from '../../core/lists.ts'
 import { toTimestamp } from '../../core/text.ts'
 import { regardingSecret } from '../../credentials/events.ts'

@@ -1,3 +1,8 @@
+/**
+ * Finds the declarations (`declaration.ts`) that ask for a CA to be published: all of them for a sweep, those of one
+ * release to detect rivals, and those that a hint affects. "Fallbacks" are the label and name declarations, which apply
+ * only if no TenantProjection asks for the release's CA.
+ */
 import { forEachLimited } from '../../core/concurrency.ts'
 import type { Failure } from '../../core/failure.ts'
 import { ok, type Result } from '../../core/result.ts'
@@ -110,6 +115,7 @@ export async function getRelease(scope: Scope, name: string): Promise<Result<Hel
   return isNotServed(found) ? ok(undefined) : found
 }
 
+/** The application kind of a release, such as `Postgres`. Empty if the release is missing or is not an application. */
 export const kindOf = (release: HelmRelease | undefined): string =>
   (release && readApplication(release)?.kind) ?? ''
 

@@ -1,3 +1,8 @@
+/**
+ * The Secret names in CA publishing: that of the published copy (the target), and the "table of names". That optional
+ * table gives the database operator's CA Secret (the source) for each application kind, so that a CA can be published
+ * without a TenantProjection or a label. `src/config/anchors.ts` reads it from the settings.
+ */
 import { isDataKey, isDnsSubdomain } from '../../k8s/names.ts'
 
 const SUFFIX = '.tenant-ca'

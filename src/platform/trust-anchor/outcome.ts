@@ -1,3 +1,8 @@
+/**
+ * The results of publishing a CA for one declaration (`declaration.ts`). A "verdict" is the result of one attempt,
+ * which `reconcile.ts` reports in a TenantProjection's Ready condition or in Events. The "outcome" is what its caller
+ * gets. `Projection…` and `CanonicalName…` in a reason refer to the published Secret, `<release>.tenant-ca`.
+ */
 import type { Failure } from '../../core/failure.ts'
 import { type Failed, ok, type Result } from '../../core/result.ts'
 import type { KubeEvent } from '../../k8s/objects.ts'

@@ -1,3 +1,7 @@
+/**
+ * A strict parser for PEM certificate bundles, used by `certificates.ts` before a CA is published. Much of the file
+ * diagnoses invalid input, so that the message can tell an administrator how to fix it.
+ */
 import { fromBase64, toBase64 } from '../../core/text.ts'
 
 /** The DER of each block in order, or a description of the first problem. */

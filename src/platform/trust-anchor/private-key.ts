@@ -1,3 +1,7 @@
+/**
+ * Detects private keys in the data of a Secret, so that publishing a CA never exposes one to tenants. The checks are
+ * heuristics that prefer a false alarm to a missed key.
+ */
 import { fromBase64 } from '../../core/text.ts'
 import { type DerElement, fieldsAt, INTEGER, isInteger, OCTET_STRING, SEQUENCE } from './der.ts'
 import { byteText } from './pem.ts'

@@ -1,3 +1,9 @@
+/**
+ * Copies a release's CA certificates from the "source", a key of a Secret that may also hold the CA's private key, to
+ * the "target", the Secret `<release>.tenant-ca` that tenants may read. `reconcile.ts` calls it for a "declaration",
+ * the object that asks for the copy: a Cozystack TenantProjection (a "projection"), a labelled source Secret, or a
+ * HelmRelease whose kind is in the table in `names.ts`.
+ */
 import { isSameJson, own, textAt } from '../../core/json.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import { fromBase64 } from '../../core/text.ts'
@@ -29,6 +35,11 @@ import {
   TENANT_CA_LABEL,
 } from './target.ts'
 
+/**
+ * What to publish for the HelmRelease named `release`. `owner` is the TenantProjection or HelmRelease that will own the
+ * target. `application` selects the ApplicationDefinition whose `spec.secrets` (the "selectors") decide whether tenants
+ * see the target.
+ */
 interface Wanted extends Pick<Desired, 'release' | 'owner'> {
   readonly application: Application | undefined
   readonly source: Source
@@ -90,6 +101,10 @@ function rejected(source: StoredSecret, key: string, rejection: Rejection): Anch
   return reject('CACertPrivateKeyRefused', note)
 }
 
+/**
+ * Creates the target, or updates it if it belongs to this declaration or an earlier one. Returns `success` if the
+ * target ends up as desired.
+ */
 async function write(
   scope: Scope,
   { target, application }: Wanted,

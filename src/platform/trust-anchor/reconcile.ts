@@ -1,3 +1,8 @@
+/**
+ * Reconciles one declaration, an object that asks for a release's CA to be published (`declaration.ts`). It checks that
+ * no rival declaration overrides or contests it, has `publish.ts` copy the CA from the source Secret to the target
+ * Secret, and reports the result. Hints, sweeps and the `sync` subresource of a TenantProjection call it.
+ */
 import type { Failure } from '../../core/failure.ts'
 import { shortList } from '../../core/lists.ts'
 import { fail, ok, type Result } from '../../core/result.ts'

@@ -1,3 +1,4 @@
+/** The settings and dependencies for publishing CA certificates. `declaration.ts` explains the ways to ask for one. */
 import type { Deps } from '../../core/deps.ts'
 import type { Result } from '../../core/result.ts'
 import type { DefinitionLookup } from '../../definitions/lookup.ts'

@@ -1,3 +1,7 @@
+/**
+ * Reads and computes the Ready condition of a TenantProjection, the Cozystack object that asks for a CA to be
+ * published. `reconcile.ts` writes the status.
+ */
 import { at, isObject, listAt, own, textAt } from '../../core/json.ts'
 import { toTimestamp } from '../../core/text.ts'
 import type { TenantProjection } from '../../k8s/objects.ts'

@@ -1,3 +1,7 @@
+/**
+ * The part of a sweep that publishes CA certificates, which catches changes that no hint has reported, such as a
+ * renewed CA. A "declaration" is an object that asks for a CA to be published (`declaration.ts`).
+ */
 import { forEachLimited } from '../../core/concurrency.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import type { KubeCallOptions } from '../../k8s/kube.ts'

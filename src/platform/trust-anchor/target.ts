@@ -1,3 +1,8 @@
+/**
+ * Builds and recognizes the "target": the Secret `<release>.tenant-ca` to which `publish.ts` copies a CA for tenants.
+ * Its owner is the TenantProjection that asked for it, or else the HelmRelease. "Selectors" are the `spec.secrets` of
+ * the ApplicationDefinition, from which Cozystack's admission webhook decides whether tenants see a Secret.
+ */
 import { textAt } from '../../core/json.ts'
 import { encodeData } from '../../core/text.ts'
 import type { OwnerReference, Secret, StoredSecret } from '../../k8s/objects.ts'
@@ -22,6 +27,7 @@ export const CA_TYPE = 'Opaque'
 /** The owner of the target. The target is garbage-collected with it. */
 type Owner = Pick<OwnerReference, 'apiVersion' | 'kind' | 'name' | 'uid'>
 
+/** The desired state of a target. `source` is the name of the Secret that `pem` comes from. */
 export interface Desired {
   readonly namespace: string
   readonly release: string

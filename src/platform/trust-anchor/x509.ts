@@ -1,3 +1,7 @@
+/**
+ * Checks that a DER value is a well-formed X.509 certificate before it is published, and reads its validity period and
+ * whether it is a CA. It verifies no signatures. A `Shape` is a predicate for one element of the ASN.1 grammar.
+ */
 import { parseTimestamp, toTimestamp } from '../../core/text.ts'
 import {
   childrenOf,

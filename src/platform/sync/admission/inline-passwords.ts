@@ -1,3 +1,7 @@
+/**
+ * The part of the mutating webhook (`mutate.ts`) that removes plaintext passwords, such as `users.web.password`, from
+ * the values of a HelmRelease. It returns a JSON Patch, and a warning for each password that it finds.
+ */
 import { at, isSameJson, type JsonPatchOperation, own, pointerTo } from '../../../core/json.ts'
 import { toAccountName, toSecretName } from '../../../credentials/naming.ts'
 import type { Entry } from '../../../definitions/rules.ts'

@@ -1,3 +1,7 @@
+/**
+ * Computes the patch of the mutating admission webhook for HelmReleases. `../routes/admission.ts` handles the HTTP
+ * side. "Wiring" is listing the account Secrets in `spec.valuesFrom`, so that Flux passes their values to the chart.
+ */
 import { isObject, isSameJson, type JsonPatchOperation, own } from '../../../core/json.ts'
 import { readApplication } from '../../../credentials/secret/application.ts'
 import { resolveDeclared } from '../../../definitions/resolve.ts'

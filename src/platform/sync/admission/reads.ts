@@ -1,3 +1,7 @@
+/**
+ * The reads and checks that the admission webhooks for HelmReleases (`mutate.ts`, `validate.ts`) share. A release is
+ * "served" if the ApplicationDefinition of its kind has `spec.credentials`, whose parsed form is the "rules".
+ */
 import type { Deps } from '../../../core/deps.ts'
 import type { Failure } from '../../../core/failure.ts'
 import { isSameJson, own } from '../../../core/json.ts'

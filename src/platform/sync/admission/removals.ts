@@ -1,3 +1,7 @@
+/**
+ * Builds the Event that warns that a user was removed from a HelmRelease while its password may still work.
+ * `../routes/admission.ts` calls it after the validating webhook has responded.
+ */
 import { ok, type Result } from '../../../core/result.ts'
 import { sleep } from '../../../core/time-limit.ts'
 import type { CredentialName } from '../../../credentials/naming.ts'

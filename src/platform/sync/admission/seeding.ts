@@ -1,3 +1,8 @@
+/**
+ * Writes account Secrets for the validating webhook. `seedAccounts` runs before the response, so that the Secrets exist
+ * when Flux installs the chart. `adoptSecrets` runs after the response to an update. To "adopt" a Secret is to make the
+ * stored HelmRelease its owner, which is not possible while the release is being created.
+ */
 import { forEachLimited } from '../../../core/concurrency.ts'
 import type { Failure } from '../../../core/failure.ts'
 import { ok, type Result } from '../../../core/result.ts'

@@ -1,3 +1,8 @@
+/**
+ * Decides the validating admission webhook's verdict on a create, update or delete of a HelmRelease.
+ * `../routes/admission.ts` handles the HTTP side. The "stored" release is the one read from the API server, as opposed
+ * to the objects in the review (the admission request), which are untrusted.
+ */
 import type { CredentialName } from '../../../credentials/naming.ts'
 import { isSuspended, readApplication } from '../../../credentials/secret/application.ts'
 import { mayBeKnown } from '../../../credentials/secret/origin.ts'

@@ -1,3 +1,7 @@
+/**
+ * The input and the result of the admission webhooks for HelmReleases (`mutate.ts`, `validate.ts`). `../routes/`
+ * converts them from and to an AdmissionReview.
+ */
 import type { Cause, Failure } from '../../../core/failure.ts'
 import type { JsonPatchOperation } from '../../../core/json.ts'
 import type { CredentialName } from '../../../credentials/naming.ts'

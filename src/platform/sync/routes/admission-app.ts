@@ -1,3 +1,7 @@
+/**
+ * The Hono app with the routes of the admission webhooks for HelmReleases. `src/node/admission.ts` serves it on a
+ * separate port, and `hosted-admission.ts` serves it on the API's port, behind `requireToken`.
+ */
 import type { Hono, MiddlewareHandler } from 'hono'
 import { presentedBy } from '../../../auth/authenticate.ts'
 import { unauthenticated } from '../../../auth/authenticator.ts'

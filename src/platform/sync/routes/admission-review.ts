@@ -1,3 +1,4 @@
+/** Parses the AdmissionReview in the body of a webhook call into an `AdmissionRequest`, for `admission.ts`. */
 import { isObject, type Json, own, parseJson, shapeOf, textAt } from '../../../core/json.ts'
 import { fail, ok, type Result } from '../../../core/result.ts'
 import { fromUtf8 } from '../../../core/text.ts'

@@ -1,3 +1,8 @@
+/**
+ * The HTTP handlers of the admission webhooks for HelmReleases. They parse the AdmissionReview, get a verdict from
+ * `../admission/` and encode the response. Afterwards, if the verdict asks for it, they make the release the owner of
+ * its account Secrets ("adopt" them) and report removed users.
+ */
 import type { Handler } from 'hono'
 import { andMore } from '../../../core/lists.ts'
 import { cutBytes, encodeData } from '../../../core/text.ts'

@@ -1,3 +1,8 @@
+/**
+ * The handlers of the two `sync` subresources, with which a caller triggers work without waiting for a hint or a sweep.
+ * One updates the account Secrets of a HelmRelease (`../sync.ts`). The other publishes the CA certificate that a
+ * TenantProjection asks for (`../../trust-anchor/reconcile.ts`).
+ */
 import type { Context, Handler } from 'hono'
 import type { Access, Failure, KubeFailure } from '../../../core/failure.ts'
 import { isObject, parseJson } from '../../../core/json.ts'
