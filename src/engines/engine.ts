@@ -20,7 +20,7 @@ export interface EngineOperator {
   readonly reservedBy?: (username: string, format: string, hasLabel: boolean) => Sentence
   /**
    * Returns the warnings that the mint service can give from the Secret alone. `isWatched` means that it has the label
-   * of some operator.
+   * of a database operator, Flux or an AccountSet.
    */
   readonly warnings?: (account: DeclaredSecret, isWatched: boolean) => readonly Sentence[]
   /** What `definition check` adds if no operator's object in its input names the Secret. */

@@ -1,4 +1,7 @@
-/** Traefik 3. It does not report a status. */
+/**
+ * Describes how Traefik 3 reads account Secrets. `mintonce check` uses this to validate a Middleware, and the mint
+ * service to warn about a Secret that Traefik would misread. Traefik does not report a status.
+ */
 import { own } from '../core/json.ts'
 import { read } from '../core/shape.ts'
 import type { DeclaredSecret, EngineOperator, Reference } from './engine.ts'

@@ -14,8 +14,8 @@ export class NoRoom extends Error {}
 export const MAX_BODY_BYTES = 64 * 1024
 
 /**
- * Reads a JSON body. A missing Content-Type means JSON, because `kubectl create --raw` sends none. An empty body may
- * have any type. Fails as `readRawBody` does.
+ * Reads the bytes of a JSON body. A missing Content-Type means JSON, because `kubectl create --raw` sends none. Fails as
+ * `readRawBody` does, or with `media_type_unsupported` if a body that is not empty has another type.
  */
 export async function readBody(c: Context<Env>, maxBytes = MAX_BODY_BYTES): Promise<Result<Uint8Array>> {
   const bytes = await readRawBody(c, maxBytes)

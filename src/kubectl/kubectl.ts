@@ -30,8 +30,8 @@ export const HTTP_ON_LOOPBACK = /^http:\/\/(127(\.\d+){3}|localhost|\[::1\])(:\d
 
 /**
  * Opens a cluster through kubectl, and checks the kubeconfig without sending anything. `flags` are passed to every run
- * of kubectl. Returns undefined if kubectl is missing or would not send the token. With `needsProxy`, the proxy starts
- * at once instead of at the second request.
+ * of kubectl. Returns undefined if kubectl is missing, or would omit the token for a plain HTTP server on loopback. With
+ * `needsProxy`, the proxy starts at once instead of at the second request.
  */
 export async function openKubectl(
   flags: readonly string[],

@@ -5,8 +5,8 @@ import { readRecord } from '../../credentials/secret/record.ts'
 import type { Secret } from '../../k8s/objects.ts'
 
 /**
- * A write that stored a verifier. It has none of the Secret's data, which is the password itself in the format
- * `plaintext`.
+ * Describes a write that stored a verifier. The description omits the Secret's data, which is the password itself in
+ * the format `plaintext`.
  */
 export interface VerifierWrite {
   readonly operation: string

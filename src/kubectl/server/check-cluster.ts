@@ -15,7 +15,8 @@ export interface ClusterCheck {
   /**
    * Checks that a tunnel would lead to the server's own cluster. Many database servers trust a connection from
    * loopback, so a command could run against the wrong database. If the clusters cannot be compared and no flag names
-   * one, this returns the error to throw once the tunnel has turned out to be possible.
+   * one, this returns the error to throw once the tunnel has turned out to be possible. With `--forward`,
+   * a cluster that lacks the account is accepted too.
    */
   readonly beforeTunnel: (read: EarlierRead) => Promise<KubectlError | undefined>
   /** Checks the cluster of `--to-secret`. Any cluster is allowed, except one that has its own account of the same name. */

@@ -10,7 +10,7 @@ import { ServerError } from './error.ts'
 /**
  * Which run of the token command this is. The `first` run may use the terminal. A `later` one may precede a revocation,
  * for which a canceled job has only seconds. It has its own process group, so the signal that cancels the job does not
- * end it.
+ * end it. If the caller is unattended, even its first run counts as `later`.
  */
 export type Run = 'first' | 'later'
 

@@ -1,4 +1,7 @@
-/** Just enough DER to recognise the start of a key, and to check the structure of a certificate. */
+/**
+ * Parses just enough DER to detect a private key, which must never be published with a CA (`private-key.ts`), and to
+ * check the structure of a certificate (`x509.ts`).
+ */
 
 export const INTEGER = 0x02
 export const OCTET_STRING = 0x04

@@ -13,7 +13,7 @@ export interface Passwords {
    * or a workload with a session uses.
    */
   readonly current: readonly string[]
-  /** The passwords that the server has rejected. */
+  /** The candidates that are known to be wrong, because they do not match the verifier or a login has failed. */
   readonly rejected: ReadonlySet<string>
 }
 

@@ -82,8 +82,8 @@ sed '/^  name: .*unnamed[0-9]*x$/d' "$folder/patched.yaml"
 `
 
 /**
- * Returns the files of the post-renderer, by their paths within the import's folder. The patches of earlier imports
- * come first.
+ * Returns the files of the post-renderer, by their paths within the import's folder. Its kustomization lists the
+ * patches of earlier imports before the new ones.
  */
 export function writePostRenderer(
   release: FullRelease,
