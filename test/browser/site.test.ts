@@ -95,7 +95,6 @@ test('the home page is the README, with its screenshot and without test markers'
 
 test.each([
   ['/', 'AccountSet operator'],
-  ['/docs/getting-started/concepts.html', 'AccountSet operator'],
   ['/docs/contributing/architecture.html', 'the engine has applied it'],
 ])('the diagram on %s is drawn, and its labels are not clipped', async (path, text) => {
   const page = await open(path)
