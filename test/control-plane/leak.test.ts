@@ -465,7 +465,7 @@ describe.each(SERVERS)('on $engine', (kind) => {
       expect((await run('kubectl-revoke', `-n ${db} ${name}`)).code).toBe(0)
     expect(await readText('docs/operations/leaked-passwords.md')).toContain(`\`${kind.unlockOperator}\``)
     await server.asAdmin(kind.unlockOperator)
-    await page.run('#leak-login')
+    await page.run('#leak-login-by-hand')
     await holder.expectOut()
     await expectApplicationWorks()
   })
