@@ -53,8 +53,13 @@ test.each(['control-plane', 'engines', 'platform-node'])('the full run has every
 })
 
 test('each file on the plain node belongs to one job', () => {
-  const folders = argumentsOf('plain-node').flatMap((each) => each.split(' '))
-  const selected = folders.flatMap((folder) => find([`test/plain-node/${folder}*.test.ts`]))
+  const selected = argumentsOf('plain-node').flatMap((each) => {
+    const [folders = '', shard = '1/1'] = each.split(' --shard ')
+    const [index = 1, count = 1] = shard.split('/').map(Number)
+    const paths = find(folders.split(' ').map((folder) => `test/plain-node/${folder}*.test.ts`))
+    const files = paths.map((moduleId) => ({ moduleId }))
+    return shardOf(files, { index, count }).map(({ moduleId }) => moduleId)
+  })
   expect(selected.toSorted()).toEqual(find(['test/plain-node/**/*.test.ts']).toSorted())
 })
 
