@@ -28,8 +28,15 @@ export const uninstallHelper = (folder: Folder): Promise<string> =>
   kubectl('delete --ignore-not-found --cascade=foreground --timeout=3m -k', pathOf(folder))
 
 /** Removes the namespaces that the examples use, and keeps mintonce. */
-export const removeExamples = (): Promise<string> =>
-  kubectl('delete --ignore-not-found --timeout=5m namespace shop db')
+export async function removeExamples(): Promise<void> {
+  // CloudNativePG's pods have a grace period of 30 minutes. If the namespace controller finds one, it waits for its next
+  // resync, which can be five minutes away.
+  if (await kubectl('get --ignore-not-found crd clusters.postgresql.cnpg.io')) {
+    await kubectl('-n db delete clusters.postgresql.cnpg.io --all')
+    await kubectl('-n db delete --ignore-not-found --grace-period=1 --timeout=5m pods -l cnpg.io/cluster')
+  }
+  await kubectl('delete --ignore-not-found --timeout=5m namespace shop db')
+}
 
 /** Removes the Login controller and the examples. */
 export async function uninstallLogins(): Promise<void> {
