@@ -89,6 +89,7 @@ test('shows the accounts of a release, and what it cannot know', async () => {
     '-             postgres   platform',
     'values that it takes from references (Secret/more) are not read',
     expect.stringContaining('this check does not call webhooks'),
+    expect.stringContaining('warning: spec.values.users["gone"]: is null'),
   ])
 })
 
