@@ -36,7 +36,6 @@ function stepsOf(job: string): readonly Step[] {
     case 'readme':
       return []
     case 'processes':
-    case 'build':
       return onlyInFullRun(...CONTROL_PLANE, ...DATABASES, () => buildRelease(LAST_RELEASE))
     case 'released-builds':
       return [...CONTROL_PLANE, ...DATABASES, ...RELEASED_BUILDS]
