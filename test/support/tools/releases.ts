@@ -19,12 +19,13 @@ export const EARLIER_RELEASES = [
   '9a559da7',
   '0e549bdc',
   '23262934',
+  '2c7f5ceb',
 ] as const
-export const LAST_RELEASE = '2c7f5ceb'
+export const LAST_RELEASE = '2c442ef4'
 /** Oldest first. */
 export const RELEASES = [...EARLIER_RELEASES, LAST_RELEASE] as const
 /** The test node upgrades from this release's image and manifests. */
-export const UPGRADED_RELEASE: Release = 'bccfe7f'
+export const UPGRADED_RELEASE: Release = LAST_RELEASE
 
 export type Release = (typeof RELEASES)[number]
 /** Each names a folder in test/released-builds/programs. */
@@ -40,6 +41,7 @@ export const VERSION_NUMBERS: Readonly<Record<Release, string>> = {
   '0e549bdc': '0.8.0',
   '23262934': '0.9.0',
   '2c7f5ceb': '0.10.0',
+  '2c442ef4': '0.11.0',
 }
 
 export type Version = Release | 'today'
