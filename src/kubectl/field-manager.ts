@@ -24,8 +24,7 @@ const OURS = {
 
 /**
  * Returns `managedFields` with the username and password keys moved from kubectl's managers to ours. An update takes
- * over only the fields that it changes, so an unchanged username would still belong to the kubectl that wrote it, or to
- * an earlier version of this plugin.
+ * over only the fields that it changes, so an unchanged username would still belong to the kubectl that wrote it.
  */
 export function claimKeys(entries: readonly ManagedFields[] = []): readonly ManagedFields[] {
   const others = entries.filter(({ manager }) => manager !== FIELD_MANAGER)

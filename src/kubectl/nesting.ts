@@ -11,12 +11,8 @@ import { type Environment, LIBPQ_VARIABLES } from './address-options.ts'
  */
 const RECORD = 'KUBECTL_MINT_SETTINGS'
 
-/**
- * The warning for a nested command that loses the outer command's `verify-full`. The user may have set the same value
- * again inside the outer command, which the plugin cannot detect.
- */
-export const OUTER_MODE_WARNING =
-  'warning: this account does not use PGSSLMODE=verify-full, which the outer "kubectl mint" has set. To require it for both accounts, set it before the outer command'
+/** The values that make a client reject a server, from the weakest to the strictest. */
+const REQUIREMENTS: readonly (string | undefined)[] = ['require', 'verify-ca', 'verify-full']
 
 /** The variables that a command keeps if its account does not set them. Those of another `--prefix` stay in use. */
 const settingsOf = (prefix: string): readonly string[] => [
@@ -31,17 +27,35 @@ function findOuterSettings(env: Environment): readonly string[] {
   return Object.keys(env).filter((name) => env[name] !== undefined && own(record, name) === env[name])
 }
 
-/** Removes the settings of an outer command. A value that the user has changed since then stays. */
-export function withoutOuterSettings(env: Environment, prefix: string): Environment {
-  if (!env[RECORD]) return env
-  const removed = findOuterSettings(env).filter((name) => settingsOf(prefix).includes(name))
-  return Object.fromEntries(Object.entries(env).filter(([name]) => !removed.includes(name)))
+/**
+ * Removes the settings of an outer command. A value that the user has changed since then stays. So does a requirement
+ * that is stricter than the account's own in `settings`, because the user may have set the same value again, which
+ * cannot be detected. `stricter` names those variables.
+ */
+export function withoutOuterSettings(env: Environment, prefix: string, settings: Environment) {
+  const outer = findOuterSettings(env).filter((name) => settingsOf(prefix).includes(name))
+  const isStricter = (name: string) => REQUIREMENTS.indexOf(env[name]) > REQUIREMENTS.indexOf(settings[name])
+  const stricter = outer.filter(
+    (name) =>
+      (['PGSSLMODE', 'PGCHANNELBINDING'].includes(name) && isStricter(name)) ||
+      // An account's own mode replaces this variable even if the user has set it.
+      (name === `${prefix}SSLMODE` && !settings[name] && isStricter(name)) ||
+      // This value implies verify-full.
+      (name === 'PGSSLROOTCERT' && env[name] === 'system' && !settings[name]),
+  )
+  // A mode that stays needs a CA.
+  const cas = stricter.map((name) => name.replace(/MODE$/, 'ROOTCERT')).filter((name) => !settings[name])
+  const removed = outer.filter((name) => !stricter.includes(name) && !cas.includes(name))
+  const inherited = Object.fromEntries(Object.entries(env).filter(([name]) => !removed.includes(name)))
+  return { inherited, stricter }
 }
+
+export const describeStricterSettings = (names: readonly string[]): string =>
+  `warning: the outer "kubectl mint" has stricter TLS settings than this account, and they still apply. If the connection fails, put "env ${names.map((name) => `-u ${name}`).join(' ')}" before the inner one`
 
 /** Records in `env` which of its settings come from this command or an outer one. It never records a password. */
 export function withRecordOfSettings(env: Environment, inherited: Environment, prefix: string): Environment {
   const changed = settingsOf(prefix).filter((name) => env[name] !== inherited[name])
-  const outer = inherited[RECORD] ? findOuterSettings(inherited) : []
-  const record = [...outer, ...changed].map((name) => [name, env[name]])
+  const record = [...findOuterSettings(inherited), ...changed].map((name) => [name, env[name]])
   return { ...env, [RECORD]: record.length > 0 ? JSON.stringify(Object.fromEntries(record)) : undefined }
 }

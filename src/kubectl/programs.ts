@@ -14,6 +14,7 @@ import { homedir, tmpdir } from 'node:os'
 import { basename, delimiter, join } from 'node:path'
 import { codeOf } from '../core/error-code.ts'
 import { type TlsWithFile, toolOptions } from '../core/tls-options.ts'
+import type { Environment } from './address-options.ts'
 import { EXIT, KubectlError } from './exit-codes.ts'
 import { withoutOuterSettings } from './nesting.ts'
 
@@ -149,13 +150,17 @@ export function prepareProgram([name = '', ...args]: readonly string[], prefix: 
   if (rejected)
     throw misuse(`${rejected} would hide the credentials from ${name}: put your options in ~/.my.cnf`)
   const files = program.file ? [namelessFile()] : []
-  return (details: ConnectionDetails) => {
+  /** `libpq` has the variables that the account's address and TLS settings translate to. */
+  return (details: ConnectionDetails, libpq: Environment = {}) => {
     for (const file of files) writeSync(file, program.file?.(details, name) ?? '', 0)
     // Drop the settings of an outer command only if this account has its own address or TLS settings. Otherwise the
     // variables still lead to the server of the outer command, which needs them.
     const hasOwnServer = program.env === ANY.env && (details.at ?? details.tls) !== undefined
-    const inherited = hasOwnServer ? withoutOuterSettings(process.env, prefix) : process.env
-    const env = { ...inherited, ...program.env(details, prefix) }
+    const variables = program.env(details, prefix)
+    const { inherited, stricter } = hasOwnServer
+      ? withoutOuterSettings(process.env, prefix, { ...libpq, ...variables })
+      : { inherited: process.env, stricter: [] }
+    const env = { ...inherited, ...variables }
     const ours = program.args?.(details) ?? []
     const losesTls =
       program.ignoresTls === true && details.tls !== undefined && details.tls.mode !== 'disable'
@@ -164,6 +169,7 @@ export function prepareProgram([name = '', ...args]: readonly string[], prefix: 
       args: args.toSpliced(program.subcommand ? 1 : 0, 0, ...ours),
       env,
       inherited,
+      stricter,
       files,
       losesTls,
     }

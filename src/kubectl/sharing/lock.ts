@@ -32,7 +32,8 @@ const HAS_UID_LOCK = '+'
  * the lock for too long.
  *
  * The lock of the UID excludes the commands on the same cluster. The lock of the key excludes those that do not know the
- * UID, such as version 0.7.0. If its holder has the lock of another UID, it is on another cluster, and nobody waits for it.
+ * UID, as before a member's first password. If its holder has the lock of another UID, it is on another cluster, and
+ * nobody waits for it.
  */
 export async function lockAccount(
   { key, uid }: SharedAccount,

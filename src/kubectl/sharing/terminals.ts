@@ -3,11 +3,10 @@
  * the user, so they leave the revocation to whichever exits last.
  *
  * Each command keeps two files. It listens on a socket while it runs. The second file, its note, stays until the last
- * command exits. Both are named after digests of the account's key and of the password's id. Released plugins read these
- * names too.
+ * command exits. Both are named after digests of the account's key and of the password's id.
  *
- * A note contains the account's UID. It is empty if the command does not know the UID, or is of version 0.7.0 or
- * earlier. Such a command counts for every cluster with that key: a late revocation does less harm than a terminated job.
+ * A note contains the account's UID. It is empty if the command may not read the Credential. Such a command counts for
+ * every cluster with that key: a late revocation does less harm than a terminated job.
  */
 import { randomUUID } from 'node:crypto'
 import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'

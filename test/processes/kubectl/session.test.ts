@@ -99,17 +99,17 @@ describe('the credentials', () => {
   })
 
   test.each([
-    [
-      'replace those of an outer command with a warning, if they lead to another server',
-      ['--forward=svc/db:5432'],
-      '\n',
-      true,
-    ],
-    ["keep those of an outer command if they lead to that command's server", [], 'verify-full\n', false],
-  ])('come with TLS settings that %s', async (_, flags, mode, warns) => {
-    const outer = { PGSSLMODE: 'verify-full', KUBECTL_MINT_SETTINGS: '{"PGSSLMODE":"verify-full"}' }
-    const { stdout, stderr } = await session([...flags, ...sh('echo $PGSSLMODE')], account(), outer)
-    expect([stdout, stderr.includes('does not use PGSSLMODE=verify-full')]).toEqual([mode, warns])
+    ['another server', ['--forward=svc/db:5432'], 'require\n', true],
+    ["that command's server", [], 'require report\n', false],
+  ])('keep the TLS mode of an outer command if they lead to %s', async (_, flags, settings, warns) => {
+    const variables = { PGSSLMODE: 'require', PGAPPNAME: 'report' }
+    const outer = { ...variables, KUBECTL_MINT_SETTINGS: JSON.stringify(variables) }
+    const { stdout, stderr } = await session(
+      [...flags, ...sh('echo $PGSSLMODE $PGAPPNAME')],
+      account(),
+      outer,
+    )
+    expect([stdout, stderr.includes('"env -u PGSSLMODE"')]).toEqual([settings, warns])
   })
 
   test('are passed to mariadb in an unlinked file', async () => {

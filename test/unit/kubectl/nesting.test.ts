@@ -6,10 +6,17 @@ import { withoutOuterSettings, withRecordOfSettings } from '../../../src/kubectl
 
 /** The environment of a command, for an account whose CA is in `caFile`. */
 function mint(outer: Environment, caFile?: string, { prefix = 'DB_', query = '' } = {}): Environment {
-  const inherited = withoutOuterSettings(outer, prefix)
-  const passed = { ...inherited, PGPASSWORD: 'hunter2', ...(caFile && { [`${prefix}SSLROOTCERT`]: caFile }) }
   const tls = caFile ? ({ mode: 'verify-full', caFile } as const) : undefined
-  const { env } = withAddressOptions(passed, parseServerAddress(`postgresql://db${query}`), undefined, tls)
+  const address = parseServerAddress(`postgresql://db${query}`)
+  const prefixed = tls && { [`${prefix}SSLMODE`]: tls.mode, [`${prefix}SSLROOTCERT`]: caFile }
+  const settings = { ...withAddressOptions({}, address, undefined, tls).env, ...prefixed }
+  const { inherited } = withoutOuterSettings(outer, prefix, settings)
+  const { env } = withAddressOptions(
+    { ...inherited, PGPASSWORD: 'hunter2', ...prefixed },
+    address,
+    undefined,
+    tls,
+  )
   return withRecordOfSettings(env, inherited, prefix)
 }
 
@@ -17,8 +24,43 @@ test('each of three nested commands gets its own CA', () => {
   expect(mint(mint(mint({}, '/a'), '/b'), '/c')).toMatchObject({ PGSSLROOTCERT: '/c', DB_SSLROOTCERT: '/c' })
 })
 
-test('an account without settings inherits none', () => {
-  expect(mint(mint({}, '/a', { query: '?options=-crole%3Dapp' }))).toEqual({ PGPASSWORD: 'hunter2' })
+const withOptions = (outer: Environment, query: string) => mint(outer, undefined, { query })
+
+test('an account inherits no setting that requires nothing of the connection', () => {
+  const outer = withOptions(
+    {},
+    '?options=-crole%3Dapp&sslmode=disable&sslrootcert=/a&channel_binding=disable',
+  )
+  expect(mint(outer)).toEqual({ PGPASSWORD: 'hunter2' })
+})
+
+// The user may have set the same value again between the two commands.
+test.each([
+  ['?sslmode=require', '', { PGSSLMODE: 'require' }],
+  ['?sslmode=require', '?sslmode=disable', { PGSSLMODE: 'require' }],
+  ['?sslmode=require', '?sslmode=verify-ca', { PGSSLMODE: 'verify-ca' }],
+  ['?sslmode=verify-ca&sslrootcert=/a', '?sslmode=require', { PGSSLMODE: 'verify-ca', PGSSLROOTCERT: '/a' }],
+  [
+    '?sslmode=verify-full&sslrootcert=/a',
+    '?sslmode=verify-ca&sslrootcert=/b',
+    { PGSSLMODE: 'verify-full', PGSSLROOTCERT: '/b' },
+  ],
+  ['?channel_binding=require', '?channel_binding=prefer', { PGCHANNELBINDING: 'require' }],
+  ['?sslrootcert=system', '', { PGSSLROOTCERT: 'system' }],
+])('inside %s, an account with %j gets the stricter requirement', (outer, inner, expected) => {
+  expect(withOptions(withOptions({}, outer), inner)).toMatchObject(expected)
+})
+
+test('a requirement also reaches a third command, and a program that is not built on libpq', () => {
+  const expected = { PGSSLMODE: 'verify-full', DB_SSLMODE: 'verify-full', DB_SSLROOTCERT: '/a' }
+  expect(mint(mint(mint({}, '/a')))).toMatchObject(expected)
+})
+
+test('unsetting the variables that the warning names leaves nothing of the outer account', () => {
+  const outer = mint({}, '/a')
+  const { stricter } = withoutOuterSettings(outer, 'DB_', {})
+  const unset = Object.fromEntries(stricter.map((name) => [name, undefined]))
+  expect(mint({ ...outer, ...unset })).toEqual({ PGPASSWORD: 'hunter2' })
 })
 
 test("the user's variable wins, whether it is set before or inside the outer command", () => {
@@ -35,7 +77,7 @@ test("the user's verify-full stays if the outer account has the same mode", () =
 test('the variables of another prefix stay, until a command uses that prefix', () => {
   const both = mint(mint({}, '/a'), '/b', { prefix: 'TO_' })
   expect(both).toMatchObject({ DB_SSLROOTCERT: '/a', TO_SSLROOTCERT: '/b' })
-  expect(mint(both)).not.toHaveProperty('DB_SSLROOTCERT')
+  expect(mint({ ...both, DB_SSLMODE: undefined })).not.toHaveProperty('DB_SSLROOTCERT')
 })
 
 test('the record has no password', () => {
@@ -43,6 +85,6 @@ test('the record has no password', () => {
 })
 
 test.each(['{', 'null', '[]', '{"PATH":"/bin"}'])('the record %s removes nothing', (record) => {
-  const env = { KUBECTL_MINT_SETTINGS: record, PGSSLMODE: 'verify-full', PATH: '/bin' }
-  expect(withoutOuterSettings(env, 'DB_')).toEqual(env)
+  const env = { KUBECTL_MINT_SETTINGS: record, PGSSLMODE: 'disable', PATH: '/bin' }
+  expect(withoutOuterSettings(env, 'DB_', {}).inherited).toEqual(env)
 })
