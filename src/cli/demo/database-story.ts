@@ -173,7 +173,7 @@ async function kubectl(
   person: keyof typeof TOKENS,
   verb: 'mint' | 'revoke',
 ): Promise<Answer<Issued>> {
-  print(`${person}$ kubectl ${verb} -n ${TEAM.namespace} ${TEAM.name} --wait`)
+  print(`${person}$ kubectl ${verb} -n ${TEAM.namespace} ${TEAM.name}`)
   const client = createClient({ baseUrl, fetch, token: TOKENS[person] })
   const answer = await client[verb](TEAM, WAIT)
   print(
