@@ -185,8 +185,11 @@ function describeAbandoning(proposal: Proposal): readonly string[] {
       ),
       ...shellStep(
         `Revoke the new passwords.${terminates ? interruption : ''}`,
-        listNewCredentials(proposal).map((credential) =>
-          kubectl('revoke', '-n', namespace, credential, '--wait=5m'),
+        // All revocations are stored first, so that a failed wait cannot leave one out.
+        ['--wait=0', '--wait=5m'].flatMap((wait) =>
+          listNewCredentials(proposal).map((credential) =>
+            kubectl('revoke', '-n', namespace, credential, wait),
+          ),
         ),
       ),
       ...shellStep(
