@@ -51,15 +51,16 @@ async function startCluster(name: string) {
   await writeFile(kubeconfig, JSON.stringify(config))
 
   const asAdmin = `--kubeconfig=${plane.kubeconfig}`
-  for (const args of [
-    ['deliver', asAdmin],
-    ['operator', `--kubeconfig=${place.kubeconfig}`, '--resync=2s'],
-  ]) {
+  async function startController(...args: readonly string[]) {
     const controller = await startProgram([join(plugins.bin, 'mintonce'), ...args], {
       ready: /"event":"started"/,
     })
     cleanups.push(() => controller.stop())
+    return controller
   }
+  const startOperator = () => startController('operator', `--kubeconfig=${place.kubeconfig}`, '--resync=2s')
+  await startController('deliver', asAdmin)
+  let operator = await startOperator()
   const run = (program: string, line: string) =>
     succeed(join(plugins.bin, program), [...line.split(' '), asAdmin])
 
@@ -67,6 +68,14 @@ async function startCluster(name: string) {
     place,
     kubeconfig,
     status: async (): Promise<Anything> => (await admin.get(`${setsIn(db)}/orders`)).status,
+    async withoutOperator(steps: () => Promise<void>): Promise<void> {
+      await operator.stop()
+      try {
+        await steps()
+      } finally {
+        operator = await startOperator()
+      }
+    },
     rotate: () => run('mintonce', `rotate orders -n ${shop} --wait`),
     async delivered(): Promise<Login> {
       const { data } = await admin.get(`/api/v1/namespaces/${shop}/secrets/orders`)
@@ -110,12 +119,14 @@ interface Scenario {
   readonly server?: object
   readonly blueEntry?: object
   readonly greenEntry?: object
+  /** Blue's operator is down until the page's commands have stored every revocation. */
+  readonly hasOutage?: true
 }
 
 const TWO_ACCOUNTS = ['orders.web-a', 'orders.web-b']
 const DUAL = { dualPassword: true }
 const SCENARIOS: readonly Scenario[] = [
-  { name: 'postgresql', start: () => startPostgresql('debian') },
+  { name: 'postgresql', start: () => startPostgresql('debian'), hasOutage: true },
   {
     name: 'postgresql-adopted-owner',
     start: () => startPostgresql('debian'),
@@ -126,7 +137,13 @@ const SCENARIOS: readonly Scenario[] = [
     greenEntry: { role: 'legacy', access: undefined },
   },
   { name: 'mariadb', start: () => startMariadb() },
-  { name: 'mysql-dual-password', start: () => startMysql(), blueEntry: DUAL, greenEntry: DUAL },
+  {
+    name: 'mysql-dual-password',
+    start: () => startMysql(),
+    blueEntry: DUAL,
+    greenEntry: DUAL,
+    hasOutage: true,
+  },
 ]
 
 describe.each(SCENARIOS)('on $name', LONG, (scenario) => {
@@ -235,7 +252,16 @@ describe.each(SCENARIOS)('on $name', LONG, (scenario) => {
     const kept = [await green.delivered(), members.green]
     const retiredSessions = await Promise.all(retired.map(connect))
     const keptSessions = await Promise.all(kept.map(connect))
-    await page.run('#blue-green-revoke', '#blue-green-retire')
+    const retire = () => page.run('#blue-green-revoke', '#blue-green-retire')
+    let retiring: Promise<string> | undefined
+    if (scenario.hasOutage)
+      await blue.withoutOperator(async () => {
+        retiring = retire()
+        const readSpec = async () => (await blue.place.admin.get(`${setsIn(db)}/orders`)).spec
+        await Promise.race([retiring, expect.poll(readSpec, SOON).not.toHaveProperty('teams')])
+        for (const login of retired) await runAs(login, 'SELECT 1')
+      })
+    await (retiring ?? retire())
 
     for (const login of retired) await expect(connect(login)).rejects.toThrow()
     for (const session of retiredSessions) await expect(runOnce(session, 'SELECT 1')).rejects.toThrow()

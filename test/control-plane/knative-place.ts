@@ -15,7 +15,7 @@ import { startPostgresql } from '../support/databases/postgresql.ts'
 import type { Login } from '../support/databases/server.ts'
 import { type Anything, adminOf, decode } from '../support/kube.ts'
 import { buildPlugins } from '../support/processes/plugins.ts'
-import { startProgram } from '../support/processes/program.ts'
+import { type Running, startProgram } from '../support/processes/program.ts'
 
 export const CLUSTER_LOCAL = 'http://mintonce.mintonce.svc.cluster.local'
 
@@ -59,13 +59,15 @@ export async function startKnativePlace(
     }
     return save(JSON.stringify(config))
   }
-  async function startController(...args: readonly string[]): Promise<void> {
+  async function startController(...args: readonly string[]): Promise<Running> {
     const program = await startProgram([join(plugins.bin, 'mintonce'), ...args], {
       ready: /"event":"started"/,
     })
     stops.push(() => program.stop())
+    return program
   }
-  await startController('operator', `--kubeconfig=${operatorKubeconfig}`)
+  const startOperator = () => startController('operator', `--kubeconfig=${operatorKubeconfig}`)
+  let operator = await startOperator()
   await startController(
     'deliver',
     `--kubeconfig=${await kubeconfigOf('mintonce', 'mintonce-logins')}`,
@@ -84,6 +86,15 @@ export async function startKnativePlace(
     kubectl,
     save,
     kubeconfigOf,
+
+    async withoutOperator(steps: () => Promise<void>): Promise<void> {
+      await operator.stop()
+      try {
+        await steps()
+      } finally {
+        operator = await startOperator()
+      }
+    },
 
     /** Creates the AccountSet `orders` and its Secrets `admin` and `ca`, and waits until it is ready. */
     async createSet(namespace: string, spec: object): Promise<void> {

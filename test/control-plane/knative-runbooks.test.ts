@@ -240,7 +240,7 @@ describe('access reviews', () => {
 describe('offboarding', () => {
   test('revokes the passwords of one person, and then of the whole team', async () => {
     const [maria, li] = [await holdMember('maria'), await holdMember('li')]
-    await run(onCall, '#teams-offboard', (block) => block.replace('--wait', '--dry-run=server'))
+    await run(onCall, '#teams-offboard', (block) => `${block.trim()} --dry-run=server`)
     expect(await maria.isIn()).toBe(true)
 
     await run(onCall, '#teams-offboard')
@@ -269,7 +269,7 @@ describe('leaks', () => {
   test('an application password is rotated without downtime', async () => {
     const old = await place.credentialsIn('shop', 'orders')
     await run(onCall, '#leak-login', (block) => block.replace('--leaked', '--wait'))
-    await succeed(onCall, `kubectl revoke -n db orders.${old.username} --wait`)
+    await succeed(onCall, `kubectl revoke -n db orders.${old.username}`)
     expect(await logsIn(place.database, old)).toBe(false)
     await expectApplicationWorks()
   })
@@ -314,9 +314,27 @@ describe('leaks', () => {
       data.uri = btoa(decode(data.uri).replace(stolen.password, password))
     })
     await run(onCall, '#leak-everything')
-    await run(onCall, '#leak-login')
+    await run(onCall, '#leak-everything-rotate')
 
     for (const holder of holders) await holder.expectOut()
+    await expectApplicationWorks()
+  })
+
+  test.each<readonly BlockId[]>([
+    ['#teams-offboard', '#leak-member', '#leak-person', '#leak-login-by-hand'],
+    ['#leak-everything'],
+  ])('while the operator is down, every revocation is stored before %s fails', async (...recipes) => {
+    const holders = [
+      ...[await holdMember('maria'), await holdMember('jane')],
+      ...[await holdJane(), await holdApplication()],
+    ]
+    await place.withoutOperator(async () => {
+      const results = await Promise.all(recipes.map((id) => attempt(onCall, codeOf(id))))
+      expect(results).toMatchObject(recipes.map(() => ({ code: 8 })))
+      for (const holder of holders) expect(await holder.isIn()).toBe(true)
+    })
+    for (const holder of holders) await expect.poll(() => holder.expectOut(), SOON).toBeUndefined()
+    await run(onCall, '#leak-everything-rotate')
     await expectApplicationWorks()
   })
 

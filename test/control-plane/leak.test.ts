@@ -17,12 +17,12 @@ import { API_VERSION } from '../support/control-plane/logins-place.ts'
 import { build } from '../support/control-plane/shipped.ts'
 import { succeed } from '../support/control-plane/stand-ins.ts'
 import { startMariadb, startMysql } from '../support/databases/mysql.ts'
-import { startPostgresql } from '../support/databases/postgresql.ts'
+import { installPostgresql, startPostgresql } from '../support/databases/postgresql.ts'
 import { type DatabaseServer, type Login, newPassword } from '../support/databases/server.ts'
 import { eventually } from '../support/eventually.ts'
 import { type Anything, decode } from '../support/kube.ts'
 import { startWire, type Wire } from '../support/network/wire.ts'
-import { codeOf } from '../support/pages/code.ts'
+import { type BlockId, codeOf } from '../support/pages/code.ts'
 import { type Followed, follow } from '../support/pages/follow.ts'
 import { readText } from '../support/pages/page.ts'
 import { command } from '../support/processes/command.ts'
@@ -31,7 +31,7 @@ import { freePorts } from '../support/processes/ports.ts'
 import { type Running, startProgram } from '../support/processes/program.ts'
 import { adminLogin } from '../support/samples/admin-login.ts'
 import { sized } from '../support/soak.ts'
-import { lockByHand, logsIn, runSql, SOON, startHolder } from './leak-holder.ts'
+import { type Holder, lockByHand, logsIn, runSql, SOON, startHolder } from './leak-holder.ts'
 
 const POSTGRESQL = {
   engine: 'postgresql',
@@ -169,11 +169,6 @@ describe.each(SERVERS)('on $engine', (kind) => {
   const holdMember = async () =>
     startHolder(server, await mint('orders.analysts --as=jane@example.org --as-group=system:masters'))
   const holdApplication = async () => startHolder(server, await delivered())
-
-  const revokeIsStored = (name: string) =>
-    expect
-      .poll(() => place.mintonce.get({ namespace: db, name }), SOON)
-      .toMatchObject({ value: { status: { password: { origin: 'Revoked' } } } })
 
   beforeAll(async () => {
     ;[db, shop] = [`db-${engine}`, `shop-${engine}`]
@@ -313,7 +308,7 @@ describe.each(SERVERS)('on $engine', (kind) => {
   })
 
   test.each(['--person=jane@example.org', '--everyone orders.analysts'])(
-    '%s --wait locks a revoked member who was unlocked manually',
+    '%s locks a revoked member who was unlocked manually',
     async (whose) => {
       const member = await mint('orders.analysts --as=jane@example.org --as-group=system:masters')
       const revoke = () => run('kubectl-revoke', `-n ${db} ${whose} --wait=90s`)
@@ -359,15 +354,12 @@ describe.each(SERVERS)('on $engine', (kind) => {
   async function revokeWithoutOperator(begin: () => unknown, end: () => unknown): Promise<void> {
     const holder = await holdPerson()
     await begin()
-    // It may time out.
-    const revoke = page.run('#leak-person').catch(String)
-    await revokeIsStored('orders.jane')
+    expect(await run('kubectl-revoke', `-n ${db} orders.jane --wait=0`)).toMatchObject({ code: 0 })
     expect(await holder.isIn()).toBe(true)
     await lockByHand(server, 'jane')
     await holder.expectOut()
 
     await end()
-    await revoke
     await page.run('#leak-person')
     await holder.expectOut()
     expect(await logsIn(server, await mint('orders.jane'))).toBe(true)
@@ -384,6 +376,63 @@ describe.each(SERVERS)('on $engine', (kind) => {
   testOnce('while the operator cannot reach the database', () =>
     revokeWithoutOperator(databaseWire.cut, databaseWire.reconnect),
   )
+
+  /** Holds a person's password, a member's, and both of the application's. */
+  async function holdEverything(): Promise<readonly Holder[]> {
+    const old = await holdApplication()
+    await editLogin({ restart: false, overlapSeconds: 3600 })
+    expect((await run('mintonce', `rotate orders -n ${shop}`)).code).toBe(0)
+    await loginReaches('Overlapping')
+    return [old, await holdApplication(), await holdPerson(), await holdMember()]
+  }
+
+  /** Runs each recipe in its own shell, with `set -e`. The operator must then need no further command. */
+  async function storeWithoutOperator(...recipes: readonly BlockId[]): Promise<void> {
+    const holders = await holdEverything()
+    await programs.operator?.stop()
+    const results = await Promise.all(recipes.map((id) => page.run(id).catch(String)))
+    const areIn = await Promise.all(holders.map((holder) => holder.isIn()))
+    await start('operator')
+    expect(results).toEqual(recipes.map((id) => expect.stringContaining(`${id} ended with 8`)))
+    expect(areIn).not.toContain(false)
+    for (const holder of holders) await expect.poll(() => holder.expectOut(), SOON).toBeUndefined()
+
+    // No recipe has gone on to request a new password.
+    await loginReaches('Revoked')
+    await page.run(...recipes, '#leak-everything-rotate')
+    await expectApplicationWorks()
+  }
+
+  testOnce('without the operator, the recipes for a Login and for people store every revocation', () =>
+    storeWithoutOperator('#leak-login-by-hand', '#revocation-several'),
+  )
+
+  testOnce('without the operator, the recipe for admin credentials stores every revocation', () =>
+    storeWithoutOperator('#leak-everything'),
+  )
+
+  testOnce("without the operator, CloudNativePG's recipe goes on to terminate the sessions", async () => {
+    const password = newPassword()
+    await server.asAdmin(`CREATE ROLE dba SUPERUSER LOGIN PASSWORD '${password}'`)
+    onTestFinished(async () => void (await server.asAdmin('DROP ROLE dba')))
+    const { host, port } = server.endpoint
+    const psql = `${(await installPostgresql('debian')).bin}/psql -XqAt -v ON_ERROR_STOP=1 -h ${host} -p ${port}`
+    // There is no pod to run psql in.
+    const standIn = `kubectl() {
+      if [ "$3" = exec ]; then PGPASSWORD=${password} ${psql} -U dba my_app; else command kubectl "$@"; fi
+    }`
+    const recipe = await follow('docs/operations/terminating-sessions.md', place.plane, (block) => {
+      const moved = block.replace(/^namespace=.*/, `namespace=${db} cluster=orders account=jane owner=app`)
+      return `PATH=${plugins.bin}:$PATH\n${standIn}\n${moved}`
+    })
+    onTestFinished(recipe.remove)
+
+    const holder = await holdPerson()
+    await programs.operator?.stop()
+    onTestFinished(() => start('operator'))
+    await recipe.run('#leak-end-postgresql-sessions')
+    await holder.expectOut()
+  })
 
   testOnce('while a fail-closed webhook on Secrets is down', async () => {
     const holder = await holdApplication()
@@ -462,7 +511,7 @@ describe.each(SERVERS)('on $engine', (kind) => {
     await holder.expectOut()
 
     for (const name of ['orders.web-a', 'orders.web-b'])
-      expect((await run('kubectl-revoke', `-n ${db} ${name}`)).code).toBe(0)
+      expect((await run('kubectl-revoke', `-n ${db} ${name} --wait=0`)).code).toBe(0)
     expect(await readText('docs/operations/leaked-passwords.md')).toContain(`\`${kind.unlockOperator}\``)
     await server.asAdmin(kind.unlockOperator)
     await page.run('#leak-login-by-hand')
@@ -485,8 +534,7 @@ describe.each(SERVERS)('on $engine', (kind) => {
     await place.admin.change(`/api/v1/namespaces/${db}/secrets/admin`, ({ data }) => {
       data.uri = btoa(decode(data.uri).replace(stolen.password, password))
     })
-    await adminPage.run('#leak-everything')
-    await page.run('#leak-login')
+    await adminPage.run('#leak-everything', '#leak-everything-rotate')
 
     for (const holder of [thief, ...holders]) await holder.expectOut()
     for (const username of ['mintonce', 'backdoor'])
@@ -520,8 +568,7 @@ describe.each(SERVERS)('on $engine', (kind) => {
     await lockByHand(server, 'mintonce')
     await runSql(server, kind.newPassword, (sql) => sql.replace('CHANGE-ME', NEW_ADMIN_PASSWORD))
     await adminPage.run('#detach-admin-login', '#leak-admin-login')
-    await adminPage.run('#leak-everything')
-    await page.run('#leak-login')
+    await adminPage.run('#leak-everything', '#leak-everything-rotate')
     await thief.expectOut()
     await expectApplicationWorks()
     expect(await readPassword()).toBe(NEW_ADMIN_PASSWORD)

@@ -152,7 +152,7 @@ test.each(['APIService', 'worker'] as const)(
     // The step is repeated after the next job has taken the slot.
     const third = await startSteps()
     expect(third.username).toBe(first.username)
-    const revoke = (id: string) => `kubectl revoke -n db orders.analysts --id ${id} --wait`
+    const revoke = (id: string) => `kubectl revoke -n db orders.analysts --id ${id}`
     expect(await step(revoke(first.id), first.folder)).toMatchObject({
       code: 0,
       stdout: expect.stringContaining('already been revoked or replaced'),
@@ -207,7 +207,7 @@ test('a late or repeated cleanup does not affect the job that has the slot now',
   const env = await place.addPipeline('late')
   const late = await startJob(RECIPE, env)
   const [slot] = await accountsOf('late')
-  await asAdmin(`kubectl revoke -n db ${slot?.metadata.name} --wait`)
+  await asAdmin(`kubectl revoke -n db ${slot?.metadata.name}`)
   const current = await startJob(RECIPE, env)
   expect(current.username).toBe(late.username)
   const session = await connect(current)
@@ -226,7 +226,7 @@ test('a cleanup succeeds after its slot has served six more jobs, but not under 
   const env = await place.addPipeline('overdue')
   const late = await startJob(RECIPE, env)
   const [slot] = await accountsOf('overdue')
-  await asAdmin(`kubectl revoke -n db ${slot?.metadata.name} --wait`)
+  await asAdmin(`kubectl revoke -n db ${slot?.metadata.name}`)
   for (let count = 0; count < 6; count += 1) await (await startJob(RECIPE, env)).finish()
   const { code, stderr } = await late.finish()
   expect([code, stderr]).toEqual([0, expect.not.stringContaining('may work')])
@@ -338,7 +338,7 @@ test('--person revokes the slots of one person, and --everyone all of them', asy
   expect(await staying.access()).toEqual(NONE)
 })
 
-// These come late, because --everyone --wait would revoke all of their slots again.
+// These come late, because --everyone would revoke all of their slots again.
 test.each([
   [200, 20, 'replicas', 'db', 'many'],
   [40, 10, 'replicas', 'maria', 'maria'],

@@ -123,7 +123,7 @@ test.each([
       expect(code, stderr).toBe(0)
       return JSON.parse(stdout).status
     }
-    const mint = (team: string): Promise<Login> => kubectlStatus(`mint orders.${team} --wait`)
+    const mint = (team: string): Promise<Login> => kubectlStatus(`mint orders.${team}`)
     const readUnchecked = async (name: string) =>
       (await kubectlStatus(`get credential orders.${name}`)).uncheckedReplicas
     async function openOnReplica(login: Login) {
@@ -247,7 +247,7 @@ test('with dualPassword, the Login reports that revoking the idle account has le
     )
   expect(await canLogIn()).toBe(true)
 
-  expect(await asMaria(`kubectl revoke -n ${shop.db} orders.web-b`)).toMatchObject({ code: 0 })
+  expect(await asMaria(`kubectl revoke -n ${shop.db} orders.web-b --wait=0`)).toMatchObject({ code: 0 })
   await expect.poll(findDegraded, { timeout: 150_000 }).toMatchObject({ reason: 'PodsLockedOut' })
   expect(await canLogIn()).toBe(false)
   expect((await findDegraded()).message).toMatch(/orders.web-a is locked.*remove it from server.replicas/)

@@ -45,7 +45,8 @@ async function mint(name: string) {
   return minted
 }
 async function revoke(name: string, password: string): Promise<string> {
-  const { warnings } = await run('revoke', name)
+  // After some of these edits, CloudNativePG backs off for longer than the default wait.
+  const { warnings } = await run('revoke', name, '--wait=0')
   await becomes(false, name, password)
   return warnings
 }

@@ -199,7 +199,7 @@ describe("the README's Login", () => {
     expect(await blocking.run(`begin; ${choose}`)).toBe('')
 
     // The open transaction blocks the operator, so a revoke alone changes nothing.
-    await kubectl(`revoke -n db orders.${username}`)
+    await kubectl(`revoke -n db orders.${username} --wait=0`)
     const blocked =
       "select count(*) from pg_stat_activity where usename = 'postgres' and wait_event_type = 'Lock'"
     await retry(async () => expect(await asAdmin(blocked)).toBe('1'))

@@ -2,7 +2,8 @@ import { describe, expect, test } from 'vitest'
 import { EXIT } from '../../../src/kubectl/exit-codes.ts'
 import { flagsOf } from '../../../src/kubectl/flags.ts'
 import { helpOf } from '../../../src/kubectl/help.ts'
-import { keysOf, readPage } from '../../support/pages/page.ts'
+import { fencesOf, PAGES } from '../../support/pages/code.ts'
+import { keysOf, readPage, readText } from '../../support/pages/page.ts'
 
 const page = await readPage('docs/people/connecting-with-kubectl.md')
 const details = await readPage('docs/reference/how-the-kubectl-plugins-work.md')
@@ -27,5 +28,23 @@ describe('the documentation of the kubectl plugins', () => {
     const named = new Set(`${page.text}${details.text}`.match(/(?<![\w-])--[a-z][a-z-]+/g))
     expect(named.size).toBeGreaterThan(10)
     for (const flag of named) expect([...ours, ...ofKubectl, ...ofNpm, ...ofRotate]).toContain(flag)
+  })
+})
+
+// The upgrade notes also describe earlier versions.
+describe.each(PAGES.filter((path) => !path.startsWith('docs/upgrade-notes/')))('%s', (path) => {
+  test('does not pass --wait to kubectl revoke, which waits by default', async () => {
+    expect((await readText(path)).match(/kubectl revoke [^`\n]*--wait(?!=)/g)).toBeNull()
+  })
+
+  test('stores each revocation before a wait that could stop the script', () => {
+    for (const { block } of fencesOf(path).filter(({ language }) => language === 'sh')) {
+      const lines = block.split('\n')
+      const firstWait = lines.findIndex((line) => /^kubectl revoke (?!.*--wait=0)/.test(line))
+      if (firstWait === -1) continue
+      const isStored = (line: string) => lines.slice(0, firstWait).includes(`${line} --wait=0`)
+      const later = lines.slice(firstWait + 1).filter((line) => /^kubectl revoke |kubectl .*exec /.test(line))
+      expect(later.filter((line) => !isStored(line))).toEqual([])
+    }
   })
 })
