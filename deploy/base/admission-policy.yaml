@@ -16,7 +16,7 @@ spec:
         resources: [secrets]
         operations: [CREATE, UPDATE, DELETE]
   matchConditions:
-    - name: the-function-itself
+    - name: mint-service-only
       expression: request.userInfo.username == 'system:serviceaccount:mintonce:mintonce'
   # The Opaque Secrets that the mint service can update, but cannot create or delete.
   variables:

@@ -8,7 +8,7 @@ kind: Kustomization
 resources:
   - namespace.yaml
   - service-account.yaml
-  - rbac/function.yaml
+  - rbac/mint-service.yaml
   - rbac/engines.yaml
   - rbac/users.yaml
   - admission-policy.yaml

@@ -15,7 +15,7 @@ spec:
         resources: [secrets]
         operations: [CREATE, UPDATE]
   matchConditions:
-    - name: the-helper-itself
+    - name: login-controller-only
       expression: request.userInfo.username == 'system:serviceaccount:mintonce:mintonce-logins'
   variables:
     - name: login
@@ -60,7 +60,7 @@ spec:
         resources: [deployments, statefulsets, daemonsets]
         operations: [UPDATE]
   matchConditions:
-    - name: the-helper-itself
+    - name: login-controller-only
       expression: request.userInfo.username == 'system:serviceaccount:mintonce:mintonce-logins'
   variables:
     # Each level of the object, before and after, with the fields that may differ there.
@@ -113,7 +113,7 @@ spec:
         resources: [rollouts]
         operations: [UPDATE]
   matchConditions:
-    - name: the-helper-itself
+    - name: login-controller-only
       expression: request.userInfo.username == 'system:serviceaccount:mintonce:mintonce-logins'
   variables:
     # Each level of the object, before and after, with the fields that may differ there.

@@ -17,7 +17,7 @@ spec:
         resources: [secrets]
         operations: [CREATE, UPDATE]
   matchConditions:
-    - name: the-function-itself
+    - name: mint-service-only
       expression: request.userInfo.username == 'system:serviceaccount:mintonce:mintonce'
   variables:
     - name: creates

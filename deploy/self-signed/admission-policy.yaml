@@ -15,7 +15,7 @@ spec:
         resources: [apiservices, validatingwebhookconfigurations, mutatingwebhookconfigurations]
         operations: [CREATE, UPDATE]
   matchConditions:
-    - name: the-function-itself
+    - name: mint-service-only
       expression: request.userInfo.username == 'system:serviceaccount:mintonce:mintonce'
   variables:
     - name: after

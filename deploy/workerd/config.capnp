@@ -4,12 +4,12 @@
 #   workerd serve -e kube=HOST:PORT config.capnp      (no https:// before HOST)
 
 using Workerd = import "/workerd/workerd.capnp";
-using import "function.capnp".function;
-using import "function.capnp".loopback;
+using import "mint-service.capnp".mintService;
+using import "mint-service.capnp".loopback;
 
 const config :Workerd.Config = (
   services = [
-    (name = "mintonce", worker = .function),
+    (name = "mintonce", worker = .mintService),
     (name = "kube", external = (
       address = "kubernetes.default.svc:443",
       # The certificate of an API server usually includes this name, regardless of its address.

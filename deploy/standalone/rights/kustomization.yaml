@@ -5,7 +5,7 @@ kind: Component
 resources:
   - accounts.yaml
 patches:
-  - path: function.patch.yaml
+  - path: mint-service.patch.yaml
   - target: {kind: ClusterRole, name: "mintonce:view"}
     patch: |
       - {op: add, path: /metadata/labels/rbac.authorization.k8s.io~1aggregate-to-view, value: "true"}

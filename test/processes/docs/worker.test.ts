@@ -119,7 +119,7 @@ test('the proxy worker forwards calls to the cluster', async () => {
 describe('the ways to start it', () => {
   test('use the same compatibility date and flags', async () => {
     const sources = await Promise.all(
-      ['wrangler.toml', 'deploy/cloudflare/wrangler.toml', 'deploy/workerd/function.capnp'].map(readText),
+      ['wrangler.toml', 'deploy/cloudflare/wrangler.toml', 'deploy/workerd/mint-service.capnp'].map(readText),
     )
     for (const source of sources) {
       const [, date] = /ompatibility_?[dD]ate = "([^"]+)"/.exec(source) ?? []
@@ -138,7 +138,7 @@ describe('the ways to start it', () => {
       .map((text): string[] => text.match(/(?<=`)MINTONCE_\w+(?=`)/g) ?? [])
     const listed = paragraphs.find((names) => names.includes('MINTONCE_API_GROUP')) ?? []
     const bound = [
-      ...(await readText('deploy/workerd/function.capnp')).matchAll(
+      ...(await readText('deploy/workerd/mint-service.capnp')).matchAll(
         /\(name = "(\w+)", fromEnvironment = "(\w+)"\)/g,
       ),
     ]

@@ -335,7 +335,7 @@ spec:
   failurePolicy: Fail
   matchConditions:
   - expression: request.userInfo.username == 'system:serviceaccount:mintonce:mintonce'
-    name: the-function-itself
+    name: mint-service-only
   matchConstraints:
     resourceRules:
     - apiGroups:

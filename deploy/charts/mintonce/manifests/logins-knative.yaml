@@ -758,7 +758,7 @@ spec:
   failurePolicy: Fail
   matchConditions:
   - expression: request.userInfo.username == 'system:serviceaccount:mintonce:mintonce-logins'
-    name: the-helper-itself
+    name: login-controller-only
   matchConstraints:
     resourceRules:
     - apiGroups:
@@ -790,7 +790,7 @@ spec:
   failurePolicy: Fail
   matchConditions:
   - expression: request.userInfo.username == 'system:serviceaccount:mintonce:mintonce-logins'
-    name: the-helper-itself
+    name: login-controller-only
   matchConstraints:
     resourceRules:
     - apiGroups:
@@ -827,7 +827,7 @@ spec:
   failurePolicy: Fail
   matchConditions:
   - expression: request.userInfo.username == 'system:serviceaccount:mintonce:mintonce-logins'
-    name: the-helper-itself
+    name: login-controller-only
   matchConstraints:
     resourceRules:
     - apiGroups:

@@ -745,7 +745,7 @@ spec:
   failurePolicy: Fail
   matchConditions:
   - expression: request.userInfo.username == 'system:serviceaccount:mintonce:mintonce-logins'
-    name: the-helper-itself
+    name: login-controller-only
   matchConstraints:
     resourceRules:
     - apiGroups:
@@ -777,7 +777,7 @@ spec:
   failurePolicy: Fail
   matchConditions:
   - expression: request.userInfo.username == 'system:serviceaccount:mintonce:mintonce-logins'
-    name: the-helper-itself
+    name: login-controller-only
   matchConstraints:
     resourceRules:
     - apiGroups:
@@ -814,7 +814,7 @@ spec:
   failurePolicy: Fail
   matchConditions:
   - expression: request.userInfo.username == 'system:serviceaccount:mintonce:mintonce-logins'
-    name: the-helper-itself
+    name: login-controller-only
   matchConstraints:
     resourceRules:
     - apiGroups:

@@ -628,7 +628,7 @@ spec:
   failurePolicy: Fail
   matchConditions:
   - expression: request.userInfo.username == 'system:serviceaccount:mintonce:mintonce'
-    name: the-function-itself
+    name: mint-service-only
   matchConstraints:
     resourceRules:
     - apiGroups:
@@ -666,7 +666,7 @@ spec:
   failurePolicy: Fail
   matchConditions:
   - expression: request.userInfo.username == 'system:serviceaccount:mintonce:mintonce'
-    name: the-function-itself
+    name: mint-service-only
   matchConstraints:
     resourceRules:
     - apiGroups:

@@ -5,7 +5,7 @@ using Workerd = import "/workerd/workerd.capnp";
 # This is plain HTTP and carries passwords: terminate TLS in front of it, on the same machine.
 const loopback :Workerd.Socket = (name = "http", address = "127.0.0.1:8080", http = (), service = "mintonce");
 
-const function :Workerd.Worker = (
+const mintService :Workerd.Worker = (
   modules = [(name = "worker.js", esModule = embed "../../dist/worker.js")],
   # As in wrangler.toml.
   compatibilityDate = "2026-07-30",
