@@ -21,10 +21,10 @@ export const ANYTHING = '*'
 
 export const LAYERS: Readonly<Record<string, string>> = {
   'version.ts': '',
-  core: '',
+  core: 'hono/utils/*',
   k8s: 'core',
   'k8s/crds': '',
-  'k8s/node-*': 'core k8s version.ts node:* @kubernetes/* yaml',
+  'k8s/node-*': 'core k8s version.ts node:* @exodus/* @kubernetes/* yaml',
   'k8s/client': `${RESOURCES} version.ts node:string_decoder @kubernetes/*`,
   formats: 'core #digests @noble/* bcryptjs',
   'formats/node-*': 'core formats node:*',

@@ -11,9 +11,9 @@ import { createApp } from './app.ts'
 import { type Config, readConfig } from './config/config.ts'
 import type { Log } from './core/deps.ts'
 import { noMetrics } from './core/deps.ts'
-import { parseJson, textAt } from './core/json.ts'
+import { textAt } from './core/json.ts'
+import { readClaims } from './core/jwt.ts'
 import { createLog } from './core/log.ts'
-import { decodeData } from './core/text.ts'
 import { withWebUiIfOn } from './handlers/hosted-web-ui.ts'
 import { readText } from './k8s/node-files.ts'
 import { inClusterSend } from './k8s/node-in-cluster.ts'
@@ -144,8 +144,7 @@ async function ownIssuer(
   file = '/var/run/secrets/kubernetes.io/serviceaccount/token',
 ): Promise<readonly string[]> {
   const token = await readText(file).catch(() => '')
-  const claims = decodeData(token.split('.')[1]?.replaceAll('-', '+').replaceAll('_', '/'))
-  const issuer = textAt(parseJson(claims ?? ''), 'iss')
+  const issuer = textAt(readClaims(token), 'iss')
   return issuer === undefined ? [] : [issuer]
 }
 

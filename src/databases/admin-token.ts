@@ -2,7 +2,8 @@
  * Explains a rejected admin token, which is a short-lived cloud credential that `adminAuth: token` uses as the admin
  * password. Servers report an expired token like any other wrong password.
  */
-import { at, parseJson } from '../core/json.ts'
+import { at } from '../core/json.ts'
+import { readClaims } from '../core/jwt.ts'
 import { fieldAt, type Message, message } from '../core/message.ts'
 
 const PAGE = 'docs/databases/admin-tokens.md'
@@ -16,8 +17,7 @@ function readRdsExpiry(token: string): number {
 
 /** Returns the expiry time of a JWT, such as an Azure token, in milliseconds. NaN for any other token. */
 function readJwtExpiry(token: string): number {
-  const claims = parseJson(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString())
-  const seconds = at(claims, 'exp')
+  const seconds = at(readClaims(token), 'exp')
   return typeof seconds === 'number' ? seconds * 1000 : Number.NaN
 }
 

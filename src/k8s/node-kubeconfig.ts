@@ -13,7 +13,7 @@ import {
   type PluginCredential,
   runCredentialPlugin,
 } from './node-credential-plugin.ts'
-import { decodeFile, defaultKubeconfigPaths, type Env, findKubeconfigFiles, readText } from './node-files.ts'
+import { decodeText, defaultKubeconfigPaths, type Env, findKubeconfigFiles, readText } from './node-files.ts'
 import { createHttpsClient, type HeaderLists, type HttpsClient, type TlsOptions } from './node-https.ts'
 import { type Impersonation, toHeaderLists, toImpersonationHeaders } from './node-impersonation.ts'
 import { openAnswer } from './node-send.ts'
@@ -248,4 +248,4 @@ const clusterInfo = (cluster: FullCluster | null, { ca }: RequestOptions) => ({
   config: cluster?.pluginConfig,
 })
 
-const pem = <T>(value: T): T | string => (value instanceof Uint8Array ? decodeFile(value) : value)
+const pem = <T>(value: T): T | string => (value instanceof Uint8Array ? decodeText(value) : value)

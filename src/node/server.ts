@@ -27,7 +27,7 @@ import {
 } from './limits.ts'
 import { malformedAnswer, rejectBytes, screenRequest } from './rejections.ts'
 import type { Tls } from './tls.ts'
-import { SelectiveRequest, sendOverWebSocket, UpgradeResponse } from './websocket.ts'
+import { isWebSocketWatch, sendOverWebSocket, UpgradeResponse } from './websocket.ts'
 
 /** A Hono app, or a wrapper around one. */
 export interface App {
@@ -73,7 +73,7 @@ const UNUSED_MS = 1000
 const MAX_PIPELINED = 10
 
 const SETTINGS = {
-  IncomingMessage: SelectiveRequest as typeof IncomingMessage,
+  shouldUpgradeCallback: isWebSocketWatch,
   ServerResponse: LingeringResponse,
   keepAliveTimeout: KEEP_ALIVE_MS,
   headersTimeout: RECEIVE_MS,

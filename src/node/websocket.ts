@@ -2,30 +2,17 @@
  * Lets `server.ts` serve a watch of Credentials over a WebSocket. The app handles the request like any other watch, and
  * the server upgrades the connection only if the response is successful.
  */
-import { IncomingMessage, ServerResponse } from 'node:http'
+import { type IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 
-/** Whether a request asks to watch Credentials over a WebSocket, as browser dashboards do. No other request is upgraded. */
-const isWebSocketWatch = ({ method, headers, url = '' }: IncomingMessage): boolean =>
+/**
+ * Whether a request asks to watch Credentials over a WebSocket, as browser dashboards do. Any other upgrade, such as that
+ * of `curl --http2`, is served as an ordinary request.
+ */
+export const isWebSocketWatch = ({ method, headers, url = '' }: IncomingMessage): boolean =>
   method === 'GET' &&
   headers.upgrade?.toLowerCase() === 'websocket' &&
   /\/credentials\?(.*&)?watch=(1|true)(&|$)/.test(url)
-
-/**
- * Makes Node treat every other upgrade, such as that of `curl --http2`, as an ordinary request. The server's option
- * `shouldUpgradeCallback` does the same, but Node ignores it before 24.9.
- */
-export class SelectiveRequest extends IncomingMessage {
-  declare private asksForUpgrade: boolean
-
-  get upgrade(): boolean {
-    return this.asksForUpgrade && (this.method === 'CONNECT' || isWebSocketWatch(this))
-  }
-
-  set upgrade(asks: boolean) {
-    this.asksForUpgrade = asks
-  }
-}
 
 /**
  * A response object for an upgrade request, which lets it pass through the app like any other request. Node itself

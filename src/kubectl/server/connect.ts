@@ -3,7 +3,6 @@ import { isIP } from 'node:net'
 import { isRedirect } from '../../client/advice.ts'
 import { codeOf, isUntrusted, wasNeverSent } from '../../core/error-code.ts'
 import { parseJson, textAt } from '../../core/json.ts'
-import { certificatesAmong } from '../../core/pem.ts'
 import type { Env } from '../../k8s/node-files.ts'
 import { createHttpsClient, type HeaderLists, type TlsOptions } from '../../k8s/node-https.ts'
 import { VERSION } from '../../version.ts'
@@ -124,10 +123,7 @@ async function readStatusMessage(response: Response): Promise<string | undefined
 async function readTls({ hostname }: URL, { caFile }: ServerOptions): Promise<TlsOptions> {
   // The certificate must match the URL, not the local end of a tunnel.
   const name = isIP(hostname.replace(/^\[|\]$/g, '')) ? {} : { servername: hostname }
-  if (caFile === undefined) return name
-  const ca = await readCaFile(caFile)
-  if (certificatesAmong(ca).length > 0) return { ...name, ca }
-  throw new ServerError(EXIT.usage, `--ca-file ${caFile}: the file has no certificate in PEM format`)
+  return caFile === undefined ? name : { ...name, ca: await readCaFile(caFile) }
 }
 
 /** Explains an error that occurred before the request had a connection. */

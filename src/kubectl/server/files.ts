@@ -1,7 +1,7 @@
 /** Reads the files of `--token-file` and `--ca-file`. */
+import { X509Certificate } from 'node:crypto'
 import { statSync } from 'node:fs'
 import { codeOf } from '../../core/error-code.ts'
-import { certificatesAmong, toPem } from '../../core/pem.ts'
 import { readText } from '../../k8s/node-files.ts'
 import { EXIT } from '../exit-codes.ts'
 import { ServerError } from './error.ts'
@@ -28,14 +28,18 @@ async function readToken(path: string): Promise<string> {
   )
 }
 
-/**
- * Returns the file's certificates in strict PEM, followed by its text, which may have other blocks that TLS understands. A
- * certificate from a YAML file or a CI variable is often indented or on one line, and TLS would silently ignore it.
- */
+/** Returns the text of a CA file. Throws a ServerError if it has no certificate, because TLS would silently ignore it. */
 export async function readCaFile(path: string): Promise<string> {
   const text = await readOption('ca-file', path)
-  const certificates = certificatesAmong(text.replace(/\\[rn]/g, '\n'))
-  return `${toPem(certificates.map((base64) => Buffer.from(base64, 'base64')))}${text}`
+  try {
+    new X509Certificate(text)
+  } catch {
+    throw new ServerError(
+      EXIT.usage,
+      `${nameOf('ca-file', path)}: the file has no certificate in PEM format. Save it with its line breaks, and without indentation or quotes`,
+    )
+  }
+  return text
 }
 
 const readOption = (flag: string, path: string): Promise<string> =>

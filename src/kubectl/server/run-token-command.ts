@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { isatty } from 'node:tty'
 import { codeOf } from '../../core/error-code.ts'
-import type { Env } from '../../k8s/node-files.ts'
+import { decodeText, type Env } from '../../k8s/node-files.ts'
 import { EXIT } from '../exit-codes.ts'
 import { ServerError } from './error.ts'
 
@@ -32,7 +32,7 @@ export async function runTokenCommand(command: string, env: Env, run: Run): Prom
   const ifTerminal = (descriptor: number) => (usesTerminal && isatty(descriptor) ? 'inherit' : 'ignore')
   const child = spawn(command, { shell: true, env, detached, stdio: [ifTerminal(0), 'pipe', ifTerminal(2)] })
 
-  let output = ''
+  let output = Buffer.alloc(0)
   let problem: string | undefined
   function kill(): void {
     child.stdout.destroy()
@@ -46,8 +46,8 @@ export async function runTokenCommand(command: string, env: Env, run: Run): Prom
     problem ??= why
     kill()
   }
-  child.stdout.setEncoding('utf8').on('data', (chunk: string) => {
-    output += chunk
+  child.stdout.on('data', (chunk: Buffer) => {
+    output = Buffer.concat([output, chunk])
     if (output.length > MAX_OUTPUT_KIB * 1024)
       abandon(`printed more than ${MAX_OUTPUT_KIB} KiB. It must print only the token`)
   })
@@ -69,5 +69,5 @@ export async function runTokenCommand(command: string, env: Env, run: Run): Prom
     process.off('exit', kill)
   }
   if (problem !== undefined) throw new ServerError(EXIT.forbidden, `the token command ${problem}`)
-  return output
+  return decodeText(output)
 }

@@ -1,7 +1,8 @@
 /** Reads the caller's own token, without verifying it. Only the mint service decides whether it is valid. */
 import { hash } from 'node:crypto'
 import { isBearerToken } from '../../core/headers.ts'
-import { own, parseJson, textAt } from '../../core/json.ts'
+import { own, textAt } from '../../core/json.ts'
+import { readClaims } from '../../core/jwt.ts'
 import { toTimestamp } from '../../core/text.ts'
 
 /** Provides the tokens of `--token-file` or `--token-command`. Its functions never reject. */
@@ -24,19 +25,15 @@ export function findTokenProblem(text: string): string | undefined {
   return isBearerToken(text) ? undefined : 'it must contain only the token, on one line and without "Bearer"'
 }
 
-/** Returns the claims of a JSON Web Token, or undefined for any other token. */
-const claimsOf = (token: string): unknown =>
-  parseJson(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString())
-
 /** When a JSON Web Token expires, in milliseconds. */
 export function expiryOf(token: string): number | undefined {
-  const expiry = own(claimsOf(token), 'exp')
+  const expiry = own(readClaims(token), 'exp')
   return typeof expiry === 'number' && expiry > 0 ? expiry * 1000 : undefined
 }
 
 /** The issuer and the subject of a JSON Web Token, as one text. */
 function identityOf(token: string): string | undefined {
-  const claims = claimsOf(token)
+  const claims = readClaims(token)
   const subject = textAt(claims, 'sub')
   return subject ? JSON.stringify([textAt(claims, 'iss'), subject]) : undefined
 }

@@ -35,7 +35,7 @@ describe('the bundles that ship', () => {
       ).toMatchObject({
         status: 1,
         stdout: '',
-        stderr: expect.stringContaining('needs Node.js 24 or newer'),
+        stderr: expect.stringContaining('needs Node.js 24.9 or newer'),
       })
     },
   )

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { parseAllDocuments } from 'yaml'
-import { decodeFile } from '../../../src/k8s/node-files.ts'
+import { decodeText } from '../../../src/k8s/node-files.ts'
 import { parseManifests, parseSettings } from '../../../src/k8s/node-yaml.ts'
 
 const TEXT = 'name: Jürgen\r\n'
@@ -11,7 +11,7 @@ test.each([
   ['UTF-16LE', Buffer.from(`\ufeff${TEXT}`, 'utf16le')],
   ['UTF-16BE', Buffer.from(`\ufeff${TEXT}`, 'utf16le').swap16()],
 ])('decodes %s', (_what, bytes) => {
-  expect(decodeFile(bytes)).toBe(TEXT)
+  expect(decodeText(bytes)).toBe(TEXT)
 })
 
 test('settings may have merge keys and a trailing ---', () => {

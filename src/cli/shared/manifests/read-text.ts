@@ -1,6 +1,6 @@
 /** Reads the text of manifests, up to a limit that keeps a command within 1 GiB of memory. */
 import { stat } from 'node:fs/promises'
-import { decodeFile } from '../../../k8s/node-files.ts'
+import { decodeText } from '../../../k8s/node-files.ts'
 
 const MAX_MIB = 32
 const MAX_BYTES = MAX_MIB * 2 ** 20
@@ -33,6 +33,6 @@ export function createTextReader() {
       chunks.push(chunk)
     }
     remaining -= size
-    return decodeFile(Buffer.concat(chunks))
+    return decodeText(Buffer.concat(chunks))
   }
 }

@@ -1,4 +1,5 @@
 /** The plugins with `--server`, against servers on loopback. */
+
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
@@ -7,6 +8,7 @@ import { run } from '../../../../src/kubectl/run.ts'
 import { connectToServer } from '../../../../src/kubectl/server/connect.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { answerJson, createAuthority, serve, temporaryFolder } from '../../../support/network/loopback.ts'
+import { WINDOWS_ENCODINGS } from '../../../support/samples/encodings.ts'
 import { fakeKubectl, statusOf } from '../fake-kubectl.ts'
 
 const TOKEN = 'secret-token-of-the-caller'
@@ -135,10 +137,19 @@ test.each<[string, (pem: string) => string]>([
   ['is on one line', (pem) => pem.replaceAll('\n', ' ')],
   ['has lost its line breaks', (pem) => pem.replaceAll('\n', '')],
   ['is a JSON string', (pem) => JSON.stringify(pem)],
-])('trusts a CA file that %s', async (_what, edit) => {
+])('rejects a CA file that %s, which TLS would ignore', async (_what, edit) => {
+  const authority = await createAuthority(await temporaryFolder(), 'ca')
+  const caFile = await fileWith(edit(await readFile(authority.caFile, 'utf8')))
+  expect(await mintAt('https://127.0.0.1:1', [`--ca-file=${caFile}`])).toMatchObject({
+    code: 2,
+    stderr: expect.stringMatching(/no certificate in PEM format.*line breaks/),
+  })
+})
+
+test.each(WINDOWS_ENCODINGS)('trusts a CA file in %s, with CRLF and a comment', async (_what, encode) => {
   const authority = await createAuthority(await temporaryFolder(), 'ca')
   const { url } = await mintService(await authority.issue('server'))
-  const caFile = await fileWith(edit(await readFile(authority.caFile, 'utf8')))
+  const caFile = await fileWith(encode(`# Our CA\n${await readFile(authority.caFile, 'utf8')}`))
   expect(await mintAt(url, [`--ca-file=${caFile}`, '-o', 'password'])).toMatchObject({ code: 0, stderr: '' })
 })
 

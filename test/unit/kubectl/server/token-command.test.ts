@@ -5,6 +5,7 @@ import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } fro
 import { connectToServer } from '../../../../src/kubectl/server/connect.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { answerJson, serve, temporaryFolder } from '../../../support/network/loopback.ts'
+import { WINDOWS_ENCODINGS } from '../../../support/samples/encodings.ts'
 import { isRunning } from '../../../support/tools/cache.ts'
 import { runAgainst } from '../fake-credentials.ts'
 
@@ -79,6 +80,19 @@ test('reads the token and the expiry time of an ExecCredential', async () => {
     await post()
   }
   expect(sent()).toEqual(['first', 'second', 'second'])
+})
+
+describe.each(WINDOWS_ENCODINGS)('output in %s with a byte order mark and CRLF', (_what, encode) => {
+  test.each([
+    ['a token', 'token\n'],
+    ['an ExecCredential', '{\n"kind": "ExecCredential",\n"status": {"token": "token"}\n}\n'],
+  ])('can be %s', async (_what, text) => {
+    const file = join(await temporaryFolder(), 'output')
+    await writeFile(file, encode(text))
+    const { post, sent } = await setUp(`cat ${file}`)
+    await post()
+    expect(sent()).toEqual(['token'])
+  })
 })
 
 test('the command does not get its own variable, and may leave a process in the background', async () => {
