@@ -25,10 +25,7 @@ export interface WorkloadKind {
    * permissions.
    */
   readonly logins?: {
-    /**
-     * Whether the list may be denied or missing. The roles of earlier versions lack permission for a kind that was
-     * added later.
-     */
+    /** Whether the list may be denied or missing, because the CRD may be absent and a role need not name it. */
     readonly isOptional?: boolean
     readonly restart?: 'annotation' | 'restartAt'
     /** Whether the rotation of a single account waits while the new pods of a rollout are not ready. */
@@ -66,7 +63,7 @@ export const WORKLOAD_KINDS: readonly WorkloadKind[] = [
     templatePath: ['spec', 'jobTemplate', 'spec', 'template'],
     isBatch: true,
     import: 'patch',
-    logins: { isOptional: true },
+    logins: {},
   },
   { apiVersion: 'batch/v1', kind: 'Job', plural: 'jobs', isBatch: true, import: 'patchHook' },
   {

@@ -55,7 +55,7 @@ export function createConsumerLists(
     for (const { kind, plural, path, query, isOptional } of consumerKindsIn(namespace)) {
       const onItem = (object: Json) => store.put(kind, object, makeRoom)
       const list = readList(fetch, { what: plural, path, query, onItem, onBytes })
-      // CronJobs and Argo Rollouts are optional: without the permission or the CRD, the kind is skipped.
+      // Argo Rollouts are optional: without the permission or the CRD, the kind is skipped.
       const version = await (isOptional ? list.catch(unless(403)).catch(unless(404)) : list)
       if (version !== undefined) versions.set(kind, version)
     }

@@ -108,6 +108,7 @@ test('a recent list is not used for a Secret that it did not look for', async ()
 
 test.each([
   ['cronjobs', 500],
+  ['cronjobs', 403],
   ['pods', 403],
   ['daemonsets', 410],
 ])('a failed list of %s (%i) fails the call, and is not cached', async (kind, status) => {
@@ -117,10 +118,6 @@ test.each([
   expect(error).toMatchObject({ status, message: `could not list ${kind} (${status}): not now` })
   lists[`shop/${kind}`] = []
   expect(await find('a', 5000)).toEqual([])
-})
-
-test('without permission to list CronJobs, it returns the other consumers', async () => {
-  expect(await start({ 'shop/pods': [pod('p', 'a')], 'shop/cronjobs': 403 }).find('a')).toEqual(['p'])
 })
 
 test('throttles only the namespace that returned large lists', async () => {
