@@ -2,7 +2,6 @@
 import { cp, glob, mkdir, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { convertPage, fileOnSite, ROOT, readSource, SOURCES } from './pages.ts'
-import { REDIRECTS, redirectPage, toHtmlPath } from './redirects.ts'
 
 const INPUT = join(ROOT, 'site/input')
 
@@ -14,8 +13,6 @@ async function write(path: string, text: string): Promise<void> {
 
 await rm(INPUT, { recursive: true, force: true })
 for (const source of SOURCES) await write(fileOnSite(source), convertPage(source, readSource(source)))
-for (const [from, to] of Object.entries(REDIRECTS))
-  await write(`public/${toHtmlPath(from)}`, redirectPage(from, to))
 for await (const image of glob('docs/**/*.png', { cwd: ROOT }))
   await cp(join(ROOT, image), join(INPUT, image))
 await cp(

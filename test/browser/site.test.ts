@@ -79,11 +79,6 @@ test('the sidebar expands only the group of the current page', async () => {
   expect(await page.locator('.rp-sidebar-item--active').allTextContents()).toEqual(['Leaked passwords'])
 })
 
-test('a former address redirects to the same section', async () => {
-  const page = await open('/docs/leak.html#open-sessions')
-  await expect.poll(() => page.url()).toMatch(/\/docs\/operations\/leaked-passwords(\.html)?#open-sessions$/)
-})
-
 test('the home page is the README, with its screenshot and without test markers', async () => {
   const page = await open('/')
   const picture = page.getByRole('img', { name: /web UI/ })

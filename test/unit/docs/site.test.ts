@@ -1,7 +1,6 @@
 import { dirname, relative } from 'node:path'
 import { expect, test } from 'vitest'
 import { convertPage, linkOnSite, REPOSITORY, SOURCES } from '../../../site/pages.ts'
-import { REDIRECTS, redirectPage } from '../../../site/redirects.ts'
 import { buildSidebar } from '../../../site/sidebar.ts'
 import { splitWord } from '../../../site/table-breaks.ts'
 import { PAGES } from '../../support/pages/code.ts'
@@ -74,12 +73,6 @@ test.each([
   const pages = PAGES.filter((page) => `${dirname(page)}/` === folder && page !== index)
   expect(pages).not.toEqual([])
   for (const page of pages) expect(text).toContain(`](${relative(dirname(index), page)})`)
-})
-
-test('each redirect leads from a former page to a current one', () => {
-  expect(SOURCES).toEqual(expect.arrayContaining(Object.values(REDIRECTS)))
-  expect(SOURCES.filter((source) => source in REDIRECTS)).toEqual([])
-  expect(redirectPage('a/old.md', 'a/b/new.md')).toContain('url=b/new.html')
 })
 
 test('neither npm ci nor the package includes the site or its dependencies', async () => {
