@@ -186,7 +186,7 @@ function findMissingSwitch({ field, role, cluster }: Placed): Sentence {
 }
 
 /**
- * Reports a setting that prevents the role from logging in. Such settings are intentional, so `definition check` only
+ * Reports a setting that prevents the role from logging in. Such settings are intentional, so `mintonce check` only
  * warns about them.
  */
 function findRestriction({ role, cluster, username }: Placed, now: number): Sentence {

@@ -23,7 +23,7 @@ export interface EngineOperator {
    * of a database operator, Flux or an AccountSet.
    */
   readonly warnings?: (account: DeclaredSecret, isWatched: boolean) => readonly Sentence[]
-  /** What `definition check` adds if no operator's object in its input names the Secret. */
+  /** What `mintonce check` adds if no operator's object in its input names the Secret. */
   readonly hints?: (account: DeclaredSecret) => readonly Sentence[]
 }
 
@@ -245,7 +245,7 @@ export const cannotWork = (message: string): EngineVerdict => ({
   isFinal: true,
 })
 
-/** Fails a stored value for the same reasons as `definition check` fails its manifest. */
+/** Fails a stored value for the same reasons as `mintonce check` fails its manifest. */
 export function judgeSpec(who: string, reference: Reference, stored: Stored): EngineVerdict | undefined {
   const { username, key = 'password', hashedAs: format, isTemplated } = stored
   const why = findMismatch(reference, { username, key, format, isTemplated })

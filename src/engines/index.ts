@@ -1,5 +1,5 @@
 /**
- * Queries about database operators, used by minting, the Applied condition and `definition check`. To support another
+ * Queries about database operators, used by minting, the Applied condition and `mintonce check`. To support another
  * operator, add a file and a line here.
  */
 import type { Failure } from '../core/failure.ts'

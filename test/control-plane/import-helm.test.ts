@@ -180,7 +180,9 @@ test('the post-renderer lasts through a rotation, later upgrades and a second im
   const cluster = `-n shop --kubeconfig ${place.plane.kubeconfig}`
   const { deploy, finish } = await prepare('shop')
 
-  await run(`kubectl patch deployment/web --patch-file shop/patches/shop.deployment.web.yaml ${cluster}`)
+  const user = '{name: DB_USER, value: null, valueFrom: {secretKeyRef: {name: web-login, key: username}}}'
+  const pod = `{volumes: [{name: db, secret: {secretName: web-login}}], containers: [{name: web, env: [${user}]}]}`
+  await run(`kubectl patch deployment/web --patch 'spec: {template: {spec: ${pod}}}' ${cluster}`)
   const { text } = await run(finish, 1)
   expect(text).toContain('[live-patch:shop/deployment/web]')
   expect(text).toContain('[old-password:shop/job/store-migrate-1]')

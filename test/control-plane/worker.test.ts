@@ -60,7 +60,7 @@ const KUBECONFIGS: readonly (readonly [string, () => Promise<string>])[] = [
 
 describe.each([
   ['mintonce dev', (file: string) => serveCommand(['--kubeconfig', file])],
-  ['npm run dev:worker', (file: string) => serveWorker(['--context', 'mintonce-test'], { KUBECONFIG: file })],
+  ['npm start', (file: string) => serveWorker(['--context', 'mintonce-test'], { KUBECONFIG: file })],
 ])('%s', (_, serve) => {
   test.each(KUBECONFIGS)('mints with a kubeconfig that has %s', async (_name, kubeconfig) => {
     const serving = await serve(await kubeconfig())
@@ -79,7 +79,7 @@ test('wrangler dev mints through npm run dev:kube', async () => {
   await expectMints(backendOf(await startListening(project, 'npx wrangler dev --port 8080 --local')))
 })
 
-test('the commands that dev:worker prints work on an empty cluster', { timeout: 300_000 }, async () => {
+test('the commands that npm start prints work on an empty cluster', { timeout: 300_000 }, async () => {
   const plane = await startControlPlane({ isPlain: true })
   onTestFinished(plane.stop)
   const path = dirname(plane.binaries.kubectl)
@@ -88,7 +88,7 @@ test('the commands that dev:worker prints work on an empty cluster', { timeout: 
   onTestFinished(project.remove)
   await symlink(join(ROOT, 'examples'), join(project.folder, 'examples'))
   const lines = `sed '/^---/,$d' examples/any-cluster/postgres.yaml | kubectl --kubeconfig "$KUBECONFIG" apply -f -
-    npm run dev:worker -- --context mintonce-test`
+    npm start -- --context mintonce-test`
   const { output } = await project.start(lines, /\/revoke\n/)
   const [printed = ''] = /^NAMESPACE=.*\/mint\n/ms.exec(output()) ?? []
   const [rest = ''] = /(?<=\/mint\n).*\/revoke\n/s.exec(output()) ?? []

@@ -7,7 +7,7 @@ import { ROOT } from '../support/root.ts'
 import { TENANT_ITEMS } from './quick-start.ts'
 import { refusalOf } from './refusal.ts'
 
-/** Runs `npm run dev:worker -- …` until it ends by itself. */
+/** Runs `npm start -- …` until it ends by itself. */
 const runWorker = (args: readonly string[], env: Readonly<Record<string, string>> = {}) =>
   ended(
     spawn(process.execPath, [join(ROOT, 'dev/worker.ts'), ...args], {
@@ -21,7 +21,7 @@ async function served(env: Readonly<Record<string, string>> = {}) {
   return serving
 }
 
-describe('dev:worker, by default on the sandbox', () => {
+describe('npm start, by default on the sandbox', () => {
   let sandbox: Served
   beforeAll(async () => {
     sandbox = await serveWorker([])
@@ -83,14 +83,14 @@ describe('dev:worker, by default on the sandbox', () => {
 test.each([
   ['SIGINT', 130],
   ['SIGTERM', 143],
-] as const)('dev:worker exits on %s and stops workerd', async (signal, code) => {
+] as const)('npm start exits on %s and stops workerd', async (signal, code) => {
   const { origin, stop } = await served()
   await (await fetch(`${origin}/livez`)).text()
   expect(await stop(signal)).toBe(code)
   await expect.poll(() => refusalOf(origin)).toBe('ECONNREFUSED')
 })
 
-test('dev:worker passes its environment variables to the worker', async () => {
+test('npm start passes its environment variables to the worker', async () => {
   const { origin, output } = await served({ MINTONCE_API_GROUP: 'credentials.cozystack.io' })
   const path = '/apis/credentials.cozystack.io/v1alpha1/namespaces/tenant-acme/credentials'
   expect(output()).toContain(`API=${origin}${path}`)
@@ -109,7 +109,7 @@ test.each([
     { MINTONCE_AUTHENTICATION_CONFIG_FILE: '/etc/authentication.yaml' },
     'this runtime has no files: use MINTONCE_AUTHENTICATION_CONFIG',
   ],
-])('dev:worker with %j and %j reports the error and exits with 1', async (args, env, message) => {
+])('npm start with %j and %j reports the error and exits with 1', async (args, env, message) => {
   const { code, stdout, stderr } = await runWorker(args, env)
   expect(code).toBe(1)
   expect(stdout).toBe('')
@@ -133,7 +133,7 @@ test('a worker rejects MINTONCE_FRONT_PROXY', async () => {
   await expect.poll(output).toContain('MINTONCE_FRONT_PROXY: a worker sees no client certificate')
 })
 
-test('dev:worker reports an unreachable cluster, and keeps serving', async () => {
+test('npm start reports an unreachable cluster, and keeps serving', async () => {
   const kubeconfig = join(import.meta.dirname, 'nowhere.kubeconfig.json')
   const { origin, output, stop } = await serveWorker(['--kubeconfig', kubeconfig])
   onTestFinished(async () => void (await stop()))

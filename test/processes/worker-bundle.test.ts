@@ -75,7 +75,7 @@ test('the command line contains no development tools', async () => {
   expect(inputs.filter((path) => /^dev\/|miniflare|wrangler|esbuild/.test(path))).toEqual([])
 })
 
-test('dev:worker runs the same code that ships', async () => {
+test('npm start runs the same code that ships', async () => {
   const { text } = await bundled('worker', 'worker.js')
   const ours = await bundleWorker()
   const names = (source: string) => new Set(source.match(/MINTONCE_[A-Z_]+|kube_[a-z_]+/g))

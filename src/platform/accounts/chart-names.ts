@@ -1,6 +1,6 @@
 /**
  * Checks that the chart and the engine will find a Secret. Used by minting, admission, conversion and
- * `definition check`.
+ * `mintonce check`.
  */
 import type { Cause } from '../../core/failure.ts'
 import { filledAt, isObject, own } from '../../core/json.ts'

@@ -81,8 +81,7 @@ export async function reconcile(
 export const reconcileAndLog: typeof reconcile = async (services, { method, namespace, name }, options) => {
   const done = await reconcile(services, { method, namespace, name }, options)
   if (!done.ok)
-    // The log field for the method is called `leg`, because released versions use that name.
-    services.deps.log('warn', 'anchor_failed', { leg: method, namespace, name, failure: done.failure.reason })
+    services.deps.log('warn', 'anchor_failed', { method, namespace, name, failure: done.failure.reason })
   return done
 }
 

@@ -115,9 +115,7 @@ test('warns about a release whose name does not end with that of its application
 test.each([
   ['-', 0, '-: ApplicationDefinition "postgres": ok'],
   ['- missing.yaml', 2, 'missing.yaml: cannot be read (ENOENT)'],
-])('mintonce definition check %s exits with %d', async (files, code, message) => {
-  const ended = await runInShell(
-    `echo '${POSTGRES}' | '${process.execPath}' src/cli.ts definition check ${files}`,
-  )
+])('mintonce check %s exits with %d', async (files, code, message) => {
+  const ended = await runInShell(`echo '${POSTGRES}' | '${process.execPath}' src/cli.ts check ${files}`)
   expect([ended.code, ended.stdout + ended.stderr]).toEqual([code, expect.stringContaining(message)])
 })

@@ -15,7 +15,7 @@ async function run(files: Files) {
   return { code, stdout: stdout.join('\n'), stderr: stderr.join('\n') }
 }
 
-/** Runs `definition check` in this process. Each text is a file, named by its index. */
+/** Runs `mintonce check` in this process. Each text is a file, named by its index. */
 export const check = (texts: readonly string[], release?: string) =>
   run({
     files: Object.keys(texts),

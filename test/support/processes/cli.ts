@@ -37,7 +37,7 @@ export const serveCommand = async (
   { entry, env = {} }: CommandOptions = {},
 ): Promise<Served> => serveScript([entry ?? (await builtFile('cli.js')), 'dev', ...args], env)
 
-/** `npm run dev:worker -- …`, the same way. */
+/** `npm start -- …`, the same way. */
 export const serveWorker = (
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},

@@ -1,4 +1,4 @@
-/** Logins that `definition check` and the API server must judge alike: see test/control-plane/logins-install.test.ts. */
+/** Logins that `mintonce check` and the API server must judge alike: see test/control-plane/logins-install.test.ts. */
 import { LOGIN_API_VERSION } from '../../../src/k8s/crds/login.ts'
 
 export const login = (spec: object = {}, metadata: object = {}) => ({

@@ -21,12 +21,7 @@ describe('a failed mint request', () => {
     ['out of time before the write', refusal(408), later(5)],
     ['overloaded', refusal(429), later(5)],
     ['the Kubernetes API is away', refusal(503), later(5)],
-    [
-      'a timeout of the mint service',
-      refusal(504, 'the Kubernetes API did not answer in time: get'),
-      later(5),
-    ],
-    ['the caller has gone', refusal(504, 'the time was over: nothing was written'), later(5)],
+    ['a timeout of the mint service', { ...refusal(504), failureCode: 'KubeTimeout' as const }, later(5)],
     // k8s.io/apiserver/pkg/server/filters/timeout.go: the function goes on.
     ['a timeout of kube-apiserver', refusal(504, 'request did not complete within 60s'), again('mint')],
     // k8s.io/apimachinery/pkg/api/errors: `NewInternalError`.

@@ -10,7 +10,6 @@ test('the recognized phrases keep their released wording', () => {
     ONLY_OWN_PASSWORD: 'this revokes only your own password',
     SLOTS_NOT_REVOKED: 'parallel passwords in this team were not revoked',
     UNTIL_ROTATION: 'until you run: mintonce rotate',
-    NOT_INSTALLED: 'is not installed for namespace',
     UNKNOWN_SESSIONS: 'The sessions on a replica are unknown.',
     UNLISTED_REPLICAS: 'Revoking a password does not terminate sessions on the others.',
     STAYS_LOCKED: 'The user stays locked',

@@ -63,7 +63,7 @@ test('no Service has the name that Knative needs', async () => {
 
 test('the Knative Service uses the defaults, and waits longer than a request can take', async () => {
   const config = await configOf(revision)
-  expect(config).toEqual(await readConfig({}))
+  expect(config).toEqual(await readConfig({ MINTONCE_EXPIRY: 'tick' }))
   expect(revision.timeoutSeconds * 1000).toBeGreaterThan(config.drainMs + config.deadlineMs)
 })
 

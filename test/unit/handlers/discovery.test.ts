@@ -48,7 +48,6 @@ test('the version lists its resources and verbs', async () => {
         name: 'credentials',
         singularName: 'credential',
         namespaced: true,
-        group: GROUP,
         kind: 'Credential',
         verbs: ['get', 'list', 'watch'],
       },

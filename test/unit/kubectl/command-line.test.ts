@@ -50,7 +50,8 @@ test('the words after "NAME --" are a command', () => {
     waitMs: 30_000,
     run: { argv: ['psql', '--help', '-n=1', '--', '5'] },
   })
-  expect([issue('--', NAME).run, issue(NAME, '--').run]).toEqual([undefined, undefined])
+  expect(issue('--', NAME).run).toBeUndefined()
+  expect(mistake('mint', NAME, '--')).toMatch(/no command follows/)
   expect(mistake('revoke', NAME, '--', 'psql')).toMatch(/one too many/)
 })
 

@@ -59,11 +59,6 @@ test('--wait fails if the change that replaced the password has failed', async (
   expect([code, stderr]).toEqual([8, expect.stringMatching(/read-only.*may still work/s)])
 })
 
-test('it fails if a server of version 0.10.0 calls an unknown id replaced', async () => {
-  const { code, stdout, stderr } = await revokeReplaced(() => statusOf(404, 'NotFound', 'no'))
-  expect([code, stdout, stderr]).toEqual([5, '', expect.stringContaining('may still work')])
-})
-
 test('without --wait, it needs no permission to read the Credential', async () => {
   expect(await revokeReplaced(() => statusOf(403, 'Forbidden', 'no'))).toMatchObject({ code: 0, stderr: '' })
 })

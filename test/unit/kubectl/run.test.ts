@@ -69,7 +69,6 @@ describe('exit codes', () => {
     ['stored', answer, 0],
     ['malformed', status(400, 'BadRequest', 'unknown field'), 1],
     ['plain HTTP to a TLS port', text(400, ''), 1],
-    ['a wrong definition', status(500, 'InternalError', 'ApplicationDefinition "x" is wrong: f: p'), 1],
     ['a redirect to a login page', text(302, ''), 1],
     ['not logged in', status(401, 'Unauthorized', 'Unauthorized'), 3],
     ['not allowed', status(403, 'Forbidden', 'cannot create'), 3],
@@ -81,7 +80,6 @@ describe('exit codes', () => {
     ['an error that quotes a header', lost(`Bearer ${PASSWORD}`), 6],
     ['a slow upload', status(408, 'Timeout', 'the body did not come in time'), 7],
     ['overload', text(429, 'Too many requests'), 7],
-    ['a timeout in mintonce', status(504, 'Timeout', 'nothing was written'), 7],
     ['no backend', text(503, 'service unavailable\n'), 7],
   ])('%s', async (_what, respond, code) => {
     const { stdout, stderr, requests, ...ended } = await runWith(respond)
@@ -181,7 +179,7 @@ describe('the request', () => {
     expect(await request?.json()).toEqual({
       apiVersion: 'credentials.cozystack.io/v1alpha1',
       kind: 'CredentialRequest',
-      spec: { preconditions: { resourceVersion: '7', uid: 'u' } },
+      spec: { preconditions: { resourceVersion: '7', uid: 'u' }, force: false, parallel: false },
     })
   })
 

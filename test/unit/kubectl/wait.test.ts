@@ -6,14 +6,13 @@ import { ENDED, member, runAgainst, TEAM, team, write } from './fake-credentials
 
 const apiVersion = 'credentials.cozystack.io/v1alpha1'
 const metadata = { name: 'web', namespace: 'a' }
-/** One mint comes earlier in the same second. */
 const NOW = { operation: 'Mint', at: 'now' }
 const credential = (status: string, more: object = {}) => ({
   apiVersion,
   kind: 'Credential',
   status: {
     password: { at: 'now', by: 'jane' },
-    history: [NOW, NOW],
+    history: [NOW],
     conditions: [{ type: 'Applied', status, message: 'its words' }],
     ...more,
   },
@@ -30,10 +29,9 @@ const refusal = (code: number) => ({
 test.each<[string, object[], number, RegExp]>([
   ['--wait', [credential('False'), refusal(503), credential('True')], 0, /^pw\ngetgetget$/],
   ['--wait=1s', [credential('False')], 8, /^pw\n.*has not applied it yet: its words/],
-  ['--wait', [credential('True', { history: [NOW, NOW, NOW] })], 8, /in the same second/],
   ['--wait', [credential('True', { password: { at: 'later' } })], 8, /has replaced it/],
   ['--wait', [credential('Unknown')], 9, /^pw\n.*cannot tell.*its words/],
-  ['--wait', [credential('True', { conditions: undefined })], 9, /server is older/],
+  ['--wait', [credential('True', { conditions: undefined })], 9, /no Applied condition/],
   ['--wait', [refusal(403)], 9, /may not get/],
   ['--wait 10s', [], 2, /^error.*--wait=30s/],
   ['--wait=soon', [], 2, /^error.*must be a duration/],
@@ -66,7 +64,14 @@ test.each([
   ['has nothing to wait for if the member has no account', team(), ''],
 ])('kubectl revoke TEAM --wait %s', async (_what, shown, stderr) => {
   const { id } = shown.status.password
-  const status = { username: 'jane', issuedAt: 'now', person: 'jane', accountSet: 'orders', id }
+  const status = {
+    username: 'jane',
+    issuedAt: 'now',
+    person: 'jane',
+    accountSet: 'orders',
+    id,
+    unchanged: !id,
+  }
   const respond = ({ method }: Request) =>
     Response.json(
       method === 'GET'
@@ -86,7 +91,6 @@ async function runWith(verb: 'mint' | 'revoke', args: string[], reads: object[])
     const status = { username: 'web', password: 'pw', issuedAt: 'now' }
     if (method === 'POST')
       return Response.json({ apiVersion, kind: 'CredentialRequest', metadata, status }, { status: 201 })
-    if (output === '') return Response.json(credential('True', { history: [NOW] }))
     say('get')
     const body = (reads.length > 1 ? reads.shift() : reads[0]) as { code?: number }
     return Response.json(body, { status: body.code ?? 200 })
@@ -125,7 +129,7 @@ test.each([
     watch: async (onLine: (line: string) => void) => lines.forEach(onLine),
   }
   const issued: Anything = { status: { id: 'a', issuedAt: 'now' } }
-  expect(await waitUntilApplied(reader, issued, 600_000, undefined)).toMatchObject({ code })
+  expect(await waitUntilApplied(reader, issued, 600_000)).toMatchObject({ code })
 })
 
 test.each([
@@ -137,5 +141,5 @@ test.each([
   const reads = [failed, withId('a', 'True')]
   const reader: Anything = { get: async () => ({ ok: true, value: reads.shift() }) }
   const issued: Anything = { status: { id: 'a', issuedAt: 'now', accountSet } }
-  expect(await waitUntilApplied(reader, issued, 600_000, undefined)).toEqual(expected)
+  expect(await waitUntilApplied(reader, issued, 600_000)).toEqual(expected)
 })

@@ -54,7 +54,7 @@ test.each([
   [1, /tls-ca is ignored/, GOOD.replace('256}', '256, credentials.cozystack.io/tls-ca: hunter2}')],
   [1, /nameSuffix/, GOOD.replace('web.account', 'web.account-prod')],
   [1, /immutable/, `${GOOD}immutable: true`],
-])('definition check of a Secret exits with %i and prints %s', async (code, says, text) => {
+])('check of a Secret exits with %i and prints %s', async (code, says, text) => {
   const { stdout, stderr, ...result } = await check([text])
   expect(result.code).toBe(code)
   expect(stdout + stderr).toMatch(says)

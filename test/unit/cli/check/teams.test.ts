@@ -117,9 +117,8 @@ describe('doctor', () => {
       allows: (name: string, { verb, resource }: Anything) =>
         name !== 'nobody' && `${verb} ${resource}` !== 'create secrets',
     })
-  const removeManifestOfPeople = (cluster: Cluster) => {
+  const removeRoleForPeople = (cluster: Cluster) => {
     cluster.remove('ClusterRole', 'mintonce:people')
-    cluster.remove('ValidatingAdmissionPolicy', 'mintonce-people')
     denyCreation(cluster)
   }
 
@@ -131,13 +130,9 @@ describe('doctor', () => {
       /^error account-sets namespace\/db: it has teams, .* => kubectl -n db create rolebinding mintonce:people /,
     ],
     [
-      'the manifest for people is missing',
-      removeManifestOfPeople,
+      'the role for people is missing',
+      removeRoleForPeople,
       /^error account-sets namespace\/db: it has teams, .* => kubectl apply -f deploy\/operator\/people.yaml$/,
-    ],
-    [
-      'that manifest is not needed without a team, as in an installation of 0.3.0',
-      (cluster) => [removeManifestOfPeople(cluster), delete cluster.find('AccountSet', 'reports').spec.teams],
     ],
     [
       'the permission to create has lost its policy',

@@ -147,18 +147,8 @@ describe('the patch for kubectl', () => {
     ['a post-renderer', {}],
     ['values', AUTHENTIK],
     ['Flux', { labels: FLUX }],
-  ])('is also written for a release that is changed with %s, but no step uses it', async (_, release) => {
-    const { read, stdout, files } = await plan(helmRelease(release))
-    const { env } = read(PATCH)[0].spec.template.spec.containers[0]
-    expect(env.map(({ valueFrom }: Anything) => valueFrom.secretKeyRef)).toEqual([
-      { name: 'web-login', key: 'username' },
-      { name: 'web-login', key: 'password' },
-    ])
-    expect(stdout + files['README.md']).not.toContain(PATCH)
-  })
-
-  test('is not written if it would pair the new password with the old username', async () => {
-    expect((await plan([...helmRelease(GRAFANA), ...GRAFANA_DATA])).files[PATCH]).toBeUndefined()
+  ])('is not written for a release that is changed with %s', async (_, release) => {
+    expect((await plan(helmRelease(release))).files[PATCH]).toBeUndefined()
   })
 })
 

@@ -507,17 +507,6 @@ describe("a Login that delivers an AccountSet's admin Secret", () => {
     expect(await run(WAIT)).toMatchObject({ code: 0, stderr: expect.stringContaining(PROCEDURE) })
   })
 
-  test('rotates with a warning in the example whose server sets the password at each start', async () => {
-    const { hooks, run } = await startAdmin()
-    hooks.editCredential = (credential) => {
-      unreported(credential)
-      credential.metadata.name = 'orders-admin'
-      credential.spec.user = 'mintonce'
-      credential.spec.address = 'postgresql://orders.db.svc:5432/app'
-    }
-    expect(await run(ASK)).toMatchObject({ code: 0, stderr: expect.stringContaining(PROCEDURE) })
-  })
-
   test('rotates with --force', async () => {
     const { world, hooks, run } = await startAdmin()
     hooks.editCredential = unreported

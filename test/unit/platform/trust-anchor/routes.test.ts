@@ -278,7 +278,7 @@ describe('events', () => {
     expect(away.logged).toContainEqual({
       level: 'warn',
       event: 'anchor_failed',
-      fields: { leg: 'projection', namespace: NAMESPACE, name: NAME, failure: 'kube_overloaded' },
+      fields: { method: 'projection', namespace: NAMESPACE, name: NAME, failure: 'kube_overloaded' },
     })
     const unlisted = published({
       listTenantProjections: async () => fail({ reason: 'kube_timeout', call: 'list' }),

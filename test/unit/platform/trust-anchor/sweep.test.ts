@@ -61,7 +61,7 @@ test('logs a declaration that fails, and continues', async () => {
   expect(acme.logged.filter(({ event }) => event !== 'anchor_secret')).toEqual([
     {
       event: 'anchor_failed',
-      fields: { leg: 'label', namespace: TENANT, name: 'shop', failure: 'kube_error' },
+      fields: { method: 'label', namespace: TENANT, name: 'shop', failure: 'kube_error' },
     },
     { event: 'anchor_sweep', fields: report },
   ])

@@ -35,13 +35,13 @@ test.each([
   expect(line).toBe(`"db","orders.web",${cell},"Not minted","No password","","","","","","","","","","",""`)
 })
 
-test('the Password column keeps its released values where the UI uses another label', () => {
+test('the Password column has the labels of the UI', () => {
   const csv = toCsv([
     credential({ password: REVOKED, applied: ['True', 'Applied'] }),
     credential({ password: MINTED, applied: ['False', 'Pending'] }),
   ])
-  expect(csv).toContain('"Revoked","Refused"')
-  expect(csv).toContain('"Minted","Not yet"')
+  expect(csv).toContain('"Revoked","Rejected"')
+  expect(csv).toContain('"Minted","Pending"')
 })
 
 test('a line ends with the team, the person, the reason and the slot, as text', () => {
