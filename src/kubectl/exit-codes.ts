@@ -28,14 +28,17 @@ export const EXIT = {
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT]
 
 export const EXIT_MEANINGS: readonly (readonly [ExitCode, string])[] = [
-  [EXIT.done, 'The change was stored.'],
+  [EXIT.done, 'The change was stored. If the plugin has waited and printed no note, it is also applied.'],
   [EXIT.failed, 'The request was rejected for another reason, or an error occurred. Nothing was changed.'],
   [
     EXIT.usage,
     'The command line or kubeconfig is invalid, or the password would not be visible. Nothing was changed.',
   ],
   [EXIT.forbidden, 'You are not authenticated or not authorized (401, 403, or a credential plugin failed).'],
-  [EXIT.notFound, 'The account does not exist, or the API is not installed in the cluster (404).'],
+  [
+    EXIT.notFound,
+    'The account does not exist, you have none in the team, or the API is not installed in the cluster.',
+  ],
   [
     EXIT.conflict,
     'The Credential changed in the meantime, or conflicts with another object (409). Nothing was changed.',
@@ -47,11 +50,11 @@ export const EXIT_MEANINGS: readonly (readonly [ExitCode, string])[] = [
   ],
   [
     EXIT.notApplied,
-    'The change was stored and printed, but has no effect or, with --wait, was replaced or not applied in time.',
+    'The change was stored, but is not in effect. After a command that succeeded: its password may still work.',
   ],
   [
     EXIT.notReported,
-    'With --wait: the change was stored and printed, but mintonce cannot tell when the engine applies it.',
+    'The change was stored, but cannot be confirmed, or a session may have survived the revocation.',
   ],
 ]
 
@@ -182,16 +185,6 @@ function hintFor(failure: ClientFailure, attempt: Attempt): string | undefined {
     return attempt.server
       ? `Check the path in --server. If the server has another API group than ${group}, name it with --group.`
       : `The server does not serve ${group}: name its API group with --group.`
-  if (failure.code === 400 && failure.message.includes('unknown field "spec.reason"'))
-    return 'The server is too old to record a reason: upgrade mintonce, or leave out --reason.'
-  // kubectl passes on only the text of a 422. The plugin has checked any reason that it sent, so this one is missing.
-  // The server's message may name the flag already.
-  if (
-    failure.code === 422 &&
-    failure.message.includes('spec.reason') &&
-    !failure.message.includes('--reason')
-  )
-    return 'This account requires a reason to mint a password: add --reason, such as --reason "INC-2041".'
   // These are kube-apiserver's words, which come without a code. They match every impersonation verb of KEP-5284.
   if (failure.code === 403 && failure.message.includes(' cannot impersonate')) {
     return 'RBAC has to let you impersonate them: the verb "impersonate" on users, and on any groups, uids and extras that you name.'

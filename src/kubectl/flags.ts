@@ -63,6 +63,8 @@ export const SERVER_FLAGS: readonly Flag[] = [
 export const flagValues = (flags: readonly string[], name: string): string[] =>
   flags.filter((flag) => flag.startsWith(`--${name}=`)).map((flag) => flag.slice(name.length + 3))
 
+export const DEFAULT_WAIT = '30s'
+
 const sharedFlags: readonly Flag[] = [
   {
     name: 'namespace',
@@ -86,8 +88,8 @@ const sharedFlags: readonly Flag[] = [
   {
     name: 'wait',
     value: 'TIME',
-    implied: '30s',
-    help: 'after printing, wait for the change to be applied (default timeout: 30s)',
+    implied: DEFAULT_WAIT,
+    help: `time to wait until the change is applied, or 0 (default: ${DEFAULT_WAIT})`,
   },
   {
     name: 'dry-run',

@@ -71,9 +71,13 @@ Examples:
   kubectl mint -n db orders.analysts --resource-version "$version"
 
 When the password takes effect:
-  A successful request (HTTP 201) means that the password is stored. It takes effect when the database
-  operator applies it, usually within seconds. Until then, the previous password remains valid. Open sessions
-  are not affected.
+  A new password takes effect when the database operator applies it, usually within seconds. Until then, the
+  previous password remains valid. Open sessions are not affected.
+
+  For an account of an AccountSet, the plugin prints or stores the password and then waits. It exits with code
+  8 if the password is not applied in time. If you may not read the Credential, it prints a note and exits
+  with 0. Use --wait=0 to return at once. An explicit --wait also waits for other accounts, and exits with
+  code 9 if the password cannot be confirmed.
 
   If the response is lost (exit code 6) or the command is interrupted, the password might have been replaced
   without being displayed. Run the command again. Only the most recent password is valid.
@@ -83,13 +87,18 @@ When the password takes effect:
 
 Running a command:
   The plugin mints a password, waits for it to be applied, runs the command and then revokes the password. Use
-  --wait=TIME to change the timeout. Once the command has started, the plugin exits with its exit code.
+  --wait=TIME to change the timeout. Once the command has started, the plugin exits with its exit code, or
+  with code 8 if the command succeeded and its password may still work.
+
+  If the account has no limit, the password expires after 24 hours, in case the plugin is killed. For a
+  command that runs longer, set --ttl or --keep. The same applies to --hold.
 
   MariaDB and MySQL clients, clickhouse-client, redis-cli and valkey-cli each receive the credentials through
   their own mechanism. All other programs, including PostgreSQL clients, receive PGUSER, PGPASSWORD,
   DB_USERNAME and DB_PASSWORD. With --forward, they also receive PGHOST, PGPORT, DB_HOST and DB_PORT. If the
   account has an address, the plugin passes its host and database to the command, and opens a tunnel if the
-  host is a Service.
+  host is a Service. Through a tunnel, a PostgreSQL client with -h or --host exits with code 2 before minting,
+  unless that host is the account's own.
 
   The commands of a team member on one machine share a password, and the last one to exit revokes it. With
   --keep, --ttl or a different --reason, or if a new password would last more than twice as long, a command
@@ -125,31 +134,42 @@ Usage:
 
 Examples:
   # Revoke your own password in a team, and wait until the database has applied that
-  kubectl revoke -n db orders.analysts --wait
+  kubectl revoke -n db orders.analysts
 
   # Offboard a person by revoking the passwords of their own accounts and any others that they minted
-  kubectl revoke -A --person jane@example.org --reason "left the company" --wait
+  kubectl revoke -A --person jane@example.org --reason "left the company"
 
   # Revoke the passwords of all members of a team, for example after a leak
-  kubectl revoke -n db --everyone orders.analysts --wait
+  kubectl revoke -n db --everyone orders.analysts
 
   # Revoke only the parallel password that an earlier step has minted with -o env
-  kubectl revoke -n db orders.analysts --id "$DB_PASSWORD_ID" --wait
+  kubectl revoke -n db orders.analysts --id "$DB_PASSWORD_ID"
+
+  # In a script, store every revocation before you wait for any of them
+  for name in orders.web orders.analysts; do kubectl revoke -n db "$name" --wait=0; done
+  for name in orders.web orders.analysts; do kubectl revoke -n db "$name"; done
 
   # Check that the request would succeed, without changing anything
   kubectl revoke -n db orders.analysts --dry-run=server
 
   # Revoke the password only if the Credential has not been deleted and recreated
   uid=$(kubectl get credentials.credentials.cozystack.io -n db orders.analysts -o jsonpath='{.metadata.uid}')
-  kubectl revoke -n db orders.analysts --uid "$uid" --wait
+  kubectl revoke -n db orders.analysts --uid "$uid"
 
 When the revocation takes effect:
-  A successful request (HTTP 201) means that the revocation is stored. The old password remains valid until
-  the database operator applies the change, and only --wait confirms that. Without --wait, the plugin reports
-  the obstacles that mintonce knows of. It exits with code 8 if the account's AccountSet does not exist.
+  The old password remains valid until the database operator applies the revocation. The plugin stores the
+  revocation and then waits. It exits with code 8 if the revocation is not applied in time. The revocation
+  stays stored, and the operator completes it once the cause is gone.
 
-  If the account belongs to an AccountSet, the operator also locks the user and terminates its sessions. For
-  other accounts, revoking a password does not terminate open sessions. On PostgreSQL, an open session can
+  If the account's engine never reports, or you may not read the Credential, the plugin prints a note and
+  exits with 0 at once. With an explicit --wait, it exits with code 9 instead. With --wait=0, exit code 0
+  means only that the revocation is stored.
+
+  If the account belongs to an AccountSet, the operator also locks the user and terminates its sessions. The
+  plugin exits with code 9 if a session may have survived, because of allowOpenSessions or a standby that
+  spec.server.replicas does not list. Set "replicas: []" if no standby serves clients.
+
+  For other accounts, revoking a password does not terminate open sessions. On PostgreSQL, an open session can
   even set a new password for its own account. After a leak, follow
   "Open sessions" in docs/operations/leaked-passwords.md.
 
@@ -157,6 +177,10 @@ When the revocation takes effect:
   can read that Secret can log in.
 
   If the response is lost (exit code 6) or the command is interrupted, it is safe to run the command again.
+
+Revoking in a team:
+  The name of a team refers to your own account in it. If you have none, may list Credentials, and other
+  members have passwords, the plugin exits with code 4. Use --everyone to revoke those.
 
 Using --person or --everyone:
   These flags require permission to list Credentials. If a revocation fails, the plugin continues with the
@@ -166,8 +190,9 @@ Using --person or --everyone:
   A person who still has permission to mint can obtain a new password. If someone else has replaced a password
   that the person minted, --person warns that the person might still have an open session.
 
-  With --wait, accounts that are already revoked are revoked again, in case a user was unlocked manually.
-  Passwords that are minted during the wait are revoked too.
+  Accounts that are already revoked are revoked again, in case a user was unlocked manually. Passwords that
+  are minted during the wait are revoked too. If a member's Secret was deleted, the plugin also waits until
+  the operator has locked that user. With --wait=0, it does none of this.
 `
 
 const SERVER = `

@@ -33,7 +33,7 @@ export function passwordStateOf(credential: Credential, subject: Subject): Passw
 }
 
 /**
- * Whether `--wait` revokes this account again. `Applied` may predate a manual unlock, and only a new revocation makes
+ * Whether a run that waits revokes this account again. `Applied` may predate a manual unlock, and only a new revocation makes
  * the operator check. A Login's account is exempt: it can share its user with the application, whose sessions would be
  * terminated.
  */

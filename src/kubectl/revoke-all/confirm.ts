@@ -2,21 +2,18 @@
 
 import { findApplied, lacksAccountSet } from '../../client/applied.ts'
 import type { Condition, Credential } from '../../client/client.ts'
-import { SESSIONS_STAY } from '../../core/kept-sessions.ts'
 import { shortList } from '../../core/lists.ts'
 import { sleep } from '../../core/time-limit.ts'
 import { EXIT, type Exit, type ExitCode, WORTH_RETRYING } from '../exit-codes.ts'
 import { describeObstacle } from '../obstacle.ts'
 import { adviseOnPoolers } from '../open-sessions.ts'
-import { ASK_DOCTOR, isApplied, isUnapplied, type Waited } from '../wait.ts'
+import { explainSurvivors, judgeSurvivors, judgeUnconfirmed } from '../outcome.ts'
+import { ASK_DOCTOR, isApplied, isUnapplied, judgeApplied, type Waited } from '../wait.ts'
 import { passwordStateOf } from './choose.ts'
-import type { Context } from './context.ts'
+import { type Context, LIST_TIMEOUT_MS } from './context.ts'
 import { type Counts, explainNewPasswords, fullName, warnOfUnconfirmed } from './messages.ts'
 import { type Progress, RETRY_PAUSE_MS, ROUNDS } from './rounds.ts'
 import { waitForAll } from './wait-for-all.ts'
-
-/** The default timeout of a list request during `--wait`, so that a request that hangs cannot make the wait endless. */
-const LIST_TIMEOUT_MS = 30_000
 
 /** The results that the engines report for revocations in this run and for earlier ones. */
 export interface Verdict extends Pick<Counts, 'doubtful' | 'hasWarned'> {
@@ -46,7 +43,8 @@ export function judgeWithoutWait(
   const all = new Map(obstacles)
   for (const each of earlier) {
     if (orphaned.includes(each)) all.set(fullName(each), findApplied(each) as Condition)
-    else say(isApplied(each) ? `warning: ${fullName(each)}: ${SESSIONS_STAY}` : warnOfUnconfirmed(each))
+    else if (!isApplied(each)) say(warnOfUnconfirmed(each))
+    else for (const why of findSurvivors(each)) say(`warning: ${fullName(each)}: ${why}`)
   }
   reportObstacles(all, context)
   // An engine that was behind before the revocation has not applied the revocation either.
@@ -56,6 +54,12 @@ export function judgeWithoutWait(
     doubtful: search.dryRun ? 0 : doubtful.length,
     hasWarned: earlier.length > 0,
   }
+}
+
+/** Returns the reasons why a session may have survived the revocation that the Credential shows as applied. */
+export function findSurvivors(credential: Credential): readonly string[] {
+  const outcome = judgeApplied(credential, credential.spec.accountSet)
+  return typeof outcome === 'string' ? [] : explainSurvivors(outcome)
 }
 
 interface Waiting {
@@ -128,21 +132,25 @@ function giveUp(name: string, { revoked, repeated, failed }: Progress, { search 
 function reportResults(
   results: ReadonlyMap<string, Waited>,
   { progress: { revoked, repeated, obstacles }, earlier }: Waiting,
-  { say }: Context,
+  { search, say }: Context,
 ): Verdict {
-  for (const [name, { but, keepsSessions, report }] of results) {
-    if (but) say(`error: the revocation of ${name} is stored, but ${but}`)
-    else if (keepsSessions) say(`warning: ${name}: ${SESSIONS_STAY}`)
+  const exits: ExitCode[] = []
+  let hasWarned = false
+  for (const [name, waited] of results) {
+    const doubt =
+      judgeUnconfirmed(`the revocation of ${name}`, waited, search) ?? judgeSurvivors(waited, `${name}: `)
+    for (const line of doubt?.lines ?? []) say(line)
+    if (doubt && doubt.code !== EXIT.done) exits.push(doubt.code)
+    if (doubt) hasWarned = true
     else if (!repeated.has(name) || obstacles.has(name))
-      say(`${name}: ${report ?? 'the engine has applied the revocation'}.`)
+      say(`${name}: ${waited.report ?? 'the engine has applied the revocation'}.`)
   }
   const repeats = earlier.filter((each) => repeated.has(fullName(each)))
   for (const line of adviseOnPoolers(repeats.map(({ status }) => status))) say(line)
-  const outcomes = [...results.values()]
-  if (outcomes.some(({ code }) => code === EXIT.notApplied)) say(ASK_DOCTOR)
+  if (exits.includes(EXIT.notApplied)) say(ASK_DOCTOR)
   return {
-    exits: outcomes.map(({ code }) => code).filter((code) => code !== EXIT.done),
+    exits,
     doubtful: [...revoked.keys()].filter((name) => results.get(name)?.code !== EXIT.done).length,
-    hasWarned: outcomes.some(({ but, keepsSessions }) => but || keepsSessions),
+    hasWarned,
   }
 }

@@ -7,6 +7,9 @@ import type { Transport } from '../transport.ts'
 import { findNoEffect } from '../wait.ts'
 import { fullName, type Search } from './messages.ts'
 
+/** The default timeout of a list request after a change, so that a request that hangs cannot make the wait endless. */
+export const LIST_TIMEOUT_MS = 30_000
+
 export interface Context {
   readonly search: Search
   readonly list: (limitMs?: number) => Promise<Called<readonly Credential[]>>

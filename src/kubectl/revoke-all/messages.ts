@@ -84,11 +84,11 @@ export const warnOfLogin = (credential: Credential): string =>
 
 export function warnOfUnconfirmed(credential: Credential): string {
   const doubt = isUnapplied(credential) ? 'has not applied' : 'has not confirmed'
-  return `warning: ${fullName(credential)} was revoked earlier, but the engine ${doubt} that, so the password may still work. Add --wait to see why`
+  return `warning: ${fullName(credential)} was revoked earlier, but the engine ${doubt} that, so the password may still work. Leave out --wait=0 to see why`
 }
 
 export const SUGGEST_WAIT =
-  'Accounts that were already revoked were not checked. Add --wait to revoke them again, in case a user was unlocked manually.'
+  'Accounts that were already revoked were not checked. Leave out --wait=0 to revoke them again, in case a user was unlocked manually.'
 
 export interface Counts {
   readonly revoked: number

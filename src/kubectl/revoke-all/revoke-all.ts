@@ -7,9 +7,9 @@ import { EXIT, type ExitCode } from '../exit-codes.ts'
 import type { Io } from '../io.ts'
 import { adviseOnOpenSessions, adviseOnPoolers } from '../open-sessions.ts'
 import { WHAT_NEXT } from '../output.ts'
-import { isUnapplied, judgeApplied } from '../wait.ts'
+import { isApplied, isUnapplied } from '../wait.ts'
 import { needsRepeat, orderForComparison, passwordStateOf } from './choose.ts'
-import { awaitEngines, firstLineOf, judgeWithoutWait, reportObstacles } from './confirm.ts'
+import { awaitEngines, findSurvivors, firstLineOf, judgeWithoutWait, reportObstacles } from './confirm.ts'
 import { type Context, createContext } from './context.ts'
 import {
   explainUnknownName,
@@ -107,10 +107,8 @@ function reportFailures({ failed }: Progress, { say }: Context): void {
     if (code !== EXIT.unknown) for (const hint of lines.slice(1)) say(hint)
 }
 
-function isUnfinished(credential: Credential): boolean {
-  const outcome = judgeApplied(credential, credential.spec.accountSet)
-  return typeof outcome === 'string' || outcome.code !== EXIT.done || outcome.keepsSessions === true
-}
+const isUnfinished = (credential: Credential): boolean =>
+  !isApplied(credential) || findSurvivors(credential).length > 0
 
 function adviceAfter(progress: Progress, { search, hasServerWarned }: Context): string[] {
   const revoked = [...progress.revoked.values()]

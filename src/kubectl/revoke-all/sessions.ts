@@ -1,10 +1,10 @@
 /**
- * Warns of the sessions that `--person` leaves open. Minting does not terminate sessions. A person can therefore still
- * be connected to an account whose current password belongs to someone else.
+ * Warns of the sessions that `--person` and `--id` leave open. Minting does not terminate sessions. A person can therefore
+ * still be connected to an account whose current password belongs to someone else.
  */
 import type { Credential } from '../../client/client.ts'
 import { adviseOnOpenSessions, adviseOnPoolers } from '../open-sessions.ts'
-import { revokeCommand } from '../revoke-command.ts'
+import { type Place, revokeCommand } from '../revoke-command.ts'
 import { isUnapplied } from '../wait.ts'
 import { isMintBy, passwordStateOf } from './choose.ts'
 import { describeSubject, fullName, type Search } from './messages.ts'
@@ -27,6 +27,20 @@ export function warnOfSessions(search: Search, listed: readonly Credential[]): s
       .filter(hasMinted)
       .flatMap((each) => [warnOfSession(search, each), ...howToTerminate(search, each)]),
     ...(unknown.length > 0 ? [warnOfCutHistories(search, unknown)] : []),
+  ]
+}
+
+/**
+ * Warns if a mint has replaced a password since the account was last revoked. The history has no ids, so that may be
+ * another password than the one that `--id` names.
+ */
+export function warnOfReplacedSession(place: Place, credential: Credential): string[] {
+  const { origin } = credential.status.password
+  const replaced = sinceLastRevoke(credential).slice(origin === 'Minted' ? 1 : 0)
+  if (origin === 'Revoked' || replaced.length === 0) return []
+  return [
+    `warning: replacing a password of ${fullName(credential)} does not terminate its sessions. Its holder may still have a session, which can set a new password.`,
+    ...howToTerminate(place, credential),
   ]
 }
 
@@ -57,15 +71,20 @@ function warnOfSession(search: Search, credential: Credential): string {
   return `warning: ${describeSubject(search)} has minted ${fullName(credential)}, and somebody has replaced that password since. ${left}.`
 }
 
-function howToTerminate(search: Search, credential: Credential): string[] {
+function howToTerminate(place: Place, credential: Credential): string[] {
   const { metadata, spec, status } = credential
   // The revocation is stored but has not been applied yet.
   if (status.password.origin === 'Revoked') return []
   const loser = spec.deliverTo ? `Login ${spec.deliverTo}` : (status.password.by ?? 'its holder')
   const terminatesSessions = spec.accountSet !== undefined && !status.keepsSessions
-  // A wait must not delay the manual termination of sessions.
-  const args = terminatesSessions ? [metadata.name, '--wait'] : [metadata.name]
-  const command = `  ${revokeCommand(args, { ...search, namespace: metadata.namespace })}`
+  const args = [
+    metadata.name,
+    // Without the id, a team's name would mean the ordinary account.
+    ...(spec.slot && metadata.name === spec.team ? [`--id=${status.password.id}`] : []),
+    // A wait must not delay the manual termination of sessions.
+    ...(terminatesSessions ? [] : ['--wait=0']),
+  ]
+  const command = `  ${revokeCommand(args, { ...place, namespace: metadata.namespace })}`
   if (terminatesSessions)
     return [
       `To terminate all sessions of ${fullName(credential)} and revoke the password of ${loser}, run:`,

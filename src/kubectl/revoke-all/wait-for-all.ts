@@ -1,5 +1,5 @@
 /**
- * `--wait` for many revocations. A single list request covers all of them, whereas waiting for each could take a
+ * Waits for many revocations. A single list request covers all of them, whereas waiting for each could take a
  * thousand watches.
  */
 import type { Credential } from '../../client/client.ts'
