@@ -353,6 +353,11 @@ spec:
                 waitingFor:
                   description: The object that the controller is waiting for, such as `pod/orders-1`.
                   type: string
+                hasLockedOutPods:
+                  description: >-
+                    True if the controller is waiting for old pods, and some of them have a password that no longer works. The
+                    `Degraded` condition reports this only if their replacement stalls.
+                  type: boolean
                 conditions:
                   description: The state of the Login and of its next rotation.
                   type: array

@@ -230,9 +230,10 @@ spec:
                       description: >-
                         The replicas of the server, each as `HOST` or `HOST:PORT`. A hostname covers all of its IP addresses,
                         which may include the primary. The operator counts sessions on these servers and terminates them when a
-                        password is revoked. A name without a dot refers to a Service in the same namespace. The operator warns if
-                        the primary reports more replicas than this list resolves to. MySQL and MariaDB cannot distinguish a
-                        replica from other binary log consumers such as Debezium, and you can ignore the warning for those. See
+                        password is revoked. A name without a dot refers to a Service in the same namespace. If the primary
+                        reports more replicas than this list resolves to, the operator warns, and on PostgreSQL, `kubectl revoke`
+                        fails because sessions may survive there. An empty list states that no replica serves clients. MySQL and
+                        MariaDB cannot distinguish a replica from other binary log consumers such as Debezium. See
                         docs/databases/accountsets.md#replicas-and-clusters.
                       type: array
                       maxItems: 16
@@ -596,6 +597,11 @@ spec:
                           True if the password is not applied because the account was revoked after it was minted. See
                           docs/operations/backup-and-restore.md#revoked-passwords.
                         type: boolean
+                      staysLocked:
+                        description: >-
+                          True if an unfinished revocation keeps the user locked, so that none of its passwords works. The
+                          Credential also shows this field. See `message` for the cause.
+                        type: boolean
                       keepsSessions:
                         description: >-
                           True if revoking the password does not terminate the sessions of this user. See
@@ -676,6 +682,10 @@ spec:
                         description: >-
                           True if revoking a member's password does not terminate their sessions. See
                           `spec.server.allowOpenSessions`.
+                        type: boolean
+                      mayHaveLostMembers:
+                        description: >-
+                          True if a member's Secret may have been deleted, and the operator has yet to find and lock their user.
                         type: boolean
                       people:
                         description: The number of members who have an account. Run `kubectl get credentials` to list them.
@@ -843,9 +853,24 @@ spec:
                     message:
                       description: Why the operator cannot maintain the table, and what to do. Absent if the table is ready.
                       type: string
+                replicas:
+                  description: >-
+                    The replicas on which the operator cannot terminate sessions. Absent if there are none, or if it cannot terminate
+                    sessions on any server. Unchanged while it cannot use the server.
+                  type: object
+                  properties:
+                    unlisted:
+                      description: >-
+                        The number of replicas that the primary reports beyond those in `spec.server.replicas`. Absent if that is
+                        an empty list. See docs/databases/accountsets.md#replicas-and-clusters.
+                      type: integer
+                    unreachable:
+                      description: Why the operator cannot use one of the listed replicas, and what to do.
+                      type: string
                 adminIsSuperuser:
                   description: >-
-                    Whether the admin user is a superuser. On MySQL and MariaDB, this means that it has `SUPER` or `ALL PRIVILEGES` on `*.*`.
+                    Whether the admin user is a superuser or, on PostgreSQL, a member of one. On MySQL and MariaDB, this means that it has
+                    `SUPER` or `ALL PRIVILEGES` on `*.*`.
                     The master user of a managed service is not a superuser. Absent until the operator has been able to use the server, and
                     unchanged while it cannot. See docs/databases/admin-user.md.
                   type: boolean

@@ -36,14 +36,17 @@ const ACCOUNT_SET: TypedKind = {
     'status.otherUsers': 'OtherUsers',
     'status.repairs[]': 'RepairedUser',
     'status.poolerAuth': 'PoolerAuthStatus',
+    'status.replicas': 'ReplicasStatus',
     'status.conditions[]': 'AccountSetCondition',
   },
   values: {
     'spec.accounts[].users': [1, 2],
     'status.users[].hasOtherPassword': [true],
     'status.users[].hasStalePassword': [true],
+    'status.users[].staysLocked': [true],
     'status.users[].keepsSessions': [true],
     'status.teams[].keepsSessions': [true],
+    'status.teams[].mayHaveLostMembers': [true],
     'status.repairs[].change': [
       'Dropped',
       'Unlocked',
@@ -72,7 +75,10 @@ const LOGIN: TypedKind = {
     'status.restarts[]': 'WorkloadRestart',
     'status.conditions[]': 'LoginCondition',
   },
-  values: { 'status.conditions[].type': ['Ready', 'Stalled', 'Rotatable', 'Degraded'] },
+  values: {
+    'status.hasLockedOutPods': [true],
+    'status.conditions[].type': ['Ready', 'Stalled', 'Rotatable', 'Degraded'],
+  },
   alwaysSet: OBSERVED_GENERATIONS,
   allowsUndefinedInStatus: true,
 }

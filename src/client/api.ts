@@ -90,6 +90,20 @@ export interface Credential {
     readonly keepsSessions?: true
     /** The replicas on which a revoked password and its sessions may still work, although the primary is up to date. */
     readonly uncheckedReplicas?: readonly string[]
+    /**
+     * Set if PostgreSQL has standbys that the AccountSet does not list, where sessions may survive a revocation. The
+     * condition `Applied` of a revoked password is then `True` with the reason `UnlistedReplicas`.
+     */
+    readonly hasUnlistedReplicas?: true
+    /** Set if an unfinished revocation keeps the user locked, so that none of its passwords works. */
+    readonly staysLocked?: true
+    /**
+     * For a team: the number of member accounts, including slots, in the operator's last report. If fewer are listed, a
+     * Secret was deleted and its user may not be locked yet.
+     */
+    readonly reportedMembers?: number
+    /** For a team: set if a member's Secret may have been deleted, and the operator has yet to lock their user. */
+    readonly mayHaveLostMembers?: true
     /** `spec.server.clientHost` of the AccountSet. If this is a connection pooler, its idle clients stay connected after revocation. */
     readonly clientHost?: string
     /** The objects that the access level of the account cannot read or write. */
@@ -188,6 +202,13 @@ export interface Issued {
     readonly format?: string
     /** `status.clientHost` of the Credential. Set only when a revocation is stored without waiting. */
     readonly clientHost?: string
+    /** `status.hasUnlistedReplicas` of the Credential. Set only when a revocation is stored without waiting. */
+    readonly hasUnlistedReplicas?: true
+    /**
+     * Set if the AccountSet no longer lists the account or its team, so that the operator deletes the Credential once it
+     * has applied the revocation. Set only when a revocation is stored without waiting.
+     */
+    readonly isRemoved?: true
     /**
      * Indicates that there is nothing to revoke, because the caller has no account in this team. Set only when
      * revoking, including dry runs.
@@ -195,7 +216,15 @@ export interface Issued {
     readonly unchanged?: true
     /** The texts of the response's Warning headers. Absent if there are none, or if the server is too old. */
     readonly warnings?: readonly string[]
+    /** Those of `warnings` that a program can recognize by a reason. */
+    readonly notices?: readonly Notice[]
   }
+}
+
+/** A warning with a stable reason, such as `SlotsInUse`. Its wording can change in any release. */
+export interface Notice {
+  readonly reason: string
+  readonly message: string
 }
 
 /** The response to a mint request. The old password works until the engine has applied the new one. */

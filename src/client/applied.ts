@@ -1,4 +1,5 @@
-/** Reads the condition Applied of a Credential, or of the response to a mint or revoke request. */
+/** Reads the outcome from a Credential, or from the response to a mint or revoke request. */
+import { NOTICE_REASONS, type NoticeReason } from '../core/notice.ts'
 import { toHeaderText } from '../core/warning-header.ts'
 import type { Condition, Issued } from './api.ts'
 
@@ -16,6 +17,12 @@ export const findObstacle = (issued: WithConditions): Condition | undefined =>
 /** Whether nothing will apply the revocation. Any other obstacle only delays it. */
 export const lacksAccountSet = (applied: Condition | undefined): boolean =>
   applied?.reason === 'AccountSetMissing'
+
+/** Returns the reason that a response gives for one of its Warning headers. Most warnings have none. */
+export function reasonOf(warning: string, { status }: Issued): NoticeReason | undefined {
+  const notice = status.notices?.find(({ message }) => toHeaderText(message) === warning)
+  return NOTICE_REASONS.find((reason) => reason === notice?.reason)
+}
 
 /** Whether a warning of the response repeats its obstacle, for clients that do not read the condition. */
 export function repeatsObstacle(warning: string, issued: Issued): boolean {

@@ -41,6 +41,8 @@ export interface Endpoint extends HostAndPort {
   /** PostgreSQL: the database that the admin user connects to. Defaults to `postgres`. */
   readonly adminDatabase?: string | undefined
   readonly replicas: readonly HostAndPort[]
+  /** Whether the AccountSet states that no replica serves clients, with an empty list rather than none. */
+  readonly hasOnlyIdleReplicas?: boolean | undefined
   readonly allowOpenSessions?: boolean | undefined
   readonly adminAuth?: ServerSpec['adminAuth']
   readonly poolerAuth?: ServerSpec['poolerAuth']

@@ -1,6 +1,6 @@
 /** What `Database.converge` reports about the server and each user. */
 
-import type { OtherUsers, PoolerAuthStatus, UserStatus } from '../k8s/crds/account-set.ts'
+import type { OtherUsers, PoolerAuthStatus, ReplicasStatus, UserStatus } from '../k8s/crds/account-set.ts'
 import type { DesiredUser, Identity } from './desired-user.ts'
 
 /** A user that can log in, has a session, or whose revocation is unfinished. It has the AccountSet's marker, or `foreign`. */
@@ -106,5 +106,7 @@ export interface Converged {
   readonly usersAwaitingDatabase?: readonly string[] | undefined
   /** Absent without `poolerAuth`. */
   readonly poolerAuth?: PoolerAuthStatus | undefined
+  /** Absent if the operator can terminate sessions on every replica. */
+  readonly replicas?: ReplicasStatus | undefined
   readonly adminIsSuperuser?: boolean | undefined
 }

@@ -2,13 +2,18 @@
 import type { Failure } from '../core/failure.ts'
 import { textAt } from '../core/json.ts'
 import { adviseOnPooler } from '../core/pooler.ts'
-import { UNKNOWN_SESSIONS, UNLISTED_REPLICAS } from '../core/recognized-phrases.ts'
-import { oncePerList, oncePerObject, read, type Shaped } from '../core/shape.ts'
+import { NAMED, oncePerList, oncePerObject, read, type Shaped } from '../core/shape.ts'
 import { STALE_PASSWORD } from '../core/stale-password.ts'
-import { describeUnchecked } from '../core/unchecked-replicas.ts'
-import { ACCOUNT_SET_API_VERSION, ACCOUNT_SETS, MAX_UNAPPLIED } from '../k8s/crds/account-set.ts'
+import { describeUnchecked, UNLISTED_REPLICAS } from '../core/unchecked-replicas.ts'
+import {
+  ACCOUNT_SET_API_VERSION,
+  ACCOUNT_SETS,
+  listCredentials,
+  MAX_UNAPPLIED,
+} from '../k8s/crds/account-set.ts'
 import {
   ACCOUNT_SET_CONDITION,
+  REPLICAS_STATUS,
   SERVER_SPEC,
   TEAM_STATUS,
   USER_STATUS,
@@ -16,6 +21,7 @@ import {
 import {
   applied,
   cannotWork,
+  type DatabaseReport,
   type Engine,
   type EngineVerdict,
   pending,
@@ -31,8 +37,18 @@ const KIND = { apiVersion: ACCOUNT_SET_API_VERSION, kind: 'AccountSet', plural: 
  * read.
  */
 const ACCOUNT_SET = {
-  spec: { server: { clientHost: SERVER_SPEC.clientHost } },
-  status: { users: [USER_STATUS], teams: [TEAM_STATUS], conditions: [ACCOUNT_SET_CONDITION] },
+  metadata: NAMED,
+  spec: {
+    server: { engine: SERVER_SPEC.engine, clientHost: SERVER_SPEC.clientHost },
+    accounts: [{ name: String, users: Number, deliverTo: String, dualPassword: Boolean }],
+    teams: [NAMED],
+  },
+  status: {
+    users: [USER_STATUS],
+    teams: [TEAM_STATUS],
+    replicas: REPLICAS_STATUS,
+    conditions: [ACCOUNT_SET_CONDITION],
+  },
 }
 
 type User = Shaped<typeof USER_STATUS>
@@ -48,11 +64,17 @@ const indexByName = oncePerList(
 )
 
 const readAccountSet = oncePerObject((object) => {
-  const { spec, status } = read(ACCOUNT_SET, object)
+  const { metadata, spec, status } = read(ACCOUNT_SET, object)
+  const listed = [
+    ...spec.accounts.flatMap((account) => listCredentials(metadata.name, account)),
+    ...spec.teams.map(({ name }) => ({ credential: `${metadata.name}.${name}` })),
+  ]
   const ready = status.conditions.find(({ type }) => type === 'Ready')
   const isOutage = ready?.status === 'False' && !NOT_AN_OUTAGE.includes(ready.reason)
   return {
-    clientHost: spec.server.clientHost,
+    ...spec.server,
+    listedSecrets: new Set(listed.map(({ credential }) => `${credential}.account`)),
+    replicas: status.replicas,
     users: new Map(status.users.map((user) => [`${user.credential}.account`, user])),
     teams: new Map(status.teams.map((team) => [team.credential, indexTeam(team)])),
     outage: isOutage ? ready.message : undefined,
@@ -109,7 +131,9 @@ export const accountSet: Engine = {
     const lostRead = objects.failures?.find(({ reason }) => reason !== 'kube_forbidden')
     if (lostRead) return [judgeUnread(stored, lostRead)]
     if (!found) return [judgeAbsent(stored, objects.areListsComplete?.() === true)]
-    const verdict = withClientHost(judgeStatus(who, found, stored), found, stored)
+    const ofUser = withUnlistedReplicas(judgeStatus(who, found, stored), found, stored)
+    const report = { ...ofUser.report, ...findLastingFacts(found, stored) }
+    const verdict = withClientHost({ ...ofUser, report }, found, stored)
     const obstacle = verdict.status === 'False' && findObstacle(found, stored)
     return [obstacle ? { ...verdict, obstacle: `${qualify(stored)} ${obstacle}` } : verdict]
   },
@@ -146,10 +170,8 @@ const findUser = ({ users, teams }: Status, stored: Stored): User | undefined =>
 
 function judgeStatus(who: string, found: Status, stored: Stored): EngineVerdict {
   const user = findUser(found, stored)
-  if (user?.secretVersion === stored.resourceVersion) {
-    const verdict = withUnlistedReplicas(judgeUser(who, user, stored), found, stored)
-    return withUnchecked(withRotationRisks(verdict), user)
-  }
+  if (user?.secretVersion === stored.resourceVersion)
+    return withUnchecked(withRotationRisks(judgeUser(who, user, stored)), user)
   const mayHaveFailed = mayBeUnlistedFailure(found, stored, user)
   const why = user?.message || found.outage || (mayHaveFailed && UNLISTED_FAILURE)
   const verdict = pending(who, `has not applied the ${nameChange(stored)} yet${why ? `: ${why}` : ''}`)
@@ -184,21 +206,30 @@ function withRotationRisks(verdict: EngineVerdict): EngineVerdict {
 }
 
 /**
- * Adds a caveat to a confirmed revocation if the status warns of unlisted replicas. The operator cannot terminate
- * sessions there.
+ * Qualifies a confirmed revocation if the server has replicas on which the operator cannot terminate sessions. The verdict
+ * stays True, because waiting would not help. MySQL and MariaDB only get the message, since their count includes other
+ * readers of the binary log.
  */
 function withUnlistedReplicas(verdict: EngineVerdict, found: Status, stored: Stored): EngineVerdict {
-  if (!stored.isRevoked || verdict.status !== 'True' || !hasWarning(found, stored, UNLISTED_REPLICAS))
-    return verdict
-  const exception =
-    'Sessions may survive on a replica that server.replicas does not list: see the warnings in its status'
-  return { ...verdict, message: `${verdict.message}. ${exception}` }
+  if (!found.replicas.unlisted) return verdict
+  const confirmsRevoke = stored.isRevoked && verdict.status === 'True'
+  const message = confirmsRevoke ? `${verdict.message}. ${UNLISTED_REPLICAS}` : verdict.message
+  if (found.engine !== 'postgresql') return { ...verdict, message }
+  const reason = confirmsRevoke ? 'UnlistedReplicas' : verdict.reason
+  // The report does not depend on the value, because a new password may follow the revocation before anyone reads it.
+  return { ...verdict, reason, message, report: { ...verdict.report, hasUnlistedReplicas: true } }
 }
 
-/** Whether a warning of the user or of its team has the phrase. Warnings are meant for administrators, so none is quoted. */
-function hasWarning(found: Status, stored: Stored, phrase: string): boolean {
-  const rows = [findUser(found, stored), found.teams.get(stored.team ?? '')]
-  return rows.some((row) => row?.warnings.some((warning) => warning.includes(phrase)))
+/** Returns the facts that hold whether or not the operator has seen the Secret's current value. */
+function findLastingFacts(found: Status, stored: Stored): DatabaseReport {
+  const entrySecret = stored.team === undefined ? stored.secretName : `${stored.team}.account`
+  const ownTeam = entrySecret === stored.secretName ? found.teams.get(stored.team ?? '') : undefined
+  return {
+    ...(!found.listedSecrets.has(entrySecret) && { isRemoved: true }),
+    ...(findUser(found, stored)?.staysLocked && { staysLocked: true }),
+    ...(ownTeam && { reportedMembers: ownTeam.applied.size + ownTeam.unapplied.length }),
+    ...(ownTeam?.mayHaveLostMembers && { mayHaveLostMembers: true }),
+  }
 }
 
 const withUnchecked = (verdict: EngineVerdict, { uncheckedReplicas }: User): EngineVerdict =>
@@ -233,14 +264,14 @@ function findObstacle(found: Status, stored: Stored): Sentence {
   const rows = user.hasStalePassword ? [team] : [user, team]
   const failed = rows.find((row) => row?.state === 'Failed')
   if (failed) return `reports a failure for ${name}: ${failed.message}`
-  return findReplicaObstacle(user, found, stored)
+  return findReplicaObstacle(user, found)
 }
 
 /** Finds a replica that the operator cannot reach, or that has yet to receive an earlier revocation of the user. */
-function findReplicaObstacle(user: User, found: Status, stored: Stored): Sentence {
+function findReplicaObstacle(user: User, { replicas }: Status): Sentence {
   if (user.uncheckedReplicas.length > 0) return `reports: ${describeUnchecked(user.uncheckedReplicas)}`
   return (
-    hasWarning(found, stored, UNKNOWN_SESSIONS) &&
+    replicas.unreachable !== '' &&
     'cannot reach a replica, where the password and its sessions may survive: see the warnings in its status'
   )
 }

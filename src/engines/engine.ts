@@ -166,6 +166,7 @@ export interface EngineVerdict {
   readonly status: 'True' | 'False' | 'Unknown'
   readonly reason:
     | 'Applied'
+    | 'UnlistedReplicas'
     | 'Pending'
     | 'Failed'
     | 'Stale'
@@ -197,6 +198,16 @@ export interface DatabaseReport {
   readonly keepsSessions?: true
   /** The replicas on which a revoked password and its sessions may still work, although the primary is up to date. */
   readonly uncheckedReplicas?: readonly string[]
+  /** Set if PostgreSQL has standbys on which revoking a password does not terminate the user's sessions. */
+  readonly hasUnlistedReplicas?: true
+  /** Set if an unfinished revocation keeps the user locked, so that none of its passwords works. */
+  readonly staysLocked?: true
+  /** Set if the spec no longer lists the account or its team. The operator deletes the Secret once the user is locked. */
+  readonly isRemoved?: true
+  /** For a team's own Secret: the number of member accounts, including slots, that the status mentions. */
+  readonly reportedMembers?: number
+  /** For a team's own Secret: set if a member's Secret may have been deleted, and their user is not locked yet. */
+  readonly mayHaveLostMembers?: true
   /** Set if the change is not applied, and the status has no room to show whether it has failed. */
   readonly mayHaveFailed?: true
   /** The AccountSet's `spec.server.clientHost`, which may be a connection pooler. */

@@ -58,7 +58,16 @@ const WATCHERS = OPERATORS.flatMap(({ watches }) => watches ?? [])
 const FLUX_LABEL = 'reconcile.fluxcd.io/watch'
 
 /** The order in which verdicts take precedence if several objects read the Secret. A final verdict precedes them all. */
-const WORST_FIRST = ['Failed', 'Stale', 'Pending', 'Unreadable', 'NotReported', 'Applied', 'NotPermitted']
+const WORST_FIRST = [
+  'Failed',
+  'Stale',
+  'Pending',
+  'Unreadable',
+  'NotReported',
+  'UnlistedReplicas',
+  'Applied',
+  'NotPermitted',
+]
 const rank = ({ reason, isFinal }: EngineVerdict): number => (isFinal ? -1 : WORST_FIRST.indexOf(reason))
 
 export async function judge(

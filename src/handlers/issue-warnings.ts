@@ -1,8 +1,8 @@
 /** Warnings for the response to a mint or revoke request, in addition to those from the write itself. */
 import { SESSIONS_STAY } from '../core/kept-sessions.ts'
-import { ONLY_OWN_PASSWORD, REVOKE_EVERYONE } from '../core/recognized-phrases.ts'
-import { describeSlotsInUse } from '../core/slot-notice.ts'
+import type { Notice, Warning } from '../core/notice.ts'
 import { timeLimit, whenAborted } from '../core/time-limit.ts'
+import { UNLISTED_REPLICAS } from '../core/unchecked-replicas.ts'
 import type { Account, Target, UseCheck } from '../credentials/account.ts'
 import type { Member } from '../credentials/team/member.ts'
 import { findRelease, listSlots } from '../credentials/team/slots.ts'
@@ -11,6 +11,7 @@ import { readCredential } from '../credentials/view/view.ts'
 import type { WaitResult } from '../credentials/view/wait.ts'
 import type { IssueOptions } from '../credentials/write/issue.ts'
 import type { Applied, Engines } from '../engines/applied.ts'
+import type { DatabaseReport } from '../engines/engine.ts'
 import type { Kube } from '../k8s/kube.ts'
 import type { StoredSecret } from '../k8s/objects.ts'
 
@@ -23,11 +24,13 @@ export function warnOfTeamMint({ person }: Member): readonly string[] {
  * Returns the warnings for a member who revokes by the team's name. After a leak, an administrator may believe that
  * this revokes the password of every member.
  */
-export function warnOfTeamRevoke(member: Member, { name, namespace }: Target): readonly string[] {
-  const endAll = `an administrator can revoke the passwords of the whole team with "${REVOKE_EVERYONE} ${name} -n ${namespace} --wait"`
-  if (member.secret) return [`${ONLY_OWN_PASSWORD}: ${endAll}`]
+export function warnOfTeamRevoke(member: Member, { name, namespace }: Target): readonly Warning[] {
+  const endAll = `an administrator can revoke the passwords of the whole team with "kubectl revoke --everyone ${name} -n ${namespace}"`
+  if (member.secret)
+    return [{ reason: 'OwnPasswordOnly', message: `this revokes only your own password: ${endAll}` }]
+  const message = `you have no password in this team, so nothing was revoked: ${endAll}`
   // The caller may have minted under an earlier name.
-  return [`you have no password in this team, so nothing was revoked: ${endAll}`, ...warnOfTeamMint(member)]
+  return [{ reason: 'NoPasswordInTeam', message }, ...warnOfTeamMint(member)]
 }
 
 /**
@@ -51,12 +54,14 @@ export async function warnOfSlotsInUse(
   kube: Pick<Kube, 'listCachedSecrets'>,
   { member }: Account,
   { operation, preconditions, writeSignal }: IssueOptions,
-): Promise<readonly string[]> {
+): Promise<readonly Notice[]> {
   if (!member || operation !== 'Revoke' || preconditions.id !== undefined) return []
   const { signal, clear } = timeLimit(CHECK_MS, writeSignal)
   const slots = await listSlots(kube.listCachedSecrets, member, { signal }).finally(clear)
   const inUse = slots.ok ? slots.value.filter((slot) => findRelease(slot) === undefined) : []
-  return inUse.length > 0 ? [describeSlotsInUse(inUse.length)] : []
+  if (inUse.length === 0) return []
+  const message = `your parallel passwords in this team were not revoked (${inUse.length} in use): each lasts until its job revokes it by its id (--id, or spec.preconditions.id), or until it expires. An administrator can revoke them with "kubectl revoke --person USER"`
+  return [{ reason: 'SlotsInUse', message }]
 }
 
 /**
@@ -65,18 +70,17 @@ export async function warnOfSlotsInUse(
  */
 export function explainWait(operation: IssueOptions['operation'], { applied, obstacle, report }: WaitResult) {
   if (operation !== 'Revoke') return { applied }
-  return {
-    applied: { ...applied, message: obstacle ?? applied.message },
-    warnings: report?.keepsSessions ? [SESSIONS_STAY] : [],
-  }
+  const warnings: Warning[] = report?.keepsSessions ? [SESSIONS_STAY] : []
+  if (applied.status === 'True' && report?.hasUnlistedReplicas)
+    warnings.push({ reason: 'UnlistedReplicas', message: UNLISTED_REPLICAS })
+  return { applied: { ...applied, message: obstacle ?? applied.message }, warnings }
 }
 
 export interface RevokeCheck {
-  readonly warnings: readonly string[]
+  readonly warnings: readonly Warning[]
   /** The condition Applied, only if something keeps the AccountSet from applying the revocation. */
   readonly obstacle?: Applied
-  /** The AccountSet's `spec.server.clientHost`. */
-  readonly clientHost?: string | undefined
+  readonly report?: DatabaseReport | undefined
 }
 
 /**
@@ -99,14 +103,14 @@ export async function checkRevoke(
   const checked = await Promise.race([checking, whenAborted(signal)])
     .catch(() => undefined)
     .finally(clear)
-  if (!checked) return { warnings: [warnOfObstacle(unread)] }
+  if (!checked) return { warnings: [describeObstacle(unread)] }
   const { applied, obstacle, report } = checked
   return {
-    warnings: obstacle ? [warnOfObstacle(obstacle)] : [],
+    warnings: obstacle ? [{ reason: 'NotApplied', message: describeObstacle(obstacle) }] : [],
     ...(obstacle && { obstacle: { ...applied, message: obstacle } }),
-    clientHost: report?.clientHost,
+    report,
   }
 }
 
-const warnOfObstacle = (obstacle: string): string =>
+const describeObstacle = (obstacle: string): string =>
   `the revocation is stored, but the password may still work: ${obstacle}`

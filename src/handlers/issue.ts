@@ -6,6 +6,7 @@
 import type { Context, Handler, MiddlewareHandler } from 'hono'
 import { textAt } from '../core/json.ts'
 import { ACCOUNT_SET_LABEL } from '../core/labels.ts'
+import { isNotice, messageOf, type Warning } from '../core/notice.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import { timeLimit } from '../core/time-limit.ts'
 import type { Account, Target, UseCheck } from '../credentials/account.ts'
@@ -189,7 +190,7 @@ async function replacePassword(
 const addLogFields = (c: Context<Env>, fields: object): void =>
   c.set('logFields', { ...c.get('logFields'), ...fields })
 
-function warnOfTeam({ operation, target, request, account: { member } }: Admitted): readonly string[] {
+function warnOfTeam({ operation, target, request, account: { member } }: Admitted): readonly Warning[] {
   if (!member) return []
   if (operation === 'Mint') return warnOfTeamMint(member)
   // With an id, the caller means one password, and not the whole team.
@@ -203,18 +204,15 @@ function respond(
   findings: Findings = {},
 ): Response {
   const { operation, target, request, account } = admitted
-  const { applied, obstacle, clientHost } = findings
+  const { applied, obstacle, report } = findings
   const { username, password, id, issuedAt, expiresAt, secret } = issued
   const stored = readPerson(secret)
   const isApplied = applied?.status === 'True'
-  const warnings = [
-    ...request.warnings,
-    ...issued.warnings,
-    ...(findings.warnings ?? []),
-    ...warnOfTeam(admitted),
-  ]
+  const all = [...request.warnings, ...issued.warnings, ...(findings.warnings ?? []), ...warnOfTeam(admitted)]
   if (applied && !isApplied && !issued.noEffect)
-    warnings.push(`stored, but not known to be applied: ${applied.message}`)
+    all.push({ reason: 'NotApplied', message: `stored, but not known to be applied: ${applied.message}` })
+  const warnings = all.map(messageOf)
+  const notices = all.filter(isNotice)
   const body = {
     apiVersion: `${group}/${API_VERSION}`,
     kind: 'CredentialRequest',
@@ -234,13 +232,16 @@ function respond(
       slot: stored?.slot,
       ...(operation === 'Revoke' && {
         format: account.format.name,
-        clientHost,
+        clientHost: report?.clientHost,
+        hasUnlistedReplicas: report?.hasUnlistedReplicas,
+        isRemoved: report?.isRemoved,
         unchanged: issued.hadNothingToRevoke,
       }),
       ...(applied && { applied: isApplied, conditions: [applied] }),
       // This omits `applied: false`, which would stop `mintonce rotate --leaked` before it requests a new password.
       ...(obstacle && { conditions: [obstacle] }),
       ...(warnings.length > 0 && { warnings }),
+      ...(notices.length > 0 && { notices }),
     },
   }
   return json(body, 201, warningHeaders(warnings))

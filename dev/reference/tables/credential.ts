@@ -8,6 +8,10 @@ export const APPLIED_REASONS: Readonly<Record<Applied['reason'], Row>> = {
     'True',
     'The operator has applied the verifier that the Secret holds now. If several objects read the Secret, all those that mintonce may list have applied it.',
   ],
+  UnlistedReplicas: [
+    'True',
+    'The AccountSet operator has applied the revocation, but sessions may survive on a PostgreSQL standby that [`spec.server.replicas`](../databases/accountsets.md#replicas-and-clusters) does not list. Waiting does not help.',
+  ],
   Pending: [
     'False',
     'The operator has not applied it yet. If this persists, check that the operator is running and that the Secret has [its label](../databases/engines.md#using-a-database-operator), such as `cnpg.io/reload`.',

@@ -29,7 +29,7 @@ export function declareRotate(program: Parser, onParsed: OnParsed<RotateCommand>
     exitCodes: {
       0: 'Success',
       1: 'Failure or timeout',
-      3: 'Rotated, but the engine does not confirm revocations',
+      3: 'Rotated, but the revocation is unconfirmed, or sessions may survive on an unlisted replica',
     },
   })
     .argument('<LOGIN>', 'name of the Login', loginName)

@@ -1,4 +1,5 @@
 /** `--wait` and `--leaked`: prints each step until the rotation is complete and every revocation has a result. */
+import { UNLISTED_REPLICAS } from '../../core/unchecked-replicas.ts'
 import { CallError } from '../../k8s/client/call-error.ts'
 import { fullName, type Login } from '../../k8s/crds/login.ts'
 import { judgeProgress, type Progress } from './progress.ts'
@@ -39,11 +40,13 @@ export async function follow(
 
 const hasEnded = ({ is }: Progress): boolean => is === 'finished' || is === 'stopped'
 
+const isDone = ({ is }: Verdict): boolean => is === 'applied' || is === 'unlisted'
+
 /** Checks each revocation that has not been applied yet and prints any changes. */
 async function updateVerdicts(services: RotateServices, revokes: readonly Revoke[], verdicts: Verdicts) {
   for (const revoke of revokes) {
     const before = verdicts.get(revoke)
-    if (before?.is === 'applied') continue
+    if (before && isDone(before)) continue
     const verdict = await judgeRevoke(services, revoke)
     verdicts.set(revoke, verdict)
     // At the first poll, most revocations are still pending.
@@ -75,7 +78,10 @@ function conclude(
   else if (progress.is === 'running')
     printError(`timed out. The rotation continues in the background: ${seeStatus}`)
 
-  const open = [...verdicts].filter(([, { is }]) => is !== 'applied')
+  const unlisted = [...verdicts].filter(([, { is }]) => is === 'unlisted')
+  if (unlisted.length > 0)
+    printError(`warning: the old sessions are not known to have ended. ${UNLISTED_REPLICAS}`)
+  const open = [...verdicts].filter(([, verdict]) => !isDone(verdict))
   for (const [{ account }, { text }] of open)
     printError(`the old password of ${fullName(account)} may still work: ${text}`)
   const hasFailedRevoke = open.some(([, { is }]) => is !== 'unconfirmed')
@@ -89,5 +95,5 @@ function conclude(
   if (progress.outage) printError(`warning: ${progress.outage}`)
 
   if (progress.is !== 'finished' || hasFailedRevoke) return EXIT.failed
-  return open.length > 0 ? EXIT.unconfirmed : EXIT.done
+  return open.length + unlisted.length > 0 ? EXIT.unconfirmed : EXIT.done
 }

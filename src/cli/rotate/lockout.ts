@@ -2,9 +2,7 @@
  * `--leaked` on MySQL and MariaDB: the operator keeps a revoked user locked until it has reached every replica that
  * might be writable. Until then, the application gets no new password.
  */
-import { UNKNOWN_SESSIONS } from '../../core/recognized-phrases.ts'
 import { CallError } from '../../k8s/client/call-error.ts'
-import type { AccountSet } from '../../k8s/crds/account-set.ts'
 import { fullName, type Login } from '../../k8s/crds/login.ts'
 import type { RotateServices } from './services.ts'
 
@@ -21,7 +19,7 @@ export async function warnOfLockout({ logins, printError }: RotateServices, logi
       throw error
     })
   for (const set of sets) {
-    const outage = set.spec.server.engine !== 'postgresql' && findReplicaOutage(set)
+    const outage = set.spec.server.engine !== 'postgresql' && set.status?.replicas?.unreachable
     if (!outage) continue
     printError(
       `warning: the operator cannot reach a replica. If that replica was not read_only when the operator last saw it, as with a former primary, the application stays locked out after this revocation. To restore the application, shut the replica down and remove it from spec.server.replicas: kubectl edit accountset ${set.metadata.name} -n ${namespace}`,
@@ -29,15 +27,6 @@ export async function warnOfLockout({ logins, printError }: RotateServices, logi
     printError(`warning: AccountSet ${fullName(set.metadata)} reports: ${outage}`)
   }
 }
-
-/**
- * Returns the status text that reports an unreachable replica, if there is one. The outage is a warning until a
- * revocation runs into it, and then becomes the message of that user.
- */
-const findReplicaOutage = ({ status }: AccountSet): string | undefined =>
-  status?.users
-    ?.flatMap(({ message = '', warnings = [] }) => [...warnings, message])
-    .find((text) => text.includes(UNKNOWN_SESSIONS))
 
 /** Services that hold back their output, in order, until `first` has been printed. The work itself does not wait. */
 export function printingAfter(first: Promise<void>, services: RotateServices): RotateServices {

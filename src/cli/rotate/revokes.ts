@@ -1,12 +1,12 @@
 /** `--leaked`: revokes the accounts of a Login and determines the outcome of each revocation. */
 
+import { reasonOf } from '../../client/applied.ts'
 import { within } from '../../controllers/logins/reconcile/services.ts'
-import { isLoginNotice } from '../../core/login-notice.ts'
 import { adviseOnPooler } from '../../core/pooler.ts'
-import { describeUnchecked } from '../../core/unchecked-replicas.ts'
+import { describeUnchecked, UNLISTED_REPLICAS } from '../../core/unchecked-replicas.ts'
 import { accountNames, fullName, type Login, type Name } from '../../k8s/crds/login.ts'
 import { EXIT as PLUGIN_EXIT } from '../../kubectl/exit-codes.ts'
-import { findNoEffect, judgeApplied } from '../../kubectl/wait.ts'
+import { findNoEffect, isApplied, judgeApplied } from '../../kubectl/wait.ts'
 import { findOwnership, recordedIds, recordedPasswords } from './ownership.ts'
 import type { RotateServices } from './services.ts'
 
@@ -92,7 +92,9 @@ async function revokeAccount(
   // with two passwords.
   const answer = await within((signal) => mintonce.revoke(account, { signal }))
   // Drop the notice about the Login, because it recommends the rotation that this command requests next.
-  const warnings = answer.warnings.filter((warning) => !isLoginNotice(warning))
+  const warnings = answer.warnings.filter(
+    (warning) => !answer.ok || reasonOf(warning, answer.value) !== 'LoginLockout',
+  )
   for (const warning of warnings) printError(`warning: ${name}: ${warning}`)
   if (!answer.ok) {
     printError(`could not revoke ${name}: ${answer.failure.message}`)
@@ -110,9 +112,9 @@ async function revokeAccount(
 export interface Verdict {
   /**
    * The state of the revocation. `unconfirmed`: the engine does not report. `unchecked`: only a replica is left.
-   * `failed`: it requires manual intervention.
+   * `unlisted`: it is applied, but a replica is out of the operator's reach. `failed`: it requires manual intervention.
    */
-  readonly is: 'applied' | 'pending' | 'unchecked' | 'unconfirmed' | 'failed'
+  readonly is: 'applied' | 'pending' | 'unchecked' | 'unlisted' | 'unconfirmed' | 'failed'
   readonly text: string
 }
 
@@ -131,6 +133,9 @@ export async function judgeRevoke({ mintonce }: RotateServices, revoke: Revoke):
       is: 'unchecked',
       text: `the revocation is applied on the primary. ${describeUnchecked(status.uncheckedReplicas)}`,
     }
+
+  if (status.hasUnlistedReplicas && isApplied(read.value))
+    return { is: 'unlisted', text: `the old password is revoked. ${UNLISTED_REPLICAS}` }
 
   // The Login controller may have minted the account since. Without an unchecked replica, an applied password proves that
   // the preceding revocation is complete.

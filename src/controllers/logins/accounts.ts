@@ -21,6 +21,11 @@ export interface LoginAccount extends PasswordRef {
   /** The account Secret was restored, and the database user still has a newer password that pods may be using. */
   readonly hasNewerPassword?: boolean
   readonly hasUncheckedReplicas?: boolean
+  /**
+   * The operator reports that the user remains locked. With `dualPassword`, two accounts share one user, and an unfinished
+   * revocation of either keeps it locked.
+   */
+  readonly staysLocked?: boolean
   /** `NotIssued`, `Migrated` (set outside mintonce), `Minted` or `Revoked`. `Unknown` in the result of `outOfReach`. */
   readonly origin: string
   readonly history: Credential['status']['history']
@@ -79,6 +84,7 @@ export function toAccount(
     origin: setElsewhere && origin === 'NotIssued' ? 'Migrated' : origin,
     hasNewerPassword: setElsewhere && origin !== 'NotIssued',
     hasUncheckedReplicas: status.uncheckedReplicas !== undefined,
+    staysLocked: status.staysLocked === true,
     history: status.history,
     applied: status.conditions?.find(({ type }) => type === 'Applied') ?? NOT_REPORTED,
     preconditions: { uid, resourceVersion },

@@ -39,6 +39,8 @@ export interface State {
   readonly message: string
   /** The object that the Login is waiting for, as kubectl names it. */
   readonly waitingFor?: string
+  /** Some of the old pods that the Login is waiting for have a password that no longer works. */
+  readonly hasLockedOutPods?: true
   /** When this state changes by itself or, for `Delivered`, the next review is due. A timer for it replaces polling. */
   readonly until?: number | undefined
   /** The latest time for the next reconciliation. Unlike `until`, it does not replace polling. */
@@ -53,7 +55,7 @@ export type UntimedCondition = Pick<LoginCondition, 'type' | 'status' | 'reason'
 export const state = (
   reason: State['reason'],
   message: string,
-  more: Pick<State, 'waitingFor' | 'until' | 'recheckAt' | 'isReady'> = {},
+  more: Pick<State, 'waitingFor' | 'hasLockedOutPods' | 'until' | 'recheckAt' | 'isReady'> = {},
 ): State => ({ reason, message: tidy(message), ...more })
 
 /**
@@ -90,7 +92,7 @@ interface Progress {
 
 export function nextStatus(
   login: Login,
-  { reason, message, waitingFor, isReady }: State,
+  { reason, message, waitingFor, hasLockedOutPods, isReady }: State,
   { last, delivering, request, reviews: { rotatable, health }, now }: Progress,
 ): LoginStatus {
   const observedGeneration = login.metadata.generation
@@ -124,6 +126,7 @@ export function nextStatus(
     lastRotationTime: last?.at,
     nextRotationTime: next === undefined ? undefined : toTimestamp(next),
     waitingFor,
+    hasLockedOutPods,
     conditions: [ready, ...stalled, ...reviewed.filter((condition) => condition !== undefined)],
   }
 }

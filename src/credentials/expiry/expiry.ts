@@ -2,6 +2,7 @@
 import { forEachLimited } from '../../core/concurrency.ts'
 import type { Deps } from '../../core/deps.ts'
 import type { Failure } from '../../core/failure.ts'
+import { messageOf } from '../../core/notice.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import { isFresh, sleep, timeLimit } from '../../core/time-limit.ts'
 import type { Kube } from '../../k8s/kube.ts'
@@ -150,7 +151,7 @@ async function expire(services: ExpiryServices, target: Target, attempt = 1): Pr
       const hasLostRace = revoked.failure.reason === 'credential_changed' && attempt < MAX_ATTEMPTS
       return hasLostRace ? expire(services, target, attempt + 1) : revoked
     }
-    deps.log('info', 'expired', { ...target, expiresAt, warnings: revoked.value.warnings })
+    deps.log('info', 'expired', { ...target, expiresAt, warnings: revoked.value.warnings.map(messageOf) })
     await Promise.all(events.map((event) => kube.createEvent(event, deps.now())))
     return ok(true)
   } finally {

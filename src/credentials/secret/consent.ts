@@ -7,7 +7,7 @@
  */
 import { textAt } from '../../core/json.ts'
 import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
-import { describeLoginLockout } from '../../core/login-notice.ts'
+import type { Notice, Warning } from '../../core/notice.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import { cutBytes } from '../../core/text.ts'
 import { isDnsLabel, isDnsSubdomain } from '../../k8s/names.ts'
@@ -62,14 +62,14 @@ export function checkConsent(
   name: string,
   { operation, deliverTo, force }: Consent & { readonly operation: 'Mint' | 'Revoke' },
   templateConsent?: string,
-): Result<readonly string[]> {
+): Result<readonly Warning[]> {
   const named = existing.is === 'ours' ? (readDeliverTo(existing.secret) ?? templateConsent) : undefined
   const isPlainRevoke = operation === 'Revoke' && deliverTo === undefined
   if (named === deliverTo) return ok([])
   if (isPlainRevoke) {
     if (!named || !isLoginName(named)) return ok([])
     const mayBeInUse = existing.is === 'ours' && examineSecret(existing.secret).origin === 'Minted'
-    return ok(mayBeInUse ? [describeLoginLockout(named)] : [])
+    return ok(mayBeInUse ? [warnOfLockout(named)] : [])
   }
   if (operation === 'Mint' && force) {
     const warning = `Login "${named}" manages the password of this account and will replace it`
@@ -77,6 +77,16 @@ export function checkConsent(
   }
   const message = describeMismatch(name, existing, named, deliverTo)
   return fail({ reason: 'delivery_mismatch', name, message })
+}
+
+/**
+ * Returns the warning for a person who revokes a password of `login`, which must be a valid `NAMESPACE/NAME`. The mint
+ * service does not read Logins, so it cannot tell which account is active.
+ */
+function warnOfLockout(login: string): Notice {
+  const [namespace, name] = login.split('/')
+  const message = `Login "${login}" manages this password. If this is its active account, revoking it locks the application out until you run: mintonce rotate ${name} -n ${namespace}`
+  return { reason: 'LoginLockout', message }
 }
 
 function describeMismatch(

@@ -71,6 +71,10 @@ export interface CredentialView {
     readonly conditions?: readonly Applied[]
     readonly keepsSessions?: true
     readonly uncheckedReplicas?: readonly string[]
+    readonly hasUnlistedReplicas?: true
+    readonly staysLocked?: true
+    readonly reportedMembers?: number
+    readonly mayHaveLostMembers?: true
     readonly clientHost?: string
     readonly missingRights?: string
     readonly unequalUsers?: string
@@ -224,6 +228,10 @@ export function completeView(
     missingRights,
     sessions,
     uncheckedReplicas,
+    hasUnlistedReplicas,
+    staysLocked,
+    reportedMembers,
+    mayHaveLostMembers,
     unequalUsers,
     blockingCode,
   } = report
@@ -237,6 +245,10 @@ export function completeView(
     ...(sessions && { sessions }),
     ...(keepsSessions && { keepsSessions }),
     ...(uncheckedReplicas && { uncheckedReplicas }),
+    ...(hasUnlistedReplicas && { hasUnlistedReplicas }),
+    ...(staysLocked && { staysLocked }),
+    ...(reportedMembers !== undefined && { reportedMembers }),
+    ...(mayHaveLostMembers && { mayHaveLostMembers }),
     ...(clientHost && { clientHost }),
     ...(missingRights && { missingRights }),
     ...(unequalUsers && { unequalUsers }),

@@ -4,6 +4,7 @@
  * calls this after the access review. Password expiry also uses it to revoke.
  */
 import type { Deps } from '../../core/deps.ts'
+import type { Warning } from '../../core/notice.ts'
 import { type Failed, fail, ok, type Result } from '../../core/result.ts'
 import { toTimestamp } from '../../core/text.ts'
 import { timeLimit } from '../../core/time-limit.ts'
@@ -57,7 +58,7 @@ export interface IssueResult {
   readonly id: string | undefined
   readonly issuedAt: string
   readonly expiresAt: string | undefined
-  readonly warnings: readonly string[]
+  readonly warnings: readonly Warning[]
   /** The Secret as it was written, or the team's if nothing was. */
   readonly secret: StoredSecret
   /** True if a team member sent a revoke request but does not have an account yet. */

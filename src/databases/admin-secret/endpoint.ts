@@ -49,6 +49,7 @@ export function readEndpoint(
     createDatabase: server.createDatabase,
     adminDatabase,
     replicas,
+    ...(server.replicas?.length === 0 && { hasOnlyIdleReplicas: true }),
     allowOpenSessions: server.allowOpenSessions,
     adminAuth: server.adminAuth,
     poolerAuth: server.poolerAuth,

@@ -35,6 +35,7 @@ export function describeWorks(credential: Credential): Labelled {
   if (credential.status.password.overdue) return { tone: 'waiting', label: 'May still work' }
   if (applied?.status === 'True' && isRevoked && isPlaintext(credential))
     return { tone: 'waiting', label: 'In the Secret' }
+  if (applied?.reason === 'UnlistedReplicas') return { tone: 'waiting', label: 'Sessions may survive' }
   if (applied?.status === 'True')
     return isRevoked ? { tone: 'neutral', label: 'Rejected' } : { tone: 'good', label: 'Works' }
   if (applied?.status === 'False') {

@@ -3,6 +3,7 @@
 import { useRef, useState } from 'hono/jsx/dom'
 import { adviseOnPooler } from '../../core/pooler.ts'
 import { visible } from '../../core/text.ts'
+import { UNLISTED_REPLICAS } from '../../core/unchecked-replicas.ts'
 import { RotateCommand } from '../accounts/rotate-command.tsx'
 import { hasPassword, isPlaintext } from '../accounts/summary.ts'
 import { useWebUi } from '../context.ts'
@@ -86,6 +87,7 @@ export function Confirm({ request: { verb, shown }, isSent, onConfirm, onCancel 
       {!isMint && (
         <p>{endsSessions ? 'Open sessions will be terminated.' : 'Open sessions will not be terminated.'}</p>
       )}
+      {!isMint && shown.status.hasUnlistedReplicas && <p class="notice bad">{UNLISTED_REPLICAS}.</p>}
       {!isMint && shown.status.clientHost && <p>{adviseOnPooler(shown.status.clientHost)}.</p>}
       {!isMint && deliverTo && hasPassword(shown) && (
         <p class="notice bad">

@@ -1,9 +1,8 @@
 /** The dialog for minting and revoking. The password is kept only in the dialog state and is discarded with it. */
 
 import { flushSync, useEffect, useLayoutEffect, useRef, useState } from 'hono/jsx/dom'
-import { repeatsObstacle } from '../../client/applied.ts'
+import { reasonOf } from '../../client/applied.ts'
 import type { Answer, Credential, Failure, Issued } from '../../client/client.ts'
-import { ONLY_OWN_PASSWORD } from '../../core/recognized-phrases.ts'
 import { useWebUi } from '../context.ts'
 import { explainWrite } from '../failures.ts'
 import type { Live } from '../live.ts'
@@ -103,8 +102,10 @@ export function IssueDialog({ request, live, onAnswer, onClose }: DialogProps) {
  * Whether a warning adds anything. The dialog already says whose password it revokes, and its status shows an obstacle
  * for as long as that lasts.
  */
-const isWorthShowing = (warning: string, issued: Issued): boolean =>
-  !warning.startsWith(ONLY_OWN_PASSWORD) && !repeatsObstacle(warning, issued)
+function isWorthShowing(warning: string, issued: Issued): boolean {
+  const reason = reasonOf(warning, issued)
+  return reason !== 'OwnPasswordOnly' && reason !== 'NotApplied'
+}
 
 /** Ignores the second click of a double click, which lands on whatever has appeared under the pointer, such as Done. */
 function ignoreDoubleClick(event: MouseEvent): void {

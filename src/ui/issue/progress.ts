@@ -54,6 +54,8 @@ export function describeProgress({ verb, shown, issued }: Change, current: Crede
 
 function describeApplied(verb: Change['verb'], { status }: Credential): Labelled {
   if (verb === 'mint') return { tone: 'good', label: 'The password works' }
+  if (status.hasUnlistedReplicas)
+    return { tone: 'waiting', label: 'Revoked on the primary, but sessions may survive on a replica' }
   return status.keepsSessions
     ? { tone: 'waiting', label: 'The old password is rejected, but open sessions stay' }
     : { tone: 'good', label: 'The old password is rejected' }

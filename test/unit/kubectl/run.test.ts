@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest'
-import { describeLoginLockout } from '../../../src/core/login-notice.ts'
 import { whenAborted } from '../../../src/core/time-limit.ts'
 import type { PluginVerb } from '../../../src/kubectl/flags.ts'
 import { run } from '../../../src/kubectl/run.ts'
@@ -321,8 +320,10 @@ describe('standard error', () => {
   })
 
   test('does not treat the warning about a Login as a doubt about the revocation', async () => {
-    const headers = { Warning: `299 - ${JSON.stringify(describeLoginLockout('shop/orders'))}` }
-    const { stderr } = await runWith(() => Response.json(ISSUED, { status: 201, headers }), {
+    const message = 'revoking it locks the application out until you run: mintonce rotate orders -n shop'
+    const headers = { Warning: `299 - "${message}"` }
+    const issued = { ...ISSUED, status: { ...ISSUED.status, notices: [{ reason: 'LoginLockout', message }] } }
+    const { stderr } = await runWith(() => Response.json(issued, { status: 201, headers }), {
       verb: 'revoke',
     })
     expect(stderr).toMatch(/^Warning: .*mintonce rotate orders -n shop\nThe password stops working/)

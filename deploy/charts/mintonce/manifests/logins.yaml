@@ -399,6 +399,11 @@ spec:
                   - id
                   type: object
                 type: array
+              hasLockedOutPods:
+                description: True if the controller is waiting for old pods, and some
+                  of them have a password that no longer works. The `Degraded` condition
+                  reports this only if their replacement stalls.
+                type: boolean
               lastRotationTime:
                 description: The time of the last delivery.
                 format: date-time

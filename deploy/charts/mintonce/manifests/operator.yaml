@@ -397,11 +397,12 @@ spec:
                       A hostname covers all of its IP addresses, which may include
                       the primary. The operator counts sessions on these servers and
                       terminates them when a password is revoked. A name without a
-                      dot refers to a Service in the same namespace. The operator
-                      warns if the primary reports more replicas than this list resolves
-                      to. MySQL and MariaDB cannot distinguish a replica from other
-                      binary log consumers such as Debezium, and you can ignore the
-                      warning for those. See docs/databases/accountsets.md#replicas-and-clusters.
+                      dot refers to a Service in the same namespace. If the primary
+                      reports more replicas than this list resolves to, the operator
+                      warns, and on PostgreSQL, `kubectl revoke` fails because sessions
+                      may survive there. An empty list states that no replica serves
+                      clients. MySQL and MariaDB cannot distinguish a replica from
+                      other binary log consumers such as Debezium. See docs/databases/accountsets.md#replicas-and-clusters.
                     items:
                       maxLength: 260
                       pattern: ^([-.\w]+|\[[0-9a-fA-F:.]+\])(:[1-9][0-9]{0,4})?$
@@ -631,11 +632,11 @@ spec:
             description: The observed state of the database.
             properties:
               adminIsSuperuser:
-                description: Whether the admin user is a superuser. On MySQL and MariaDB,
-                  this means that it has `SUPER` or `ALL PRIVILEGES` on `*.*`. The
-                  master user of a managed service is not a superuser. Absent until
-                  the operator has been able to use the server, and unchanged while
-                  it cannot. See docs/databases/admin-user.md.
+                description: Whether the admin user is a superuser or, on PostgreSQL,
+                  a member of one. On MySQL and MariaDB, this means that it has `SUPER`
+                  or `ALL PRIVILEGES` on `*.*`. The master user of a managed service
+                  is not a superuser. Absent until the operator has been able to use
+                  the server, and unchanged while it cannot. See docs/databases/admin-user.md.
                 type: boolean
               conditions:
                 description: The overall state of the AccountSet.
@@ -811,6 +812,21 @@ spec:
                   - repairedAt
                   type: object
                 type: array
+              replicas:
+                description: The replicas on which the operator cannot terminate sessions.
+                  Absent if there are none, or if it cannot terminate sessions on
+                  any server. Unchanged while it cannot use the server.
+                properties:
+                  unlisted:
+                    description: The number of replicas that the primary reports beyond
+                      those in `spec.server.replicas`. Absent if that is an empty
+                      list. See docs/databases/accountsets.md#replicas-and-clusters.
+                    type: integer
+                  unreachable:
+                    description: Why the operator cannot use one of the listed replicas,
+                      and what to do.
+                    type: string
+                type: object
               strayUsers:
                 description: Up to 20 users that can log in without an entry, and
                   have this AccountSet's ownership marker or the name of one of its
@@ -853,6 +869,10 @@ spec:
                     keepsSessions:
                       description: True if revoking a member's password does not terminate
                         their sessions. See `spec.server.allowOpenSessions`.
+                      type: boolean
+                    mayHaveLostMembers:
+                      description: True if a member's Secret may have been deleted,
+                        and the operator has yet to find and lock their user.
                       type: boolean
                     message:
                       description: Why the team is not applied, and how to fix it.
@@ -1025,6 +1045,11 @@ spec:
                       - Pending
                       - Failed
                       type: string
+                    staysLocked:
+                      description: True if an unfinished revocation keeps the user
+                        locked, so that none of its passwords works. The Credential
+                        also shows this field. See `message` for the cause.
+                      type: boolean
                     uncheckedReplicas:
                       description: The replicas on which a revoked password and its
                         sessions may still work, although the primary is up to date.

@@ -5,7 +5,7 @@ import { type Consumer, isBatch, isReadyPod, kubectlName, restartAnnotation } fr
 import { CRASH_LOOP } from '../consumers/pod-status.ts'
 import { isUndoneByOwner, kubectlIn } from '../consumers/remedies.ts'
 import type { ObservedState } from '../plan/step.ts'
-import { reportsLockout, staysLocked } from './lockouts.ts'
+import { reportsLockout } from './lockouts.ts'
 import { findFailure, GRACE_MS, isServing, isStarting, type PodGroup } from './pods.ts'
 import type { Situation } from './situation.ts'
 import { findStall, type Stall } from './stalls.ts'
@@ -32,8 +32,7 @@ export function adviseOnSecret({
   if (reason === 'Revoked')
     return `${cause}, because it was revoked. To restore service, run: mintonce rotate ${name} -n ${namespace}`
   const active = accounts.get(fullName(last))
-  if (active && staysLocked(active))
-    return `The user of ${fullName(active)} is locked: ${active.applied.message}`
+  if (active?.staysLocked) return `The user of ${fullName(active)} is locked: ${active.applied.message}`
   return `${cause}, and the Login controller cannot deliver a new one (${reason}): ${message}`
 }
 

@@ -2,7 +2,6 @@
  * Finds the pods whose password mintonce has invalidated. Unclear evidence counts as a working password, unless a lockout
  * is already known. In contrast, `consumers/old-pods.ts` must not miss any pod that might have an old password.
  */
-import { OTHER_PASSWORD_FAILS, STAYS_LOCKED } from '../../../core/recognized-phrases.ts'
 import { findCondition, fullName, type Login } from '../../../k8s/crds/login.ts'
 import { holds, isStale, type LoginAccount } from '../accounts.ts'
 import { type Consumer, isPod, isTask, restartAnnotation } from '../consumers/consumers.ts'
@@ -21,7 +20,7 @@ export function isInvalidated({ login, accounts }: ObservedState, password: Pass
   const account = accounts.get(fullName(password))
   // `hasNewerPassword`: the account Secret was restored, and does not show which password the database accepts.
   if (!account || account.hasNewerPassword) return false
-  if (isStale(account) || staysLocked(account)) return true
+  if (isStale(account) || account.staysLocked) return true
   // Only a revocation or another mint counts as a replacement. After any other change, such as the loss of the account
   // Secret, the database may keep the password.
   const wasReplaced =
@@ -55,13 +54,6 @@ const hasKnownLockout = ({ login, hasSeenLockout = false }: ObservedState): bool
  */
 const hasReachedPrimary = ({ applied, hasUncheckedReplicas }: LoginAccount): boolean =>
   applied.status !== 'False' || hasUncheckedReplicas === true
-
-/**
- * Whether the operator reports that the account's user remains locked. With `dualPassword`, two accounts share one user,
- * and an unfinished revocation of either keeps it locked.
- */
-export const staysLocked = ({ applied }: LoginAccount): boolean =>
-  [STAYS_LOCKED, OTHER_PASSWORD_FAILS].some((words) => applied.message.includes(words))
 
 export interface Lockouts {
   /** The pods that cannot open a new connection. Pods that are terminating or have not started are in neither list. */

@@ -86,7 +86,10 @@ function replaceOldPods(observed: ObservedState, intact: IntactDelivery): LoginS
     updatedRollouts: rolloutsOf(templates),
   }
   const { message, waitingFor } = describeOldPods(login.metadata.namespace, pods, consumers, rotation)
-  return stopWith('WaitingForPods', message, { waitingFor })
+  return stopWith('WaitingForPods', message, {
+    waitingFor,
+    ...(rotation.hasLockout && { hasLockedOutPods: true }),
+  })
 }
 
 /**

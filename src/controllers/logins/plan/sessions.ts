@@ -70,7 +70,7 @@ function awaitTimeout(
  * sessions may close earlier and must still be polled.
  */
 function reportSessions(old: LoginAccount, aboutTimeout: string | undefined, recheckAt?: number): LoginStep {
-  const revoke = `To revoke its password and terminate its sessions now, run: kubectl revoke -n ${old.namespace} ${old.name} --wait`
+  const revoke = `To revoke its password and terminate its sessions now, run: kubectl revoke -n ${old.namespace} ${old.name}`
   const message = [describeSessions(old), aboutTimeout, revoke].filter(Boolean).join('. ')
   return stopWith('WaitingForSessions', message, { waitingFor: `credential/${old.name}`, recheckAt })
 }

@@ -1,7 +1,6 @@
 /** Builds the result of a sweep for each user and each team. The results become the AccountSet's status. */
 
 import { withOthers } from '../../../core/lists.ts'
-import { OTHER_PASSWORD_FAILS } from '../../../core/recognized-phrases.ts'
 import { describeUnchecked } from '../../../core/unchecked-replicas.ts'
 import {
   type DesiredTeam,
@@ -11,10 +10,17 @@ import {
   passwordsOf,
 } from '../../../databases/desired-user.ts'
 import type { TeamResult, UserResult } from '../../../databases/results.ts'
+import type { ReplicasStatus } from '../../../k8s/crds/account-set.ts'
 import { withPartnersSql } from './pairs.ts'
 import type { Plan } from './plan-types.ts'
 import { findPrivilegeSpecProblem } from './privileges.ts'
-import { describeLag, describeUnreachable, type SessionSnapshot, sessionsOf } from './sessions.ts'
+import {
+  AwaitsReplica,
+  describeLag,
+  describeUnreachable,
+  type SessionSnapshot,
+  sessionsOf,
+} from './sessions.ts'
 import { uncheckedOf } from './unchecked-replicas.ts'
 import { describeInequality } from './unequal-users.ts'
 import type { SweptUser } from './user.ts'
@@ -25,6 +31,7 @@ import {
   findTeamWarnings,
   findWarnings,
   type ServerFacts,
+  warnOfReplicaOutage,
   warnOfStoredCode,
 } from './warnings.ts'
 
@@ -103,14 +110,16 @@ function withUnchecked(
 }
 
 /** A user is applied if neither the plan nor the server has rejected anything. */
-function stateOf(user: SweptUser): Pick<UserResult, 'state' | 'message'> {
+function stateOf(user: SweptUser): Pick<UserResult, 'state' | 'message' | 'staysLocked'> {
   const { plan, rejection } = user
   if (plan?.rejection) return { state: 'Failed', message: plan.rejection }
   if (rejection === undefined) return { state: 'Applied' }
   const consequence = describeConsequence(user)
+  const staysLocked = rejection instanceof AwaitsReplica || locksOutOtherPassword(user)
   return {
     state: rejection.state,
     message: consequence ? `${consequence} ${rejection.message}` : rejection.message,
+    ...(staysLocked && { staysLocked }),
   }
 }
 
@@ -119,7 +128,7 @@ function describeConsequence(user: SweptUser): string | undefined {
   if (user.plan?.withholdsPassword)
     return 'The user still has a privilege that should have been revoked, so it does not get a new password.'
   if (locksOutOtherPassword(user))
-    return `${OTHER_PASSWORD_FAILS} until this is over, so its application cannot log in.`
+    return "The user's other password does not work either until this is over, so its application cannot log in."
   return undefined
 }
 
@@ -142,6 +151,14 @@ export function toTeamResult(team: DesiredTeam, facts: ServerFacts): TeamResult 
     ...(warnings.length > 0 && { warnings }),
     ...(!facts.canTerminateSessions && { keepsSessions: true }),
   }
+}
+
+/** Builds `status.replicas`. If the admin user cannot terminate sessions at all, `keepsSessions` covers the replicas too. */
+export function toReplicasStatus(facts: ServerFacts): ReplicasStatus | undefined {
+  const { canTerminateSessions, unlistedReplicas: unlisted } = facts
+  const [unreachable] = warnOfReplicaOutage(facts)
+  if (!canTerminateSessions || (unlisted === 0 && !unreachable)) return undefined
+  return { ...(unlisted > 0 && { unlisted }), ...(unreachable && { unreachable }) }
 }
 
 const toAccountResults = ({ accounts }: DualPassword, plan: Plan | undefined) =>

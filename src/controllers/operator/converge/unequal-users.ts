@@ -4,7 +4,6 @@
  */
 
 import { shortList } from '../../../core/lists.ts'
-import { UNEQUAL_USERS } from '../../../core/recognized-phrases.ts'
 import { cutBytes, utf8 } from '../../../core/text.ts'
 import type { Difference } from '../../../databases/comparison.ts'
 import { SERVERS } from '../../../databases/index.ts'
@@ -114,7 +113,10 @@ function describeFinding(pair: Pair, differences: readonly Difference[]): string
     )
     return `Only ${JSON.stringify(holder)} has ${list}.`
   })
-  return [`The users ${names} ${UNEQUAL_USERS}.`, ...ofHolders].join(' ')
+  return [
+    `The users ${names} are unequal, so the application can fail, now or after a rotation.`,
+    ...ofHolders,
+  ].join(' ')
 }
 
 /** Appends advice to the finding, and the SQL for as many differences as fit. */

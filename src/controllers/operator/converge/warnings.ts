@@ -3,7 +3,6 @@
  * adds those of the plan and of unequal partners, and `access.ts` those of the access levels.
  */
 
-import { UNLISTED_REPLICAS } from '../../../core/recognized-phrases.ts'
 import { countOf } from '../../../core/text.ts'
 import { isOwnDatabase, warnOfDatabaseName } from '../../../databases/access.ts'
 import { warnOfBroadRole } from '../../../databases/broad-roles.ts'
@@ -32,6 +31,8 @@ export interface ServerFacts {
   readonly survey: Survey
   readonly roles: readonly FoundRole[]
   readonly replicas: readonly Replica[]
+  /** How many more replicas the primary knows of than `replicas` has, unless the AccountSet states that all are idle. */
+  readonly unlistedReplicas: number
   readonly canTerminateSessions: boolean
   readonly teamWarnings: readonly string[]
   readonly jobs: readonly ScheduledJobs[]
@@ -57,19 +58,22 @@ export async function readServerFacts(
   const usernames = users.map((user) => user.username)
   const comparisons = [...pairs.values()].map((pair) => toComparison(server, pair))
   const roles = roleNames.length > 0 ? await primary.findRoles(roleNames) : []
+  const survey = await primary.survey(server.database, usernames, requestDefiners(users), comparisons)
+  const replicas = await sweep.replicas()
   return {
     server,
     pairs,
     firstEntry: users.find(({ identity, isRemoved }) => !identity && !isRemoved) ?? teams[0],
     roles,
-    survey: await primary.survey(server.database, usernames, requestDefiners(users), comparisons),
-    replicas: await sweep.replicas(),
+    survey,
+    replicas,
+    unlistedReplicas: sweep.hasOnlyIdleReplicas ? 0 : Math.max(survey.otherServers - replicas.length, 0),
     canTerminateSessions: (await sweep.checkAdminUser()).canTerminateSessions,
     teamWarnings: teams.length > 0 ? ((await primary.warnOfTeams?.()) ?? []) : [],
     jobs: await findJobs(sweep, [...users, ...teams], roles),
     certificateWarnings: sweep.checkCertificates({
       primary: primary.certificates,
-      replicas: await sweep.replicas(),
+      replicas,
       clients: sweep.clientTrust,
       now: sweep.now(),
     }),
@@ -136,17 +140,18 @@ function warnOfRevoke(facts: ServerFacts, outcome: SweptUser): readonly string[]
   return [...warnings, ...warnOfUnlistedReplicas(facts)]
 }
 
-function warnOfReplicaOutage({ replicas }: ServerFacts): readonly string[] {
+export function warnOfReplicaOutage({ replicas }: ServerFacts): readonly string[] {
   const outage = replicas.find((replica) => replica.outage)?.outage
   return outage === undefined ? [] : [describeUnreachable(outage)]
 }
 
-function warnOfUnlistedReplicas({ survey, replicas }: ServerFacts): readonly string[] {
-  // `otherServers` counts the replicas and cluster nodes that are connected to the primary.
-  if (survey.otherServers <= replicas.length) return []
+function warnOfUnlistedReplicas({ survey, replicas, unlistedReplicas }: ServerFacts): readonly string[] {
+  if (unlistedReplicas === 0) return []
   const counts = `The server knows of ${countOf(survey.otherServers, 'replica or cluster node')}, and server.replicas leads to ${replicas.length}.`
-  const advice = 'List each one, or a headless Service that has them all.'
-  return [`${counts} ${UNLISTED_REPLICAS} ${advice}`]
+  const harm = 'Revoking a password does not terminate sessions on the others.'
+  const advice =
+    'List each one, or a headless Service that has them all. If no replica serves clients, set server.replicas to [].'
+  return [`${counts} ${harm} ${advice}`]
 }
 
 function warnOfAccountSet(

@@ -33,6 +33,7 @@ import {
 } from './status.ts'
 import { type ConvergeOutcome, convergeAndLockStrays } from './strays.ts'
 import { createScheduler, type Scheduler } from './teams/scheduler.ts'
+import { withLostMembers } from './teams/status.ts'
 import { beginTeams, hasTeams, NO_TEAMS, type TeamWork } from './teams/teams.ts'
 
 /** What a process remembers about an AccountSet between reconciliations. Losing it does not change what is applied. */
@@ -151,13 +152,13 @@ interface AfterMoves extends AfterDatabase {
 
 /** Phase 3: writes a new address or CA to the Secrets once it is known to work. Also finishes the work for team members. */
 async function publishAddresses(
-  { services, observed }: Context,
+  { services, observed, memory }: Context,
   previous: AfterDatabase,
 ): Promise<AfterMoves> {
   const { served, teamWork, answer } = previous
   const reported = statusOfServed(observed.set, served, answer)
   const { statuses, waiting } = await moveAccounts(services.cluster, served, reported, answer)
-  const teams = await teamWork.finish(answer)
+  const teams = (await teamWork.finish(answer)).map((row) => withLostMembers(row, memory.scheduler))
   const keptAddress = describeKeptAddress([...waiting, ...teamWork.findMoving()], answer)
   return { ...previous, statuses, teams, keptAddress }
 }
@@ -201,8 +202,8 @@ async function reportResults(
 }
 
 /**
- * Collects the results for the status. `otherUsers`, `poolerAuth` and `adminIsSuperuser` keep their last values if the
- * server did not report them.
+ * Collects the results for the status. `otherUsers`, `poolerAuth`, `replicas` and `adminIsSuperuser` keep their last
+ * values if the server did not report them.
  */
 function collectFindings(
   { set, answer, users, teams, strayUsers, keptAddress, removed, repairLog }: AfterRemovals,
@@ -218,6 +219,7 @@ function collectFindings(
     repairs: listRepairs(set, repairLog, now),
     otherUsers: converged?.otherUsers ?? set.status?.otherUsers,
     poolerAuth: set.spec.server.poolerAuth && (converged ?? set.status)?.poolerAuth,
+    replicas: (converged ?? set.status)?.replicas,
     adminIsSuperuser: converged?.adminIsSuperuser ?? set.status?.adminIsSuperuser,
   }
 }

@@ -12,6 +12,7 @@ import type {
   PoolerAuthStatus,
   Removals,
   RepairedUser,
+  ReplicasStatus,
   StrayUser,
   TeamStatus,
   UserStatus,
@@ -148,6 +149,7 @@ export interface Found {
   readonly otherUsers?: OtherUsers | undefined
   readonly repairs?: readonly RepairedUser[]
   readonly poolerAuth?: PoolerAuthStatus | undefined
+  readonly replicas?: ReplicasStatus | undefined
   readonly adminIsSuperuser?: boolean | undefined
   readonly keptAddress?: KeptAddress | undefined
 }
@@ -161,7 +163,7 @@ export function nextStatus(
   const users = shortenRepeatedWarnings((found.users ?? []).map(tidyRow))
   const teams = shortenRepeatedWarnings((found.teams ?? []).map(tidyRow))
   const strayUsers = (found.strayUsers ?? []).map((user) => ({ ...user, message: tidy(user.message) }))
-  const { removed, otherUsers, repairs = [], poolerAuth, adminIsSuperuser } = found
+  const { removed, otherUsers, repairs = [], poolerAuth, replicas, adminIsSuperuser } = found
   const observedGeneration = set.metadata.generation
   const summary = withKeptAddress(problem ?? summarize({ users, teams, strayUsers }), found.keptAddress)
   const status = summary.reason === 'Applied' ? 'True' : 'False'
@@ -191,6 +193,7 @@ export function nextStatus(
     ...(otherUsers && { otherUsers }),
     ...(repairs.length > 0 && { repairs }),
     ...(poolerAuth && { poolerAuth: tidyPoolerAuth(poolerAuth) }),
+    ...(replicas && { replicas: tidyReplicas(replicas) }),
     ...(adminIsSuperuser !== undefined && { adminIsSuperuser }),
     conditions: [toCondition('Ready', status), ...stalled, ...repeated],
   }
@@ -199,6 +202,11 @@ export function nextStatus(
 const tidyPoolerAuth = ({ settings, message }: PoolerAuthStatus): PoolerAuthStatus => ({
   settings,
   ...(message && { message: tidy(message) }),
+})
+
+const tidyReplicas = ({ unreachable, ...replicas }: ReplicasStatus): ReplicasStatus => ({
+  ...replicas,
+  ...(unreachable && { unreachable: tidy(unreachable) }),
 })
 
 /** The fields that the rows of `status.users` and `status.teams` have in common. */

@@ -83,6 +83,7 @@ export const USER_STATUS = {
   blockingCode: String,
   hasOtherPassword: Boolean,
   hasStalePassword: Boolean,
+  staysLocked: Boolean,
   keepsSessions: Boolean,
   uncheckedReplicas: [String],
   afterRevoke: String,
@@ -102,6 +103,7 @@ export const TEAM_STATUS = {
   warnings: [String],
   missingRights: String,
   keepsSessions: Boolean,
+  mayHaveLostMembers: Boolean,
   people: Number,
   appliedVersions: String,
   uncheckedReplicas: [String],
@@ -154,6 +156,11 @@ export const POOLER_AUTH_STATUS = {
   message: String,
 }
 
+export const REPLICAS_STATUS = {
+  unlisted: Number,
+  unreachable: String,
+}
+
 export const ACCOUNT_SET_CONDITION = {
   type: String,
   status: String,
@@ -172,6 +179,7 @@ export const ACCOUNT_SET_STATUS = {
   otherUsers: OTHER_USERS,
   repairs: [REPAIRED_USER],
   poolerAuth: POOLER_AUTH_STATUS,
+  replicas: REPLICAS_STATUS,
   adminIsSuperuser: Boolean,
   conditions: [ACCOUNT_SET_CONDITION],
 }

@@ -111,9 +111,10 @@ export interface ServerSpec {
    * The replicas of the server, each as `HOST` or `HOST:PORT`. A hostname covers all of its IP
    * addresses, which may include the primary. The operator counts sessions on these servers and
    * terminates them when a password is revoked. A name without a dot refers to a Service in the same
-   * namespace. The operator warns if the primary reports more replicas than this list resolves to. MySQL
-   * and MariaDB cannot distinguish a replica from other binary log consumers such as Debezium, and you
-   * can ignore the warning for those. See docs/databases/accountsets.md#replicas-and-clusters.
+   * namespace. If the primary reports more replicas than this list resolves to, the operator warns, and
+   * on PostgreSQL, `kubectl revoke` fails because sessions may survive there. An empty list states that
+   * no replica serves clients. MySQL and MariaDB cannot distinguish a replica from other binary log
+   * consumers such as Debezium. See docs/databases/accountsets.md#replicas-and-clusters.
    */
   readonly replicas?: readonly string[]
   /**
@@ -325,11 +326,12 @@ export interface AccountSetStatus {
    */
   readonly repairs?: readonly RepairedUser[]
   readonly poolerAuth?: PoolerAuthStatus
+  readonly replicas?: ReplicasStatus
   /**
-   * Whether the admin user is a superuser. On MySQL and MariaDB, this means that it has `SUPER` or `ALL
-   * PRIVILEGES` on `*.*`. The master user of a managed service is not a superuser. Absent until the
-   * operator has been able to use the server, and unchanged while it cannot. See
-   * docs/databases/admin-user.md.
+   * Whether the admin user is a superuser or, on PostgreSQL, a member of one. On MySQL and MariaDB, this
+   * means that it has `SUPER` or `ALL PRIVILEGES` on `*.*`. The master user of a managed service is not
+   * a superuser. Absent until the operator has been able to use the server, and unchanged while it
+   * cannot. See docs/databases/admin-user.md.
    */
   readonly adminIsSuperuser?: boolean
   /**
@@ -393,6 +395,11 @@ export interface UserStatus {
    * docs/operations/backup-and-restore.md#revoked-passwords.
    */
   readonly hasStalePassword?: true
+  /**
+   * True if an unfinished revocation keeps the user locked, so that none of its passwords works. The
+   * Credential also shows this field. See `message` for the cause.
+   */
+  readonly staysLocked?: true
   /**
    * True if revoking the password does not terminate the sessions of this user. See
    * `spec.server.allowOpenSessions`.
@@ -467,6 +474,11 @@ export interface TeamStatus {
    * `spec.server.allowOpenSessions`.
    */
   readonly keepsSessions?: true
+  /**
+   * True if a member's Secret may have been deleted, and the operator has yet to find and lock their
+   * user.
+   */
+  readonly mayHaveLostMembers?: true
   /**
    * The number of members who have an account. Run `kubectl get credentials` to list them.
    */
@@ -632,6 +644,21 @@ export interface PoolerAuthStatus {
    * Why the operator cannot maintain the table, and what to do. Absent if the table is ready.
    */
   readonly message?: string
+}
+/**
+ * The replicas on which the operator cannot terminate sessions. Absent if there are none, or if it
+ * cannot terminate sessions on any server. Unchanged while it cannot use the server.
+ */
+export interface ReplicasStatus {
+  /**
+   * The number of replicas that the primary reports beyond those in `spec.server.replicas`. Absent if
+   * that is an empty list. See docs/databases/accountsets.md#replicas-and-clusters.
+   */
+  readonly unlisted?: number
+  /**
+   * Why the operator cannot use one of the listed replicas, and what to do.
+   */
+  readonly unreachable?: string
 }
 export interface AccountSetCondition {
   /**

@@ -70,5 +70,6 @@ export const LOGIN_STATUS = {
   lastRotationTime: String,
   nextRotationTime: String,
   waitingFor: String,
+  hasLockedOutPods: Boolean,
   conditions: [LOGIN_CONDITION],
 }

@@ -258,6 +258,11 @@ export interface LoginStatus {
    */
   readonly waitingFor?: string | undefined
   /**
+   * True if the controller is waiting for old pods, and some of them have a password that no longer
+   * works. The `Degraded` condition reports this only if their replacement stalls.
+   */
+  readonly hasLockedOutPods?: true | undefined
+  /**
    * The state of the Login and of its next rotation.
    */
   readonly conditions?: readonly LoginCondition[] | undefined

@@ -111,6 +111,9 @@ export function createScheduler(resyncMs: number) {
     isSearchDue: (now: number): boolean => !deferral.isActive() && search.isDue(now),
     /** Whether the search for users without a Secret is up to date: none is due, and none awaits a retry. */
     hasSearched: (): boolean => search.dueAt() === undefined,
+    /** Whether the team may have a user without a Secret that is not locked yet. */
+    mayHaveLostMembers: (name: string): boolean =>
+      search.mayHaveLostSecret() || members.all().some(({ team, secret }) => team === name && !secret),
     findAwaited: (): readonly ScheduledMember[] => findAwaited(members.all()),
     findDue: (set: AccountSet, now: number): readonly ScheduledMember[] =>
       deferral.isActive() ? [] : findDue(set, round, members.all(), now),

@@ -11,6 +11,7 @@ import type { TeamResult } from '../../../../databases/results.ts'
 import { type AccountSet, MAX_UNAPPLIED, type TeamStatus } from '../../../../k8s/crds/account-set.ts'
 import { type Problem, withLastFindings } from '../status.ts'
 import { hasUnknownWarnings, type MemberResult, type ScheduledMember } from './members.ts'
+import type { Scheduler } from './scheduler.ts'
 import type { ListedTeam } from './team-secret.ts'
 
 type OwnStatus = Omit<TeamStatus, 'name' | 'credential' | 'people'>
@@ -55,6 +56,10 @@ export function statusOfListed(
   const last = set.status?.teams?.find(({ name }) => name === spec.name)
   return 'awaitsInspection' in found ? withLastFindings(set, row, last) : row
 }
+
+/** Marks a team whose members cannot all be found through their Secrets. Revoking those would then not end all access. */
+export const withLostMembers = (row: TeamStatus, scheduler: Scheduler | undefined): TeamStatus =>
+  scheduler?.mayHaveLostMembers(row.name) ? { ...row, mayHaveLostMembers: true } : row
 
 function listUnchecked(
   members: readonly ScheduledMember[],
