@@ -19,7 +19,6 @@ import {
   type OnParsed,
   READS_SETTINGS,
   RUNS_IN_POD,
-  repeatable,
 } from './shared.ts'
 
 export interface ControllerOptions {
@@ -53,8 +52,9 @@ export interface ExpireCommand {
 }
 
 const namespacesOption = (): Option =>
-  repeatable(
-    new Option('-n, --namespace <NAME>', 'namespace to watch; can be repeated (default: all namespaces)'),
+  new Option(
+    '-n, --namespace <NAME>',
+    'namespace to watch; can be repeated (default: all namespaces)',
   ).argParser((name, before: string[] = []) => [...before, label(name)])
 
 const probesPortOption = (): Option =>
