@@ -1,6 +1,6 @@
 /**
- * Resolves the environment of a container as the kubelet does, except that `$$` is not treated as an escape. `check` and
- * `import` use it to find a workload's credentials. Never print a value, because it may be a password.
+ * Resolves the environment of a container as the kubelet does. `check` and `import` use it to find a workload's
+ * credentials. Never print a value, because it may be a password.
  */
 import { textAt } from '../../core/json.ts'
 import { read } from '../../core/shape.ts'
@@ -44,14 +44,17 @@ export interface Variable extends Value {
 
 export type Variables = ReadonlyMap<string, Variable>
 
-const REFERENCE = /\$\(([-.\w]+)\)/g
+/** Matches `$(NAME)`, or `$$`, which stands for one dollar sign that starts no reference. */
+const REFERENCE = /\$\$|\$\(([-.\w]+)\)/g
 
 /** The variables that the kubelet puts into this value. */
 export const referencesIn = ({ literal, source }: Value): readonly string[] =>
-  source ? [] : [...literal.matchAll(REFERENCE)].map(([, name = '']) => name)
+  source ? [] : [...literal.matchAll(REFERENCE)].flatMap(([, name]) => name ?? [])
 
 export const expand = (text: string, variables: Variables): string =>
-  text.replace(REFERENCE, (whole, name: string) => variables.get(name)?.value ?? whole)
+  text.replace(REFERENCE, (whole, name?: string) =>
+    name === undefined ? '$' : (variables.get(name)?.value ?? whole),
+  )
 
 /** Resolves the variables of a container. `env` overrides `envFrom`, and $(NAME) stands for an earlier variable. */
 export function readVariables({ env, envFrom }: ContainerSpec, lookup: Lookup): Variables {

@@ -24,6 +24,9 @@ const REPLACEMENTS: Readonly<Record<string, readonly string[]>> = {
   '}': ['}}'],
 }
 
+/** The percent sign of a URI's escape. A format around the URI may escape it again, as Python's INI files and other URIs do. */
+const PERCENT = String.raw`(?:%|%%|%25|\\%)`
+
 const inAnyCase = (text: string): string =>
   text.replace(/[a-f]/gi, (letter) => `[${letter.toLowerCase()}${letter.toUpperCase()}]`)
 
@@ -33,7 +36,9 @@ function formsOf(character: string): string {
   const entity = XML_ENTITIES[character]
   const forms = [
     ...(REPLACEMENTS[character] ?? []).map((text) => RegExp.escape(text)),
-    inAnyCase(percentEncode(character).replace(/^[-._~]$/, (mark) => `%${mark.charCodeAt(0).toString(16)}`)),
+    inAnyCase(
+      percentEncode(character).replace(/^[-._~]$/, (mark) => `%${mark.charCodeAt(0).toString(16)}`),
+    ).replaceAll('%', PERCENT),
     units.map((unit) => String.raw`\\u${unit}`).join(''),
     `&#${character.codePointAt(0)};`,
     ...(entity ? [`&${entity};`] : []),
@@ -53,7 +58,9 @@ function patternsOf(password: string) {
   if (known) return known
   // A run of backslashes gets one pattern, because theirs would overlap and make the match exponential.
   const source = password.replace(/\\+|[^a-z0-9]/giu, (part) =>
-    part.startsWith('\\') ? String.raw`(?:\\|%5[cC]){${part.length},${part.length * 4}}` : formsOf(part),
+    part.startsWith('\\')
+      ? String.raw`(?:\\|${PERCENT}5[cC]){${part.length},${part.length * 4}}`
+      : formsOf(part),
   )
   const compiled = { anywhere: new RegExp(source), whole: new RegExp(`^${source}$`) }
   patterns.set(password, compiled)

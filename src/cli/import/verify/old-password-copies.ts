@@ -1,33 +1,32 @@
 /** Lists what still depends on an old password. */
 
 import { capitalize } from '../../../core/text.ts'
+import { describeInput, type Input } from '../cluster/inputs.ts'
 import { isLeaving, readsSecret, resourceOf, titleOf, type Workload } from '../cluster/workloads.ts'
 import { SIDECAR_ADVICE, type Suspect } from '../evidence/clients.ts'
+import { type ConnectionString, findConnectionStrings } from '../evidence/connection-strings.ts'
 import { type Copy, describeCopy, findCopies } from '../evidence/copies.ts'
-import { containsPassword } from '../evidence/escapes.ts'
-import { type Subject, toSubject } from '../evidence/search.ts'
-import { namesUser } from '../evidence/text.ts'
+import { containsPassword, mayBeEscaped } from '../evidence/escapes.ts'
+import { classifyHosts, isSqlScheme, type Subject, toSubject } from '../evidence/search.ts'
+import { isPlaceholder, namesUser } from '../evidence/text.ts'
 import { findRelease } from '../helm/releases.ts'
+import { changesUsername } from '../plan.ts'
 import type { StoredConnection } from '../server.ts'
 import { distinct, listOf } from '../wording.ts'
 import type { Check, VerifyFinding } from './check.ts'
 import { containersOf } from './consumers.ts'
 import type { State, UserState } from './state.ts'
 
+const isFromLogin = ({ source }: Input, { namespace }: Workload, { applications }: UserState): boolean =>
+  source?.kind === 'Secret' &&
+  applications.some((each) => each.namespace === namespace && each.secretName === source.name)
+
 /**
  * Drops derived copies, and those from a Login's Secret. A kept user's old password is also there, until a rotation
  * replaces it.
  */
-function withoutLoginSecrets(
-  copies: readonly Copy[],
-  { namespace }: Workload,
-  { applications }: UserState,
-): readonly Copy[] {
-  const isFromLogin = ({ input: { source } }: Copy) =>
-    source?.kind === 'Secret' &&
-    applications.some((each) => each.namespace === namespace && each.secretName === source.name)
-  return copies.filter((copy) => !copy.isDerived && !isFromLogin(copy))
-}
+const withoutLoginSecrets = (copies: readonly Copy[], workload: Workload, user: UserState): readonly Copy[] =>
+  copies.filter(({ isDerived, input }) => !isDerived && !isFromLogin(input, workload, user))
 
 export const findOldCopies = (subject: Subject, user: UserState): readonly Copy[] =>
   withoutLoginSecrets(
@@ -146,9 +145,40 @@ function findPossibleClients(state: State, user: UserState, password: string): r
     ...state.evidence.suspects
       .filter((suspect) => suspect.username === user.username && isEndangered(suspect, user))
       .map((suspect) => mayNeed(suspect.workload, suspect.reason, adviseOn(suspect, state))),
+    ...state.subjects.flatMap((subject) =>
+      findUnconfirmedStrings(subject, user).map((place) =>
+        mayNeed(
+          subject.workload,
+          `${place} has a connection string for that user, whose password cannot be checked`,
+          MOVE_OR_ACCEPT,
+        ),
+      ),
+    ),
     ...user.unchecked.map((workload) => mayNeed(workload, 'its password cannot be checked', MOVE_OR_ACCEPT)),
     ...state.pastRuns.filter((run) => findOldCopies(run, user).length > 0).map(describeRun),
   ]
+}
+
+/**
+ * Names the inputs with a connection string for the old user, whose password is written in a form that only the
+ * application can read. This includes workloads that have moved, which may have a second connection for migrations.
+ */
+function findUnconfirmedStrings(subject: Subject, user: UserState): readonly string[] {
+  // If the username stays, a placeholder may stand for the Login's password.
+  const keepsUsername = user.applications.some(({ strategy }) => !changesUsername(strategy))
+  const isUnreadable = (password: string) =>
+    isPlaceholder(password) ? !keepsUsername : mayBeEscaped(password)
+  const isUnconfirmed = ({ scheme, username, hosts, passwords }: ConnectionString) =>
+    username === user.username &&
+    isSqlScheme(scheme) &&
+    classifyHosts(subject, hosts) !== 'other' &&
+    passwords.some(isUnreadable)
+  return subject.containers.flatMap(({ name, inputs }) =>
+    inputs
+      .filter((input) => !isFromLogin(input, subject.workload, user))
+      .filter(({ value }) => findConnectionStrings(value).some(isUnconfirmed))
+      .map((input) => `${describeInput(input)} of the container ${name}`),
+  )
 }
 
 const describeCompleted = (workload: Workload): string =>

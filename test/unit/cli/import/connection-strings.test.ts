@@ -119,6 +119,9 @@ test.each([
   ["a shell's backslashes", String.raw`PGPASSWORD=p\@ss\ wé\'\\\$x`],
   ["YAML's quotes", String.raw`password: 'p@ss wé''\$x'`],
   ['JSON in ASCII', `{"password": "p@ss w\\u00E9'\\\\$x"}`],
+  ["a URI in one of Python's INI files", 'url = postgresql://app:p%%40ss%%20w%%C3%%A9%%27%%5C%%24x@db/shop'],
+  ['a URI in a URI', 'target=postgres%3A%2F%2Fapp%3Ap%2540ss%2520w%25C3%25A9%2527%255C%2524x%40db'],
+  ['a URI in a crontab', String.raw`psql postgres://app:p\%40ss\%20w\%C3\%A9\%27\%5C\%24x@db/shop`],
   ["Kubernetes' doubled dollar", String.raw`p@ss wé'\$$x`],
 ])('a password is recognized in %s', (_, text) => {
   expect(containsPassword(text, String.raw`p@ss wé'\$x`)).toBe(true)

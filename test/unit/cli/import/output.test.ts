@@ -132,6 +132,8 @@ const PIECES = [
   '😀',
 ]
 
+const forKubelet = (value: string) => value.split('$').join('$$')
+
 test('unusual names are escaped in YAML, shell commands and terminal output', async () => {
   const random = seeded(Number(process.env.MINTONCE_FUZZ_SEED ?? 1))
   const odd = (pieces: readonly string[]) =>
@@ -153,7 +155,7 @@ test('unusual names are escaped in YAML, shell commands and terminal output', as
     const isHandover = round % 3 === 1
     const { stdout, files, spec, steps } = await importWith(
       found,
-      loggedInAs(isHandover ? 'postgres' : user, 'shop/web', database),
+      loggedInAs(isHandover ? 'postgres' : forKubelet(user), 'shop/web', forKubelet(database)),
       [`--database=${database}`],
     )
 

@@ -35,6 +35,13 @@ test('when everything has moved, verify prints the last step, and finish revokes
   expect((await world.run('verify')).text).toContain('The import is finished.')
 })
 
+function mountIni({ web, objects }: World, url: string) {
+  const { spec } = web.spec.template
+  objects.push(secret('shop', 'alembic', { 'alembic.ini': `[alembic]\nsqlalchemy.url = ${url}\n` }))
+  spec.volumes = [{ name: 'alembic', secret: { secretName: 'alembic' } }]
+  spec.containers[0].volumeMounts = [{ name: 'alembic', mountPath: '/etc/alembic' }]
+}
+
 const OBSTACLES: readonly [string, string, (world: World) => unknown][] = [
   [
     'a pod from before the patch runs',
@@ -69,6 +76,13 @@ const OBSTACLES: readonly [string, string, (world: World) => unknown][] = [
     'old-password:shop/deployment/web',
     (world) => setEnv(world, [...NEW_ENV, fromSecret('PGPASSWORD', 'db', 'password')]),
   ],
+  ...['made%%2Dby%%2Dhand', '%(password)s', 'made&hyphen;by&hyphen;hand'].map(
+    (password): (typeof OBSTACLES)[number] => [
+      `a mounted file of a moved workload has the old username with the password ${password}`,
+      'old-password:shop/deployment/web',
+      (world) => mountIni(world, `postgresql://app:${password}@${HOST}/shop`),
+    ],
+  ),
   [
     'only a running pod has the old password',
     'old-password:shop/deployment/web',
@@ -139,6 +153,16 @@ test.each(OBSTACLES)('finish changes nothing while %s', async (_, id, change) =>
 
   expect((await world.run('finish', `--accept=${id}`)).code).toBe(0)
   expect(world.revoked).toEqual(['shop.old-app'])
+})
+
+test.each([
+  ['a password that is certainly wrong', `postgresql://app:changeme@${HOST}/shop`],
+  ['another user', `postgresql://reports:a%%40b@${HOST}/shop`],
+  ['another kind of service', 'redis://app:a%%40b@cache'],
+])('a connection string with %s does not stop finish', async (_, url) => {
+  const world = await afterDeploying()
+  mountIni(world, url)
+  expect(await world.run('finish')).toMatchObject({ code: 0, ids: [] })
 })
 
 test('an overridden key, a finished pod and an unused Secret do not count', async () => {
@@ -370,7 +394,7 @@ describe('the command line', () => {
       'import finish --kubeconfig file --context c shop',
       { action: 'finish', folder: 'shop', cluster: { path: 'file', context: 'c' } },
     ],
-    ['--context c import prepare shop', { action: 'prepare', folder: 'shop', cluster: { context: 'c' } }],
+    ['import prepare shop --context c', { action: 'prepare', folder: 'shop', cluster: { context: 'c' } }],
     [
       'import --engine mysql --admin-secret verify --strategy keep --strategy a=b=skip',
       {
